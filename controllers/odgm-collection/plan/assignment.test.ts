@@ -60,7 +60,7 @@ describe("nextGeneration", () => {
     expect(again).toEqual({ kind: "current", spec: first });
   });
 
-  it("counts up when a route changes and keeps the placement", () => {
+  it("gets the next number when a route changes, and keeps the placement", () => {
     const first = spec(nextGeneration(undefined, wanted()));
     const next = nextGeneration(first, wanted({ disabled: true }));
     expect(next.kind).toBe("propose");
@@ -101,7 +101,7 @@ describe("replicas of Mst", () => {
   const mst = { shardType: "Mst", replicas: 2, partitions: 3, members } as const;
   const first = spec(nextGeneration(undefined, wanted(mst)));
 
-  it("lie on different members, as many on each", () => {
+  it("lie on different members, with the same number on each", () => {
     expect(first.partitions.map((entry) => entry.members)).toEqual([
       [1n, 2n],
       [3n, 1n],
@@ -110,7 +110,7 @@ describe("replicas of Mst", () => {
     expect(first.partitions.map((entry) => entry.founded)).toEqual([1n, 1n, 1n]);
   });
 
-  it("are added where one lacks, and nobody else moves", () => {
+  it("are added where one is missing, and no other replica moves", () => {
     const more = spec(nextGeneration(first, wanted({ ...mst, replicas: 3 })));
     expect(more.partitions.map((entry) => entry.members)).toEqual([
       [1n, 2n, 3n],
@@ -127,7 +127,7 @@ describe("replicas of Mst", () => {
     expect(after.partitions.map((entry) => entry.founded)).toEqual([1n, 1n, 1n, 2n]);
   });
 
-  it("go to the store that came after an accepted loss", () => {
+  it("move to the store that replaces one whose loss was accepted", () => {
     const replaced = { ...mst, members: [member(0), member(1, "x"), member(2)] };
     expect(nextGeneration(first, wanted(replaced)).kind).toBe("refused");
     const next = spec(nextGeneration(first, wanted({ ...replaced, lost: new Set(["i1"]) })));
@@ -143,14 +143,14 @@ describe("replicas of Mst", () => {
     expect(next).toMatchObject({ kind: "refused", path: "shardType" });
   });
 
-  describe("that are to go", () => {
+  describe("that are to be removed", () => {
     const everybody = new Set([1n, 2n, 3n]);
     const serving = new Map([0, 1, 2].map((partition) => [partition, everybody]));
     const told = { ...NO_HANDOVERS_SEEN, serving };
     const holders = ({ partitions }: CollectionSpec) =>
       partitions.map(({ members: ids, retiring }) => [ids, retiring]);
 
-    it("are replaced first, hand over once that one serves, and are then let go of", () => {
+    it("are replaced first, hand over once the replacement serves, and are then released", () => {
       const leaving = new Set([2]);
       const more = { ...mst, leaving, handovers: told };
       const learning = {
@@ -196,7 +196,7 @@ describe("replicas of Mst", () => {
       ]);
     });
 
-    it("are given up if their loss was accepted, and sessions are told", () => {
+    it("are dropped if their loss was accepted, and are not listed as retired", () => {
       const fewer = { ...mst, replicas: 1, handovers: told };
       const handing = spec(nextGeneration(first, wanted(fewer)));
       const lost = wanted({ ...fewer, settled: new Set(), lost: new Set(["i1"]) });
@@ -205,7 +205,7 @@ describe("replicas of Mst", () => {
       expect(next.partitions[0]?.retired).toEqual([]);
     });
 
-    it("begin anew when they come back, whether they have heard that they were gone or not", () => {
+    it("get a new value of since when their member returns", () => {
       const handing = spec(nextGeneration(first, wanted({ ...mst, replicas: 1, handovers: told })));
       const over = new Map([[0, new Set([2n])]]);
       const fewer = { ...mst, replicas: 1, handovers: { ...told, over } };
@@ -215,12 +215,12 @@ describe("replicas of Mst", () => {
       const back = spec(nextGeneration(gone, more));
       const since = { 2: back.generation, 3: back.generation };
       expect(back.partitions[0]).toMatchObject({ members: [1n, 2n, 3n], retired: [], since });
-      // From then on it holds the replica without a break.
+      // The value stays the same while the member keeps its replica.
       const disabled = spec(nextGeneration(back, { ...more, disabled: true }));
       expect(disabled.partitions[0]?.since).toEqual(since);
     });
 
-    it("stay while slots of theirs move, and slots stay while they go", () => {
+    it("stay while their slots move, and no slots move while they retire", () => {
       const isKnownToAll = { progress: new Map(), isKnownToAll: true };
       const four = { ...mst, partitions: 4, handovers: told, moving: isKnownToAll };
       const expanded = spec(nextGeneration(first, wanted(four)));
@@ -235,17 +235,17 @@ describe("replicas of Mst", () => {
   });
 });
 
-describe("a store that is another one", () => {
+describe("a store with a new incarnation", () => {
   const first = spec(nextGeneration(undefined, wanted()));
   const members = [member(0), member(1, "x")];
 
-  it("does not take the place of one that holds partitions", () => {
+  it("does not replace a store that holds partitions", () => {
     const next = nextGeneration(first, wanted({ members }));
     expect(next).toMatchObject({ kind: "refused", message: expect.stringContaining("member 1") });
     expect(nextGeneration(first, wanted({ members, lost: new Set(["y"]) })).kind).toBe("refused");
   });
 
-  it("takes it under a new id once the loss of that incarnation was accepted", () => {
+  it("replaces the old store under a new id once its loss was accepted", () => {
     const lost = new Set([first.members[1]?.incarnation ?? ""]);
     const spare = { name: "spare", url: "http://f:80", standby: true, activeGroup: [2] };
     const functions = routedFunctions({ collection: "shop.Cart", routes: [spare] });

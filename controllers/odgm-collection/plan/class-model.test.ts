@@ -56,7 +56,7 @@ describe.each<NonNullable<OdgmCollectionSpec["resolvedClass"]>>([
 ])("a class with %j", (resolvedClass) => {
   const before = planOf({}, false).proposed;
 
-  it("reaches no member that would ignore it, and lets that member restart", () => {
+  it("is not sent to a member that would ignore it, and lets that member restart", () => {
     expect(planOf({ resolvedClass }, false).proposed).toBeUndefined();
     const held = planOf({ resolvedClass }, false, before).proposed ?? before;
     expect(held?.resolvedClassJson).toBe("{}");
@@ -66,7 +66,7 @@ describe.each<NonNullable<OdgmCollectionSpec["resolvedClass"]>>([
     expect(calls.map(({ kind }) => kind)).toEqual(["restart-pod"]);
   });
 
-  it("reaches members that serve it", () => {
+  it("is sent to members that support it", () => {
     const { proposed } = planOf({ resolvedClass }, true, before);
     expect(proposed?.resolvedClassJson).toBe(JSON.stringify(resolvedClass));
     expect(planOf({ resolvedClass }, false, proposed).progress).toBeUndefined();

@@ -24,7 +24,7 @@ interface Story {
   readonly committed?: CollectionSpec;
   /** Partitions that report a Raft group. */
   readonly converted?: readonly number[];
-  /** What a marked partition reports that is not converted. */
+  /** The conversion state that a marked but unconverted partition reports. */
   readonly state?: ConversionState;
   readonly isOldImage?: boolean;
   readonly revision?: string;
@@ -187,7 +187,7 @@ describe("retained data with three replicas", () => {
   const retained = { committed: proposed({ spec: shape }), isRetained: true };
   const fewer = { ...retained, spec: { ...shape, replicas: 1 } };
 
-  it("loses replicas to a spec with fewer only with a warning", () => {
+  it("warns when a spec with fewer replicas removes some", () => {
     expect(statusOf(fewer).events).toMatchObject([{ type: "Warning", reason: "ReplicasLowered" }]);
     expect(statusOf({ ...fewer, isRetained: false }).events).toEqual([]);
     expect(statusOf({ ...retained, spec: shape }).events).toEqual([]);
@@ -217,7 +217,7 @@ describe("retained Basic volumes", () => {
     expect(statusOf(story).fields.adoptedAsBasic).toBe(true);
   });
 
-  it("are converted if a person confirms it, or if the conversion has begun", () => {
+  it("are converted if a user confirms it, or if the conversion has begun", () => {
     const annotations = { "oaas.io/convert-to-raft": "true" };
     expect(shapeOf(proposed({ ...retained, annotations }))).toBe("Basic a:1 :1");
     const begun = { ...first, isRetained: true, converted: [0] };

@@ -26,7 +26,7 @@ const good = { serves: true, caughtUp: true };
 const behind = { serves: true, caughtUp: false };
 const dead = { serves: false, caughtUp: false };
 
-describe("a pod that is not ready may go", () => {
+describe("a pod that is not ready may be evicted", () => {
   it.each([
     ["it serves nothing", "Basic", [dead], true],
     ["it serves the only replica", "Basic", [good], false],

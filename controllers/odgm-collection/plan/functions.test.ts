@@ -2,7 +2,7 @@ import { expect, it } from "@jest/globals";
 
 import { durableProblems, routedFunctions } from "./functions.ts";
 
-it("leaves to gateways what needs no object, unless its end is heard of or it stands by", () => {
+it("marks a function as stateless unless it has a trigger or is a standby function", () => {
   const route = { url: "http://f:80", stateless: true };
   const functions = routedFunctions({
     collection: "shop.Cart",

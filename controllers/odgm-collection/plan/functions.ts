@@ -76,7 +76,7 @@ export function routedFunctions({
     const binding = effectiveBinding(found ?? { name }, undefined);
     // Data pods never see a call that a gateway makes directly, so a function with a trigger or a
     // standby replica cannot be stateless.
-    const isHeard = triggers.some(({ source }) => source.function === name);
+    const hasTrigger = triggers.some(({ source }) => source.function === name);
     const macro = given.macro === undefined ? "" : JSON.stringify(given.macro);
     const builtin = given.builtin ?? "";
     const isInner = macro !== "" || builtin !== "";
@@ -92,7 +92,7 @@ export function routedFunctions({
       protocol: routedProtocol(route.protocol),
       method: given.method ?? false,
       external: given.external ?? false,
-      stateless: stateless && !isHeard && !standby && !isInner && !creates,
+      stateless: stateless && !hasTrigger && !standby && !isInner && !creates,
       durable: given.durable ?? false,
       hold: given.hold ?? false,
       attempts: given.attempts ?? 0,

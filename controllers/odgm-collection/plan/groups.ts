@@ -80,12 +80,12 @@ export function groupsSeen(
   const members = new Map(committed?.members.map((member) => [member.id, member]));
   return Array.from({ length: total }, (_, partition) => {
     const wanted = (assigned.get(partition) ?? []).flatMap((id) => members.get(id) ?? []);
-    const told = reports.get(partition) ?? [];
+    const reported = reports.get(partition) ?? [];
     // In an existing Hashed collection, a partition that is not placed yet is an added one.
     const isMore = committed?.partitioning === "Hashed" && !assigned.has(partition);
     const empty = isMore || (committed !== undefined && isEmptyPartition(committed, partition));
     if (committed === undefined || wanted.length === 0) return { ...notPlaced(partition), empty };
-    const context = { observed, committed, partition, wanted, told };
+    const context = { observed, committed, partition, wanted, reported };
     const group = committed.shardType === "Raft" ? raftGroup(context) : plainGroup(context);
     return { ...group, empty };
   });
@@ -108,9 +108,9 @@ export function groupsTold(
       ? [{ id: BigInt(ordinal), ordinal, incarnation: seen.status.incarnation }]
       : [],
   );
-  const partitions = [...reports].map(([partition, told]) => ({
+  const partitions = [...reports].map(([partition, reported]) => ({
     partition,
-    members: told.map(({ ordinal }) => BigInt(ordinal)),
+    members: reported.map(({ ordinal }) => BigInt(ordinal)),
   }));
   // A partition that is not converted to Raft yet reports no group.
   const areGroups = [...reports.values()].flat().every(({ shard }) => shard.raft !== undefined);
@@ -144,8 +144,8 @@ function reportsOf({ members }: Pick<Observed, "members">): ReadonlyMap<number, 
 }
 
 function notPlaced(partition: number): PlainSeen {
-  const nobody = { replicas: [], leader: undefined, serving: false, full: false, settled: false };
-  return { partition, ...nobody, message: "it is not placed yet" };
+  const unplaced = { replicas: [], leader: undefined, serving: false, full: false, settled: false };
+  return { partition, ...unplaced, message: "it is not placed yet" };
 }
 
 interface Context {
@@ -153,7 +153,7 @@ interface Context {
   readonly committed: CollectionSpec;
   readonly partition: number;
   readonly wanted: readonly CollectionMember[];
-  readonly told: readonly Report[];
+  readonly reported: readonly Report[];
 }
 
 /** A short phrase that explains why a member reports no replica, to follow "member N". */
@@ -174,7 +174,7 @@ export function memberWord(seen: MemberSeen | undefined): string {
 
 function replicaSeen(context: Context, member: CollectionMember): ReplicaSeen {
   const { ordinal, incarnation } = member;
-  const shard = context.told.find((report) => report.ordinal === ordinal)?.shard;
+  const shard = context.reported.find((report) => report.ordinal === ordinal)?.shard;
   const base = { ordinal, incarnation };
   if (shard === undefined) {
     const message = `member ${ordinal} ${memberWord(context.observed.members.get(ordinal))}`;
@@ -195,7 +195,7 @@ function replicaSeen(context: Context, member: CollectionMember): ReplicaSeen {
     bytes: Number(shard.bytes),
     lagEntries: 0,
     lagMs: Number(shard.lagMs),
-    message: replicaWord(shard, ordinal, unheard),
+    message: replicaMessage(shard, ordinal, unheard),
   };
 }
 
@@ -205,7 +205,7 @@ export function diskFull(ordinal: number): string {
 }
 
 /** The message for the most serious problem of a replica. */
-function replicaWord(
+function replicaMessage(
   { state, message }: ShardStatus,
   ordinal: number,
   unheard: readonly CollectionMember[],
@@ -220,18 +220,18 @@ function replicaWord(
 }
 
 /** The reason why a retiring Mst replica still exists; empty if no replica is retiring. */
-function handoverWord({ observed, committed, partition, told }: Context): string {
+function handoverMessage({ observed, committed, partition, reported }: Context): string {
   const entry = committed.partitions.find((one) => one.partition === partition);
   const going = committed.members.find(({ id }) => entry?.retiring.includes(id));
   if (going === undefined) return "";
   const { ordinal, incarnation } = going;
-  const own = told.find((report) => report.ordinal === ordinal)?.shard;
+  const own = reported.find((report) => report.ordinal === ordinal)?.shard;
   if (own === undefined) {
     const state = memberWord(observed.members.get(ordinal));
     return `member ${ordinal} has not handed it over and ${state}`;
   }
   const heir = committed.members.find(({ id, ordinal: at }) => {
-    const shard = told.find((report) => report.ordinal === at)?.shard;
+    const shard = reported.find((report) => report.ordinal === at)?.shard;
     return entry?.members.includes(id) === true && shard?.inherited.includes(incarnation) !== true;
   });
   if (heir !== undefined) return `member ${ordinal} hands over to member ${heir.ordinal}`;
@@ -243,7 +243,7 @@ function plainGroup(context: Context): PlainSeen {
   const replicas = context.wanted.map((member) => replicaSeen(context, member));
   const open = replicas.find((replica) => replica.serves && !replica.full);
   const serving = replicas.some((replica) => replica.serves);
-  const message = handoverWord(context);
+  const message = handoverMessage(context);
   return {
     partition: context.partition,
     replicas,
@@ -257,13 +257,13 @@ function plainGroup(context: Context): PlainSeen {
 
 /** Raft: the partition serves while it has a leader, which also reports the moves. */
 function raftGroup(context: Context): PlainSeen {
-  const { committed, partition, wanted, told } = context;
-  const leading = leaderReport(told);
+  const { committed, partition, wanted, reported } = context;
+  const leading = leaderReport(reported);
   const raft = leading?.shard.raft;
   const replicas = wanted.map((member) => raftReplica(context, member, leading));
   if (leading === undefined || raft === undefined) {
-    const [lame] = replicas.filter((replica) => !replica.serves);
-    const why = lame === undefined ? "" : `: ${lame.message}`;
+    const [failing] = replicas.filter((replica) => !replica.serves);
+    const why = failing === undefined ? "" : `: ${failing.message}`;
     const message = `it has no leader${why}`;
     return {
       partition,
@@ -292,10 +292,10 @@ function raftGroup(context: Context): PlainSeen {
 }
 
 /** The leader of the newest reported term; a leader of an older term is deposed. */
-function leaderReport(told: readonly Report[]): Report | undefined {
-  const terms = told.map(({ shard }) => shard.raft?.term ?? 0n);
+function leaderReport(reported: readonly Report[]): Report | undefined {
+  const terms = reported.map(({ shard }) => shard.raft?.term ?? 0n);
   const newest = terms.reduce((max, term) => (term > max ? term : max), 0n);
-  return told.find(
+  return reported.find(
     ({ shard }) => shard.raft?.role === RaftRole.LEADER && shard.raft.term === newest,
   );
 }
@@ -344,8 +344,8 @@ function raftReplica(
   return { ...seen, lagEntries, caughtUp, message };
 }
 
-function othersFull({ told }: Context, ordinal: number): boolean {
-  return told.some(
+function othersFull({ reported }: Context, ordinal: number): boolean {
+  return reported.some(
     (report) => report.ordinal !== ordinal && report.shard.state === ShardState.STORAGE_FULL,
   );
 }

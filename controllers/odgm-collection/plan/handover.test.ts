@@ -1,4 +1,4 @@
-// When a replica of Mst is let go of, from what its members say.
+// The members' reports decide when a retiring Mst replica is released.
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 
@@ -28,7 +28,7 @@ const committed = create(CollectionSpecSchema, {
 
 type Says = Partial<Pick<ShardStatus, "retired" | "inherited">>;
 
-/** A member that serves partition 0 and says this of it. */
+/** A member that serves partition 0 and reports this status for it. */
 function member(ordinal: number, says: Says, generation = GENERATION): MemberSeen {
   const shard = { partition: 0, state: ShardState.READY, ...says };
   const store = { ordinal, incarnation: `i${ordinal}`, storeState: StoreState.READY };
@@ -41,31 +41,31 @@ function member(ordinal: number, says: Says, generation = GENERATION): MemberSee
 const has = { inherited: ["i2"] };
 const away: MemberSeen = { kind: "unreachable", message: "no route" };
 
-describe("a replica that is to go", () => {
+describe("a retiring replica", () => {
   it.each<[string, readonly MemberSeen[], string]>([
     ["leaves", [member(0, has), member(1, has), member(2, { retired: true })], "leaves"],
     [
-      "waits for everybody who stays",
+      "waits for every remaining replica",
       [member(0, has), member(1, {}), member(2, { retired: true })],
       "hands over to member 1",
     ],
     [
-      "waits for one that is away",
+      "waits for a remaining replica that is unreachable",
       [member(0, has), away, member(2, { retired: true })],
       "hands over to member 1",
     ],
     [
-      "waits until its events are handed out",
+      "waits until its events are delivered",
       [member(0, has), member(1, has), member(2, {})],
       "has events to hand out",
     ],
     [
-      "is not given up for being away",
+      "is not dropped while it is unreachable",
       [member(0, has), member(1, has), away],
       "has not handed it over and does not answer: no route",
     ],
   ])("%s", (name, seen, says) => {
-    // Of all that was observed only the members are looked at.
+    // The functions under test read only the members.
     const observed = { members: new Map(seen.entries()) } as unknown as Observed;
     const groups = groupsSeen(observed, committed, 1);
     expect(groups[0]).toMatchObject({ settled: false, message: `member 2 ${says}` });
@@ -73,7 +73,7 @@ describe("a replica that is to go", () => {
     expect(over.get(0)).toEqual(new Set(name === "leaves" ? [3n] : []));
   });
 
-  it("is not judged by what was said of an older generation", () => {
+  it("is not released on reports from an older generation", () => {
     const seen = [member(0, has), member(1, has, GENERATION - 1n), member(2, { retired: true })];
     const observed = { members: new Map(seen.entries()) } as unknown as Observed;
     const seenNow = handoversSeen(observed, committed, groupsSeen(observed, committed, 1));

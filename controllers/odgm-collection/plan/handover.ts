@@ -33,7 +33,7 @@ export function handoversSeen(
     const ids = committed.members.filter(({ incarnation }) => names.includes(incarnation));
     return [partition, new Set(ids.map(({ id }) => id))] as const;
   });
-  const isTold = isToldToAll(observed, committed);
+  const isTold = isAppliedEverywhere(observed, committed);
   const over = committed.partitions.map((entry) => {
     const { partition, retiring } = entry;
     const shardOf = (id: bigint): ShardStatus | undefined =>
@@ -66,7 +66,10 @@ function shardAt(
 /**
  * True if every reachable member has the committed generation, and so uses no outdated placement.
  */
-function isToldToAll({ members }: Pick<Observed, "members">, committed: CollectionSpec): boolean {
+function isAppliedEverywhere(
+  { members }: Pick<Observed, "members">,
+  committed: CollectionSpec,
+): boolean {
   return committed.members.every(({ ordinal, incarnation }) => {
     const seen = members.get(ordinal);
     if (seen?.kind !== "known" || seen.status.incarnation !== incarnation) return true;

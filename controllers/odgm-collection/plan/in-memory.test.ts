@@ -12,7 +12,7 @@ import { plan } from "./plan.ts";
 const now = new Date("2030-01-01T00:00:00Z");
 const NODES = 3;
 
-/** Three members whose stores `i0` to `i2` are on record; `change` says what is seen of some. */
+/** Three members whose stores `i0` to `i2` are recorded; `change` overrides the state of some. */
 function observed(
   change: Readonly<Record<number, Partial<MemberStatus> | ObservedPod | undefined>>,
   spec: Partial<OdgmCollectionSpec> = {},
@@ -100,14 +100,14 @@ describe("a store in memory", () => {
     expect(wentWithItsPod(seen, record, store)).toBe(isGone);
   });
 
-  it("is gone once another one is on record there, whatever that one says", () => {
+  it("is gone once another store is recorded at its ordinal, regardless of the member's report", () => {
     const members = new Map([[1, { kind: "formatted", incarnation: "i9" } as const]]);
     expect(wentWithItsPod(observed({}), { ...record, members }, store)).toBe(true);
   });
 });
 
 describe("a collection in memory", () => {
-  it("formats an empty store anew, once that is on record, and says why", () => {
+  it("formats an empty store again once the intent is recorded, and explains why", () => {
     const seen = observed({ 1: EMPTY });
     const begun = plan(seen, now);
     expect(begun.troubles).toEqual([]);
@@ -121,14 +121,14 @@ describe("a collection in memory", () => {
   it.each<readonly [string, Partial<MemberStatus>]>([
     ["refused", { storeState: StoreState.REFUSED }],
     ["of another identity", { identity: "else" }],
-  ])("makes the pod of a store anew that is %s", (_name, status) => {
+  ])("restarts the pod of a store that is %s", (_name, status) => {
     const { calls, troubles } = plan(observed({ 1: status }), now);
     expect(calls).toContainEqual({ kind: "restart-pod", name: "page-1", uid: "page-1" });
     expect(troubles).toEqual([]);
     expect(plan(observed({ 1: status }, VOLUME), now).troubles).toHaveLength(1);
   });
 
-  it("keeps a store of which a record out of a backup knows nothing", () => {
+  it("keeps a store that is missing from a record restored from a backup", () => {
     const { identity, calls } = plan(observed({ 1: { incarnation: "i9" } }), now);
     expect(identity?.members.get(1)).toEqual({ kind: "formatted", incarnation: "i9" });
     expect(calls.map(({ kind }) => kind)).not.toContain("restart-pod");
@@ -139,7 +139,7 @@ describe("a collection in memory", () => {
     expect(first().members).toHaveLength(NODES);
   });
 
-  it("lets its meta group go on without who has no pod, but not without who is silent", () => {
+  it("restores its meta group without a member that has no pod, but waits for a silent one", () => {
     const generation = first().generation;
     const lost = { 0: {}, 1: { generation } };
     const calls = (seen: Observed) => plan(seen, now).calls.map(({ kind }) => kind);
@@ -148,7 +148,7 @@ describe("a collection in memory", () => {
     expect(calls(observed({ ...lost, 2: undefined }, VOLUME))).toEqual([]);
   });
 
-  it("is refused under a name that has kept claims: their record would be lost", () => {
+  it("is refused under a name with retained claims, whose record would be overwritten", () => {
     const claim = { name: "data-page-0", uid: "c", ordinal: 0, size: "1Gi", deleting: false };
     const refusal = (deleting: boolean) =>
       plan({ ...observed({}), claims: [{ ...claim, deleting }] }, now).refusal;

@@ -185,12 +185,12 @@ function leavingProgress(
   const ids = idsOf(committed, first);
   const count = committed.partitions.filter((entry) => isHeldBy(entry, ids)).length;
   const what = count === 0 ? "its last replicas are being removed" : `it holds ${count} partitions`;
-  const message = `member ${first} is being removed: ${what}${wayOut(observed, meta, first)}`;
+  const message = `member ${first} is being removed: ${what}${lossAdvice(observed, meta, first)}`;
   return { reason: REASONS.Draining, message };
 }
 
 /** An Mst replica may hold the only copy of its last writes: only an administrator can drop it. */
-function wayOut(observed: Observed, { committed }: MetaSeen, ordinal: number): string {
+function lossAdvice(observed: Observed, { committed }: MetaSeen, ordinal: number): string {
   const member = committed?.members.find((one) => one.ordinal === ordinal);
   const seen = observed.members.get(ordinal);
   const isThere = seen?.kind === "known" && seen.status.incarnation === member?.incarnation;

@@ -19,7 +19,7 @@ const WITH_CODE = { defaultObjectIds: "Exact" } as const;
 const EXACT = { resolvedClass: { objectIds: "Exact" } } as const;
 const FOLDED = { resolvedClass: { objectIds: "Folded" } } as const;
 
-/** One member that does at once what the plan asks for. */
+/** One member that executes the calls of the plan at once. */
 class World {
   spec: Partial<OdgmCollectionSpec>;
   annotations: Record<string, string> = {};

@@ -58,7 +58,7 @@ function generation(placed: readonly PlacedPartition[], change: Partial<Placemen
   });
 }
 
-/** Places, then places again with that as the current generation and what has changed. */
+/** Places once, then again with the result as the current generation and with the given changes. */
 function after(first: Partial<PlacementInput>, change: Partial<PlacementInput>) {
   const current = generation(placePartitions(input(first)), first);
   return placePartitions(input({ ...first, current, ...change }));
@@ -71,7 +71,7 @@ const leads = (placed: readonly PlacedPartition[], of: readonly CollectionMember
   of.map(({ id }) => placed.filter((entry) => entry.members[0] === id).length);
 
 describe("partitions of Raft", () => {
-  it("begin with their founders, and each member leads as many", () => {
+  it("begin with their founders, and every member leads the same number", () => {
     const placed = placePartitions(input());
     expect(placed.map(({ founders }) => founders)).toEqual(
       Array.from({ length: 3 }, () => ["i0", "i1", "i2"]),
@@ -83,7 +83,7 @@ describe("partitions of Raft", () => {
     expect(idsOf(after({}, {}))).toEqual(idsOf(placePartitions(input())));
   });
 
-  it("spread over members that are added, only while all is well", () => {
+  it("spread to added members, but only while the collection is healthy", () => {
     const grown = { members: members(6), partitions: 4 };
     const placed = after({ partitions: 4 }, grown);
     const spread = counts(placed, grown.members);
@@ -94,20 +94,20 @@ describe("partitions of Raft", () => {
     expect(counts(ill, grown.members)).toEqual([4, 4, 4, 0, 0, 0]);
   });
 
-  it("leave members that shall go, for those that stay", () => {
+  it("move from leaving members to those that stay", () => {
     const placed = after({ members: members(5), partitions: 5 }, { leaving: new Set([3, 4]) });
     expect(counts(placed, members(5)).slice(3)).toEqual([0, 0]);
     expect(placed.every((entry) => new Set(entry.members).size === 3)).toBe(true);
   });
 
-  it("are not changed again before the last change is reached", () => {
+  it("are not changed again until the previous change is complete", () => {
     const five = { members: members(5), partitions: 5 };
     const before = placePartitions(input(five));
     const placed = after(five, { leaving: new Set([4]), settled: new Set() });
     expect(idsOf(placed)).toEqual(idsOf(before));
   });
 
-  it("move at most so many at a time", () => {
+  it("move only in limited numbers at a time", () => {
     const wide = { members: members(4), partitions: 20, replicas: 3 };
     const before = placePartitions(input(wide));
     const placed = after(wide, { leaving: new Set([3]) });
@@ -118,7 +118,7 @@ describe("partitions of Raft", () => {
     expect(moved).toHaveLength(MOVING_MAX);
   });
 
-  it("lose and gain replicas, and the one that leads stays", () => {
+  it("lose and gain replicas, but keep their primary", () => {
     const fewer = after({}, { replicas: 1 });
     expect(idsOf(fewer).map((ids) => ids.length)).toEqual([1, 1, 1]);
     expect(leads(fewer, members(3))).toEqual([1, 1, 1]);
@@ -126,7 +126,7 @@ describe("partitions of Raft", () => {
     expect(idsOf(more).map((ids) => ids.length)).toEqual([5, 5, 5]);
   });
 
-  it("of a lost store go to the one that came after it, and keep their founders", () => {
+  it("move from a lost store to its replacement, and keep their founders", () => {
     const replaced = members(3).map((member) =>
       member.ordinal === 1 ? { ...member, id: 9n, incarnation: "new" } : member,
     );
@@ -163,7 +163,8 @@ describe("partitions of Raft", () => {
         const spread = counts(placed, stay);
         const isWhole = placed.every((entry) => new Set(entry.members).size === 3);
         const isGone = counts(placed, all).every((count, at) => count === 0 || at < nodes);
-        // Moves of leavers spread by load; what is left over is evened out once they are gone.
+        // Replicas of leaving members move by load; any imbalance is evened out after they are
+        // gone.
         return isWhole && isGone && spread.reduce((sum, count) => sum + count) === 3 * partitions;
       }),
       { numRuns: 60 },

@@ -93,7 +93,7 @@ export function placePartitions(input: PlacementInput): readonly PlacedPartition
     owners.push([...(had ?? [])]);
   }
   for (const [partition, ids] of owners.entries()) {
-    if (!kept.has(partition)) found(work, partition, ids);
+    if (!kept.has(partition)) placeNew(work, partition, ids);
     else if (settled.has(partition) && moving < MOVING_MAX && reshape(work, partition, ids))
       moving += 1;
   }
@@ -101,7 +101,7 @@ export function placePartitions(input: PlacementInput): readonly PlacedPartition
     if (moving === 0 && input.isWell && leaving.size === 0) spread(work, owners);
     balancePrimaries(work, owners, (partition) => !kept.has(partition) || settled.has(partition));
   }
-  return owners.map((ids, partition) => foundation(work, partition, ids));
+  return owners.map((ids, partition) => partitionEntry(work, partition, ids));
 }
 
 /** Maps the id of each current member to the id of the next member with the same ordinal. */
@@ -140,7 +140,7 @@ function reshape(work: Work, partition: number, owners: bigint[]): boolean {
     return owners.join() !== before;
   }
   if (work.shardType === "Mst") {
-    letGo(work, partition, owners);
+    reshapeMst(work, partition, owners);
     return owners.join() !== before;
   }
   if (work.shardType === "Raft") {
@@ -168,7 +168,7 @@ function reshape(work: Work, partition: number, owners: bigint[]): boolean {
  * on leaving members begin to hand over. No handover begins while slots move, because the other end
  * of a move gets data from every replica.
  */
-function letGo(work: Work, partition: number, owners: bigint[]): void {
+function reshapeMst(work: Work, partition: number, owners: bigint[]): void {
   const { replicas } = work;
   const staying = new Set(work.stay.map(({ id }) => id));
   const rest = owners.filter((id) => staying.has(id));
@@ -203,7 +203,7 @@ function mayHandOver(
 }
 
 /** Gives a new partition its members. */
-function found(work: Work, partition: number, owners: bigint[]): void {
+function placeNew(work: Work, partition: number, owners: bigint[]): void {
   if (work.sites === undefined) return fill(work, owners);
   const { ids } = membersInSites(work, work.sites, partition, owners);
   replace(work, owners, ids.slice(0, work.replicas));
@@ -291,7 +291,7 @@ function leadsOf(leads: ReadonlyMap<bigint, number>, id: bigint): number {
 /**
  * Builds a partition's entry with its founders. A Raft group that lost all stores is founded anew.
  */
-function foundation(work: Work, partition: number, ids: readonly bigint[]): PlacedPartition {
+function partitionEntry(work: Work, partition: number, ids: readonly bigint[]): PlacedPartition {
   const { current, members, shardType } = work;
   const before = current?.partitions.find((entry) => entry.partition === partition);
   const isThere = before?.members.some((id) => members.some((member) => member.id === id));

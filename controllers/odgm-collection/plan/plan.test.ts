@@ -160,7 +160,7 @@ describe("bring-up", () => {
     expect(result.identity?.members.get(1)).toEqual({ kind: "intent" });
   });
 
-  it("records what the store answered, then proposes once and applies to all", () => {
+  it("records the incarnation of the store, then proposes once and applies to all", () => {
     const members = new Map([
       [0, ready(0)],
       [1, ready(1)],
@@ -187,7 +187,7 @@ describe("bring-up", () => {
     expect(result.wakeAtMs).toBe(certificate.renewAtMs);
   });
 
-  it("proposes nothing while the voter is away, whatever the others say", () => {
+  it("proposes nothing while the voter is unreachable, regardless of the other members", () => {
     const members = new Map<number, MemberSeen>([
       [0, { kind: "unreachable", message: "no route" }],
       [1, ready(1)],
@@ -195,7 +195,7 @@ describe("bring-up", () => {
     expect(plan(observed({ members, identity: record("i0", "i1") }), now).calls).toEqual([]);
   });
 
-  it("proposes nothing to a voter that has committed what it does not tell", () => {
+  it("proposes nothing to a voter that does not report its committed generation", () => {
     const members = new Map([
       [0, ready(0, { metaGeneration: 7n })],
       [1, ready(1)],
@@ -204,8 +204,8 @@ describe("bring-up", () => {
   });
 });
 
-describe("data is never taken for something else", () => {
-  it("does not format an empty store that held data, and names the way out", () => {
+describe("the identity of stores", () => {
+  it("prevents formatting an empty store that held data, and the message names the remedy", () => {
     const members = new Map([[0, EMPTY]]);
     const result = plan(observed({ members, identity: record("i0", "i1") }), now);
     expect(kinds(result)).not.toContain("format");
@@ -213,7 +213,7 @@ describe("data is never taken for something else", () => {
     expect(result.troubles[0]?.message).toContain(`${ACCEPT_DATA_LOSS}=i0`);
   });
 
-  it("starts it empty only if that very loss was accepted", () => {
+  it("lets such a store start empty only if the loss of its incarnation was accepted", () => {
     const members = new Map([[0, EMPTY]]);
     const identity = record("i0", "i1");
     const other = plan(observed({ members, identity }, { [ACCEPT_DATA_LOSS]: "i9" }), now);
@@ -226,7 +226,7 @@ describe("data is never taken for something else", () => {
     ["another identity", { identity: "else" }],
     ["another incarnation", { incarnation: "i7" }],
     ["a foreign store", { storeState: StoreState.FOREIGN, storeMessage: "of shop.Order" }],
-  ])("reports %s as WrongDisk", (_name, status) => {
+  ])("makes the plan report %s as WrongDisk", (_name, status) => {
     const members = new Map([[0, ready(0, status)]]);
     const result = plan(observed({ members, identity: record("i0", "i1") }), now);
     expect(result.troubles).toMatchObject([{ ordinal: 0, reason: "WrongDisk" }]);
@@ -234,13 +234,13 @@ describe("data is never taken for something else", () => {
 
   const claim = { name: "data-cart-0", uid: "u0", ordinal: 0, size: "1Gi", deleting: false };
 
-  it("refuses claims without an identity record", () => {
+  it("is required: claims without an identity record are refused", () => {
     const result = plan(observed({ claims: [claim] }), now);
     expect(result.refusal?.reason).toBe("IdentityLost");
     expect(result.refusal?.message).toContain(ADOPT_IDENTITY);
   });
 
-  it("rebuilds a lost record only from a store, and writes nothing before one answers", () => {
+  it("is rebuilt only from a store, and nothing is written before one answers", () => {
     const adopt = { [ADOPT_IDENTITY]: "true" };
     const waiting = plan(observed({ claims: [claim] }, adopt), now);
     expect(waiting.identity).toBeUndefined();
@@ -251,7 +251,7 @@ describe("data is never taken for something else", () => {
     expect(found.identity?.members.get(0)).toEqual({ kind: "formatted", incarnation: "i0" });
   });
 
-  it("says so when record and all formatted stores are gone, and begins anew if that is accepted", () => {
+  it("is reported as lost with the record and all stores, and starts anew if that is accepted", () => {
     const members = new Map([[0, EMPTY]]);
     const lost = plan(observed({ claims: [claim], members }, { [ADOPT_IDENTITY]: "true" }), now);
     expect(lost.refusal?.reason).toBe("IdentityLost");
@@ -274,14 +274,14 @@ describe("data is never taken for something else", () => {
     const adopted = (members: ReadonlyMap<number, MemberSeen>, how = "true") =>
       plan(observed({ claims, members, set: { replicas: 4 } }, { [ADOPT_IDENTITY]: how }), now);
 
-    it("is rebuilt once these stores have been asked, which takes their pods", () => {
+    it("is rebuilt once those stores have answered, for which they get pods", () => {
       const some = adopted(new Map([[0, ready(0)]]));
       expect([some.nodes, some.identity]).toEqual([4, undefined]);
       expect(some.progress?.message).toContain("2 of 4 have not responded");
       expect(some.progress?.message).toContain("data-cart-2");
     });
 
-    it("is not rebuilt from stores of somebody else", () => {
+    it("is not rebuilt from the stores of another collection", () => {
       const foreign = ready(0, { storeState: StoreState.FOREIGN });
       const members = new Map([0, 1, 2, 3].map((ordinal) => [ordinal, foreign]));
       const { identity, progress } = adopted(members);
@@ -289,7 +289,7 @@ describe("data is never taken for something else", () => {
       expect(progress?.message).toContain("bring the right volumes back");
     });
 
-    it("names who holds data there: they go like any other member", () => {
+    it("lists the members that hold data there, which are then removed like any other", () => {
       const members = new Map([0, 1, 2, 3].map((ordinal) => [ordinal, ready(ordinal)]));
       members.set(2, EMPTY);
       const { identity, nodes } = adopted(members);
@@ -297,7 +297,7 @@ describe("data is never taken for something else", () => {
       expect([...(identity?.members.keys() ?? [])].sort()).toEqual([0, 1, 3]);
     });
 
-    it("begins anew where all of them are empty, and their pods go", () => {
+    it("starts anew if all stores are empty, and the extra pods are removed", () => {
       const members = new Map([0, 1, 2, 3].map((ordinal) => [ordinal, EMPTY]));
       expect(adopted(members).refusal?.message).toContain(`${ADOPT_IDENTITY}=empty`);
       const anew = adopted(members, "empty");
@@ -305,17 +305,20 @@ describe("data is never taken for something else", () => {
     });
   });
 
-  it.each(["fast", "10", "5000"])("takes mst_sync_interval %s only as milliseconds", (value) => {
-    const base = observed({ identity: record() });
-    const options = [
-      { name: "cas", value: "Local" },
-      { name: "mst_sync_interval", value },
-    ];
-    const spec = { ...base.collection.spec, options };
-    const { refusal } = plan({ ...base, collection: { ...base.collection, spec } }, now);
-    const path = value === "5000" ? undefined : "spec.options[1].value";
-    expect([refusal?.path, refusal?.reason]).toEqual([path, path && "Invalid"]);
-  });
+  it.each(["fast", "10", "5000"])(
+    "validates mst_sync_interval %s as a number of milliseconds",
+    (value) => {
+      const base = observed({ identity: record() });
+      const options = [
+        { name: "cas", value: "Local" },
+        { name: "mst_sync_interval", value },
+      ];
+      const spec = { ...base.collection.spec, options };
+      const { refusal } = plan({ ...base, collection: { ...base.collection, spec } }, now);
+      const path = value === "5000" ? undefined : "spec.options[1].value";
+      expect([refusal?.path, refusal?.reason]).toEqual([path, path && "Invalid"]);
+    },
+  );
 
   it("refuses data of another collection under the same name", () => {
     const identity = { ...record("i0"), collection: "shop.Order" };
@@ -346,7 +349,7 @@ describe("volumes", () => {
     expect(again.calls).toEqual([]);
   });
 
-  it("go back to what they were under Delete, and only if we had changed them", () => {
+  it("get their original policy back under Delete, but only if the operator changed it", () => {
     const base = observed({ identity: record() });
     const collection = {
       ...base.collection,
@@ -363,7 +366,7 @@ describe("restarts", () => {
   const set = { replicas: 2, updateRevision: "r2" };
   const identity = record();
 
-  it("are looked at again: the server may not have decided about the pod", () => {
+  it("are polled, because the deletion of a pod may fail without an event", () => {
     const renewal = { ...certificate, renewAtMs: now.getTime() + 60_000 };
     const both = { ...served({ set, pods: [pod(0), pod(1)] }), certificate: renewal };
     expect(plan(both, now).wakeAtMs).toBe(now.getTime() + 5_000);
@@ -382,7 +385,7 @@ describe("restarts", () => {
     expect(plan(served({ set, pods: [pod(0)] }), now).calls).toEqual([]);
   });
 
-  it("stop at a pod of the new revision whose member says nothing", () => {
+  it("stop at a pod of the new revision whose member does not answer", () => {
     const pods = [pod(0), pod(1, { revision: "r2" })];
     const base = served({ set, pods });
     expect(plan(base, now).calls).toEqual([{ kind: "restart-pod", name: "cart-0", uid: "p0" }]);
@@ -390,7 +393,7 @@ describe("restarts", () => {
     expect(plan({ ...base, members }, now).calls).toEqual([]);
   });
 
-  it("are not for pods that go anyway, because the collection rests", () => {
+  it("skip the pods of a collection that is scaled to zero", () => {
     const both = served({ set: { replicas: 0, updateRevision: "r2" }, pods: [pod(0), pod(1)] });
     expect(plan(withSpec(both, { nodes: 0 }), now).calls).toEqual([]);
   });
@@ -401,7 +404,7 @@ describe("restarts", () => {
     expect(result.calls).toEqual([{ kind: "restart-pod", name: "cart-0", uid: "p0" }]);
   });
 
-  it("take a member in trouble at once: a newer program may be its cure", () => {
+  it("take a member with a faulty store at once, because the update may fix it", () => {
     const pods = [pod(0), pod(1)];
     const members = new Map([[0, ready(0, { identity: "" })]]);
     const result = plan(observed({ set, pods, members, identity: record("i0", "i1") }), now);
@@ -409,7 +412,7 @@ describe("restarts", () => {
     expect(result.calls).toEqual([{ kind: "restart-pod", name: "cart-0", uid: "p0" }]);
   });
 
-  it("wait for a pod that is going", () => {
+  it("wait for a pod that is terminating", () => {
     const pods = [pod(0, { ready: false }), pod(1, { deleting: true })];
     expect(plan(observed({ set, identity, pods }), now).calls).toEqual([]);
   });
@@ -419,7 +422,7 @@ describe("nodes", () => {
   const set = { replicas: 2, updateRevision: "r1" };
   const pods = [pod(0), pod(1)];
 
-  it("0: rests; keeps the record, asks nobody and proposes nothing", () => {
+  it("set to 0: keeps the record, and makes no calls or proposals", () => {
     const routes = [{ name: "add", disabled: true }];
     const result = plan(withSpec(served({ set, pods }), { nodes: 0, routes }), now);
     expect(result).toMatchObject({ nodes: 0, calls: [], troubles: [] });
@@ -428,13 +431,13 @@ describe("nodes", () => {
     expect(result.identity).toEqual(record("i0", "i1"));
   });
 
-  it("0 at its first day: needs nobody either", () => {
+  it("set to 0 from the start: creates the record without any member", () => {
     const result = plan(withSpec(observed(), { nodes: 0 }), now);
     expect(result).toMatchObject({ nodes: 0, calls: [], identity: { identity: "c-uid" } });
     expect(result.progress).toBeUndefined();
   });
 
-  it("up again: serves by the generation that it had", () => {
+  it("raised from 0: serves the previous generation", () => {
     const asleep = served({ set: { replicas: 0 }, pods: [], members: new Map() });
     const waking = plan(asleep, now);
     expect(waking).toMatchObject({ nodes: 2, calls: [] });
@@ -443,14 +446,14 @@ describe("nodes", () => {
     expect(awake).toMatchObject({ nodes: 2, calls: [] });
   });
 
-  it("below an owner: refused at spec.nodes, with the least that is allowed", () => {
+  it("lowered below a partition's owner: refused at spec.nodes, naming the minimum", () => {
     const result = plan(withSpec(served({ set, pods }), { nodes: 1 }), now);
     expect(result.refusal).toMatchObject({ reason: "Unsupported", path: "spec.nodes" });
     expect(result.refusal?.message).toContain("at least 2");
     expect(result.calls).toEqual([]);
   });
 
-  it("lower while the voter is silent: the pods stay until it has spoken", () => {
+  it("lowered while the voter is silent: the pods stay until it answers", () => {
     const members = new Map<number, MemberSeen>([
       [0, { kind: "connecting" }],
       [1, ready(1, { generation: 1n })],
@@ -459,7 +462,7 @@ describe("nodes", () => {
     expect(result).toMatchObject({ nodes: 2, calls: [], progress: { reason: "WaitingForPods" } });
   });
 
-  it("lower by a member that holds nothing: recorded first, then its pod, then its claim", () => {
+  it("lowered by an empty member: records it first, then deletes its pod, then its claim", () => {
     const stored = record("i0", "i1", "i2");
     const claims = [{ name: "data-cart-2", uid: "u2", ordinal: 2, size: "1Gi", deleting: false }];
     const grown = withSpec(
@@ -480,7 +483,7 @@ describe("nodes", () => {
     expect(clean.calls).toEqual([]);
   });
 
-  it("up again before its claim went: the same store is a member once more", () => {
+  it("raised again before the claim is deleted: the same store becomes a member again", () => {
     const stored = record("i0", "i1");
     const members = new Map([...stored.members, [2, { kind: "evacuated" as const }] as const]);
     const base = served({ set: { replicas: 2 }, pods });
@@ -491,7 +494,7 @@ describe("nodes", () => {
     expect(result.identity?.members.get(2)).toEqual({ kind: "formatted", incarnation: "i2" });
   });
 
-  it("woken with fewer than may hold data: refused before a pod comes up", () => {
+  it("raised from 0 to fewer than may hold data: refused before any pod starts", () => {
     const asleep = served({ set: { replicas: 0 }, pods: [], members: new Map() });
     const result = plan(withSpec(asleep, { nodes: 1 }), now);
     expect(result.refusal).toMatchObject({ reason: "Unsupported", path: "spec.nodes" });

@@ -1,4 +1,4 @@
-// What the plan does about a collection of Raft groups, from what their members report.
+// The plan for a collection of Raft groups, given the reports of their members.
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 
@@ -20,7 +20,7 @@ import { plan } from "./plan.ts";
 const now = new Date("2030-01-01T00:00:00Z");
 const PARTITIONS = 2;
 
-/** What the members shall say; everything else follows from the generation. */
+/** The reports of the members. All other state follows from the generation. */
 interface Story {
   readonly nodes?: number;
   readonly replicas?: number;
@@ -205,7 +205,7 @@ function conditionOf(story: Story, type: string) {
   return { text: `${found?.status} ${found?.reason}`, message: found?.message ?? "", fields };
 }
 
-describe("a collection of Raft groups that is well", () => {
+describe("a healthy collection of Raft groups", () => {
   const story: Story = { committed: first() };
 
   it("has three voters in its meta group and founders in every partition", () => {
@@ -217,13 +217,13 @@ describe("a collection of Raft groups that is well", () => {
     expect(first(5).metaVoters).toHaveLength(5);
   });
 
-  it("is left alone, and a pod may be taken away", () => {
+  it("needs no calls, and allows the eviction of a pod", () => {
     const result = planOf(story);
     expect(result).toMatchObject({ calls: [], troubles: [], mayLoseOne: true, nodes: 3 });
     expect(result.progress).toBeUndefined();
   });
 
-  it("says so", () => {
+  it("reports its health in the status", () => {
     expect(conditionOf(story, "DataReady").text).toBe("True Available");
     expect(conditionOf(story, "FullyReplicated").text).toBe("True Available");
     expect(conditionOf(story, "Rebalancing").text).toBe("False Succeeded");
@@ -239,14 +239,14 @@ describe("a collection of Raft groups that is well", () => {
     expect(fields).not.toHaveProperty("lagEntries");
   });
 
-  it("asks the leader of the meta group, whoever that is", () => {
+  it("sends proposals to the current leader of the meta group", () => {
     const routes = { ...story, leader: 1, replicas: 1 };
     expect(kinds(planOf(routes))[0]).toBe("propose 1");
   });
 });
 
-describe("a collection of Raft groups that is not well", () => {
-  it("lets nobody take a pod away while a member is away, and says which", () => {
+describe("an unhealthy collection of Raft groups", () => {
+  it("allows no eviction while a member is unreachable, and names that member", () => {
     const story: Story = { committed: first(), away: [2] };
     expect(planOf(story)).toMatchObject({ mayLoseOne: false, calls: [] });
     expect(conditionOf(story, "DataReady").text).toBe("True Available");
@@ -256,7 +256,7 @@ describe("a collection of Raft groups that is not well", () => {
     expect(degraded.fields.partitions).toMatchObject({ serving: 2, degraded: 2 });
   });
 
-  it("tells how far behind a replica is", () => {
+  it("reports how far a replica lags", () => {
     const { fields, message } = conditionOf({ committed: first(), behind: [2] }, "FullyReplicated");
     expect(fields.lagEntries).toBe(7);
     expect(message).toContain("member 2 is 7 entries behind");
@@ -268,19 +268,19 @@ describe("a collection of Raft groups that is not well", () => {
     expect(conditionOf(story, "DataReady").message).toContain("it has no leader");
   });
 
-  it("takes data as long as its leaders say so, and tells whose disk is full", () => {
+  it("accepts data as long as its leaders do, and names the member whose disk is full", () => {
     const one: Story = { committed: first(), full: [0], leader: 1 };
     expect(conditionOf(one, "DataReady").text).toBe("True Available");
     const degraded = conditionOf(one, "FullyReplicated");
     expect(degraded.text).toBe("False StorageFull");
     expect(degraded.message).toMatch(/have a replica without room; the disk of member 0 is full/);
-    // What the leader says is not about its own disk.
+    // The leader's STORAGE_FULL describes the partition, not its own disk.
     const refused = conditionOf({ ...one, full: [0, 1] }, "DataReady");
     expect(refused.text).toBe("False StorageFull");
     expect(refused.message).toMatch(/2 take no new data: the disk of member 0 is full$/);
     const alone = conditionOf({ ...one, full: [1] }, "DataReady");
     expect(alone.message).toMatch(/2 take no new data: the disk of member 1 is full$/);
-    // Nor is it hidden by what else goes on.
+    // A reconfiguration does not hide the full disk.
     const moving = conditionOf({ ...one, full: [0, 1], voters: ["i0", "i1", "i2"] }, "DataReady");
     expect(moving.message).toMatch(/2 take no new data: the disk of member 0 is full$/);
   });
@@ -292,7 +292,7 @@ describe("a collection of Raft groups that is not well", () => {
 });
 
 describe("a lost store", () => {
-  it("is replaced while every group lives without it: forgotten, formatted, made a member", () => {
+  it("is replaced if every group survives without it: unrecorded, formatted, then admitted", () => {
     const committed = first();
     const lost: Story = { committed, empty: [1], leader: 0 };
     const forgets = planOf(lost);
@@ -311,8 +311,8 @@ describe("a lost store", () => {
   it.each([
     ["a majority would be gone", { empty: [1], away: [2], leader: 0 }],
     ["the others have not caught up", { empty: [1], behind: [2], leader: 0 }],
-    ["nobody leads", { empty: [1], isLeaderless: true }],
-  ])("is kept for a person if %s", (_name, story: Story) => {
+    ["no group has a leader", { empty: [1], isLeaderless: true }],
+  ])("is left for a user to resolve if %s", (_name, story: Story) => {
     const result = planOf({ committed: first(), ...story });
     expect(result.troubles).toMatchObject([{ ordinal: 1, reason: "EmptyDisk" }]);
     expect(result.identity?.members.get(1)).toEqual({ kind: "formatted", incarnation: "i1" });
@@ -357,7 +357,7 @@ describe("nodes of Raft", () => {
     expect(kinds(planOf(down))).toContain("delete-claim");
   });
 
-  it("give their volume back what it was before the claim goes", () => {
+  it("restore the reclaim policy of their volume before the claim is deleted", () => {
     const volume = { name: "pv-4", reclaimPolicy: "Retain", originalReclaimPolicy: "Delete" };
     const claim = { name: "data-4", uid: "u4", ordinal: 4, size: "1Gi", deleting: false, volume };
     const marked: MemberRecord = { kind: "evacuated" };
@@ -367,18 +367,18 @@ describe("nodes of Raft", () => {
     expect(kinds(planOf(down))).not.toContain("delete-claim");
   });
 
-  it("woken with fewer than there are all come up first, so that they can leave", () => {
+  it("all start when raised from 0 to fewer than before, so that the extra ones can leave", () => {
     const result = planOf({ nodes: 3, stores: [], record: stores, set: { replicas: 0 } });
     expect(result).toMatchObject({ nodes: 5 });
     expect(result.refusal).toBeUndefined();
   });
 });
 
-describe("another image", () => {
+describe("a new image", () => {
   const set = { replicas: 3, updateRevision: "r2" };
   const story: Story = { committed: first(), set, revision: "r1" };
 
-  it("makes the last member hand over what it leads before its pod restarts", () => {
+  it("makes the last member hand over its leaderships before its pod restarts", () => {
     const leading: Story = { ...story, leader: 2 };
     expect(kinds(planOf(leading))).toEqual(["resign 2"]);
     expect(planOf(leading).wakeAtMs).toBe(now.getTime() + 1000);

@@ -73,7 +73,7 @@ function owners(spec: CollectionSpec): readonly number[] {
   return found;
 }
 
-/** Every move reported over and over, until nothing is left to do. */
+/** Reports progress for every move, until no move is left. */
 function finish(spec: CollectionSpec): CollectionSpec {
   let current = spec;
   for (let turns = 0; turns < 500; turns += 1) {
@@ -84,7 +84,7 @@ function finish(spec: CollectionSpec): CollectionSpec {
   throw new Error("it never ends");
 }
 
-describe("slots of more partitions", () => {
+describe("slots of added partitions", () => {
   it("come in equal shares, from the end of each old partition", () => {
     const first = next(collection(2, 4), nothing);
     const plain = first.moves.map(({ from, to, slots }) => ({
@@ -98,12 +98,12 @@ describe("slots of more partitions", () => {
     expect(held(finish(first))).toEqual([1024, 1024, 1024, 1024]);
   });
 
-  it("go one step at a time, when it is due", () => {
+  it("move one step at a time, when the step is due", () => {
     const copying = next(collection(2, 4), nothing);
     const state = (spec: CollectionSpec) => [...new Set(spec.moves.map((move) => move.state))];
     expect(next(copying, told(copying, SlotMoveProgress.COPYING)).moves).toEqual(copying.moves);
     const copied = told(copying, SlotMoveProgress.COPIED);
-    // Somebody may still serve by a generation that knows nothing of the move.
+    // A member may still serve a generation that lacks the move.
     expect(next(copying, { ...copied, isKnownToAll: false }).moves).toEqual(copying.moves);
     const cutOver = next(copying, copied);
     expect(state(cutOver)).toEqual([SlotMoveState.CUT_OVER]);
@@ -118,12 +118,12 @@ describe("slots of more partitions", () => {
     expect(next(activated, told(activated, SlotMoveProgress.CLEANED)).moves).toEqual([]);
   });
 
-  it("wait until every partition is there and every member knows it", () => {
+  it("wait until every partition is placed and every member has the generation", () => {
     expect(next(collection(2, 4), nothing, false).moves).toEqual([]);
     expect(next(collection(2, 4), { ...nothing, isKnownToAll: false }).moves).toEqual([]);
   });
 
-  it("of Mst go on when the last replica says so, of the target and then of the source", () => {
+  it("of Mst advance with the slowest replica, first of the target and then of the source", () => {
     const members = [0, 1, 2].map((ordinal) => ({
       id: BigInt(ordinal + 1),
       ordinal,
@@ -143,7 +143,7 @@ describe("slots of more partitions", () => {
       });
     const id = base.moves[0]?.id ?? 0n;
     const { COPYING, COPIED, CLEANED } = SlotMoveProgress;
-    /** What each member says of the partitions that it has. */
+    /** The reports of each member on the partitions that it holds. */
     const seen = (state: SlotMoveState, words: readonly Record<number, SlotMoveProgress>[]) => {
       const told = words.map((word, ordinal): readonly [number, MemberSeen] => {
         const shards = Object.entries(word).map(([partition, progress]) => ({
@@ -163,12 +163,12 @@ describe("slots of more partitions", () => {
     expect(seen(activated, [{ 0: CLEANED }, { 0: CLEANED, 1: 4 }, { 1: 4 }])).toBe(CLEANED);
   });
 
-  it("do not move by themselves", () => {
+  it("do not move if no partition was added", () => {
     expect(next(collection(3, 3), nothing).moves).toEqual([]);
     expect(slotsLeft(collection(3, 3))).toBe(0);
   });
 
-  it("are counted", () => {
+  it("are counted while they have yet to move", () => {
     const spec = collection(2, 4);
     expect([slotsLeft(spec), slotsToMove(spec)]).toEqual([2048, 2048]);
     expect([isEmptyPartition(spec, 1), isEmptyPartition(spec, 2)]).toEqual([false, true]);
@@ -177,7 +177,7 @@ describe("slots of more partitions", () => {
     expect(isEmptyPartition(done, 2)).toBe(false);
   });
 
-  it("are spread evenly, moving no more than they must, at most a few at a time", () => {
+  it("are spread evenly with the fewest moves, of which only a few run at a time", () => {
     const sizes = fc.tuple(fc.integer({ min: 1, max: 12 }), fc.integer({ min: 1, max: 24 }));
     fc.assert(
       fc.property(sizes, ([first, more]) => {

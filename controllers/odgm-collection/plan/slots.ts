@@ -47,7 +47,8 @@ export function slotsSeen(
     }
   }
   if (committed.shardType === "Mst") {
-    for (const move of committed.moves) progress.set(move.id, leastOf(observed, committed, move));
+    for (const move of committed.moves)
+      progress.set(move.id, slowestProgress(observed, committed, move));
   }
   const isKnownToAll = committed.members.every(({ ordinal, incarnation }) => {
     const seen = observed.members.get(ordinal);
@@ -61,21 +62,21 @@ export function slotsSeen(
  * Mst partitions have no leader: the progress of a move is that of the target's slowest replica
  * and, once all have the data, that of the source replica that is slowest to clean up.
  */
-function leastOf(
+function slowestProgress(
   { members }: Pick<Observed, "members">,
   committed: CollectionSpec,
   { id, from, to, state }: SlotMove,
 ): number {
   const end = state === ACTIVATED ? from : to;
   const replicas = committed.partitions.find(({ partition }) => partition === end)?.members ?? [];
-  const words = replicas.map((replica) => {
+  const reported = replicas.map((replica) => {
     const member = committed.members.find((one) => one.id === replica);
     const seen = member === undefined ? undefined : members.get(member.ordinal);
     if (seen?.kind !== "known" || seen.status.incarnation !== member?.incarnation) return 0;
     const shard = seen.status.shards.find(({ partition }) => partition === end);
     return shard?.moves.find((move) => move.id === id)?.progress ?? 0;
   });
-  return Math.min(...words);
+  return Math.min(...reported);
 }
 
 /** Contiguous, near-equal slot ranges for `partitions` partitions, in order. */

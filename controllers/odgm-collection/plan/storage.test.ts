@@ -1,5 +1,5 @@
-// Claims that grow with spec.storage.size: asked for once, told until they have it, refused where
-// they cannot.
+// Claims grow with spec.storage.size: the expansion is requested once, reported until it is
+// complete, and refused if it is impossible.
 import { describe, expect, it } from "@jest/globals";
 
 import type { IdentityRecord, Observed, ObservedClaim } from "./observed.ts";
@@ -33,8 +33,8 @@ function wants(size: string, ...claims: readonly Partial<ObservedClaim>[]): Obse
   };
 }
 
-describe("a bigger storage.size", () => {
-  it("is asked of every claim that has less, in whatever unit it is written", () => {
+describe("a larger storage.size", () => {
+  it("is requested for every smaller claim, regardless of its unit", () => {
     const seen = wants("2048Mi", {}, { name: "data-cart-1", uid: "u1", size: "2Gi" });
     expect(sizeRefusal(seen)).toBeUndefined();
     expect(planGrowth(seen, record)).toEqual([
@@ -42,7 +42,7 @@ describe("a bigger storage.size", () => {
     ]);
   });
 
-  it("is told until the claim has it, with what the storage says", () => {
+  it("is reported as in progress until the claim has it, with the driver's message", () => {
     const asked = { size: "2Gi", resizing: "waits for the pod to start again" };
     const seen = wants("2Gi", asked, { ...asked, name: "data-cart-1" });
     expect(planGrowth(seen, record)).toEqual([]);
@@ -52,7 +52,7 @@ describe("a bigger storage.size", () => {
     expect(growthProgress(wants("2Gi", { size: "2Gi", capacity: "3Gi" }), record)).toBeUndefined();
   });
 
-  it("leaves alone what is not bound yet, what goes and what was evacuated", () => {
+  it("skips claims that are unbound, terminating or evacuated", () => {
     const { volume: _volume, ...unbound } = claim;
     const evacuated = new Map([[1, { kind: "evacuated" as const }]]);
     const seen = {
@@ -62,7 +62,7 @@ describe("a bigger storage.size", () => {
     expect(planGrowth({ ...seen, claims: [unbound] }, record)).toEqual([]);
   });
 
-  it("is refused with the mend where the StorageClass does not allow it", () => {
+  it("is refused, with the remedy, if the StorageClass does not allow expansion", () => {
     expect(sizeRefusal(wants("2Gi", { expandable: false }))).toEqual({
       reason: "Unsupported",
       path: "spec.storage.size",
@@ -75,7 +75,7 @@ describe("a bigger storage.size", () => {
     expect(sizeRefusal(seen)?.message).toMatch(/cannot grow: it has no StorageClass; set 1Gi$/);
   });
 
-  it("never shrinks a claim that was kept from before", () => {
+  it("never shrinks a retained claim", () => {
     expect(sizeRefusal(wants("1Gi", { size: "5Gi" }))?.message).toBe(
       "claim data-cart-0 has 5Gi and claims only grow; set at least 5Gi",
     );

@@ -179,11 +179,11 @@ export const MOVES_MUTANTS: readonly Mutant[] = [
     id: "one-replica-speaks-for-all",
     breaks: "slots are cut over although a replica of their new partition has not copied them",
     file: "controllers/odgm-collection/plan/slots.ts",
-    find: "  return Math.min(...words);",
-    replace: "  return Math.max(...words);",
+    find: "  return Math.min(...reported);",
+    replace: "  return Math.max(...reported);",
     killers: [
       testsOf("controllers/odgm-collection/plan/slots.test.ts")(
-        "slots of more partitions of Mst go on when the last replica says so, of the target and then of the source",
+        "slots of added partitions of Mst advance with the slowest replica, first of the target and then of the source",
       ),
     ],
   },

@@ -54,7 +54,7 @@ export const KIND_MUTANTS: readonly Mutant[] = [
     replace: "    accepted === undefined ||\n",
     killers: [
       inCollection(
-        "data is never taken for something else does not format an empty store that held data, and names the way out",
+        "the identity of stores prevents formatting an empty store that held data, and the message names the remedy",
       ),
     ],
   },
@@ -66,7 +66,7 @@ export const KIND_MUTANTS: readonly Mutant[] = [
     replace: "    accepted !== undefined ||\n",
     killers: [
       inCollection(
-        "data is never taken for something else starts it empty only if that very loss was accepted",
+        "the identity of stores lets such a store start empty only if the loss of its incarnation was accepted",
       ),
     ],
   },
@@ -79,7 +79,7 @@ export const KIND_MUTANTS: readonly Mutant[] = [
     killers: [
       inMemory("a store in memory that is of a pod that is about to end: gone is false"),
       inMemory(
-        "a collection in memory lets its meta group go on without who has no pod, but not without who is silent",
+        "a collection in memory restores its meta group without a member that has no pod, but waits for a silent one",
       ),
     ],
   },
@@ -90,7 +90,7 @@ export const KIND_MUTANTS: readonly Mutant[] = [
     find: "      if (status.identity !== record.identity) {\n",
     replace: '      if (status.identity === "") {\n',
     killers: [
-      inCollection("data is never taken for something else reports another identity as WrongDisk"),
+      inCollection("the identity of stores makes the plan report another identity as WrongDisk"),
     ],
   },
   {
@@ -117,7 +117,9 @@ export const KIND_MUTANTS: readonly Mutant[] = [
     replace:
       "  if (leader === undefined) return { ...NOTHING, committed };\n  if (committed === undefined) return { ...NOTHING, isNew: true, target: leader.target };\n",
     killers: [
-      inCollection("bring-up proposes nothing to a voter that has committed what it does not tell"),
+      inCollection(
+        "bring-up proposes nothing to a voter that does not report its committed generation",
+      ),
     ],
   },
   {
@@ -127,7 +129,9 @@ export const KIND_MUTANTS: readonly Mutant[] = [
     find: '  if (wanted.shardType === "Basic" && leaving.length > 0) {\n',
     replace: '  if (wanted.shardType === "Basic" && leaving.length > owners.length) {\n',
     killers: [
-      inCollection("nodes below an owner: refused at spec.nodes, with the least that is allowed"),
+      inCollection(
+        "nodes lowered below a partition's owner: refused at spec.nodes, naming the minimum",
+      ),
     ],
   },
   {
@@ -136,7 +140,7 @@ export const KIND_MUTANTS: readonly Mutant[] = [
     file: HANDOVER,
     find: "isTold && isInherited && ",
     replace: "isTold && ",
-    killers: [inHandover("a replica that is to go waits for everybody who stays")],
+    killers: [inHandover("a retiring replica waits for every remaining replica")],
   },
   {
     id: "data-replaced-unasked",
@@ -145,9 +149,7 @@ export const KIND_MUTANTS: readonly Mutant[] = [
     find: "      !wanted.lost.has(owner.incarnation) &&\n",
     replace: '      owner.incarnation === "" &&\n',
     killers: [
-      inAssignment(
-        "a store that is another one does not take the place of one that holds partitions",
-      ),
+      inAssignment("a store with a new incarnation does not replace a store that holds partitions"),
     ],
   },
   {

@@ -227,18 +227,18 @@ async function* watchStatus(
   member: Member,
   options: Program & { readonly signal: AbortSignal },
 ): AsyncGenerator<MemberStatus> {
-  let told = "";
-  let counted = "";
-  let countedAtMs = performance.now();
+  let sentFingerprint = "";
+  let sentCounts = "";
+  let sentAtMs = performance.now();
   while (!options.signal.aborted) {
     const status = statusOf(member, options);
-    const shown = fingerprint(status);
+    const newFingerprint = fingerprint(status);
     const counts = countsOf(status);
-    const due = counts !== counted && performance.now() - countedAtMs >= COUNTS_MS;
-    if (shown !== told || due) {
-      told = shown;
-      counted = counts;
-      countedAtMs = performance.now();
+    const due = counts !== sentCounts && performance.now() - sentAtMs >= COUNTS_MS;
+    if (newFingerprint !== sentFingerprint || due) {
+      sentFingerprint = newFingerprint;
+      sentCounts = counts;
+      sentAtMs = performance.now();
       yield status;
     }
     await changeOrTick(member, options.signal);
@@ -260,14 +260,14 @@ function fingerprint(status: MemberStatus): string {
   return JSON.stringify([
     [status.storeState, status.storeMessage, `${generation}/${metaGeneration}`, resigned],
     [status, ...status.classes].map(({ wantedObjectIds }) => wantedObjectIds),
-    groupPrint(meta),
+    groupFingerprint(meta),
     Math.sign(Number(status.clockSkewMs)),
     status.sites.map(({ site, reachable, generation: theirs }) => `${site}:${reachable}:${theirs}`),
     [status.trustedClusters, status.revokedClusters, status.failingConnections],
     shards.map(({ partition, state, leader, unheard, retired, inherited, raft, moves }) => [
       [partition, state, leader, unheard, retired, inherited],
       moves.map(({ id, progress }) => `${id}:${progress}`),
-      groupPrint(raft),
+      groupFingerprint(raft),
     ]),
     shards.map(({ conversion }) => [conversion?.state, conversion?.message]),
     shards.map(({ calls }) => [(calls?.failing ?? 0) > 0, (calls?.deadLetters ?? 0) > 0]),
@@ -275,7 +275,7 @@ function fingerprint(status: MemberStatus): string {
 }
 
 /** The state of a Raft group without its log indexes: members, leader, and which have caught up. */
-function groupPrint(raft: RaftStatus | undefined): readonly unknown[] {
+function groupFingerprint(raft: RaftStatus | undefined): readonly unknown[] {
   if (raft === undefined) return [];
   const { role, term, leader, voters, learners, outgoing, members, reachedGeneration } = raft;
   const others = members.map(({ active, caughtUp, snapshot }) => [active, caughtUp, snapshot]);

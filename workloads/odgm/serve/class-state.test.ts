@@ -8,7 +8,7 @@ import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 
 import { hiddenFromCaller, withClassRules } from "./class-state.ts";
 
-it("lets a Singleton have its one object, and others go", () => {
+it("lets a Singleton write only its one object, but delete others", () => {
   const resolvedClassJson = JSON.stringify({ stateType: "Singleton" });
   const spec = create(CollectionSpecSchema, { collection: "shop.Prices", resolvedClassJson });
   const says = (write: ObjectWrite) => withClassRules(spec, write, NOTHING_HIDDEN);
@@ -25,7 +25,7 @@ it("lets a Singleton have its one object, and others go", () => {
 it.each([
   ["", []],
   [JSON.stringify({ keys: [{ name: "pin", access: "Private" }] }), ["pin"]],
-])("keeps the list of alarms to its class (%#)", (resolvedClassJson, declared) => {
+])("hides the list of alarms from other classes (%#)", (resolvedClassJson, declared) => {
   const spec = create(CollectionSpecSchema, { collection: "shop.Cart", resolvedClassJson });
   const callers = {
     namespace: "prod",

@@ -73,7 +73,7 @@ async function pass(sites: number): Promise<{ warning: string; signedYears: stri
   return { warning, signedYears };
 }
 
-it("shows the bucket the wrong time with which the scan has begun", async () => {
+it("signs with the time at the start of the scan, so the bucket refuses a wrong clock", async () => {
   const { warning, signedYears } = await pass(1);
   expect(signedYears).toEqual(["2090"]);
   expect(warning).toContain("403");

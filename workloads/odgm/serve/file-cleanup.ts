@@ -21,8 +21,8 @@ export type CleanupHost = FolderHost & Pick<CallingHost, "data" | "callers">;
 
 const DAY_MS = 86_400_000;
 /** Interval of the checks for classes that are due. A failed pass is retried at the next check. */
-const LOOK_MS = 3_600_000;
-const LOOKS_PER_PASS = DAY_MS / LOOK_MS;
+const CHECK_MS = 3_600_000;
+const CHECKS_PER_PASS = DAY_MS / CHECK_MS;
 const READ_MS = 30_000;
 const STRONG = { ...NO_DEMAND, strong: true };
 
@@ -31,25 +31,25 @@ export function cleanUpFiles(host: CleanupHost): () => void {
   const { member, time, log } = host;
   const closing = new AbortController();
   announceClasses(host, closing.signal);
-  let looks = 0;
+  let checks = 0;
   /** For each class, the number of the check in which its last pass succeeded. */
   const lastPass = new Map<string, number>();
   let stop: CancelTimer;
-  const look = async (): Promise<void> => {
-    looks += 1;
+  const check = async (): Promise<void> => {
+    checks += 1;
     for (const collection of member.collections) {
       const { name: cls } = collection;
-      if (looks < (lastPass.get(cls) ?? -Infinity) + LOOKS_PER_PASS) continue;
+      if (checks < (lastPass.get(cls) ?? -Infinity) + CHECKS_PER_PASS) continue;
       try {
-        if (await cleanUp(host, collection, closing.signal)) lastPass.set(cls, looks);
+        if (await cleanUp(host, collection, closing.signal)) lastPass.set(cls, checks);
       } catch (cause: unknown) {
         if (closing.signal.aborted) return;
         log.warn("unused files are not deleted", { collection: cls, error: errorReasons(cause) });
       }
     }
-    if (!closing.signal.aborted) stop = time.timers.schedule(LOOK_MS, () => void look());
+    if (!closing.signal.aborted) stop = time.timers.schedule(CHECK_MS, () => void check());
   };
-  stop = time.timers.schedule(LOOK_MS, () => void look());
+  stop = time.timers.schedule(CHECK_MS, () => void check());
   return () => {
     closing.abort();
     stop();

@@ -32,12 +32,12 @@ interface Attempt {
   readonly classJson: string;
   readonly hasFailed: boolean;
   /** Checks left until the next attempt. Each check decrements it, and the attempt is made at 0. */
-  looksLeft: number;
+  checksLeft: number;
 }
 
-const LOOK_MS = 20_000;
-const LOOKS_AFTER_SUCCESS = 86_400_000 / LOOK_MS;
-const LOOKS_AFTER_FAILURE = 300_000 / LOOK_MS;
+const CHECK_MS = 20_000;
+const CHECKS_AFTER_SUCCESS = 86_400_000 / CHECK_MS;
+const CHECKS_AFTER_FAILURE = 300_000 / CHECK_MS;
 
 /** Whether this member leads partition 0, and is therefore responsible for the class's folder. */
 export function leadsFirstPartition({ owners: [first] }: ServedCollection): boolean {
@@ -49,14 +49,14 @@ export function announceClasses(host: FolderHost, signal: AbortSignal): void {
   const { member, time } = host;
   const attempts = new Map<string, Attempt>();
   let stop: CancelTimer;
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     for (const collection of member.collections) {
       const attempt = await announceIfDue(host, collection, attempts.get(collection.name), signal);
       if (attempt !== undefined) attempts.set(collection.name, attempt);
     }
-    if (!signal.aborted) stop = time.timers.schedule(LOOK_MS, () => void look());
+    if (!signal.aborted) stop = time.timers.schedule(CHECK_MS, () => void check());
   };
-  stop = time.timers.schedule(LOOK_MS, () => void look());
+  stop = time.timers.schedule(CHECK_MS, () => void check());
   signal.addEventListener("abort", () => stop(), { once: true });
 }
 
@@ -69,7 +69,7 @@ async function announceIfDue(
 ): Promise<Attempt | undefined> {
   const { resolvedClassJson: classJson } = collection.spec;
   if (!leadsFirstPartition(collection)) return undefined;
-  if (last?.classJson === classJson && (last.looksLeft -= 1) > 0) return undefined;
+  if (last?.classJson === classJson && (last.checksLeft -= 1) > 0) return undefined;
   try {
     const store = classState(collection.spec)?.files;
     if (store === undefined) return undefined;
@@ -81,13 +81,13 @@ async function announceIfDue(
       signal,
     });
     await announceSharer(folder, blobOwnerOf(member.founder, issuer));
-    return { classJson, hasFailed: false, looksLeft: LOOKS_AFTER_SUCCESS };
+    return { classJson, hasFailed: false, checksLeft: CHECKS_AFTER_SUCCESS };
   } catch (cause: unknown) {
     const isLogged = last?.classJson === classJson && last.hasFailed;
     if (!isLogged && !signal.aborted) {
       const fields = { collection: collection.name, error: errorReasons(cause) };
       log.warn("the class cannot announce itself to other users of files.folder", fields);
     }
-    return { classJson, hasFailed: true, looksLeft: LOOKS_AFTER_FAILURE };
+    return { classJson, hasFailed: true, checksLeft: CHECKS_AFTER_FAILURE };
   }
 }

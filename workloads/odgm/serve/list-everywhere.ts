@@ -24,7 +24,7 @@ import { encodeSpans } from "./decode.ts";
 import { decodePage, encodePage, listHere } from "./listings.ts";
 
 /** Delay before a retry. A moving slot is unavailable for only a few round trips. */
-const AGAIN_MS = 20;
+const RETRY_MS = 20;
 
 /** A listing over all partitions. */
 export interface Everywhere {
@@ -75,9 +75,9 @@ class EveryPartition {
       if (failure === undefined) {
         return pages.filter((page): page is ObjectPage => !(page instanceof GrpcFailure));
       }
-      const isLate = performance.now() + AGAIN_MS >= this.#endsAtMs;
+      const isLate = performance.now() + RETRY_MS >= this.#endsAtMs;
       if (isLate || this.#signal.aborted) throw failure;
-      await new Promise((resolve) => setTimeout(resolve, AGAIN_MS));
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
   }
 

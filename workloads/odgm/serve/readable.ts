@@ -32,9 +32,9 @@ export interface PartitionRead {
 export function wishOf({ call, collection, partition, read }: PartitionRead): ReadWish {
   const isOfFunction =
     (read?.kind === "object" && read.withoutRows) || CALLER_HEADER in call.headers;
-  const said = classDemand(collection.spec, isOfFunction);
-  const asked = demandHere(call, collection.name, partition);
-  const demand = asked === NO_DEMAND ? said : strongerDemand(said, asked);
+  const required = classDemand(collection.spec, isOfFunction);
+  const requested = demandHere(call, collection.name, partition);
+  const demand = requested === NO_DEMAND ? required : strongerDemand(required, requested);
   return { ...demand, waitMs: call.timeoutMs };
 }
 

@@ -12,12 +12,12 @@ import { refuse, toFailure } from "../base/errors.ts";
 import type { RetryWaits } from "./retry-waits.ts";
 
 /** First and longest retry delay. A slot moves in a few round trips; a member starts in seconds. */
-const AGAIN_MS = 20;
-const AGAIN_MS_MAX = 250;
+const RETRY_MS = 20;
+const RETRY_MS_MAX = 250;
 /** Upper limit of all waiting, so that callers without a deadline also get the failure. */
 const WAIT_MS_MAX = 30_000;
 /** Maximum number of redirects to another partition that one call follows. */
-const MOVED_MAX = 8;
+const REDIRECTS_MAX = 8;
 
 /** Runs a call, with retries unless it came over the link. Throws if the first `run` throws. */
 export function withRetries(
@@ -50,9 +50,9 @@ class RetriedCall implements Responder {
   #call: DataCall | undefined;
   #cancel: Cancel;
   #endWait: Cancel;
-  #moved = 0;
+  #redirects = 0;
   #isCancelled = false;
-  #againMs = AGAIN_MS;
+  #retryMs = RETRY_MS;
 
   constructor(
     waits: RetryWaits,
@@ -82,12 +82,12 @@ class RetriedCall implements Responder {
     if (call === undefined) return;
     this.#call = undefined;
     const { code, rightPartition: right } = failure;
-    if (mayComeAgain(call, code) && this.#again(call)) return;
-    if (code !== "WRONG_PARTITION" || right === undefined || this.#moved >= MOVED_MAX) {
+    if (mayRetry(call, code) && this.#scheduleRetry(call)) return;
+    if (code !== "WRONG_PARTITION" || right === undefined || this.#redirects >= REDIRECTS_MAX) {
       this.#respond.fail(failure);
       return;
     }
-    this.#moved += 1;
+    this.#redirects += 1;
     this.#next({ ...call, request: withPartition(call.method, call.request, right) });
   }
 
@@ -97,11 +97,11 @@ class RetriedCall implements Responder {
     this.#cancel?.();
   }
 
-  #again(call: DataCall): boolean {
-    const againMs = this.#againMs;
-    if (this.#isCancelled || performance.now() + againMs >= this.#waitsUntilMs) return false;
-    this.#againMs = Math.min(againMs * 1.5, AGAIN_MS_MAX);
-    this.#endWait = this.#waits.begin(againMs, call.request.byteLength, () => this.#next(call));
+  #scheduleRetry(call: DataCall): boolean {
+    const retryMs = this.#retryMs;
+    if (this.#isCancelled || performance.now() + retryMs >= this.#waitsUntilMs) return false;
+    this.#retryMs = Math.min(retryMs * 1.5, RETRY_MS_MAX);
+    this.#endWait = this.#waits.begin(retryMs, call.request.byteLength, () => this.#next(call));
     return this.#endWait !== undefined;
   }
 
@@ -121,7 +121,7 @@ class RetriedCall implements Responder {
  * and wait here only for moving slots. LINK_LOST is reported only if a retry is safe
  * (`forward.ts`).
  */
-function mayComeAgain({ isOwn, respondAsync, identity }: DataCall, reason: string): boolean {
+function mayRetry({ isOwn, respondAsync, identity }: DataCall, reason: string): boolean {
   if (isOwn === true) return reason === "SLOT_MOVING";
   // Without an idempotency key, each attempt of an asynchronous call would be a new invocation.
   if (reason === "LINK_LOST") return respondAsync !== true || identity !== undefined;

@@ -20,7 +20,7 @@ export interface SharedPlan extends CollectionPlan {
  * Names the grid in a message about an annotation. An annotation that accepts a loss affects all
  * classes, so it counts only on the grid.
  */
-function pointingTo<Told extends { readonly message: string }>(grid: string, told: Told): Told {
+function namingGrid<Told extends { readonly message: string }>(grid: string, told: Told): Told {
   if (!told.message.includes("annotation ")) return told;
   return { ...told, message: `${told.message}; annotate OdgmCollection ${grid}` };
 }
@@ -51,14 +51,14 @@ function planByShape(observed: ObservedShared, now: Date): SharedPlan {
   const grid = observed.collection.spec.grid ?? "";
   return {
     ...planned,
-    ...(refusal === undefined ? {} : { refusal: pointingTo(grid, refusal) }),
+    ...(refusal === undefined ? {} : { refusal: namingGrid(grid, refusal) }),
     // The replicas of a resting class are ready, but they answer no calls.
     groups: planned.groups.map((group) =>
       planned.committed?.resting === true
         ? { ...group, serving: false, message: "the class is resting" }
         : group,
     ),
-    troubles: planned.troubles.map((trouble) => pointingTo(grid, trouble)),
+    troubles: planned.troubles.map((trouble) => namingGrid(grid, trouble)),
     // The pods keep running for the other classes.
     view: planned.nodes === 0 ? { ...view, pods: [] } : view,
   };

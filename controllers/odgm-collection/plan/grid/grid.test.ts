@@ -43,7 +43,7 @@ function deleting(one: ObservedClass): ObservedClass {
   return { ...one, collection: { ...one.collection, metadata } };
 }
 
-/** Its own pass has refused this spec, or has not seen it yet. */
+/** A class whose own reconciliation has refused this spec, or has not seen it yet. */
 function unaccepted(one: ObservedClass): ObservedClass {
   return { ...one, collection: { ...one.collection, status: {} } };
 }
@@ -114,7 +114,7 @@ function places(generation: CollectionSpec | undefined): string {
   return entries.join(", ");
 }
 
-describe("what is rendered", () => {
+describe("the rendered children", () => {
   it.each([
     ["grid", gridOf([classOf("A")])],
     ["grid-class", inGrid(classOf("A"))],
@@ -160,7 +160,7 @@ describe("the generation of a grid", () => {
       "0 shop.A",
     ],
     [
-      "does not serve deleted data meanwhile",
+      "does not serve deleted data while the successor is not accepted",
       [[gone], [unaccepted(successor)]],
       "0 shop.A resting",
     ],
@@ -206,7 +206,7 @@ describe("the generation of a grid", () => {
     expect(classes.map(({ spec }) => spec?.objectIds)).toEqual(["Exact", ""]);
   });
 
-  it("is not given to an image that knows no grids", () => {
+  it("is not sent to an image that does not support grids", () => {
     const { calls, troubles } = planShared(gridOf([a], undefined, false), now);
     expect(calls).toEqual([]);
     expect(troubles).toMatchObject([{ message: "its image does not support grids" }]);
@@ -223,7 +223,7 @@ describe("the claims of a grid with the policy Delete", () => {
     return planned.view.collection.spec.deletionPolicy;
   }
 
-  it("go with it if every class had the policy Delete", () => {
+  it("are deleted with the grid if every class had the policy Delete", () => {
     expect(policyOf(gridOf([b], after([a, b], [b])))).toBe("Delete");
   });
 

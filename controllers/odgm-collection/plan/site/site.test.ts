@@ -1,4 +1,4 @@
-// What a site refuses, whom it believes, and how an existing collection becomes site 0.
+// The refusals of a site, the members that it trusts, and how a collection becomes site 0.
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 

@@ -162,8 +162,10 @@ function wholenessObstacle(observed: Observed): Obstacle | undefined {
   // adds none, and may be waiting for this restart.
   const mayGrow = committed.shardType === "Raft" && committed.sites.length > 0;
   const wanted = mayGrow ? effectiveOdgmCollection(observed.collection.spec).replicas : 0;
-  const lame = groups.find((group) => !isWhole(group) || group.replicas.length < wanted);
-  return lame && { message: `partition ${lame.partition} lacks a replica`, isPassing: true };
+  const incomplete = groups.find((group) => !isWhole(group) || group.replicas.length < wanted);
+  return (
+    incomplete && { message: `partition ${incomplete.partition} lacks a replica`, isPassing: true }
+  );
 }
 
 function ownObstacle(observed: Observed, input: DisruptionInput): Obstacle | undefined {

@@ -34,7 +34,7 @@ export interface ZenohHost {
 }
 
 /** Interval at which the declared keys are updated to match the served partitions. */
-const LOOK_MS = 1_000;
+const DECLARE_MS = 1_000;
 /** Timeout of a query that sets none. This is Zenoh's default. */
 const TIMEOUT_MS = 10_000;
 /** Upper limit of a query's timeout, and the timeout of publications. */
@@ -51,7 +51,7 @@ type Asked = Pick<DataCall, "method" | "request" | "timeoutMs"> & Partial<DataCa
 export class ZenohServing {
   readonly #host: ZenohHost;
   readonly #client: ZenohClient;
-  readonly #stopLooking: CancelTimer;
+  readonly #stopDeclaring: CancelTimer;
 
   constructor(host: ZenohHost) {
     this.#host = host;
@@ -61,16 +61,16 @@ export class ZenohServing {
       log: host.log,
       handler: {
         query: (query) => this.#answer(query),
-        publication: (publication, done) => this.#carryOut(publication, done),
+        publication: (publication, done) => this.#execute(publication, done),
       },
     });
     this.#declare();
-    this.#stopLooking = nodeTimers.every(LOOK_MS, () => this.#declare());
+    this.#stopDeclaring = nodeTimers.every(DECLARE_MS, () => this.#declare());
   }
 
   /** Stops accepting requests, waits up to `drainMs` for running ones, and leaves the network. */
   close(drainMs: number): Promise<void> {
-    this.#stopLooking();
+    this.#stopDeclaring();
     return this.#client.close(drainMs);
   }
 
@@ -111,7 +111,7 @@ export class ZenohServing {
     this.#call(() => ({ ...requestOf(target, query.payload), timeoutMs }), respond);
   }
 
-  #carryOut({ key, payload }: ZenohPublication, done: () => void): void {
+  #execute({ key, payload }: ZenohPublication, done: () => void): void {
     const target = parseKey(key);
     const respond: Responder = {
       ok: done,
