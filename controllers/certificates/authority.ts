@@ -1,9 +1,10 @@
-// The certificate authority between our own programs: makes CA and leaf certificates (ECDSA P-256)
-// and decides, as a pure function of what is stored and the time, what rotation does next.
+// The certificate authority for connections between our own programs. Creates CA and leaf
+// certificates (ECDSA P-256), and decides the next rotation step as a pure function of the stored
+// state and the time.
 //
-// Rotation never cuts a connection: a new CA is first only trusted (`next`), then signs after every
-// program had time to load the wider bundle, and the old one stays trusted (`previous`) until the
-// last leaf that it signed has been replaced.
+// Rotation never cuts a connection. A new CA is first only trusted (`next`), and starts to sign
+// after every program has had time to load the wider bundle. The old CA stays trusted (`previous`)
+// until the last leaf that it signed has been replaced.
 import "reflect-metadata";
 import { createHash, webcrypto } from "node:crypto";
 
@@ -19,21 +20,24 @@ export interface KeyPair {
   readonly privateKeyPem: string;
 }
 
-/** What the Secret of the CA holds. */
+/** The certificates and keys in the CA's Secret. */
 export interface AuthorityState {
-  /** Signs. */
+  /** The CA that signs new leaves. */
   readonly current: KeyPair;
-  /** Trusted, signs later. */
+  /** The next CA, which is already trusted but does not sign yet. */
   readonly next?: KeyPair;
-  /** Trusted (PEM certificate only), no longer signs. */
+  /** The certificate of the previous CA, which is still trusted but no longer signs. */
   readonly previousPem?: string;
 }
 
-/** Durations in milliseconds. */
+/** The lifetimes and delays of certificate rotation, in milliseconds. */
 export interface AuthorityPolicy {
   readonly authorityLifetimeMs: number;
   readonly leafLifetimeMs: number;
-  /** How long a new CA is only trusted before it signs: longer than a Secret takes into a pod. */
+  /**
+   * How long a new CA is trusted before it signs. Must exceed the time a Secret takes to reach
+   * pods.
+   */
   readonly propagationMs: number;
 }
 
@@ -47,15 +51,16 @@ export const defaultAuthorityPolicy: AuthorityPolicy = {
 };
 
 /**
- * The policy of a cluster with peers. They learn a new CA only through the hub, which may be away
- * for long, so the CA signs after 60 days, or halfway to the end of a shorter-lived one.
+ * The policy of a cluster with peers. Peers learn of a new CA only through the hub, which may be
+ * down for a long time. A new CA therefore signs only after 60 days or, if CAs are short-lived,
+ * after half of the old one's remaining life.
  */
 export function policyWithPeers(policy: AuthorityPolicy): AuthorityPolicy {
   const waitMs = Math.min(60 * DAY_MS, policy.authorityLifetimeMs / 6);
   return { ...policy, propagationMs: Math.max(policy.propagationMs, waitMs) };
 }
 
-/** What rotation does next; `keep` until `recheckAtMs`. */
+/** The next rotation step. `keep` means that nothing changes before `recheckAtMs`. */
 export type AuthorityStep =
   | { readonly kind: "keep"; readonly recheckAtMs: number }
   | { readonly kind: "add-next" }
@@ -112,9 +117,9 @@ export function planAuthority(
     return { kind: "keep", recheckAtMs: promoteAtMs };
   }
   if (state.previousPem !== undefined) {
-    // The last leaf of the old CA was issued no later than the promotion, which is no later than
-    // one leaf life before this; leaves are re-issued at once, so this is generous. None outlives
-    // its CA, so a short-lived CA does not hold up the renewal of the present one.
+    // The old CA issued its last leaf before the promotion, so every such leaf has expired by this
+    // time. That is generous, since leaves are reissued at once. No leaf outlives its CA, so a
+    // short-lived old CA is dropped when it expires and does not delay the next renewal.
     const dropAtMs = Math.min(
       current.notBeforeMs + CLOCK_SLACK_MS + policy.propagationMs * 2 + policy.leafLifetimeMs,
       certificateValidity(state.previousPem).notAfterMs,
@@ -127,7 +132,7 @@ export function planAuthority(
   return { kind: "keep", recheckAtMs: renewAt };
 }
 
-/** Carries out one step; `keep` answers the state as it is. */
+/** Carries out one rotation step. `keep` returns the state unchanged. */
 export async function applyAuthorityStep(
   state: AuthorityState,
   step: AuthorityStep,
@@ -150,7 +155,7 @@ export async function applyAuthorityStep(
 /** Certificates start a little in the past: clocks of nodes differ. */
 const CLOCK_SLACK_MS = 5 * 60 * 1000;
 
-/** Never so much that a short life would be due for renewal when it begins. */
+/** How far a certificate is backdated. Limited, so that a short-lived one is not due at once. */
 function slackMs(lifetimeMs: number): number {
   return Math.min(CLOCK_SLACK_MS, lifetimeMs / 10);
 }

@@ -1,5 +1,5 @@
-// When the certificates that an operator keeps end, as a gauge; each program tells its own in the
-// same metric.
+// A gauge of the expiry times of the certificates that an operator keeps. Each program reports its
+// own certificate in the same metric.
 import type { Registry } from "prom-client";
 import { Gauge } from "prom-client";
 

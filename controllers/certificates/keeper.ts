@@ -19,14 +19,14 @@ import {
   trustBundle,
 } from "./authority.ts";
 
-/** A certificate that is wanted. */
+/** A request for a leaf certificate in a Secret. */
 export interface LeafRequest {
   readonly namespace: string;
   readonly secretName: string;
-  /** Its one URI name. */
+  /** The certificate's only URI SAN. */
   readonly identity: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** More entries of its Secret. */
+  /** Additional entries for the certificate's Secret. */
   readonly extra?: Readonly<Record<string, string>> | undefined;
   readonly owner?: {
     readonly apiVersion: string;
@@ -44,13 +44,13 @@ export interface KeptTrust {
   readonly issuer: string;
 }
 
-/** A certificate in the operator's own namespace that is always there. */
+/** A leaf certificate that the keeper always maintains in the operator's own namespace. */
 export interface KeptLeaf {
   readonly secretName: string;
   readonly identity: string;
-  /** More entries of its Secret. */
+  /** Additional entries for the certificate's Secret. */
   readonly extra?: Readonly<Record<string, string>>;
-  /** Called with what the Secret holds, whenever that may have changed. */
+  /** Called with the Secret's certificate and key whenever they may have changed. */
   readonly onLeaf?: (leaf: LeafFiles) => void;
 }
 
@@ -66,15 +66,15 @@ export interface SecretView {
   readonly resourceVersion?: string;
 }
 
-/** Where the Secrets are. */
+/** Reads and writes the keeper's Secrets. */
 export interface SecretStore {
   /** A Secret of the operator's own namespace, from the cache. */
   get(name: string): SecretView | undefined;
-  /** Server-side apply; `create` fails if there is one. */
+  /** Writes a Secret by server-side apply. Mode `create` fails if the Secret exists. */
   write(secret: SecretView, mode: "create" | "apply"): Promise<void>;
 }
 
-/** A write that lost a race; look again and decide anew. */
+/** A write lost a race with another writer. The caller must read the Secret again. */
 export class SecretChangedError extends PlatformError {
   override readonly name = "SecretChangedError";
   readonly code = "SECRET_CHANGED";
@@ -105,7 +105,7 @@ export interface KeeperOptions {
   readonly managedBy: string;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Called whenever what must be trusted has changed. */
+  /** Called whenever the set of trusted CAs has changed. */
   readonly onTrustChanged: () => void;
   /**
    * The other clusters; none if not given. Call `changed` when they change. Nothing is issued while
@@ -119,16 +119,16 @@ export interface KeeperOptions {
  * issues others on request. Every replica reads; only the leader writes.
  *
  * The CA's Secret: tls.crt, tls.key (signs), next.crt, next.key (trusted, signs later),
- * previous.crt (trusted). Leaf Secrets: ca.crt (bundle), tls.crt, tls.key, peers.json if there
- * are other clusters, and what the leaf wants beside them. ca.crt never holds a peer's CA.
+ * previous.crt (trusted). Leaf Secrets: ca.crt (bundle), tls.crt, tls.key, peers.json if there are
+ * other clusters, and the leaf's extra entries. ca.crt never holds a peer's CA.
  */
 export class CertificateKeeper {
   readonly #options: KeeperOptions;
   #authority: AuthorityState | undefined;
   #trust: KeptTrust | undefined;
-  /** The peers that `#trust` stands for; set with it. */
+  /** The peers from which `#trust` was computed; set together with it. */
   #peers: readonly Peer[] = [];
-  /** Of the certificate in each Secret that is known: when it ends. */
+  /** The expiry time of the certificate in each known Secret, by Secret name. */
   readonly #expiry = new Map<string, number>();
   #leading = false;
   #working: Promise<void> = Promise.resolve();
@@ -138,7 +138,7 @@ export class CertificateKeeper {
     this.#options = options;
   }
 
-  /** What leaves must look like now; undefined until the CA is known. */
+  /** The bundle and issuer that leaves must have now; undefined until the CA is known. */
   get trust(): KeptTrust | undefined {
     return this.#trust;
   }
@@ -153,7 +153,9 @@ export class CertificateKeeper {
     return this.#expiry;
   }
 
-  /** Begins to write: this replica leads. Answers how to end that. */
+  /**
+   * Starts writing, because this replica has become the leader. Returns a function that stops it.
+   */
   lead(): () => void {
     this.#leading = true;
     this.changed();
@@ -168,7 +170,7 @@ export class CertificateKeeper {
     this.#working = this.#working.then(() => this.#pass());
   }
 
-  /** Resolves when everything that was asked for so far is done. */
+  /** Resolves when all passes that were requested so far have ended. */
   async settled(): Promise<void> {
     await this.#working;
   }
@@ -188,7 +190,7 @@ export class CertificateKeeper {
       this.#read(peers);
       if (this.#leading) this.#recheck(await this.#write());
     } catch (cause) {
-      // Written anew from what is there then: nothing was lost, only time.
+      // The retry starts from the Secrets' state at that time, so a failure loses nothing.
       this.#options.log.warn("certificates: pass failed, trying again", {
         error: errorReasons(cause),
       });
@@ -203,7 +205,7 @@ export class CertificateKeeper {
     this.#timer.unref();
   }
 
-  /** Takes over what the Secrets say. */
+  /** Loads the CA and the leaves from their Secrets. */
   #read(peers: readonly Peer[]): void {
     const { store, leaves, authority: name, clusterUid } = this.#options;
     for (const { secretName, identity, onLeaf } of leaves) {
@@ -214,7 +216,7 @@ export class CertificateKeeper {
     }
     const read = decodeAuthority(store.get(name)?.data);
     if (read.kind === "malformed") {
-      // What is known goes on being used and trusted; a new CA would cut every connection.
+      // Keep using and trusting the known CA, because a new one would cut every connection.
       throw new AuthorityDamagedError(
         `Secret ${name}: ${read.message}; restore it, or delete it to start with a new CA`,
       );
@@ -231,7 +233,9 @@ export class CertificateKeeper {
     this.#options.onTrustChanged();
   }
 
-  /** Brings the Secrets to what they shall be; answers when to look again. */
+  /**
+   * Creates, rotates or renews the certificates that are due. Returns the time of the next check.
+   */
   async #write(): Promise<number> {
     const { clock } = this.#options;
     const hasPeers = this.#peers.some(({ isRevoked }) => !isRevoked);
@@ -339,8 +343,8 @@ function trustFingerprint(bundle: string, data: Readonly<Record<string, string>>
 }
 
 /**
- * How long to wait for `atMs`: never longer than a day (clocks are set), never so short that tiny
- * lifetimes become a busy loop.
+ * The delay until `atMs`. It is at most a day, because the clock may be adjusted, and has a
+ * minimum, so that tiny lifetimes do not cause a busy loop.
  */
 export function recheckDelayMs(atMs: number, nowMs: number): number {
   return Math.min(RECHECK_MAX_MS, Math.max(RECHECK_MIN_MS, atMs - nowMs));

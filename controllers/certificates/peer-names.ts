@@ -29,7 +29,7 @@ export function uriNames(subjectAltName: string): readonly string[] {
   return names;
 }
 
-/** Text of a JSON string; undefined if it is none. */
+/** Decodes a JSON string literal; undefined if the text is not one. */
 function unquoted(text: string): string | undefined {
   try {
     const value: unknown = JSON.parse(text);

@@ -1,5 +1,5 @@
-// How certificates lie in Secrets, and whether what lies there is one. Every user with rights on
-// the namespace can edit a Secret, so nothing in it is believed before it was parsed.
+// Encodes certificates as Secret data, and decodes and validates that data. Any user with rights on
+// the namespace can edit a Secret, so its content is not trusted until it has been parsed.
 import { createPrivateKey, X509Certificate } from "node:crypto";
 
 import { uriNames } from "./peer-names.ts";
@@ -19,14 +19,14 @@ export function encodeAuthority(state: AuthorityState): SecretData {
   };
 }
 
-/** What the Secret of a CA says. */
+/** The result of decoding the CA's Secret. */
 export type AuthorityRead =
   | { readonly kind: "absent" }
   | { readonly kind: "known"; readonly state: AuthorityState }
   /** The Secret was edited: nothing is signed until it is restored or deleted. */
   | { readonly kind: "malformed"; readonly message: string };
 
-/** Reads {@link encodeAuthority} back; every certificate and key is looked into. */
+/** Decodes the output of {@link encodeAuthority}, and validates every certificate and key. */
 export function decodeAuthority(data: SecretData | undefined): AuthorityRead {
   if (data === undefined) return { kind: "absent" };
   const current = decodePair(data, "tls");
@@ -52,8 +52,8 @@ export interface LeafFiles extends KeyPair {
 }
 
 /**
- * The leaf in a Secret; undefined unless everything is there, key and certificate belong together
- * and its only URI name is `identity`: annotations alone prove nothing.
+ * Decodes the leaf in a Secret. Returns undefined unless all entries are present, the key matches
+ * the certificate, and its only URI SAN is `identity`. Annotations alone prove nothing.
  */
 export function decodeLeaf(data: SecretData | undefined, identity: string): LeafFiles | undefined {
   const caPem = data?.["ca.crt"];
@@ -64,7 +64,7 @@ export function decodeLeaf(data: SecretData | undefined, identity: string): Leaf
   return names.length === 1 && names[0] === identity ? { ...pair, caPem } : undefined;
 }
 
-/** The pair below `prefix`, or what is wrong with it. */
+/** Decodes the certificate and key named `prefix`, or returns a description of the problem. */
 function decodePair(data: SecretData, prefix: string): KeyPair | string {
   const [certificatePem, privateKeyPem] = [data[`${prefix}.crt`], data[`${prefix}.key`]];
   if (certificatePem === undefined) return `key ${prefix}.crt is missing`;
