@@ -3,12 +3,12 @@ import { Agent } from "node:https";
 
 import type { KubeConfig } from "@kubernetes/client-node";
 
-/** What a request needs to be let in. */
+/** The credentials to put on a request. */
 export interface RequestAuth {
   /** Value of the Authorization header for a token. */
   readonly authorization: string | undefined;
   readonly basic: { readonly username: string; readonly password: string } | undefined;
-  /** Undefined where the system's defaults do. */
+  /** The agent with the kubeconfig's TLS settings; undefined if the system's defaults apply. */
   readonly agent: Agent | undefined;
 }
 
@@ -42,7 +42,7 @@ export class AuthSource {
     if (Object.keys(tls).length === 0) return undefined;
     const fingerprint = JSON.stringify(tls);
     if (this.#held?.fingerprint !== fingerprint) {
-      // Requests under way end on the old agent, which then has nothing left to hold.
+      // Requests in flight finish on the old agent, which is then garbage collected.
       this.#held = { fingerprint, agent: new Agent({ keepAlive: true, ...tls }) };
     }
     return this.#held.agent;

@@ -1,4 +1,4 @@
-// Registers a CustomResourceDefinition, and updates one that says something else.
+// Creates a CustomResourceDefinition, or updates an existing one that differs.
 
 import type { V1CustomResourceDefinition } from "@kubernetes/client-node";
 import { parse } from "yaml";
@@ -18,7 +18,7 @@ const CRD = defineKind<V1CustomResourceDefinition & KubeObject>({
 
 const ATTEMPTS_MAX = 5;
 
-/** What was done, and the definition of the text. */
+/** The outcome of a registration, and the parsed definition. */
 export interface Registration {
   readonly outcome: "registered" | "updated" | "unchanged";
   readonly definition: V1CustomResourceDefinition & KubeObject;
@@ -56,7 +56,7 @@ function parseDefinition(text: string): V1CustomResourceDefinition & KubeObject 
   if (definition?.apiVersion?.startsWith("apiextensions.k8s.io/") !== true) {
     throw new Error("Invalid CRD yaml (expected 'apiextensions.k8s.io')");
   }
-  // The server judges the rest.
+  // The API server validates the rest of the definition.
   return definition;
 }
 

@@ -1,7 +1,7 @@
-// From the state of a cache to the events of one watch. A handler is told what has happened since
-// it was last told, not every step: changes that come while it runs or waits for its next try are
-// one event with the newest object. So a burst is not a queue of stale copies, a new list after a
-// gap is not a replay, and what vanished meanwhile is DELETED.
+// Turns the state of a cache into the events of one watch. A handler receives the net change since
+// its last event, not every step: changes that arrive while it runs or waits for a retry become one
+// event with the newest object. A burst therefore queues no stale copies, a relist after a gap
+// replays nothing, and objects that disappeared meanwhile are reported as DELETED.
 
 import type { Live } from "#controllers/runtime/index.ts";
 import { keyOf, keyText, parseKey } from "#controllers/runtime/index.ts";
@@ -9,14 +9,14 @@ import type { Store, StoreChange } from "#controllers/runtime/cache/store.ts";
 
 import { ResourceEventType } from "./resource.ts";
 
-/** An event before it is dressed for the handler; `object` is shared with the cache. */
+/** An event before it is copied for the handler; `object` is shared with the cache. */
 export interface Delivery {
   readonly type: ResourceEventType;
   readonly object: Live;
 }
 
 interface Told {
-  /** The state in the last event, or after the object's end its last state. */
+  /** The object's state in the last event or, once it is deleted, its final state. */
   readonly object: Live;
   /** False until a handler has returned for this state. */
   readonly settled: boolean;
@@ -24,7 +24,7 @@ interface Told {
   readonly added: boolean;
 }
 
-/** What one watch has told its handler. Keys are texts of object keys. */
+/** Tracks which states one watch has delivered to its handler, by object key. */
 export class Deliveries {
   readonly #store: Store;
   readonly #told = new Map<string, Told>();
@@ -33,7 +33,9 @@ export class Deliveries {
     this.#store = store;
   }
 
-  /** Begins to call `changed` for every key whose events may have changed, those known included. */
+  /**
+   * Calls `changed` for every cached key, and from then on for every key that may have a new event.
+   */
   start(changed: (key: string, change: StoreChange | undefined) => void): () => void {
     const end = this.#store.subscribe((change) => {
       const key = keyText(keyOf(change.object));
@@ -47,7 +49,7 @@ export class Deliveries {
     return end;
   }
 
-  /** What the handler has to be told about a key now; undefined if it knows everything. */
+  /** The next event for a key; undefined if the handler is up to date. */
   next(key: string): Delivery | undefined {
     const now = this.#store.get(parseKey(key));
     const told = this.#told.get(key);
@@ -62,20 +64,20 @@ export class Deliveries {
     return same && told.settled ? undefined : { type: ResourceEventType.Modified, object: now };
   }
 
-  /** The handler is about to be told. */
+  /** Records that an event is about to be delivered to the handler. */
   begin(key: string, delivery: Delivery): void {
     if (delivery.type === ResourceEventType.Deleted) return;
     const added = this.#told.get(key)?.added ?? false;
     this.#told.set(key, { object: delivery.object, settled: false, added });
   }
 
-  /** The handler has returned. True if there is more to tell about the key. */
+  /** Records that the handler has returned. Returns true if the key has another event. */
   settle(key: string, delivery: Delivery): boolean {
     if (delivery.type === ResourceEventType.Deleted) {
       this.#told.delete(key);
     } else {
       const told = this.#told.get(key);
-      // Its end may have come meanwhile: then the last state stands here and is told next.
+      // If the object was deleted meanwhile, keep its final state, which is delivered next.
       const object = told?.object ?? delivery.object;
       this.#told.set(key, { object, settled: true, added: true });
     }

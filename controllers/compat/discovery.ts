@@ -1,4 +1,4 @@
-// What the API server calls a resource: a watch is asked for by plural, but objects in lists carry
+// Looks up a resource by API discovery. A watch names only the plural, but objects in lists carry
 // no kind, and paths depend on whether the kind is namespaced.
 
 import type { Logger } from "#api/base/index.ts";
@@ -62,7 +62,7 @@ interface Resource {
   readonly namespaced: boolean;
 }
 
-/** Reads an APIResourceList; entries that are none are left out. */
+/** Reads an APIResourceList, skipping malformed entries. */
 function readResources(body: unknown): readonly Resource[] {
   const list = (body as { readonly resources?: unknown } | null)?.resources;
   if (!Array.isArray(list)) return [];

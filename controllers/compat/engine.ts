@@ -26,16 +26,18 @@ import { asKubernetesObject, kindOf, ResourceMetaImpl } from "./resource.ts";
 export interface EngineOptions {
   readonly kubeConfig: () => KubeConfig;
   readonly logger: Logger;
-  /** Handlers at the same time, over all watches; never two for one object of a watch. */
+  /**
+   * The number of handlers that run at once, over all watches. One object of a watch never has two.
+   */
   readonly concurrency: number;
-  /** For tests; real ones if not given. */
+  /** The transport and clock to use in tests; the real ones by default. */
   readonly transport?: Transport;
   readonly world?: World;
 }
 
-/** What a handler is told about. */
+/** The resource to watch, and the handler for its events. */
 export interface WatchRequest extends ResourceName {
-  /** All namespaces if not given. */
+  /** The namespace to watch; all if absent. */
   readonly namespace?: string;
   readonly onEvent: (event: ResourceEvent) => Promise<void>;
 }
@@ -97,12 +99,14 @@ export class Engine {
     for (let worker = 0; worker < options.concurrency; worker++) void this.#work();
   }
 
-  /** Has the handler told about everything there is and about every change from then on. */
+  /** Starts a watch. The handler receives every existing object, and then every change. */
   watch(request: WatchRequest): void {
     void this.#begin(request);
   }
 
-  /** Tells handlers nothing more; those at work have 20 s to end. Resolves when all is closed. */
+  /**
+   * Stops delivering events and gives running handlers 20 s to end. Resolves when all is closed.
+   */
   stop(): Promise<void> {
     this.#stopped ??= this.#close();
     return this.#stopped;
@@ -187,20 +191,23 @@ export class Engine {
   }
 }
 
-/** The handler's to keep and change. A reduced managedFields must never be sent back. */
+/**
+ * A copy that the handler may keep and change. It omits managedFields, whose reduced form must
+ * never be sent back to the server.
+ */
 function ownCopy(object: Live): Live {
   const { managedFields: _managedFields, ...metadata } = object.metadata;
   return structuredClone({ ...object, metadata });
 }
 
-/** What is found goes behind what happens. */
+/** Objects found by a list have a lower priority than live changes. */
 function priorityOf(change: StoreChange | undefined): Priority {
   return change === undefined || change.cause === "Initial" || change.cause === "Relist"
     ? "background"
     : "change";
 }
 
-/** For logs: what a meta is about. */
+/** Names the object of a meta, for logs. */
 export function describeMeta(meta: ResourceMeta): string {
   return `${meta.id} ${meta.namespace === undefined ? "" : `${meta.namespace}/`}${meta.name}`;
 }

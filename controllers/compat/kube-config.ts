@@ -11,7 +11,7 @@ import { Agent } from "undici";
  * handshake per request on both sides; here requests share one dispatcher until the credentials of
  * the connection change.
  *
- * Behind a proxy it is the original.
+ * Behind a proxy, it behaves like the original.
  */
 export class SharingKubeConfig extends KubeConfig {
   #shared: { readonly fingerprint: string; readonly dispatcher: Agent } | undefined;
@@ -28,7 +28,7 @@ export class SharingKubeConfig extends KubeConfig {
       const basic = Buffer.from(options.auth).toString("base64");
       context.setHeaderParam("Authorization", `Basic ${basic}`);
     }
-    // What is read here (ca, cert, key, servername ...) means the same in both types.
+    // The fields read here (ca, cert, key, servername ...) mean the same in both option types.
     const wanted = this.createDispatcherOptions(cluster, options as AgentOptions);
     if (wanted.type === "agent") context.setDispatcher(this.#dispatcherFor(wanted.connect));
   }
@@ -36,10 +36,10 @@ export class SharingKubeConfig extends KubeConfig {
   #dispatcherFor(connect: object): Agent {
     const fingerprint = JSON.stringify(connect);
     if (this.#shared?.fingerprint !== fingerprint) {
-      // Requests under way end on the old one; if it fails while closing, there is nothing to lose.
+      // Requests in flight finish on the old dispatcher. An error while closing it is harmless.
       this.#shared?.dispatcher.close().catch(() => undefined);
-      // As many connections as there are requests: some may be watches, which never end.
-      // client-node's own `connect`, whose type says `undefined` where undici's says absent.
+      // Connections are unlimited, because some requests may be watches, which never end. The cast
+      // is needed because client-node's type allows `undefined` where undici's requires absence.
       const dispatcher = new Agent({ connect: connect as buildConnector.BuildOptions });
       this.#shared = { fingerprint, dispatcher };
     }

@@ -5,7 +5,7 @@ import { errorMessage } from "#api/base/index.ts";
 
 import type { OperatorLogger } from "./resource.ts";
 
-/** Says nothing; what an operator without a logger gets. */
+/** A logger that discards everything; the default for an operator without a logger. */
 export const SILENT: OperatorLogger = {
   debug: () => undefined,
   info: () => undefined,
@@ -13,7 +13,7 @@ export const SILENT: OperatorLogger = {
   error: () => undefined,
 };
 
-/** Fields follow the message as JSON; errors are told by their message. */
+/** Adapts an OperatorLogger. Fields follow the message as JSON, with errors reduced to messages. */
 export function structured(logger: OperatorLogger, bound: LogFields = {}): Logger {
   const line = (message: string, fields: LogFields = {}): string => {
     const all = { ...bound, ...fields };

@@ -20,22 +20,22 @@ export interface ObjectWritesOptions {
   readonly client: Client;
   readonly world: World;
   readonly signal: AbortSignal;
-  /** Told the server's answer to every write. */
+  /** Called with the server's response to every write. */
   readonly wrote: (meta: ResourceMeta, object: Live) => void;
 }
 
-/** A state of the object: what is known of it before a write. */
+/** The last known state of an object before a write. */
 interface Known {
   readonly resourceVersion: string;
   readonly uid: string | undefined;
-  /** Undefined if unknown. */
+  /** The object's finalizers; undefined if they are unknown. */
   readonly finalizers: readonly string[] | undefined;
 }
 
 /**
- * Writes of handlers to the objects that they were told about. Each is made for a state that may be
- * old by the time it is sent: the server refuses then, the object is read again, and what the
- * handler wanted is put on top of what is there now, provided that it still is the same object.
+ * Performs handlers' writes to the objects of their events. A write is based on a state that may be
+ * outdated when it is sent. If the server refuses it for that reason, the object is read again and
+ * the change is reapplied to the current state, provided that the uid is still the same.
  *
  * All methods throw ApiError or TransportError.
  */
@@ -65,9 +65,10 @@ export class ObjectWrites {
   }
 
   /**
-   * Makes the changes that lead from the finalizers of `meta`'s state to `finalizers`: those which
-   * others have set since then stay. Of a meta put together by hand that state is not known: then
-   * `finalizers` is the list, if the object has not changed since `meta.resourceVersion`.
+   * Applies the difference between the finalizers of `meta`'s state and `finalizers`, so that
+   * finalizers which others have added since then stay. If `meta` was built by hand, its state is
+   * unknown: `finalizers` then replaces the list, provided that the object is still at
+   * `meta.resourceVersion`.
    */
   setFinalizers(meta: ResourceMeta, finalizers: readonly string[]): Promise<Live> {
     const before = originOf(meta)?.finalizers;
@@ -90,21 +91,24 @@ export class ObjectWrites {
     });
   }
 
-  /** Adds one finalizer to this very object. */
+  /** Adds one finalizer, with the object's uid as precondition. */
   async addFinalizer(meta: ResourceMeta, object: Live, name: string): Promise<void> {
     const { client, signal, wrote } = this.#options;
     const options = { name, fieldManager: FIELD_MANAGER, signal };
     wrote(meta, await addFinalizer(client, kindOf(meta), object, options));
   }
 
-  /** Removes one finalizer; the others stay, and an object that is gone is well. */
+  /** Removes one finalizer and keeps the others. Succeeds if the object no longer exists. */
   async removeFinalizer(meta: ResourceMeta, object: Live, name: string): Promise<void> {
     const { client, signal } = this.#options;
     const options = { name, fieldManager: FIELD_MANAGER, signal };
     await removeFinalizer(client, kindOf(meta), object, options);
   }
 
-  /** Sends what `compose` makes of the newest state until the server has it; undefined gives up. */
+  /**
+   * Sends the request that `compose` builds from the newest state, and retries on conflicts. Gives
+   * up if `compose` returns undefined.
+   */
   async #write(
     meta: ResourceMeta,
     compose: (known: Known, attempt: number) => Request | undefined,

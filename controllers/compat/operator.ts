@@ -1,5 +1,6 @@
-// The class of @dot-i/k8s-operator on this project's engine: same names, signatures and shapes, so
-// that an operator moves over by changing one import. What it does with them is in README.md.
+// The Operator class of @dot-i/k8s-operator, built on this project's engine. Names, signatures and
+// shapes are the same, so an operator migrates by changing one import. README.md describes the
+// behaviour.
 
 import { readFile } from "node:fs/promises";
 import type { Agent } from "node:https";
@@ -18,11 +19,12 @@ import { SILENT, structured } from "./logger.ts";
 import type { OperatorLogger, ResourceEvent, ResourceMeta } from "./resource.ts";
 import { asKubernetesObject, asLive, ResourceEventType, ResourceMetaImpl } from "./resource.ts";
 
-/** What the original does not have; all of it may be left out. */
+/** Optional settings that the original library does not have. */
 export interface OperatorOptions {
   /**
-   * Handlers at the same time, over all watches; 8 if not given. Never two for one object of one
-   * watch. 1 is the original's strict sequence, in which one slow handler holds up all others.
+   * The number of handlers that run at once, over all watches; 8 by default. One object of one
+   * watch never has two. 1 gives the original's strict sequence, in which a slow handler delays all
+   * others.
    */
   readonly concurrency?: number;
 }
@@ -31,7 +33,7 @@ const CONCURRENCY = 8;
 
 /** Base class for an operator. See README.md for what differs from the original. */
 export abstract class Operator {
-  /** Credentials come from here, whatever it says at the time; the default one at first. */
+  /** The source of credentials, initially the default kubeconfig. Later changes take effect. */
   protected kubeConfig: KubeConfig;
   protected logger: OperatorLogger;
   readonly #options: OperatorOptions;
@@ -48,14 +50,16 @@ export abstract class Operator {
     assert(Number.isInteger(concurrency) && concurrency > 0, "concurrency is at least 1");
   }
 
-  /** Runs {@link init}. The operator then works until {@link stop}, whatever the cluster does. */
+  /**
+   * Runs {@link init}. The operator then works until {@link stop}, even through cluster outages.
+   */
   async start(): Promise<void> {
     await this.init();
   }
 
   /**
-   * Tells handlers nothing more, lets those at work end (20 s at most) and closes all connections.
-   * The process is left to end by itself. A later start begins anew.
+   * Stops delivering events, waits up to 20 s for running handlers, and closes all connections. It
+   * does not exit the process. The operator can be started again later.
    */
   stop(): void {
     const engine = this.#engine;
@@ -66,7 +70,7 @@ export abstract class Operator {
   /** Called by {@link start}; declare watches here. */
   protected abstract init(): Promise<void>;
 
-  /** Made on first use; for calls of one's own. */
+  /** A core API client for the operator's own calls, created on first use. */
   protected get k8sApi(): CoreV1Api {
     this.#api ??= this.kubeConfig.makeApiClient(CoreV1Api);
     return this.#api;
@@ -77,8 +81,8 @@ export abstract class Operator {
   }
 
   /**
-   * Creates the CustomResourceDefinition of a YAML file, or makes the cluster's one say the same.
-   * Rejects with the server's refusal.
+   * Creates the CustomResourceDefinition in a YAML file, or updates the cluster's to match it.
+   * Rejects if the server refuses it.
    */
   protected async registerCustomResourceDefinition(crdFile: string): Promise<{
     group: string;
@@ -106,9 +110,9 @@ export abstract class Operator {
   }
 
   /**
-   * Has `onEvent` told of every object there is (ADDED) and of what happens to them from then on.
-   * Faults of the cluster are waited out; so is a kind that is not served yet. A handler that
-   * rejects is called again, after a pause that doubles from 5 ms to 1,000 s.
+   * Calls `onEvent` for every existing object (ADDED) and then for every change. The watch waits
+   * out cluster outages, and waits for a kind that is not served yet. A handler that rejects is
+   * called again after a pause that doubles from 5 ms to 1,000 s.
    */
   protected watchResource(
     group: string,
@@ -130,9 +134,8 @@ export abstract class Operator {
   }
 
   /**
-   * Replaces the whole status. If the object has changed since `meta`, the status is put on what is
-   * there now. Returns the new state's meta, or null if it could not be done, which is then in the
-   * log.
+   * Replaces the whole status. If the object has changed since `meta`, the status is written to its
+   * current state. Returns the meta of the new state, or null after a failure, which is logged.
    */
   protected setResourceStatus(meta: ResourceMeta, status: unknown): Promise<ResourceMeta | null> {
     return this.#writeStatus(meta, status, "PUT");
@@ -144,10 +147,10 @@ export abstract class Operator {
   }
 
   /**
-   * Adds the finalizer to an object that lacks it; of one that is being deleted calls
-   * `deleteAction` and then takes the finalizer away, and no other. True if nothing else is to be
-   * done about the event. Rejects if the action or a write fails: the handler that passes this on
-   * is called again.
+   * Adds the finalizer to an object that lacks it. If the object is being deleted, calls
+   * `deleteAction` and then removes this finalizer only. Returns true if the event needs no further
+   * handling. Rejects if the action or a write fails; a handler that passes the rejection on is
+   * called again.
    */
   protected handleResourceFinalizer(
     event: ResourceEvent,
@@ -158,8 +161,8 @@ export abstract class Operator {
   }
 
   /**
-   * Makes the change from the finalizers that `meta`'s state had to these; finalizers that others
-   * have set since then stay. Rejects if it cannot be done.
+   * Changes the finalizers of `meta`'s state to these. Finalizers that others have added since then
+   * stay. Rejects if the write fails.
    */
   protected setResourceFinalizers(meta: ResourceMeta, finalizers: string[]): Promise<void> {
     const written = this.#running().writes.setFinalizers(meta, finalizers);
@@ -230,7 +233,9 @@ export abstract class Operator {
     return true;
   }
 
-  /** A promise that is not awaited must not end the process; the failure is in the log. */
+  /**
+   * Logs a rejection, so that a promise that the caller does not await cannot crash the process.
+   */
   #mayFloat<T>(promise: Promise<T>): Promise<T> {
     promise.catch((cause: unknown) => this.logger.error(errorMessage(cause)));
     return promise;

@@ -1,5 +1,5 @@
-// What handlers see: events and what identifies their objects, under the names and shapes of
-// @dot-i/k8s-operator.
+// The events that handlers receive and the identities of their objects, with the names and shapes
+// of @dot-i/k8s-operator.
 
 import type { KubernetesObject } from "@kubernetes/client-node";
 
@@ -15,7 +15,7 @@ export interface OperatorLogger {
   error(message: string): void;
 }
 
-/** What happened to an object since the handler last saw it. */
+/** The type of change to an object since the handler last saw it. */
 export const ResourceEventType = {
   Added: "ADDED",
   Modified: "MODIFIED",
@@ -25,11 +25,11 @@ export const ResourceEventType = {
 /** One of the values of {@link ResourceEventType}, as an enum's name is the type of its values. */
 export type ResourceEventType = (typeof ResourceEventType)[keyof typeof ResourceEventType];
 
-/** What happened to an object. The handler owns `object` and may change it. */
+/** A change to an object. The handler owns `object` and may mutate it. */
 export interface ResourceEvent {
   meta: ResourceMeta;
   type: ResourceEventType;
-  /** The newest state known; with DELETED the last one. `metadata.managedFields` is left out. */
+  /** The newest known state, or the final one for DELETED. `metadata.managedFields` is omitted. */
   object: KubernetesObject;
 }
 
@@ -44,7 +44,7 @@ export interface ResourceMeta {
   kind: string;
 }
 
-/** The state of the object that a meta was made from, which its own fields do not tell. */
+/** The uid and finalizers of the object from which a meta was made; a meta has no such fields. */
 export interface Origin {
   readonly uid: string | undefined;
   readonly finalizers: readonly string[];
@@ -95,7 +95,7 @@ export function asLive(object: KubernetesObject): Live {
   return object as unknown as Live;
 }
 
-/** What the meta was made from; undefined for one that was put together by hand. */
+/** The origin of a meta; undefined for a meta that was built by hand. */
 export function originOf(meta: ResourceMeta): Origin | undefined {
   return origins.get(meta);
 }
