@@ -1,11 +1,11 @@
-// What is wrong with the references, output classes and collection functions of a resolved class.
+// Validates the references, output classes and collection functions of a resolved class.
 import type { ClassBody, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
 import { parseClassRef, wireClassId } from "#api/oaas/v1alpha1/index.ts";
 
 import type { Problem } from "../problems.ts";
 import { invalid } from "../problems.ts";
 
-/** The wire id of a class as the class with the wire id `own` names it. */
+/** Resolves the class reference `ref`, written in the class with wire id `own`, to a wire id. */
 export function classIdIn(own: string, ref: string): string {
   return wireClassId(parseClassRef(ref, parseClassRef(own, "").package));
 }

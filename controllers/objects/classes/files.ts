@@ -1,4 +1,4 @@
-// What a class with File keys needs, for every kind that carries a class.
+// Validates the settings that a class with File keys needs, for every kind that carries a class.
 import type { ClassBody } from "#api/oaas/v1alpha1/index.ts";
 import { FILE_BYTES_MAX, fileBytesMaxOf } from "#api/workload/oaas/classes/files.ts";
 
@@ -7,7 +7,7 @@ import { invalid } from "../problems.ts";
 
 const PORT_MAX = 65_535;
 
-/** What is wrong with the File keys of a resolved class. `at` gives the path of a field. */
+/** The problems with the File keys of a resolved class. `at` returns the path of a field. */
 export function fileProblems(
   cls: ClassBody | undefined,
   at: (field: string, below: string) => string,

@@ -1,6 +1,6 @@
-// What `--restrict-function-urls` decides about the URL of a function. Tenants write these URLs and
-// control their own Services, while all of them share the gateway. The routing table enforces the
-// decision and status reports it, so both take it from here.
+// Decides which function URLs the gateway may call under `--restrict-function-urls`. Tenants write
+// these URLs and control their own Services, while all of them share the gateway. The routing table
+// enforces the decision and status reports it, so both take it from here.
 
 import type { Service } from "kubernetes-types/core/v1.js";
 
@@ -10,7 +10,7 @@ import type { FunctionRoute, OdgmCollection } from "#api/oaas/v1alpha1/index.ts"
 /** The operator's flags of the same names. */
 export interface FunctionUrlSettings {
   readonly restrictFunctionUrls?: boolean | undefined;
-  /** In lower case: names, `*.` before a domain, IP addresses and CIDR ranges. */
+  /** The allowed hosts in lower case: names, `*.` before a domain, IP addresses and CIDR ranges. */
   readonly functionHosts?: readonly string[] | undefined;
 }
 
@@ -23,7 +23,7 @@ export const HAND_MADE_ENDPOINTS = [
   "endpointslice.kubernetes.io/managed-by!=endpointslice-controller.k8s.io",
 ].join(",");
 
-/** What the URLs of one class are checked against. */
+/** The namespace, allowed hosts and Services against which the URLs of one class are checked. */
 export interface UrlScope {
   readonly namespace: string;
   readonly cls: string;
@@ -37,9 +37,9 @@ export interface UrlScope {
 export interface UrlVerdict {
   /** The cluster IP of a Service of the class. */
   readonly address?: string;
-  /** The host is listed. Its address must be public or in one of these. */
+  /** Set if the host is listed. Its address must then be public or within one of these ranges. */
   readonly ranges?: string[];
-  /** Why the gateway does not call it, and the fix. */
+  /** The reason why the gateway refuses to call the URL, and how to fix it. */
   readonly refusal?: string;
 }
 

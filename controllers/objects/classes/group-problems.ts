@@ -1,4 +1,4 @@
-// What is wrong with `group` in the shape of a collection, for ClassRuntime and OdgmCollection.
+// Validates `group` in the shape of a collection, for ClassRuntime and OdgmCollection.
 import type { CollectionShape } from "#api/oaas/v1alpha1/index.ts";
 
 import type { Problem } from "../problems.ts";

@@ -17,7 +17,7 @@ export interface PlacedRule {
 /** How to give a class rules, for messages. */
 export const ADD_RULES = 'add allow, such as {call: "caller.namespace == object.namespace"}';
 
-/** What it means that a class has no rules, for messages. */
+/** The consequence of a class having no rules, for messages. */
 export const OPEN_TO_ALL = "everyone who reaches the gateway can call, read and write its objects";
 
 /** Every rule of the class and of its bindings. */
@@ -29,7 +29,7 @@ export function rulesOf({ allow, functions = [] }: ClassBody): readonly PlacedRu
   return rules.flatMap(([path, text]) => (text === undefined ? [] : [{ path, text }]));
 }
 
-/** What is wrong with the rules of a class; paths are relative to the class. */
+/** The problems with the rules of a class. Paths are relative to the class. */
 export function ruleProblems(cls: ClassBody): readonly Problem[] {
   return rulesOf(cls).flatMap(({ path, text }) => {
     if (cls.allow === undefined) {
@@ -44,7 +44,7 @@ export function ruleProblems(cls: ClassBody): readonly Problem[] {
 
 const DEFAULT_PORT = /^(http:\/\/.+):80$|^(https:\/\/.+):443$/;
 
-/** What is wrong with the caller settings below `path`. */
+/** The problems with the caller settings below `path`. */
 export function callerProblems(
   { origins = [], apiKeys = [], audit }: CallerSettings,
   path: string,
@@ -69,7 +69,7 @@ export function callerProblems(
   return found;
 }
 
-/** What is wrong with the rules and caller settings in `spec.resolvedClass`. */
+/** The problems with the rules and caller settings in `spec.resolvedClass`. */
 export function accessProblems(cls: ResolvedClass = {}): readonly Problem[] {
   const at = "spec.resolvedClass";
   return [

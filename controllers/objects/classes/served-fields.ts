@@ -1,4 +1,4 @@
-// Fields of classes and functions that every kind serves that has them, in its own place.
+// The served fields of classes and functions, shared by every kind that embeds them.
 
 /** Served fields of a class, alphabetical; an entry serves everything below it. */
 const CLASS_FIELDS: readonly string[] = [
@@ -31,7 +31,7 @@ const CLASS_FIELDS: readonly string[] = [
   "ttlSeconds",
 ];
 
-/** Served fields of a function, likewise. */
+/** Served fields of a function, alphabetical; an entry serves everything below it. */
 const FUNCTION_FIELDS: readonly string[] = [
   "asyncResultTtlSeconds",
   "constraints",

@@ -1,4 +1,4 @@
-// What the field `telemetry` comes to in status.
+// Computes the status condition for the field `telemetry`.
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { Telemetry } from "#api/oaas/v1alpha1/index.ts";
@@ -6,7 +6,7 @@ import { effectiveTelemetry } from "#api/oaas/v1alpha1/index.ts";
 import type { Collector } from "#api/workload/tracing.ts";
 import { OTEL_ENV } from "#api/workload/tracing.ts";
 
-/** Neither reads `telemetry.enabled` of a class, so every message says so. */
+/** The gateway and shared data pods ignore a class's `telemetry.enabled`; every message says so. */
 const OTHER_EXPORTERS =
   "a gateway or shared data pods that trace export spans with object ids for every class";
 
