@@ -1,4 +1,4 @@
-// What is served of both kinds. A field that is set but not listed is refused as Unsupported.
+// The served fields of OdgmBackup and OdgmRestore. Any other set field is refused as Unsupported.
 
 /** Served fields of OdgmBackup, relative to spec, alphabetical. */
 export const BACKUP_SERVED: readonly string[] = [

@@ -29,11 +29,11 @@ import type { RunPort } from "./port.ts";
 import { isReplacing, recordKey } from "./record.ts";
 import { CONTAINER } from "./render.ts";
 
-/** OdgmBackups. */
+/** The kind OdgmBackup. */
 export const BACKUPS: Kind<OdgmBackup> = defineKind<OdgmBackup>(ODGM_BACKUP);
-/** OdgmRestores. */
+/** The kind OdgmRestore. */
 export const RESTORES: Kind<OdgmRestore> = defineKind<OdgmRestore>(ODGM_RESTORE);
-/** OdgmCollections. */
+/** The kind OdgmCollection. */
 export const COLLECTIONS: Kind<OdgmCollection> = defineKind<OdgmCollection>(ODGM_COLLECTION);
 
 /** Selects Jobs and pods of runs. */
@@ -57,7 +57,7 @@ export async function observeBackup(
     reader,
     port,
   );
-  // A run that begins at once reports what it lacks by itself.
+  // Only an active schedule is checked in advance; an immediate run reports missing objects itself.
   if (spec.schedule === undefined || spec.suspend === true) return found;
   for (const need of needsOf(spec.target)) {
     const isThere = await port.exists(need.kind, { ...key, name: need.name }, reader.signal);
@@ -93,7 +93,7 @@ export async function observeRestore(
   return { ...found, isRecreated: uid !== undefined && uid !== owner.metadata.uid };
 }
 
-/** A Job has no condition for pods that a quota or a policy refuses. */
+/** Reads from Events why a Job's pod was refused, since a Job has no condition for that. */
 async function withPodRefusal(
   found: Observed,
   { signal }: Reader,
@@ -106,7 +106,7 @@ async function withPodRefusal(
   return refusal === undefined ? found : { ...found, podRefusal: refusedPods(refusal.message) };
 }
 
-/** The objects of this kind in whose name the Job or pod runs. */
+/** Returns a function that maps a Job or pod to the objects of this kind that started it. */
 export function ownersOf<T extends OdgmBackup | OdgmRestore>(kind: Kind<T>) {
   return ({ metadata }: Live<Job | Pod>, reader: Reader): readonly ObjectKey[] => {
     const namespace = metadata.namespace ?? "";
@@ -177,8 +177,8 @@ function hasSucceeded(
 }
 
 /**
- * The sites of a class hold the same data, and the members of one name all others. The site with
- * the lowest number is taken, because the history of a backup goes by the collection's name.
+ * Keeps one site per class, since all sites hold the same data and any site's members know the
+ * others. The lowest site number is chosen, because a backup's history is keyed by collection name.
  */
 function oneSitePerClass(all: readonly ObservedCollection[]): readonly ObservedCollection[] {
   return all.filter(({ collection, site = -1 }) =>
@@ -234,7 +234,7 @@ function stateOf(ending: string | undefined, report: JobReport | undefined): Obs
   return ending === undefined && report?.refusal === undefined ? "running" : "failed";
 }
 
-/** A program that has ended well is no trouble, nor one that has told why it ended. */
+/** The pod's problem, if any. A pod that succeeded or left a report has none. */
 function troubleOf(pod: Live<Pod>): string | undefined {
   if (pod.status?.phase === "Succeeded" || parseReport(toldBy(pod) ?? "") !== undefined) {
     return undefined;
@@ -246,7 +246,7 @@ function startOf({ metadata }: Live<Pod>): number {
   return Date.parse(metadata.creationTimestamp ?? "");
 }
 
-/** The termination message of its program. */
+/** The termination message of the pod's backup container. */
 function toldBy(pod: Live<Pod>): string | undefined {
   return exitOf(pod)?.message;
 }

@@ -1,6 +1,6 @@
-// What these controllers may do beside what follows from their declarations, as data.
+// The RBAC rules that these controllers need beyond those derived from their declarations.
 
-/** The rules. */
+/** The additional RBAC rules of the backup and restore controllers. */
 export const permissions: readonly {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];

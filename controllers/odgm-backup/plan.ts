@@ -1,5 +1,5 @@
-// Which run is due, and which Jobs are no longer needed. One run at a time; of several that were
-// due meanwhile the last one is made.
+// Decides which run is due and which Jobs are no longer needed. Only one run happens at a time; if
+// several became due meanwhile, only the last one is started.
 import { REASONS } from "#api/meta/index.ts";
 import type {
   BackupJobSettings,
@@ -10,26 +10,26 @@ import { isTimeZone, latestDue, nextDue, parseSchedule } from "#api/oaas/v1alpha
 import type { BackupTarget, FailedRun, FinishedBackup } from "#api/oaas/v1alpha1/index.ts";
 import type { JobReport } from "#api/workload/oaas/programs/backup.ts";
 
-/** What an object of either kind asks for. */
+/** The work that an OdgmBackup or OdgmRestore requests. */
 export type Task =
   | {
       readonly kind: "backup";
       readonly spec: OdgmBackupSpec;
       readonly target: BackupTarget;
-      /** Where the target names none. */
+      /** The default folder, used if the target names none. */
       readonly folder: string;
     }
   | {
       readonly kind: "restore";
       readonly spec: OdgmRestoreSpec;
-      /** Undefined: the OdgmBackup that it names is not there. */
+      /** Undefined if the OdgmBackup that the restore names does not exist. */
       readonly target: BackupTarget | undefined;
       readonly folder: string;
-      /** Those of the OdgmBackup that it names. */
+      /** The Job settings of the OdgmBackup that the restore names. */
       readonly backupJob?: BackupJobSettings | undefined;
     };
 
-/** The object itself. */
+/** The OdgmBackup or OdgmRestore that is being reconciled. */
 export interface Owner {
   readonly apiVersion: string;
   readonly kind: string;
@@ -52,43 +52,45 @@ export interface Owner {
   };
 }
 
-/** A collection that takes part. */
+/** A collection that is backed up or restored. */
 export interface ObservedCollection {
   readonly name: string;
-  /** Undefined: it is not there. */
+  /**
+   * The collection's `spec.collection`; undefined if the OdgmCollection is missing or is a grid.
+   */
   readonly collection: string | undefined;
   /** The OdgmCollection whose pods hold it, if it is part of a grid. */
   readonly grid?: string | undefined;
-  /** Data pods. */
+  /** The number of data pods. */
   readonly nodes: number;
-  /** Its number, if it is one site of a group. */
+  /** The site number, if the collection is one site of a group. */
   readonly site?: number | undefined;
   readonly environment?: string | undefined;
 }
 
 /** An object that the pods of a run need. */
 export interface Need {
-  /** The field that names it. */
+  /** The path of the spec field that names the object. */
   readonly path: string;
   readonly kind: "ConfigMap" | "PersistentVolumeClaim" | "Secret" | "ServiceAccount";
   readonly name: string;
 }
 
-/** One Job. */
+/** One run of a backup or restore, observed from its Job. */
 export interface ObservedRun {
   readonly name: string;
   readonly uid: string;
-  /** Generation of spec for which it was made. */
+  /** The generation of the spec for which the Job was created. */
   readonly generation: number;
-  /** Milliseconds since the epoch. */
+  /** The time at which the run was due, in milliseconds since the epoch. */
   readonly dueMs: number;
   readonly state: "running" | "succeeded" | "failed";
   readonly endedAt: string | undefined;
-  /** What its newest pod has told. */
+  /** The report in the termination message of the Job's newest pod. */
   readonly report: JobReport | undefined;
   /** Why its newest pod does not run, or why the last one ended. */
   readonly trouble: string | undefined;
-  /** It has not ended, and has no pod that runs or waits. */
+  /** True if the Job has not ended and has no running or pending pod. */
   readonly lacksPod?: boolean;
 }
 
@@ -101,29 +103,29 @@ export interface Observed {
   readonly missingClasses?: readonly string[];
   /** Why the pod of the newest run is refused. */
   readonly podRefusal?: { readonly reason: string; readonly message: string };
-  /** What the next run of a schedule needs and does not exist. */
+  /** A missing object that the next scheduled run needs. */
   readonly missing?: Need | undefined;
   /** An earlier OdgmRestore of the same name has started to replace objects. */
   readonly isRecreated?: boolean;
-  /** From the oldest to the newest. */
+  /** The runs, from the oldest to the newest. */
   readonly runs: readonly ObservedRun[];
 }
 
-/** What happens next. */
+/** The decisions of one pass: the run to start, the Jobs to delete and the next due time. */
 export interface RunPlan {
   readonly refused: { readonly reason: string; readonly message: string } | undefined;
   readonly held: { readonly reason: string; readonly message: string } | undefined;
   /** The run to begin now. */
   readonly start: { readonly dueMs: number } | undefined;
-  /** Jobs that go. */
+  /** The Jobs to delete. */
   readonly outdated: readonly Pick<ObservedRun, "name" | "uid">[];
   readonly nextMs: number | undefined;
 }
 
-/** Ended Jobs that stay beside the last good one, with their pods and logs. */
+/** The number of ended Jobs that are kept, with pods and logs, besides the last successful one. */
 const KEPT = 3;
 
-/** Decides. */
+/** Decides whether to start a run, and which Jobs to delete. */
 export function plan(observed: Observed, now: Date): RunPlan {
   const { runs } = observed;
   const due = dueOf(observed, now.getTime());
@@ -132,7 +134,7 @@ export function plan(observed: Observed, now: Date): RunPlan {
   if (due.refused !== undefined) return { ...idle, outdated };
   const refused = lastingRefusal(observed) ?? repetitionRefusal(observed);
   if (refused !== undefined) return { ...idle, outdated, refused };
-  // What was made already needs nothing any more.
+  // A one-off run that was already started is not held for missing objects.
   const isOver = due.dueMs === undefined && due.nextMs === undefined;
   const held = isOver ? undefined : heldBy(observed);
   if (held !== undefined) return { ...idle, outdated, held };

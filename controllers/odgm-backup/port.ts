@@ -1,4 +1,4 @@
-// What these controllers ask of the world beside children and status.
+// The port for everything that these controllers do besides writing children and status.
 import type { Job } from "kubernetes-types/batch/v1.js";
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 
@@ -10,15 +10,15 @@ import { deleteExactly, isStatus, KINDS } from "#controllers/runtime/index.ts";
 import type { Need } from "./plan.ts";
 import { RECORD_UID } from "./record.ts";
 
-/** Calls of a plan. */
+/** A call that a plan requests from the port. */
 export type RunCall =
   | { readonly kind: "record"; readonly record: Rendered<ConfigMap> }
   | { readonly kind: "start"; readonly job: Rendered<Job> }
   | { readonly kind: "remove"; readonly job: ExactObject };
 
-/** Makes Jobs, deletes them, and looks for what they need. */
+/** Creates and deletes Jobs, and checks that the objects they need exist. */
 export interface RunPort {
-  /** One that is there already is left as it is. */
+  /** Creates the Job, unless it already exists. */
   start(job: Rendered<Job>): Promise<void>;
   remove(job: ExactObject): Promise<void>;
   /** Creates the record of a restore, unless it exists. */
@@ -31,7 +31,7 @@ export interface RunPort {
   exists(kind: Need["kind"], key: ObjectKey, signal: AbortSignal): Promise<boolean>;
 }
 
-/** The port in an operator. */
+/** The port's implementation against the Kubernetes API. */
 export class KubeRunPort implements RunPort {
   readonly #client: Pick<Client, "create" | "delete" | "get" | "list">;
   readonly #fieldManager: string;

@@ -40,7 +40,7 @@ type Fields<Status> = Omit<Status, "conditions" | "observedGeneration">;
 const LOOK_MS = 300_000;
 const MISSING_LOOK_MS = 10_000;
 
-/** What both have in common. */
+/** The parts of the declaration that the backup and restore controllers share. */
 function common<T extends OdgmBackup | OdgmRestore>(kind: Kind<T>, defaults: BackupDefaults) {
   return {
     kind,
@@ -71,7 +71,7 @@ function watches<T extends OdgmBackup | OdgmRestore>(kind: Kind<T>) {
   return [
     watch<Job>({ kind: KINDS.Job, labelSelector: RUN_SELECTOR, wakes: ownersOf(kind) }),
     watch<Pod>({ kind: KINDS.Pod, labelSelector: RUN_SELECTOR, wakes: ownersOf(kind) }),
-    // Those that wait for it.
+    // A new or deleted collection wakes the objects in its namespace, which may be waiting for it.
     watch({
       kind: COLLECTIONS,
       wakes: ({ metadata: { namespace = "" } }, reader) =>

@@ -16,7 +16,7 @@ export function isReplacing(task: Task): boolean {
   return task.kind === "restore" && task.spec.existingObjects === "Replace";
 }
 
-/** The same for every OdgmRestore of this name. */
+/** The key of the record, which is the same for every OdgmRestore of this name. */
 export function recordKey({ kind, metadata: { namespace, name } }: Owner): ObjectKey {
   const parent = { namespace, parentKind: kind, parentName: name };
   return { namespace, name: childName({ ...parent, childKind: "ConfigMap", childKey: "started" }) };

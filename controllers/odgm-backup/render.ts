@@ -41,9 +41,9 @@ export interface BackupDefaults {
   readonly imagePullSecrets?: readonly string[] | undefined;
 }
 
-/** Members that are asked for all others. */
+/** The number of seed members from which a Job learns all the others. */
 const SEEDS = 3;
-/** Pods after the first one, each a little later than the one before. */
+/** The number of times that a Job retries a failed pod, with increasing backoff. */
 const RETRIES = 3;
 const NO_RETRY_AFTER_REFUSAL: PodFailurePolicyRule = {
   action: "FailJob",
@@ -54,7 +54,7 @@ const NO_RETRY_AFTER_REFUSAL: PodFailurePolicyRule = {
 export const CONTAINER = "odgm";
 const CA_FILE = "ca.crt";
 
-/** The Job of the run that was due then. */
+/** Renders the Job of the run that was due at `dueMs`. */
 export function renderJob(
   observed: Observed,
   dueMs: number,
@@ -231,7 +231,7 @@ function mountsOf(
   return [...certificates, { name: "target", mountPath: BACKUP_PATHS.target }];
 }
 
-/** The same for every attempt, another one after each change of spec. */
+/** A number that is the same for every attempt of a restore, and changes with its spec. */
 function restoreNumber({ metadata }: Owner): number {
   const digest = sha256(utf8Encode(`${metadata.uid}/${metadata.generation}`));
   const number = digest.subarray(0, 6).reduce((sum, byte) => sum * 256 + byte, 0);

@@ -1,4 +1,4 @@
-// What the runs have brought. A Job and its pods may be gone: what was told of them stays.
+// Computes the status from the runs. Results stay in the status after their Job and pods are gone.
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions as types, REASONS } from "#api/meta/index.ts";
 import type { FailedRun, FinishedBackup } from "#api/oaas/v1alpha1/index.ts";
@@ -6,7 +6,7 @@ import { oneLine } from "#controllers/objects/index.ts";
 
 import type { Observed, ObservedRun, RunPlan } from "./plan.ts";
 
-/** What both kinds report, under the names of neither. */
+/** The status fields that both kinds report, under neutral names. */
 export interface RunStatus {
   readonly acceptedGeneration?: number;
   readonly lastDueAt?: string;
@@ -15,7 +15,7 @@ export interface RunStatus {
   readonly lastFailure?: FailedRun;
 }
 
-/** How the pass went, as far as it matters here. */
+/** The part of the pass's outcome that the status needs. */
 export interface PassOutcome {
   readonly kind: "applied" | "refused" | "held" | "failed" | "finalizing";
   readonly reason?: string;
@@ -55,7 +55,10 @@ export function computeStatus(
   };
 }
 
-/** The remaining Jobs must then not set the status back, or the newest run would be made again. */
+/**
+ * True if the newest run's Job was deleted. Older Jobs must then not roll the status back, or that
+ * run would be repeated.
+ */
 function isNewestJobGone({ owner, runs }: Observed, { nextMs }: RunPlan): boolean {
   const { acceptedGeneration, lastDueAt } = owner.status;
   const newest = runs.at(-1);
@@ -105,7 +108,7 @@ function conditionsOf(observed: Observed, plan: RunPlan, known: Known): readonly
   if (newest?.state === "running") {
     const trouble = newest.trouble ?? failureOf(newest);
     if (trouble !== undefined) return working(REASONS.RunFailed, `the ${what}: ${trouble}`);
-    // The last good one of a schedule counts until the next one has failed.
+    // A schedule stays Ready after a successful run until a later run fails.
     const isGood = !isOnce && done !== undefined && observed.runs.at(-2)?.state !== "failed";
     if (isGood) return [ready("True", REASONS.Succeeded, done)];
     // A schedule is Ready while it waits for its first run, and starting that run is no fault.
@@ -141,7 +144,7 @@ function working(reason: string, message: string): readonly ConditionDraft[] {
   return [condition, { ...condition, type: types.RECONCILING, status: "True" }];
 }
 
-/** Also of a schedule: kstatus would otherwise wait until the next run, which may be days away. */
+/** The Stalled conditions. Schedules get them too, or kstatus would wait days for the next run. */
 function stalled(reason: string, message: string): readonly ConditionDraft[] {
   const condition = ready("False", reason, oneLine(message, MESSAGE_MAX));
   return [condition, { ...condition, type: types.STALLED, status: "True" }];
@@ -175,7 +178,7 @@ function failureOf({ report }: ObservedRun): string | undefined {
   return report?.kind === "failed" ? oneLine(report.message, MESSAGE_MAX) : undefined;
 }
 
-/** As Kubernetes writes times. */
+/** Formats a time as Kubernetes does: RFC 3339 in whole seconds. */
 function timeOf(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 19)}Z`;
 }
