@@ -1,4 +1,4 @@
-// Reads an OdgmGroup, the OdgmCollection of each site, and what the members of all sites last said.
+// Reads an OdgmGroup, the OdgmCollection of each site, and the last status of all sites' members.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { LABELS } from "#api/meta/index.ts";
@@ -30,7 +30,7 @@ import { podSelector } from "./render.ts";
 /** The kind OdgmGroup. */
 export const GROUP: Kind<OdgmGroup> = defineKind<OdgmGroup>(ODGM_GROUP);
 
-/** The ways to what is not in this cluster's caches. */
+/** The ports for reading members and other clusters, which this cluster's caches do not cover. */
 export interface GroupPorts {
   readonly members: GroupPort;
   readonly remote: RemotePort;

@@ -1,10 +1,9 @@
-// What the OdgmGroup controller needs from outside Kubernetes: the admin service of the members of
-// all sites.
+// The OdgmGroup controller's port to the admin service of the members of all sites.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 
 import type { CollectionKey, MemberTarget, MemberView } from "./port.ts";
 
-/** The port. All calls are idempotent. */
+/** Calls to the members of a group. All calls are idempotent. */
 export interface GroupPort {
   /**
    * The newest status of each member. Closes the group's connections to other members; a change of

@@ -1,4 +1,4 @@
-// What the controller reads from a data pod.
+// Extracts the facts that the controller needs from a data pod.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { ODGM_PORTS } from "#api/workload/oaas/programs/odgm.ts";
@@ -23,7 +23,7 @@ export function ordinalOf(name: string): number {
   return Number(/-(\d+)$/.exec(name)?.[1] ?? "0");
 }
 
-/** Why a container waits that will run; undefined: it does not wait. */
+/** The waiting reasons of a container that is starting normally; undefined if it is not waiting. */
 const STARTING: ReadonlySet<string | undefined> = new Set([
   undefined,
   "ContainerCreating",
@@ -35,7 +35,7 @@ export function observePod(pod: Live<Pod>): ObservedPod {
   const ready = pod.status?.conditions?.some(
     (entry) => entry.type === "Ready" && entry.status === "True",
   );
-  // A member that has died once is back in a moment: what it holds is told by its partitions.
+  // Ignore a single crash: the member restarts quickly, and its partitions report its state.
   const trouble =
     lastingCrash(pod) ?? podTrouble(pod, ({ state }) => !STARTING.has(state?.waiting?.reason));
   return {

@@ -24,7 +24,7 @@ export interface GroupSources {
   readonly clusterUid: string;
 }
 
-/** The members of all sites, beside the site's `own`, and its turn. */
+/** Observes the members of all sites, including this site's `own`, and the site's turn. */
 export async function observeGroup(
   collection: Live<OdgmCollection>,
   own: readonly SeenTarget[],
@@ -32,7 +32,7 @@ export async function observeGroup(
 ): Promise<Pick<Observed, "members" | "targets" | "turn">> {
   const { port, memory } = sources;
   const key = { namespace: collection.metadata.namespace ?? "", name: collection.metadata.name };
-  // A site without members has no use for the others.
+  // A site that is scaled to zero does not need to observe the other sites.
   const isResting = collection.spec.nodes === 0;
   const others = (collection.spec.group?.members ?? []).filter(
     ({ id }) => !isResting && id - 1 !== ownSite({ collection }),
@@ -57,7 +57,10 @@ export async function observeGroup(
   };
 }
 
-/** Addresses follow from the spec: a generation is a tenant's word, and adds only ordinals. */
+/**
+ * The targets of one site. Addresses come from the spec; a generation, which a tenant controls,
+ * contributes only ordinals.
+ */
 function targetsOf(
   site: GroupMember,
   key: ObjectKey,

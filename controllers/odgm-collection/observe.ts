@@ -1,4 +1,4 @@
-// Reads everything that the plan needs, from caches and from the members' last words.
+// Reads everything that the plan needs, from the caches and from the members' last status.
 import type { ConfigMap, PersistentVolumeClaim, Pod, Secret } from "kubernetes-types/core/v1.js";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 
@@ -37,7 +37,7 @@ import { SiteMemory } from "./site-memory.ts";
 /** The controller's own kind. */
 export const COLLECTION: Kind<OdgmCollection> = defineKind<OdgmCollection>(ODGM_COLLECTION);
 
-/** Read only with `requireCollectionRules`. */
+/** The kind ClassRuntime, which is read only with `requireCollectionRules`. */
 export const RUNTIME: Kind<ClassRuntime> = defineKind<ClassRuntime>(CLASS_RUNTIME);
 
 /** All reads of one pass; undefined if the collection is gone. */
@@ -178,7 +178,9 @@ export function collectionsOfGrid(
   return [host, ...rivals.map(keyOf)];
 }
 
-/** The children and members of one collection; `forClass` is a class that looks at its grid. */
+/**
+ * Observes the children and members of one collection. `forClass` is set if a class reads its grid.
+ */
 async function observeOwn(
   found: Live<OdgmCollection>,
   reader: Reader,
@@ -205,7 +207,7 @@ async function observeOwn(
       : undefined;
   const clientCertificate = client && observeCertificate(client);
   const isShort = set !== undefined && pods.length < (set.spec?.replicas ?? 1);
-  // Unlike a Deployment, a StatefulSet has no condition for it.
+  // Read refused pods from Events: unlike a Deployment, a StatefulSet has no condition for them.
   const refusal = isShort
     ? await port.podRefusal({ ...key, uid: set.metadata.uid }, reader.signal)
     : undefined;
@@ -242,7 +244,10 @@ function withCordon(pod: Live<Pod>, reader: Reader): ObservedPod {
   return isCordoned(node) ? { ...observePod(pod), isCordoned: true } : observePod(pod);
 }
 
-/** As the record says; until there is one, the oldest collection of the class has the address. */
+/**
+ * True if another collection owns the class's address. The address record decides; without one, the
+ * oldest collection of the class owns it.
+ */
 function isAddressElsewhere(
   collection: Live<OdgmCollection>,
   reader: Reader,
@@ -281,7 +286,7 @@ function withAbsent(
   return members;
 }
 
-/** True for what is owned by an earlier collection of this name, and goes with it. */
+/** True if the child belongs to an earlier collection of this name and will be deleted with it. */
 function goesWithAnother(child: Live, collection: Live<OdgmCollection>): boolean {
   const owners = child.metadata.ownerReferences ?? [];
   return owners.length > 0 && owners.every((owner) => owner.uid !== collection.metadata.uid);

@@ -1,5 +1,6 @@
-// What this controller may do beside what follows from its declaration (requiredPermissions in
-// controllers/runtime), as data; hack/gen turns both into config/operators/oaas/rbac.yaml.
+// The RBAC rules that this controller needs beyond those derived from its declaration
+// (requiredPermissions in controllers/runtime). hack/gen turns both into
+// config/operators/oaas/rbac.yaml.
 
 /** Rules, alphabetical by group and resource. */
 export const permissions: readonly {

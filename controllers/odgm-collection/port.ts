@@ -1,9 +1,9 @@
-// What the OdgmCollection controller needs from outside Kubernetes: the members' admin service and
-// certificates. The operator implements it; the simulator has its own.
+// The OdgmCollection controller's port to the members' admin service and to certificates. The
+// operator and the simulator each implement it.
 import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import type { PodRefusal } from "#controllers/objects/index.ts";
 
-/** One member as it can be reached now. */
+/** The current address and identity of one member. */
 export interface MemberTarget {
   readonly ordinal: number;
   /** host:port of its admin service. */
@@ -12,7 +12,7 @@ export interface MemberTarget {
   readonly identity: string;
 }
 
-/** What a member last said, or why it says nothing. */
+/** A member's last reported status, or the reason why there is none. */
 export type MemberView =
   | { readonly kind: "connecting" }
   | { readonly kind: "unreachable"; readonly message: string }
@@ -24,13 +24,13 @@ export interface CollectionKey {
   readonly name: string;
 }
 
-/** Certificate of a collection as it shall be. */
+/** The desired certificate of a collection. */
 export interface CertificateRequest {
   readonly namespace: string;
   readonly secretName: string;
   readonly identity: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** More entries of its Secret. */
+  /** Additional entries for the certificate's Secret. */
   readonly extra?: Readonly<Record<string, string>>;
   readonly owner: {
     readonly apiVersion: string;
@@ -52,24 +52,24 @@ export interface Trust {
 
 export type { PodRefusal };
 
-/** The port. All calls are idempotent. */
+/** Calls to the members, certificates and volumes of a collection. All calls are idempotent. */
 export interface CollectionPort {
   /**
-   * The newest status of each member. Connects to the ones not known yet and lets go of this
-   * collection's others; a change of any of them wakes the collection. Waits a bounded time for
-   * members that were never heard. If `key` is a grid, `forClass` names a collection of it that
-   * shall be woken, too.
+   * The newest status of each member. Connects to new targets and disconnects from the collection's
+   * other members; a change of any member wakes the collection. Waits a bounded time for members
+   * that have never reported. If `key` is a grid, `forClass` names one of its collections to wake
+   * as well.
    */
   members(
     key: CollectionKey,
     targets: readonly MemberTarget[],
     forClass?: CollectionKey,
   ): Promise<ReadonlyMap<number, MemberView>>;
-  /** Lets go of all members of this collection. */
+  /** Disconnects from all members of this collection. */
   forget(key: CollectionKey): void;
-  /** Undefined until the CA is known. */
+  /** The current trust settings; undefined until the CA is known. */
   trust(): Trust | undefined;
-  /** What the API server last refused to make for this StatefulSet, if anything is known of it. */
+  /** The API server's last refusal of a pod of this StatefulSet, if one is known. */
   podRefusal(
     set: {
       readonly namespace: string;
@@ -80,36 +80,36 @@ export interface CollectionPort {
   /** Wakes collections when a member or the CA changes. */
   start(wake: (key: CollectionKey) => void): () => void;
 
-  /** Asks a member now, whatever it has last said. */
+  /** Requests a member's status now, instead of using its last report. */
   status(target: MemberTarget): Promise<MemberStatus>;
   format(target: MemberTarget, collection: string, identity: string): Promise<void>;
   propose(target: MemberTarget, expected: bigint, wanted: CollectionSpec): Promise<void>;
   apply(target: MemberTarget, spec: CollectionSpec): Promise<void>;
   /** Gives the empty meta group at `to` the generation that `from` serves. */
   adoptGeneration(from: MemberTarget, to: MemberTarget): Promise<void>;
-  /** Makes a member hand its leaderships over and take none for so long. */
+  /** Makes a member transfer its leaderships and accept none for `seconds`. */
   resign(target: MemberTarget, seconds: number): Promise<void>;
   issueCertificate(request: CertificateRequest): Promise<void>;
-  /** Deletes a pod if it still is this one, so that the StatefulSet makes it anew. */
+  /** Deletes the pod with this uid, so that the StatefulSet recreates it. */
   restartPod(pod: {
     readonly namespace: string;
     readonly name: string;
     readonly uid: string;
   }): Promise<void>;
-  /** Deletes a claim if it still is this one. Only for claims of members that hold nothing. */
+  /** Deletes the claim with this uid. Only for claims of members that hold no data. */
   deleteClaim(claim: {
     readonly namespace: string;
     readonly name: string;
     readonly uid: string;
   }): Promise<void>;
-  /** Asks for more room, if it still is this claim; its StorageClass has to allow it. */
+  /** Requests a larger size for the claim with this uid. Its StorageClass must allow expansion. */
   growClaim(claim: {
     readonly namespace: string;
     readonly name: string;
     readonly uid: string;
     readonly size: string;
   }): Promise<void>;
-  /** Sets what happens to a volume when its claim goes. */
+  /** Sets a volume's reclaim policy, which applies when its claim is deleted. */
   setReclaimPolicy(volume: string, policy: "Retain" | "Delete", original: string): Promise<void>;
 }
 

@@ -118,7 +118,7 @@ function ofPod(pod: Live<Pod>, reader: Reader): ReturnType<typeof collectionsOf>
   return [...collectionsOf(pod, reader), ...keys];
 }
 
-/** Sites with a pod on this node: a cordon asks for a turn. */
+/** The sites that have a pod on this node, which must request a turn when it is cordoned. */
 function ofNode({ metadata }: Live<Node>, reader: Reader): ReturnType<typeof collectionsOf> {
   return reader
     .list(KINDS.Pod)
@@ -134,7 +134,7 @@ function ofVolume(volume: PersistentVolume, reader: Reader): ReturnType<typeof c
     .map(({ metadata: { namespace = "", name } }) => ({ namespace, name }));
 }
 
-/** Collections with claims of this class: it may let them grow now. */
+/** The collections with claims of this StorageClass, which may now allow them to grow. */
 function ofStorageClass(
   { metadata }: Live<StorageClass>,
   reader: Reader,

@@ -51,13 +51,13 @@ import { withholdsPods } from "./plan/site/refusal.ts";
 /** Settings of the operator. */
 export interface CollectionDefaults {
   readonly image: string;
-  /** Namespace of the operator and the gateway: part of their identities. */
+  /** The namespace of the operator and the gateway, which is part of their identities. */
   readonly systemNamespace: string;
   /** Names of Secrets for the image, in the collection's namespace. */
   readonly imagePullSecrets?: readonly string[] | undefined;
   /** StorageClass of new collections that name none; the cluster's default if not given. */
   readonly storageClass?: string | undefined;
-  /** Where pods export their spans; undefined: nowhere. */
+  /** The collector to which pods export their spans; undefined disables the export. */
   readonly collector?: Collector | undefined;
   /** See `Observed.deferNewFormats`. */
   readonly deferNewFormats?: boolean | undefined;
@@ -71,7 +71,7 @@ export interface CollectionDefaults {
   readonly protectRetainedData?: boolean | undefined;
 }
 
-/** A child and how it is owned; the framework's type, spelled out because pure code has none. */
+/** A child and its ownership. Repeats the framework's type, which pure code may not import. */
 export interface CollectionChild {
   readonly object: Rendered;
   readonly ownership?: "Reference" | "Label";
@@ -178,15 +178,16 @@ export function render(
     ...renderServices(context),
     renderBudget(context),
     ...renderNetworkPolicies(observed.collection, context).map((object) => ({ object })),
-    // Claims without a record are taken for data of an unknown owner: the record comes first, and
-    // is stored before anything makes claims, also where writing it fails.
+    // Claims without an identity record count as data of an unknown owner. The StatefulSet, which
+    // creates claims, is therefore rendered only once the record is stored, even if writing it
+    // fails.
     ...(isFirst(context) ? [] : [{ object: renderStatefulSet(context) }]),
   ];
 }
 
 /**
- * True until the first record is stored. A StatefulSet that is there all the same stays wanted:
- * left out, it would be deleted, under Delete with claims that are not seen yet.
+ * True until the first identity record is stored. False if the StatefulSet already exists: leaving
+ * it out would delete it, and under policy Delete also claims that have not been observed yet.
  */
 function isFirst({ observed, plan }: Context): boolean {
   const { identity, claims, set } = observed;
@@ -194,7 +195,9 @@ function isFirst({ observed, plan }: Context): boolean {
   return identity === undefined && plan.identity !== undefined && claims.length === 0;
 }
 
-/** Labels that tell what a child belongs to; other labels of the collection are not copied. */
+/**
+ * Copies the labels that identify a child's owners. Other labels of the collection are not copied.
+ */
 function inherited(labels: Readonly<Record<string, string>>): Record<string, string> {
   const wanted = [LABELS.package, LABELS.class, LABELS.runtime, LABELS.environment];
   return Object.fromEntries(
@@ -299,7 +302,7 @@ function renderContainer(context: Context): Container {
         ],
         gateway: gatewayAddress(defaults.systemNamespace),
         hasFiles: context.fileSecrets.length > 0,
-        // Its keys have no room for a namespace.
+        // Zenoh keys have no namespace, so only the collection that owns the address uses Zenoh.
         zenohRouters: observed.isAddressElsewhere === true ? [] : (spec.zenohRouters ?? []),
         ...present({ logLevel: spec.telemetry?.logLevel?.toLowerCase() }),
       }),
@@ -366,7 +369,7 @@ function claimTemplate(
   { observed, effective, selector, defaults }: Context,
   size: string,
 ): PersistentVolumeClaim {
-  // As it was made, too, where the collection names none: the operator's default may have changed.
+  // Keep an existing StatefulSet's class, because the operator's default may have changed.
   const { set } = observed;
   const unnamed = set === undefined ? defaults.storageClass : set.claimClass;
   const storageClass = effective.storage.class ?? unnamed;
@@ -376,7 +379,7 @@ function claimTemplate(
     metadata: { name: "data", labels: { ...selector } },
     spec: {
       accessModes: ["ReadWriteOnce"],
-      // As it was made: the template cannot be changed, claims grow one by one.
+      // Keep the original size: the template is immutable, so claims are grown one by one.
       resources: { requests: { storage: set?.claimSize ?? size } },
       ...(storageClass === undefined ? {} : { storageClassName: storageClass }),
       volumeMode: "Filesystem",

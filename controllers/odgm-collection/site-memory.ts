@@ -1,4 +1,4 @@
-// What the operator remembers of a site between passes. Losing it costs a turn and a second look.
+// The state kept for a site between passes. Losing it costs only one turn and one extra read.
 import { errorMessage } from "#api/base/index.ts";
 
 import type { CollectionCall } from "./plan/calls.ts";

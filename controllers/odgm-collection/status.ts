@@ -1,4 +1,4 @@
-// Status of a collection from what was seen: counts, the worst partitions, and why.
+// Computes a collection's status from the observation: counts, the worst partitions and reasons.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
@@ -48,7 +48,7 @@ import { protectionConditions } from "./status/protection.ts";
 import { ordinalsProblem, siteFields, withSiteView } from "./status/site.ts";
 import { collectionWarning } from "./status/warning.ts";
 
-/** Everything in status but what the framework adds. */
+/** The status fields, without those that the framework adds. */
 export type CollectionFields = Omit<OdgmCollectionStatus, "conditions" | "observedGeneration">;
 
 const PROGRESS_DEADLINE_MS = PROGRESS_DEADLINE_SECONDS * 1000;
@@ -77,7 +77,7 @@ function dataReady(observed: Observed, plan: CollectionPlan, summary: Summary): 
   }
   const first = summary.troubled[0]?.message ?? "";
   if (summary.serving === summary.total) {
-    // The owners of a collection repeat this message, so it also tells of a conversion.
+    // The owners of a collection repeat this message, so it also mentions a conversion.
     const told = plan.conversion === undefined ? counts : `${counts}; ${plan.conversion.message}`;
     if (summary.full === 0)
       return { type, status: "True", reason: REASONS.Available, message: told };
@@ -106,7 +106,7 @@ function isOutdated(observed: Observed): boolean {
   return revision !== undefined && observed.pods.some((pod) => pod.revision !== revision);
 }
 
-/** What is being done, if anything is: nothing of it needs a person. */
+/** Describes the work in progress, if any. None of it needs manual intervention. */
 function work(
   observed: Observed,
   plan: CollectionPlan,
@@ -163,7 +163,7 @@ function fullyReplicated(
   return withPodCause({ type, status: "False", reason, message }, observed, plan);
 }
 
-/** Whether replicas or slots are on their way to where they shall be. */
+/** The condition Rebalancing: whether replicas or slots are being moved. */
 function rebalancing(plan: CollectionPlan, { moving, total }: Summary): ConditionDraft {
   const type = conditions.REBALANCING;
   const slots = movingSlots(plan.committed);
@@ -178,7 +178,7 @@ function rebalancing(plan: CollectionPlan, { moving, total }: Summary): Conditio
   return { type, status: "True", reason: REASONS.Moving, message };
 }
 
-/** How far slots are on their way to more partitions; undefined if none is. */
+/** Describes the progress of moving slots to new partitions; undefined if none is moving. */
 function movingSlots(committed: CollectionSpec | undefined): string | undefined {
   if (committed?.partitioning !== "Hashed") return undefined;
   const left = slotsLeft(committed);
@@ -198,7 +198,7 @@ const DOING: Readonly<Record<SlotMoveState, string>> = {
   [SlotMoveState.ACTIVATED]: "deleting what was left behind",
 };
 
-/** As the data is; a suspended collection says that nothing will be done about it. */
+/** The condition Ready, which follows DataReady. Its message mentions a suspension. */
 function readyCondition(plan: CollectionPlan, data: ConditionDraft): ConditionDraft {
   const status = plan.nodes === 0 ? "True" : data.status;
   const ready = { ...data, type: conditions.READY, status };
@@ -210,11 +210,11 @@ function readyCondition(plan: CollectionPlan, data: ConditionDraft): ConditionDr
 interface Judged {
   readonly data: ConditionDraft;
   readonly summary: Summary;
-  /** Nothing comes of waiting for the pods. */
+  /** True if waiting longer will not make the pods start. */
   readonly isStuck: boolean;
 }
 
-/** The pod for which work would wait for ever, even while the other replicas serve. */
+/** The lasting problem of a pod that would block work forever, even while other replicas serve. */
 function blockingPod({ pods }: Observed, summary: Summary): Told | undefined {
   const trouble = pods
     .map((pod) => (pod.deleting ? undefined : pod.trouble))
@@ -232,7 +232,7 @@ function drafts(
   const busy = isStuck ? undefined : work(observed, plan, data, summary);
   const blocked =
     busy === undefined || plan.nodes === 0 ? undefined : blockingPod(observed, summary);
-  // Only a person can end a member's trouble.
+  // A member's trouble needs manual intervention, so it makes the collection Stalled.
   const stalled = plan.troubles.length > 0 || isStuck ? data : blocked;
   const type = stalled === undefined ? conditions.RECONCILING : conditions.STALLED;
   const told = stalled ?? busy;
@@ -253,17 +253,17 @@ function drafts(
   ];
 }
 
-/** Objects without bytes were not counted: members count those of Raft partitions alone. */
+/** Omits `bytes` if it is 0 despite objects, since members count bytes only for Raft partitions. */
 function bytes(summary: Summary): Pick<CollectionFields, "bytes"> {
   return summary.bytes === 0 && summary.objects > 0 ? {} : { bytes: summary.bytes };
 }
 
-/** Only what there is: a collection of one replica each has no lag. */
+/** Omits lag fields that are 0, as they always are with one replica per partition. */
 function lag({ lagEntries, lagMs }: Summary): Pick<CollectionFields, "lagEntries" | "lagMs"> {
   return { ...(lagEntries === 0 ? {} : { lagEntries }), ...(lagMs === 0 ? {} : { lagMs }) };
 }
 
-/** What the identity record says; it also holds while there are no pods. */
+/** The status fields from the identity record, which are valid even while there are no pods. */
 function recorded({
   identity,
 }: CollectionPlan): Pick<CollectionFields, "objectIds" | "storeCount"> {
@@ -273,14 +273,16 @@ function recorded({
   return { objectIds: identity.objectIds ?? "Folded", storeCount };
 }
 
-/** Every partition: without the meta group's only voter others still say what they serve. */
+/**
+ * The partitions to report. If no voter of the meta group answers, uses the members' own reports.
+ */
 function groupsToTell(observed: Observed, plan: CollectionPlan): readonly GroupSeen[] {
   if (plan.committed !== undefined || plan.nodes === 0) return plan.groups;
   const { shardType } = effectiveOdgmCollection(observed.collection.spec);
   return groupsTold(observed, shardType, plan.groups.length) ?? plan.groups;
 }
 
-/** As last told where no voter answers: it stays committed. */
+/** The committed generation or, if no voter answers, the one last reported in the status. */
 function newestGeneration({ collection }: Observed, plan: CollectionPlan): number | undefined {
   if (plan.committed === undefined) return collection.status?.assignmentGeneration;
   return Number(plan.committed.generation);
@@ -293,7 +295,7 @@ function callFormatOf({ collection }: Observed, { committed }: CollectionPlan): 
   return hasCallFormat(committed) ? CALL_FORMAT : FIRST_CALL_FORMAT;
 }
 
-/** The image cannot be had, or pods have been refused for as long as a rollout may take. */
+/** True if the image cannot be pulled or is unsupported, or pods were refused past the deadline. */
 function isWaitingInVain({ refusal }: Observed, reason: string, now: Date | undefined): boolean {
   if (reason === REASONS.ImagePullFailed || reason === REASONS.Unsupported) return true;
   if (refusal === undefined || now === undefined) return false;
@@ -342,7 +344,7 @@ export function computeStatus(
         ...(rests ? {} : { degraded: summary.serving - summary.whole, moving }),
       },
       ...(rests || troubled.length === 0 ? {} : { troubledPartitions: troubled }),
-      // Leaders of a group prefer one site.
+      // Omitted for a site, because the leaders of a group prefer one site.
       ...(isSite || !isServing ? {} : { leadersBalanced: balanced(leaders, plan.nodes) }),
       ...(generation === undefined ? {} : { assignmentGeneration: generation }),
       // A sum that lacks a partition would look like a loss of objects.
