@@ -41,7 +41,7 @@ function weightedQuorum(
   availabilities: readonly number[],
   replicasAt: (index: number) => number,
 ): number {
-  // up[k] = probability that exactly k of the replicas seen so far are up.
+  // up[k] is the probability that exactly k of the replicas seen so far are up.
   let up: readonly number[] = [1];
   for (const [index, p] of availabilities.entries()) {
     assert(p >= 0 && p <= 1, "an availability lies between 0 and 1");
@@ -57,12 +57,12 @@ function weightedQuorum(
   return up.slice(quorum).reduce((sum, p) => sum + p, 0);
 }
 
-/** How many replicas, and what they reach. */
+/** A replica count and the availability that it achieves. */
 export interface ReplicaCount {
   readonly replicas: number;
-  /** Quorum availability of that many of the worst places. */
+  /** The quorum availability of `replicas` replicas in the least available places. */
   readonly achieved: number;
-  /** False: not even all places together reach the target. */
+  /** False if even all places together do not reach the target. */
   readonly reached: boolean;
 }
 

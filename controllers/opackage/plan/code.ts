@@ -1,6 +1,6 @@
-// Classes that bring their code, written as everything else of a package is: a function that serves
-// the methods, bindings that point to it, a deployment. The rest of the planning knows nothing of
-// code, and paths below what is added here lead back to the class.
+// Expands classes that bring their own code into ordinary package entries: a function that serves
+// the methods, bindings that point to it, and a deployment. The rest of the planning knows nothing
+// about code. Paths into the added entries are mapped back to the class.
 
 import type {
   FunctionBinding,
@@ -27,7 +27,7 @@ export function codeFunctionName(className: string): string {
   return `${className}.code`;
 }
 
-/** The package with what its code stands for; the same object where no class has code. */
+/** The spec with the code of its classes expanded; the same object if no class has code. */
 export function withCode(spec: OPackageSpec): OPackageSpec {
   const classes = spec.classes ?? [];
   if (!classes.some(({ code }) => code !== undefined)) return spec;
@@ -42,8 +42,8 @@ export function withCode(spec: OPackageSpec): OPackageSpec {
 }
 
 /**
- * The user's path for one below an expanded package: what {@link withCode} has appended to
- * `written` belongs to the class that it stands for.
+ * Maps a path in the expanded package to the user's document. Entries that {@link withCode}
+ * appended to `written` map to the class from which they came.
  */
 export function pathInPackage(written: OPackageSpec, path: string): string {
   const match = /^spec\.(functions|deployments)\[(\d+)\](.*)$/.exec(path);
@@ -60,7 +60,9 @@ export function pathInPackage(written: OPackageSpec, path: string): string {
   return `spec.classes[${source}]${below}`;
 }
 
-/** A binding that names a method sets how it is called; the code carries it out. */
+/**
+ * Binds a class's methods to its code. A binding that names a method only sets how it is called.
+ */
 function withBindings(cls: OPackageClass, functions: readonly FunctionSpec[]): OPackageClass {
   if (cls.code === undefined) return cls;
   const known = new Set(functions.map(({ name }) => name));
@@ -72,7 +74,7 @@ function withBindings(cls: OPackageClass, functions: readonly FunctionSpec[]): O
   return {
     ...cls,
     ...(bindings.length === 0 ? {} : { functions: bindings }),
-    // Read, change, write is how methods work: what was written must be there for the next call.
+    // Methods read, change and write state, so the next call must see the previous call's writes.
     ...(cls.consistency === undefined && isAlone ? { consistency: "ReadYourWrites" } : {}),
   };
 }
@@ -90,8 +92,8 @@ function ownDeployment(
 }
 
 /**
- * Objects belong to a deployment: if that of a class with code got another name, written or by
- * default, the class would begin anew and its objects would be out of reach.
+ * Refuses to rename the deployment of a class with code, explicitly or through its default name.
+ * Objects belong to a deployment, so the class would start empty and lose access to its objects.
  */
 export function renameProblems(observed: ObservedPackage): readonly Problem[] {
   const { spec } = observed.package;

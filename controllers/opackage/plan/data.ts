@@ -1,6 +1,6 @@
-// Shape of a deployment's data: partitions, replicas, shard type. The user's numbers win, then what
-// is already there (the runtime's spec is the planner's memory; a plan of our own only raises),
-// then the requirements. Every decision is told.
+// Plans the shape of a deployment's data: partitions, replicas and shard type. The user's numbers
+// come first, then the existing shape, then the requirements. The runtime's spec serves as the
+// planner's memory, and the planner only ever raises counts. Every decision is explained.
 
 import type {
   CollectionShape,
@@ -34,15 +34,15 @@ export interface DataInput {
   /** Path of the deployment in the user's document. */
   readonly path: string;
   readonly consistency: Consistency;
-  /** Path at which the class says its consistency. */
+  /** The path of the field that sets the class's consistency. */
   readonly consistencyPath: string;
   /** Availability of one place in the environment. */
   readonly availability: number;
-  /** Shape of the data that is there, if any. */
+  /** The shape of the existing data, if any. */
   readonly memory: CollectionShape | undefined;
   /** The throughput with which that data was deployed. */
   readonly plannedRps?: number | undefined;
-  /** What goals have set for that data. */
+  /** The decisions that goals have applied to the existing data. */
   readonly applied?: readonly NfrDecision[] | undefined;
   /** Observed availability of one place. It decides the plan's `availability`, and no count. */
   readonly observedAvailability?: number | undefined;
@@ -56,15 +56,15 @@ export interface DataInput {
 
 /** The sites that hold data, for {@link planData}. */
 export interface SitesInput {
-  /** Availability of each, in their order. */
+  /** The availability of each site, in site order. */
   readonly availabilities: readonly number[];
-  /** How many must hold every partition. */
+  /** The number of sites that must hold every partition. */
   readonly complete: number;
-  /** How many there were when `memory` was planned. */
+  /** The number of sites at the time when `memory` was planned. */
   readonly planned: number;
 }
 
-/** The planned shape, what it reaches, and why. */
+/** The planned shape, the availability that it achieves, and the explanations. */
 export interface DataPlan {
   readonly partitions: number;
   readonly replicas: number;
@@ -82,7 +82,7 @@ export interface DataPlan {
 interface Decision<T> {
   readonly value: T;
   readonly why: string;
-  /** The field that led to it. */
+  /** The path of the field that led to the decision. */
   readonly path: string;
 }
 
@@ -119,7 +119,7 @@ export function planData(input: DataInput): DataPlan {
   };
 }
 
-/** Replicas that are meant for new sites would otherwise start pods in the existing ones. */
+/** Keeps the replica count until new sites join, or the existing sites would start the new pods. */
 function untilSitesJoin(
   { awaitsSite, memory }: DataInput,
   asked: Decision<number>,
@@ -150,7 +150,9 @@ function withRaised(
   return { ...planned, value, why: `${name} ${value}: ${cause}, although ${planned.why}` };
 }
 
-/** An availability as a decimal string of at most nine digits, rounded down: never flattering. */
+/**
+ * Formats an availability with at most nine decimals, rounded down so that it is never overstated.
+ */
 export function availabilityText(value: number): string {
   const nines = Math.floor(value * 1e9 + 1e-3) / 1e9;
   return nines.toFixed(9).replace(/\.?0+$/, "");
@@ -189,7 +191,7 @@ function wantedReplicas(input: DataInput): Decision<number> {
   return { value: there, why, path: limited.path };
 }
 
-/** Undefined for a single site, within which the requirements decide. */
+/** The replica count for several sites. Undefined for one site, where the requirements decide. */
 function replicasOverSites(input: DataInput): Decision<number> | undefined {
   const { deployment, memory, consistency, sites } = input;
   const count = sites?.availabilities.length ?? 0;
@@ -229,7 +231,7 @@ function plannedReplicas(input: DataInput): Decision<number> {
   return { value, why, path: input.consistencyPath };
 }
 
-/** Basic has one replica, whatever would be wanted. */
+/** Limits a Basic shard to one replica, even if the requirements would give it more. */
 function basicReplicas(input: DataInput, wanted: Decision<number>): Decision<number> {
   if (wanted.value === 1 || input.deployment.replicas !== undefined) return wanted;
   const why = `replicas 1: shardType Basic has one; another type would get ${wanted.why}`;
@@ -317,7 +319,7 @@ function partitionsOf(input: DataInput): Decision<number> {
   return decide(most, `the most that is planned; set partitions to ${needed} for ${rate}`);
 }
 
-/** What has made the shard type Raft, in the words of the field that the user wrote. */
+/** Names the user's field, or the existing data, that made the shard type Raft. */
 function raftCause({ deployment, path, consistency, consistencyPath }: DataInput): string {
   if (deployment.shardType !== undefined) return `Raft of ${path}.shardType`;
   if (shardTypeFor(consistency, 2) !== "Raft") return "the existing Raft data";

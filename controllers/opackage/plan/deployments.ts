@@ -1,5 +1,5 @@
-// One deployment: its class as resolved, its functions, where it runs, the shape of its data, and
-// everything that stands in its way.
+// Plans one deployment: its resolved class, its functions, its placement, the shape of its data,
+// and every problem that blocks it.
 
 import type {
   ClassRuntime,
@@ -54,11 +54,13 @@ export interface DeployedFunction {
 /** The plan of one runtime: one deployment in one environment. */
 export interface RuntimeTarget extends Placement {
   readonly name: string;
-  /** What its OdgmGroup has decided. Without this, the runtime of a group stays as it is. */
+  /**
+   * The decisions of the OdgmGroup for this site. Without them, a group's runtime is not changed.
+   */
   readonly orders?: SiteOrders | undefined;
 }
 
-/** The plan of one deployment. Partial where `problems` say so. */
+/** The plan of one deployment. It may be incomplete if `problems` is not empty. */
 export interface DeploymentPlan {
   readonly deployment: OPackageDeployment;
   readonly path: string;
@@ -66,17 +68,17 @@ export interface DeploymentPlan {
   readonly class: string;
   readonly resolution: Resolution | undefined;
   readonly functions: readonly DeployedFunction[];
-  /** The classes that it refers to or creates. */
+  /** The classes that the deployed class refers to or creates. */
   readonly related: readonly RelatedClass[];
   readonly runtimes: readonly RuntimeTarget[];
   /** All its sites, including those that were given up or have left. */
   readonly sites: readonly Site[];
-  /** Set if it has several sites, or has had. */
+  /** Set if the deployment has, or has had, several sites. */
   readonly group: GroupPlan | undefined;
   readonly data: DataPlan | undefined;
   /** The class or the whole package is switched off. */
   readonly disabled: boolean;
-  /** Why a part of it is not placed. */
+  /** The reason why a part of the deployment is not placed yet. */
   readonly pending: string | undefined;
   readonly why: readonly string[];
   readonly problems: readonly Problem[];
@@ -92,7 +94,7 @@ export function planDeployments(observed: ObservedPackage): readonly DeploymentP
   }));
 }
 
-/** Runtimes of a deployment that are there and stay, by the label that rendering puts on them. */
+/** The existing runtimes of a deployment that are not being deleted, found by their label. */
 export function runtimesOf(
   observed: ObservedPackage,
   deploymentName: string,
@@ -176,7 +178,9 @@ function resolve(
   return resolveClass([self, ...rest], { ownPackage: view.ownPackage, elsewhere });
 }
 
-/** A class of another package may be broken there; here it is the reference that is at fault. */
+/**
+ * Reports a missing ancestor. A broken class of another package is reported at the reference to it.
+ */
 function lineageProblems(
   packages: ReadonlyMap<string, OPackageSpec>,
   declared: DeclaredClass,
@@ -185,12 +189,12 @@ function lineageProblems(
   const lineage = lineageOf(packages, declared);
   if (lineage.kind !== "unknown") return [];
   const id = wireClassId(declared);
-  if (lineage.from === id) return []; // told at spec.classes[].parents
+  if (lineage.from === id) return []; // Reported at spec.classes[].parents.
   const message = `${id} cannot be resolved: ${lineage.from} inherits from ${lineage.missing}`;
   return [invalid(`${path}.class`, `${message}, which does not exist`)];
 }
 
-/** Rules that each class may keep by itself and break by what it inherits. */
+/** Finds violations that arise only through inheritance, although each class is valid alone. */
 function resolvedProblems(
   resolution: Resolution,
   path: string,
@@ -245,7 +249,7 @@ function deployedFunctions(
 ): readonly DeployedFunction[] {
   return resolution.functions.flatMap((member): readonly DeployedFunction[] => {
     const spec = findFunction(packages, member);
-    if (spec === undefined) return []; // told where it is bound
+    if (spec === undefined) return []; // Reported at the binding.
     const index = packages.get(member.package)?.functions?.indexOf(spec) ?? -1;
     const path = member.package === own ? `spec.functions[${index}]` : undefined;
     const outputClass =
@@ -336,7 +340,7 @@ function dataOf(
   });
 }
 
-/** A class is served once per environment: the second deployment of a package is refused. */
+/** Refuses a second deployment of the same class, since a class is served once per environment. */
 function claimProblems(
   plan: DeploymentPlan,
   before: readonly DeploymentPlan[],

@@ -14,7 +14,7 @@ import { awaitsRetain, whyRetainWaits } from "./retention.ts";
 const GIVE_UP = `annotate an Environment that is lost with ${GIVE_UP_ANNOTATION}`;
 const ABANDON = `leave the objects behind with ${ANNOTATIONS.abandonOaas}=true`;
 
-/** Whether the package may go. */
+/** Whether a deleted package's finalizer can be removed, or what it still waits for. */
 export type Ending =
   | { readonly kind: "done" }
   | {
@@ -50,7 +50,7 @@ export function planEnding(observed: ObservedPackage): Ending {
     const waiting = runtimes.find((one) => awaitsRetain(observed, name, one));
     return waiting === undefined ? [] : [`${name} (${whyRetainWaits(observed, name, waiting)})`];
   });
-  // Giving a cluster up revokes it for every class, so it is no advice for one that answers.
+  // Giving up a cluster revokes it for every class, so suggest that only for an unreachable one.
   const isAnySilent = left.some((name) => observed.remotes?.get(name)?.problem !== undefined);
   const waysOut = isAnySilent ? `${GIVE_UP}, or ${ABANDON}` : `otherwise ${ABANDON}`;
   const message =

@@ -6,7 +6,7 @@ import type { DeploymentPlan, RuntimeTarget } from "./deployments.ts";
 import type { GridPlan } from "./grids.ts";
 import { storagePath } from "./grids.ts";
 
-/** A refusal of a runtime or grid with the paths of the package; of anything else as it is. */
+/** Translates the paths in a refusal of a runtime or grid to those of the package. */
 export function explainRefusal(
   deployments: readonly DeploymentPlan[],
   refusal: FieldRefusal,
@@ -70,7 +70,7 @@ export function runtimeOrigins(
     ...(plan.resolution?.paths ?? []).map(
       ([below, path]) => [`spec.resolvedClass.${below}`, path] as const,
     ),
-    // Partitioning and storage are the class's, wherever a child repeats them.
+    // Partitioning and storage come from the class, even where a child repeats them.
     ...(plan.resolution?.paths ?? []).flatMap(([below, path]) =>
       below === "partitioning" || below === "storage"
         ? [[`spec.collection.${below}`, path] as const]
@@ -80,7 +80,7 @@ export function runtimeOrigins(
   return origins.map(([from, to]) => ({
     from,
     to,
-    // What another package declared has no place in this document but the field that brought it in.
+    // A field declared by another package maps to the field of this document that refers to it.
     isWhole: /\.(parents|class)$/.test(to),
   }));
 }

@@ -58,7 +58,7 @@ export function gridName(
   });
 }
 
-/** Plans all deployments. One that has no shardType takes that of its grid. */
+/** Plans all deployments. A deployment without a shardType takes that of its grid. */
 export function planSharedDeployments(observed: ObservedPackage): readonly DeploymentPlan[] {
   const alone = planDeployments(observed);
   const types = new Map([...byGrid(alone)].map(([grid, plans]) => [grid, sharedType(plans)]));
@@ -101,7 +101,7 @@ function byGrid(plans: readonly DeploymentPlan[]): ReadonlyMap<string, readonly 
   );
 }
 
-/** Everything that keeps deployments from sharing pods as they are written. */
+/** The problems that keep deployments from sharing pods as specified. */
 export function gridProblems(
   observed: ObservedPackage,
   plans: readonly DeploymentPlan[],
@@ -112,7 +112,7 @@ export function gridProblems(
     ...plans.flatMap((plan) => changeProblems(observed, plan)),
     ...groups.flat().flatMap((plan) => classProblems(observed, plan)),
     ...groups.flatMap((group) => {
-      // The deployment that is running already is right, so the path names the new one.
+      // Compare with the deployment that is already running, so that the problem names the new one.
       const first = group.find(isDeployed) ?? group[0];
       return first === undefined ? [] : group.flatMap((plan) => disagreements(plan, first));
     }),
@@ -218,7 +218,7 @@ export function planGrids(
   });
 }
 
-/** That of the first deployment that wants traces most, without the name of its own service. */
+/** The telemetry of the deployment that most explicitly wants traces, without its service name. */
 function sharedTelemetry(plans: readonly DeploymentPlan[]): OdgmCollectionSpec["telemetry"] {
   const all = plans.map(({ deployment }) => deployment.telemetry);
   const wanting = all.filter((one) => one?.enabled !== false && one?.traces !== false);

@@ -1,5 +1,5 @@
-// The OdgmGroup of a deployment with several sites. The package says which sites there are; the
-// group numbers them and sizes them, and the package passes that on to their ClassRuntimes.
+// Plans the OdgmGroup of a deployment with several sites. The package lists the sites, the group
+// numbers and sizes them, and the package passes those decisions on to their ClassRuntimes.
 
 import type {
   FunctionSpec,
@@ -25,12 +25,12 @@ import type { Site, SitesPlan } from "./sites.ts";
 /** The OdgmGroup of one deployment. */
 export interface GroupPlan {
   readonly name: string;
-  /** Its sites are those of the deployment, in the same order. */
+  /** The group's spec. Its sites are those of the deployment, in the same order. */
   readonly spec: OdgmGroupSpec;
   readonly existing: OdgmGroup | undefined;
 }
 
-/** What all sites of a deployment have in common. */
+/** The class, functions and data plan that all sites of a deployment share. */
 export interface GroupContent {
   readonly class: string;
   readonly resolution: Resolution | undefined;
@@ -39,7 +39,7 @@ export interface GroupContent {
   readonly data: DataPlan | undefined;
 }
 
-/** Undefined if the deployment needs no group. */
+/** Plans the OdgmGroup of a deployment; undefined if it needs none. */
 export function planGroup(
   observed: ObservedPackage,
   deployment: OPackageDeployment,
@@ -68,7 +68,7 @@ export function planGroup(
   const spec: OdgmGroupSpec = present({
     collection,
     sites: sites.map(groupSite),
-    // A site that joins or leaves cannot take back what goals have raised.
+    // Use the running counts, so that a joining or leaving site cannot undo what goals raised.
     partitions: data?.running.partitions,
     replicas: data?.running.replicas,
     shardType: data?.shardType,

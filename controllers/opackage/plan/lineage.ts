@@ -1,11 +1,11 @@
-// The order in which a class looks for what it does not say itself. Parents are listed nearest
-// first; of a class that is reached over several ways only the last occurrence counts, so that in a
+// Computes the order in which a class inherits from its ancestors. Parents are listed nearest
+// first. If a class is reached by several paths, only its last occurrence counts, so that in a
 // diamond both middle classes come before their common ancestor.
 
 import type { OPackageClass, OPackageSpec, PackageMember } from "#api/oaas/v1alpha1/index.ts";
 import { parseClassRef, wireClassId } from "#api/oaas/v1alpha1/index.ts";
 
-/** A class where it is declared. */
+/** A class, with the package and position of its declaration. */
 export interface DeclaredClass extends PackageMember {
   readonly body: OPackageClass;
   /** Index in its package's `spec.classes`. */
@@ -15,7 +15,7 @@ export interface DeclaredClass extends PackageMember {
 /** The class and all that it inherits from, nearest first; or why there is no such order. */
 export type Lineage =
   | { readonly kind: "ok"; readonly classes: readonly DeclaredClass[] }
-  /** Wire ids, the first repeated at the end. */
+  /** An inheritance cycle as wire ids, with the first one repeated at the end. */
   | { readonly kind: "cycle"; readonly path: readonly string[] }
   /** `from` names `missing`, which does not exist. */
   | { readonly kind: "unknown"; readonly from: string; readonly missing: string };

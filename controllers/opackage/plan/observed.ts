@@ -1,4 +1,4 @@
-// What one pass over a package sees, as plain data.
+// The observation of one pass over a package, as plain data.
 
 import type { RemoteProblem } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
@@ -38,14 +38,14 @@ export interface ObservedPackage {
   readonly remotes?: ReadonlyMap<string, ObservedRemote>;
   /** ConfigMaps with sources and bundle parts, by name. Read only if there are `remotes`. */
   readonly sources?: ReadonlyMap<string, SourceVersion>;
-  /** The state of its anchor. Read only if there are `remotes` and the package is being deleted. */
+  /** The state of the package's anchor ConfigMap. Read only on deletion, if there are `remotes`. */
   readonly anchor?: "Owned" | "Released" | "Missing";
 }
 
 /** The package's namespace in another cluster. With a problem, the lists are empty. */
 export interface ObservedRemote {
   readonly problem: RemoteProblem | undefined;
-  /** Why the last write there failed. */
+  /** The reason why the last write to that cluster failed. */
   readonly writeFailure: RemoteProblem | undefined;
   readonly runtimes: readonly ClassRuntime[];
   readonly copies: readonly SourceCopy[];
@@ -59,7 +59,7 @@ export interface SourceVersion {
   readonly resourceVersion: string;
 }
 
-/** The copy of such a ConfigMap in another cluster. */
+/** The copy of a ConfigMap with code in another cluster. */
 export interface SourceCopy {
   readonly name: string;
   readonly uid: string;
@@ -100,7 +100,7 @@ export function dependentsOf(observed: ObservedPackage): readonly string[] {
     .sort();
 }
 
-/** A place to run, with what planning needs to know. */
+/** An environment in which a deployment can run, with the facts that planning needs. */
 export interface Place {
   readonly name: string;
   readonly region: string | undefined;
@@ -113,15 +113,15 @@ export interface Place {
   readonly availability: number;
   /** The observed availability, if none is declared. */
   readonly observedAvailability?: number | undefined;
-  /** It is another cluster. */
+  /** True if the environment is another cluster. */
   readonly remote: boolean;
-  /** It is there without an object. */
+  /** True for the default environment when no Environment object declares it. */
   readonly implied: boolean;
   /** UID of its cluster, if that is known. */
   readonly cluster?: string | undefined;
   /** Why its cluster can be neither read nor written now. */
   readonly problem?: RemoteProblem | undefined;
-  /** Its data was given up with the annotation accept-data-loss. */
+  /** True if the environment's data was given up with the annotation accept-data-loss. */
   readonly isGivenUp?: boolean;
 }
 

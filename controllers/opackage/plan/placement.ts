@@ -1,6 +1,7 @@
-// Environments of a deployment. What the user names counts; what is already there stays; else the
-// best of the places that may be used: nearest by locality, then most available, then `default`.
-// An availability goal takes as many of `availableEnvironments` as it needs.
+// Chooses the environments of a deployment. Environments that the user names come first, and
+// existing placements stay. Otherwise the best allowed place is chosen: nearest by locality, then
+// most available, then `default`. An availability goal takes as many of `availableEnvironments` as
+// it needs.
 
 import type {
   ClassRuntime,
@@ -19,23 +20,23 @@ import type { Place } from "./observed.ts";
 /** A deployment in one environment. */
 export interface Placement {
   readonly place: Place;
-  /** What the deployment says about this environment; undefined if planning chose it. */
+  /** The deployment's entry for this environment; undefined if planning chose the environment. */
   readonly member: EffectiveMember | undefined;
   /** Index in `members`, for paths; undefined if there are none. */
   readonly memberIndex: number | undefined;
-  /** The runtime that is there already. */
+  /** The existing runtime in this environment, if any. */
   readonly existing: ClassRuntime | undefined;
 }
 
 /** Where a deployment runs, or what it waits for. */
 export interface PlacementPlan {
   readonly placements: readonly Placement[];
-  /** Why nothing new is placed; existing placements go on. */
+  /** The reason why nothing new is placed. Existing placements continue. */
   readonly pending: string | undefined;
   readonly why: readonly string[];
 }
 
-/** What placement needs to know about data in several sites. */
+/** The facts that placement needs about data in several sites. */
 export interface SiteHints {
   /** Environments that the deployment runs in, even where its runtime cannot be seen. */
   readonly current: readonly string[];
@@ -71,7 +72,7 @@ function placeMembers(
   const waiting: string[] = [];
   const placements = members.flatMap((member, i): readonly Placement[] => {
     const place = places.find((candidate) => candidate.name === member.environment);
-    if (place === undefined) return []; // told by validation
+    if (place === undefined) return []; // Reported by validation.
     const there = runtimeIn(existing, place.name);
     if (place.cordoned && there === undefined && !current.includes(place.name)) {
       waiting.push(`environment ${place.name} is cordoned`);
@@ -117,7 +118,7 @@ function placeByPlan(
   return placed(candidates.slice(0, count), why);
 }
 
-/** The deployment in an environment that it says nothing about. */
+/** A placement in an environment for which the deployment has no entry. */
 export function plainPlacement(place: Place, existing: readonly ClassRuntime[]): Placement {
   const there = runtimeIn(existing, place.name);
   return { place, member: undefined, memberIndex: undefined, existing: there };
@@ -167,7 +168,7 @@ export function candidatesOf(
   );
 }
 
-/** Whether the deployment's data and functions may be there. */
+/** Whether the deployment's jurisdiction allows its data and functions in this place. */
 export function withinJurisdiction(deployment: OPackageDeployment, place: Place): boolean {
   const regions = deployment.constraints?.jurisdiction ?? [];
   return regions.length === 0 || (place.region !== undefined && regions.includes(place.region));

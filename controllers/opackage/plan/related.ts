@@ -1,5 +1,6 @@
-// The classes that a class refers to or creates. Data pods know only their own class, so they are
-// told what they need of the others: which are subclasses, and how their objects are stored.
+// Finds the classes that a class refers to or creates. Data pods know only their own class, so they
+// are given the facts they need about the others: which are subclasses, and how their objects are
+// stored.
 
 import type {
   FunctionSpec,

@@ -1,5 +1,5 @@
-// status.remoteRuntimes: what the hub remembers about its ClassRuntimes in other clusters, for the
-// time when a cluster cannot be read or the package no longer has the deployment.
+// Computes status.remoteRuntimes, the hub's record of its ClassRuntimes in other clusters. It is
+// needed when a cluster cannot be read or the package no longer has the deployment.
 
 import type { RemoteWrite } from "#api/meta/index.ts";
 import { LABELS, labelValue } from "#api/meta/index.ts";

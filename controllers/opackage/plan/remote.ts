@@ -1,6 +1,6 @@
-// The writes that bring a package's objects in other clusters in line: ClassRuntimes, and copies of
-// the ConfigMaps that hold their code. Secrets are never copied. A cluster that cannot be read gets
-// no write, and a runtime is deleted only if its deployment is gone or its group has removed it.
+// Plans the writes to a package's objects in other clusters: ClassRuntimes, and copies of the
+// ConfigMaps that hold their code. Secrets are never copied. A cluster that cannot be read gets no
+// write, and a runtime is deleted only if its deployment is gone or its group has removed it.
 
 import type { RemoteWrite } from "#api/meta/index.ts";
 import { ANNOTATIONS, LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
@@ -24,7 +24,7 @@ interface Write extends RemoteWrite {
 
 /** A write to another cluster. */
 export interface RemoteCall extends Write {
-  /** The package. */
+  /** The package on whose behalf the write is made. */
   readonly owner: { readonly namespace: string; readonly name: string };
 }
 
@@ -89,7 +89,7 @@ function isDoomed(
   );
 }
 
-/** Code arrives before the runtime that names it, and stays while any runtime does. */
+/** Orders the writes so that code is copied before a runtime names it, and stays while one does. */
 function writesTo(
   to: Destination,
   wanted: readonly RenderedRuntime[],
@@ -125,7 +125,7 @@ function writesTo(
   ];
 }
 
-/** A source that is missing here leaves its last copy alone. */
+/** The write that updates one copy. If the source is missing, the last copy is left unchanged. */
 function copyWrite(to: Destination, source: string): Write | undefined {
   const { observed, environment, remote } = to;
   const version = observed.sources?.get(source);

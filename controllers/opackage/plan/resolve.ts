@@ -1,7 +1,6 @@
-// Inheritance. A class with everything inherited in it: members (bindings, keys, references,
-// triggers, timers) merge by name, settings one by one, the nearest class that says something wins.
-// What refers to other things by short names is rewritten to full ones, because the result is read
-// outside of the package that declared it.
+// Resolves inheritance. Members (bindings, keys, references, triggers, timers) merge by name and
+// settings merge one by one; the nearest class that sets a value wins. Short names in references
+// are rewritten to full ones, because the result is read outside the package that declared it.
 
 import type {
   CallerSettings,
@@ -48,10 +47,10 @@ const settings = [
   "allow",
 ] as const;
 
-/** From whose point of view paths are told. */
+/** The package in whose document paths are reported. */
 export interface Viewpoint {
   readonly ownPackage: string;
-  /** Path for what was declared in another package: the field that brought it in. */
+  /** The path to report for a declaration of another package: the field that refers to it. */
   readonly elsewhere: string;
 }
 
@@ -158,7 +157,7 @@ class Merge {
     return nonEmpty([...byName.values()]);
   }
 
-  /** The nearest class that says something about this setting. */
+  /** The nearest class in the lineage that sets this setting. */
   setting(name: keyof ClassBody & string): DeclaredClass | undefined {
     const cls = this.#lineage.find((candidate) => candidate.body[name] !== undefined);
     if (cls === undefined) return undefined;
@@ -167,7 +166,7 @@ class Merge {
     return cls;
   }
 
-  /** What this class itself says. */
+  /** The value that `cls` itself sets, without inheritance. Records its path. */
   of<Name extends keyof ClassBody & string>(cls: DeclaredClass, name: Name): ClassBody[Name] {
     if (cls.body[name] !== undefined) this.paths.push([name, this.#pathOf(cls, name)]);
     return cls.body[name];
@@ -185,7 +184,9 @@ class Merge {
   }
 }
 
-/** Names under which a runtime knows functions: those of other packages begin with theirs. */
+/**
+ * Assigns functions their names in a runtime. Those of other packages get the package as prefix.
+ */
 class Aliases {
   readonly #ownPackage: string;
   readonly #byAlias = new Map<string, BoundFunction>();

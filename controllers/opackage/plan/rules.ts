@@ -22,7 +22,7 @@ interface PlacedClass {
   readonly path: string;
 }
 
-/** What is wrong with the rules of the package's own `classes` and of those that it deploys. */
+/** The problems with the rules of the package's own `classes` and of those that it deploys. */
 export function packageRuleProblems(
   observed: ObservedPackage,
   classes: readonly Resolution[],
@@ -66,7 +66,7 @@ function hasRules({ resolution }: PlacedClass): boolean {
   return resolution.resolved.allow !== undefined;
 }
 
-/** The problems of its rules, at the fields where they are written or inherited. */
+/** The problems with a class's rules, at the fields where they are written or inherited. */
 function problemsOfClass({ resolution, path: fallback }: PlacedClass): readonly Problem[] {
   return ruleProblems(resolution.resolved).map(({ path, message }) => {
     const [below, at] = resolution.paths.find(([one]) => path.startsWith(`${one}.`)) ?? [];

@@ -1,6 +1,6 @@
-// What is wrong with the environments of a deployment, and what several sites or another cluster
-// cannot serve. Whether the limits of the members leave room for the replicas is judged by the
-// OdgmGroup.
+// Validates the environments of a deployment, including the features that several sites or another
+// cluster cannot serve. The OdgmGroup checks whether the members' limits leave room for the
+// replicas.
 
 import type { ClassRuntime, OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
 import {
@@ -18,7 +18,7 @@ import { placesOf } from "./observed.ts";
 import { withinJurisdiction } from "./placement.ts";
 import type { SitesPlan } from "./sites.ts";
 
-/** As in the schema of OdgmGroup. */
+/** The maximum number of sites, as in the schema of OdgmGroup. */
 const SITES_MAX = 32;
 
 interface Subject {

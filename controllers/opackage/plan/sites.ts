@@ -23,10 +23,10 @@ export type SiteState = "Active" | "Draining" | "Lost";
 
 /** One environment of a deployment. */
 export interface Site extends Placement {
-  /** Name of its ClassRuntime. */
+  /** The name of the site's ClassRuntime. */
   readonly name: string;
   readonly state: SiteState;
-  /** The generation names nothing there any more, so its ClassRuntime can go. */
+  /** True once the generation names no member in this site, so its ClassRuntime can be deleted. */
   readonly isRemoved: boolean;
 }
 
@@ -40,7 +40,7 @@ export interface SitesPlan {
   readonly group: OdgmGroup | undefined;
   /** All places, including sites whose Environment is gone. */
   readonly places: readonly Place[];
-  /** Why nothing new is placed; existing sites go on. */
+  /** The reason why nothing new is placed. Existing sites continue. */
   readonly pending: string | undefined;
   /** A listed site cannot join yet. */
   readonly awaitsSite: boolean;
@@ -53,7 +53,7 @@ interface KnownSite {
   /** Undefined if it was not recorded. */
   readonly cluster: string | undefined;
   readonly state: SiteState;
-  /** Only the status knows it, as a site in another cluster that cannot be read. */
+  /** True for a site in an unreadable cluster that is known only from the package's status. */
   readonly isUnseen?: true;
 }
 
@@ -66,7 +66,7 @@ interface Situation {
   readonly wasGrouped: boolean;
 }
 
-/** `shardType` is the type that new data would have in several sites. */
+/** Plans the sites of a deployment. `shardType` is the type that new data would have in several. */
 export function planSites(
   observed: ObservedPackage,
   deployment: OPackageDeployment,
@@ -117,7 +117,7 @@ export function planSites(
   return { sites, isGrouped, group, places, pending: waiting ?? lossOf(sites), awaitsSite, why };
 }
 
-/** True for a deployment in one environment of this cluster, which needs nothing of this file. */
+/** True for a deployment in a single environment of this cluster, which needs no site handling. */
 function isPlain(situation: Situation, placed: number): boolean {
   const { deployment, all, wasGrouped } = situation;
   const count = Math.max(placed, effectiveMembers(deployment).length);
@@ -129,7 +129,7 @@ function isKnown(known: readonly KnownSite[], { name }: Place): boolean {
   return known.some(({ environment }) => environment === name);
 }
 
-/** What the shape of the data depends on. */
+/** The facts about the sites on which the shape of the data depends. */
 export function sitesInputOf({ sites, group }: SitesPlan): SitesInput {
   const holders = sites.filter(
     ({ state, member }) => state === "Active" && member?.maxShards !== 0,
@@ -172,8 +172,8 @@ function knownSites(
 }
 
 /**
- * The sites that a former hub has told the runtimes. One that the package does not list is left
- * out unless it is given up, so that the group stalls and an outdated package drains nothing.
+ * The sites that a former hub recorded in the runtimes. A site that the package does not list is
+ * left out unless it is given up, so that the group stalls and an outdated package drains nothing.
  */
 function inheritedSites(
   { environments }: ObservedPackage,

@@ -1,5 +1,6 @@
-// What triggers and timers call must be there: the class, and a function bound to it or inherited.
-// They call as their class, so the function's `access` must admit that class.
+// Validates the targets of triggers and timers: the class must exist, and must bind or inherit the
+// function. Triggers and timers call as their own class, so the function's `access` must admit that
+// class.
 import type {
   Access,
   OPackageClass,
@@ -13,16 +14,16 @@ import { invalid, timerProblems } from "#controllers/objects/index.ts";
 
 import { declaredClass, lineageOf } from "./lineage.ts";
 
-/** Where classes are looked for. */
+/** The packages in which classes are looked up. */
 interface Scope {
   readonly own: string;
   readonly packages: ReadonlyMap<string, OPackageSpec>;
 }
 
-/** What judges a reference to a class. */
+/** Validates a reference to a class. */
 type ClassJudge = (member: PackageMember, path: string) => readonly Problem[];
 
-/** What is wrong with the triggers and timers of a class of this package. */
+/** The problems with the triggers and timers of a class of this package. */
 export function eventProblems(
   scope: Scope,
   cls: OPackageClass,
@@ -93,7 +94,7 @@ function inheritedProblems(scope: Scope, self: PackageMember, path: string): rea
   });
 }
 
-/** Access of a function of the class; `unknown` if not all that it inherits from is there. */
+/** The access level of a class's function; `unknown` if the class or an ancestor is missing. */
 function accessOf(scope: Scope, member: PackageMember, fn: string): Access | "none" | "unknown" {
   const start = declaredClass(scope.packages, member);
   if (start === undefined) return "unknown";

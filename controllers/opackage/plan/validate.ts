@@ -1,5 +1,5 @@
-// Everything that is wrong with a package, at once and with paths: what the schema cannot see
-// because it takes more than one object or more than one field to see it.
+// Finds all problems of a package at once, each with its path. These are the checks that the schema
+// cannot make, because they involve several objects or several fields.
 
 import type {
   FunctionSpec,
@@ -20,14 +20,14 @@ import { eventProblems } from "./targets.ts";
 /** Longest wire id of a class. */
 export const WIRE_ID_MAX = 192;
 
-/** What validation found. */
+/** The result of validating a package. */
 export interface Validation {
   readonly problems: readonly Problem[];
-  /** Dependencies that do not exist (yet), sorted; what refers to them is not judged. */
+  /** The dependencies that do not exist yet, sorted. References into them are not checked. */
   readonly missing: readonly string[];
 }
 
-/** What references are judged against. */
+/** The packages and dependencies against which references are checked. */
 export interface Scope {
   readonly own: string;
   readonly packages: ReadonlyMap<string, OPackageSpec>;
@@ -54,7 +54,7 @@ export function validatePackage(observed: ObservedPackage): Validation {
   return { problems, missing: [...scope.missing].sort() };
 }
 
-/** Names that come twice; each is told at its second place. */
+/** Finds duplicate names, and reports each at its second occurrence. */
 export function duplicates(
   list: readonly { readonly name: string }[] | undefined,
   path: string,
@@ -80,7 +80,7 @@ function dependencyProblems(scope: Scope, spec: OPackageSpec): readonly Problem[
   return found;
 }
 
-/** The way from the own package over `first` back to itself, if there is one. */
+/** The dependency cycle from this package through `first` back to itself, if there is one. */
 function dependencyCycle(scope: Scope, first: string): readonly string[] | undefined {
   const visited = new Set<string>();
   const search = (name: string, path: readonly string[]): readonly string[] | undefined => {
@@ -174,7 +174,7 @@ function foreignPackage(
   return scope.missing.has(member.package) ? [] : "judge";
 }
 
-/** The function, or undefined. */
+/** Looks up a function in its package; undefined if it does not exist. */
 export function findFunction(
   packages: ReadonlyMap<string, OPackageSpec>,
   member: PackageMember,
