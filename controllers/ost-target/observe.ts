@@ -1,4 +1,4 @@
-// Reads everything that the plan needs, from caches and from the program's last words.
+// Reads everything that the plan needs, from the caches and from the program's last status.
 import type {
   Node,
   PersistentVolume,
@@ -39,7 +39,7 @@ export async function observe(
   defaults: TargetDefaults,
 ): Promise<Observed | undefined> {
   const { namespace } = defaults;
-  // The wait comes first: everything that is read from the caches is of one moment.
+  // Wait for the program's status first, so that all cache reads below see the same moment.
   const asked = podOf(key.name, reader, namespace);
   const seen = await port.seen(
     key.name,
@@ -67,7 +67,7 @@ export async function observe(
     ...(volume?.spec?.mountOptions?.includes(NO_FORMAT_OPTION) === true
       ? { isVolumeProtected: true }
       : {}),
-    // Of the pod that was asked: another one has not said anything yet.
+    // The status is valid only for the pod that was asked; a replacement has not reported yet.
     seen: isAsked ? seen : { kind: "absent" },
     othersDown: othersDown(key.name, reader, port, namespace),
     lastCopyOf: lastCopyOf(key.name, reader),
@@ -100,7 +100,7 @@ async function mountingOf(
   return { mounting: failure === undefined ? {} : { failure } };
 }
 
-/** Not a restart: the node is lost, the disk is unusable, or the program keeps crashing. */
+/** True for an outage longer than a restart: a lost node, an unusable disk or a crash loop. */
 function isDownForLong(pod: TargetPod | undefined, node: Node | undefined): boolean {
   if (pod === undefined || pod.ready) return false;
   const isUnusable = pod.refusal !== undefined || pod.mounting?.failure !== undefined;
@@ -131,8 +131,9 @@ function podOf(name: string, reader: Reader, namespace: string): Live<Pod> | und
 }
 
 /**
- * A target without a claim was never made: it is refused, or new. One on a lost node counts only
- * while a volume needs it; one that crashes always counts, because it may have the new image.
+ * The other targets that are down. A target without a claim is new or refused, and does not count.
+ * One on a lost node counts only while a volume needs it. One that crashes always counts, because
+ * it may be running the new image.
  */
 function othersDown(
   name: string,
@@ -152,7 +153,7 @@ function othersDown(
   return down.map(({ metadata }) => metadata.name);
 }
 
-/** A restart that was asked for counts at once, not only when the watch tells of it. */
+/** True if the pod is terminating. A requested restart counts before the watch reports it. */
 function isGoing(pod: Live<Pod>, port: TargetPort): boolean {
   return pod.metadata.deletionTimestamp !== undefined || port.restarted(pod.metadata);
 }
@@ -179,7 +180,7 @@ function observePod(pod: Live<Pod>, port: TargetPort): TargetPod {
   const ready = isTrue(pod, "Ready");
   const [container] = pod.status?.containerStatuses ?? [];
   const ended = container?.state?.terminated ?? container?.lastState?.terminated;
-  // A refused program runs for a moment at every retry; that is no news until it is ready.
+  // A program that refuses its disk runs briefly at every retry, so keep the refusal until ready.
   const refusal = ready || ended === undefined ? undefined : refusalOfExitCode(ended.exitCode);
   const trouble = troubleOf(pod);
   const vacatedPods = pod.metadata.annotations?.[ANNOTATIONS.vacatedPods] ?? "";

@@ -1,7 +1,8 @@
-// What this controller may do beside what follows from its declaration (requiredPermissions in
-// controllers/runtime), as data; hack/gen turns both into config/operators/rawstor/rbac.yaml.
+// The RBAC rules that this controller needs beyond those derived from its declaration
+// (requiredPermissions in controllers/runtime). hack/gen turns both into
+// config/operators/rawstor/rbac.yaml.
 
-/** The rules; `namespace` is the one of the targets' pods. */
+/** The additional RBAC rules. `namespace` is that of the targets' pods. */
 export function permissions(namespace: string): readonly {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];

@@ -1,14 +1,14 @@
-// What the OstTarget controller needs from outside Kubernetes: the programs' own words, and the
-// calls that are no apply.
+// The OstTarget controller's port: the status that the targets' programs report, and the calls that
+// are not server-side applies.
 import type { CloseDisk, OpenDisk, OstSeen, ProtectPod, RestartPod } from "./plan/plan.ts";
 
-/** The port; the operator implements it. */
+/** Calls to the programs and pods of targets. The operator implements them. */
 export interface TargetPort {
   /**
-   * What the program of this target last said. Asks `statusUrl` from now on; another URL replaces
-   * the one before, undefined lets go. A change that matters wakes the target. The first answer is
-   * waited for, though not for long: an operator that has just started must not take a target that
-   * it has not asked yet for one that does not answer.
+   * The last status of this target's program. Polls `statusUrl` from now on; another URL replaces
+   * the previous one, and undefined stops the polling. A significant change wakes the target. The
+   * first response is awaited briefly, so that an operator that has just started does not mistake a
+   * target that it has not polled yet for an unreachable one.
    */
   seen(name: string, statusUrl: string | undefined): OstSeen | Promise<OstSeen>;
   /** The kubelet's latest report that it could not mount this PersistentVolume for the pod. */
@@ -18,18 +18,17 @@ export interface TargetPort {
   ): Promise<string | undefined>;
   /** Wakes targets by name. */
   start(wake: (name: string) => void): () => void;
-  /**
-   * True if {@link restartPod} has seen to it, not long ago, that this pod goes: the caches may not
-   * show that yet.
-   */
+  /** True if {@link restartPod} recently deleted this pod, which the caches may not show yet. */
   restarted(pod: { readonly name: string; readonly uid: string }): boolean;
-  /** Deletes a pod if it still is this one. Whether it went is seen, or it is asked again. */
+  /**
+   * Deletes the pod with this uid. If the pod remains, a later pass requests the deletion again.
+   */
   restartPod(pod: Omit<RestartPod, "kind">): Promise<void>;
   /** Sets the labels that the disruption budgets select by. A pod that is gone is no failure. */
   protectPod(pod: ProtectPod): Promise<void>;
   /**
-   * Durably has the program take no new objects, or take them again. What it says afterwards is
-   * asked at once and wakes the target. Rejects if the program did not do it.
+   * Durably closes the program's disk to new objects, or reopens it. The status is then polled at
+   * once, which wakes the target. Rejects if the program did not carry out the order.
    */
   turnDisk(order: CloseDisk | OpenDisk): Promise<void>;
 }

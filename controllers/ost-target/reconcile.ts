@@ -26,7 +26,7 @@ type PlanWithCalls = TargetPlan & {
 
 const POLL_MS = 10_000;
 
-/** A target may go once nothing is on it; after this long it says so as `Stalled`. */
+/** A deleted target waits until it is empty. After this long it is reported as `Stalled`. */
 const FINALIZE_TIMEOUT_MS = 10 * 60 * 1000;
 
 /** The controller. `port` reaches the programs. */
@@ -44,7 +44,7 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
     name: "ost-target",
     kind: TARGET,
     fieldManager: FIELD_MANAGERS.ostTarget,
-    // In the order of deletion: the claim, which its pod keeps, shows that the target is going.
+    // In the order of deletion. The claim, which its pod keeps alive, marks the target as released.
     children: [
       { kind: KINDS.ConfigMap, namespaces },
       { kind: KINDS.PersistentVolume },
@@ -77,7 +77,8 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
     unserved,
     port,
     defaults,
-    // One at a time: each sees which pods the one before has sent away.
+    // Reconcile one target at a time, so that each pass sees the pods that the previous one
+    // deleted.
     concurrency: 1,
     observe: (key, reader, at) => observe(key, reader, at, defaults),
     plan: (observed, now) => {

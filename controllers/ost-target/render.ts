@@ -41,7 +41,7 @@ import type { Observed, TargetDefaults, TargetPlan } from "./plan/plan.ts";
 import { HOSTNAME_LABEL, TEMPLATE_ANNOTATION } from "./plan/plan.ts";
 import { encodeRecord } from "./plan/record.ts";
 
-/** A child and how it is owned; the framework's type, spelled out because pure code has none. */
+/** A child and its ownership. Repeats the framework's type, which pure code may not import. */
 export interface TargetChild {
   readonly object: Rendered;
   readonly ownership: "Label";
@@ -57,7 +57,7 @@ export type RenderedTarget =
 
 /** Value of the component label of target pods; the watch on pods is narrowed by it. */
 export const COMPONENT = "ost";
-/** Size of a local volume in name only: its file system and `spec.capacity` are the limits. */
+/** The nominal size of a local volume. The real limits are its file system and `spec.capacity`. */
 const NOMINAL_SIZE = "1Ti";
 const CONTAINER_PORTS = [
   { name: "rawstor", containerPort: ostPorts.protocol },
@@ -113,7 +113,7 @@ export function render(
 ): RenderedTarget {
   if (plan.refusal !== undefined) return { refused: plan.refusal };
   const { nodeName } = observed.target.spec;
-  // Only the node itself says how a volume finds it, and a volume cannot be changed.
+  // Wait for the node: its hostname label goes into the volume, which cannot be changed later.
   const isNodeAsked = localSource(observed) !== undefined && observed.volumeHostname === undefined;
   if (isNodeAsked && observed.nodeLabels === undefined) {
     return { held: { reason: REASONS.NotFound, message: `there is no node ${nodeName}` } };
@@ -166,7 +166,7 @@ function renderChildren(
   ];
 }
 
-/** What restarts a pod: its template without the format policy, which matters only at its start. */
+/** Identifies the pod template, ignoring the format policy. A new value causes a restart. */
 export function templateName(
   observed: Observed,
   plan: TargetPlan,
@@ -210,7 +210,7 @@ function renderMedium(context: Context): readonly TargetChild[] {
         kind: "PersistentVolumeClaim",
         name: names.claim,
         namespace: defaults.namespace,
-        // Of the present claim: a volume is not bound to one that was made again otherwise.
+        // Name the current claim's uid, or the volume would not bind to a recreated claim.
         ...(observed.claimUid === undefined ? {} : { uid: observed.claimUid }),
       },
       local,
@@ -249,12 +249,12 @@ function localSource({ target }: Observed): LocalVolumeSource | undefined {
   return device === undefined ? undefined : { path: device, fsType: "ext4" };
 }
 
-/** A volume cannot move, so the one that is there decides. */
+/** The hostname for the volume's node affinity. An existing volume's wins, since it cannot move. */
 function hostname({ volumeHostname, nodeLabels, target }: Observed): string {
   return volumeHostname ?? nodeLabels?.[HOSTNAME_LABEL] ?? target.spec.nodeName;
 }
 
-/** By the node's name, which no label can contradict. */
+/** A node affinity by the node's name, which does not depend on labels. */
 function onNode(name: string): Affinity {
   const term = { matchFields: [{ key: "metadata.name", operator: "In", values: [name] }] };
   const nodeSelectorTerms = [term];

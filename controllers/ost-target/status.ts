@@ -1,4 +1,4 @@
-// Status of a target from what was seen.
+// Computes the status of a target from the observation.
 import { cutText } from "#api/base/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { ConditionDraft } from "#api/meta/index.ts";
@@ -15,7 +15,7 @@ import { ACCEPT_DATA_LOSS, UNKNOWN } from "./plan/finalize.ts";
 import { HOSTNAME_LABEL, isDiskFull } from "./plan/plan.ts";
 import { targetNames } from "./render.ts";
 
-/** Everything in status but what the framework adds. */
+/** The status fields, without those that the framework adds. */
 export type TargetFields = Omit<OstTargetStatus, "conditions" | "observedGeneration">;
 
 /** Longest message of an error in status; see the schema of DiskError. */
@@ -94,7 +94,7 @@ function ready(observed: Observed, disk: ConditionDraft): ConditionDraft {
     const message = waitingText(observed);
     return { type, status: "False", reason: REASONS.WaitingForPods, message };
   }
-  // It stays Ready: reads go on, and its copies may be the last ones.
+  // A full target stays Ready, because reads continue and its copies may be the last ones.
   const [full] = diskFull(observed);
   if (full !== undefined) return { ...full, type, message: `serving; ${full.message}` };
   return { type, status: "True", reason: REASONS.Available, message: "serving" };
@@ -122,7 +122,7 @@ function vacated(observed: Observed, { record }: TargetPlan): readonly Condition
   return [{ type: conditions.VACATED, status: "True", reason: REASONS.Unreachable, message }];
 }
 
-/** The node has got another hostname label since its volume was made. */
+/** Describes the problem if the node's hostname label has changed since the volume was created. */
 function volumeElsewhere({
   nodeLabels,
   pod,
@@ -140,7 +140,10 @@ function volumeElsewhere({
   );
 }
 
-/** As the end of an earlier target left it; its own end closes it, too. */
+/**
+ * True if the disk is still closed from an earlier target's deletion, while this one is not
+ * deleted.
+ */
 function isStillClosed({ seen, target }: Observed): boolean {
   if (seen.kind !== "known" || target.metadata.deletionTimestamp !== undefined) return false;
   return seen.status.closedFor !== undefined;
@@ -215,8 +218,8 @@ function drained(observed: Observed): ConditionDraft {
 }
 
 /**
- * Fields and conditions. Refusal of the spec, failure and deletion are added by the framework.
- * `isOutdated`: the pod serves as an earlier spec wanted it, and waits for its restart.
+ * Computes the fields and conditions. The framework adds refusal, failure and deletion.
+ * `isOutdated` means that the pod still runs with an earlier spec and waits for its restart.
  */
 export function computeStatus(
   observed: Observed,
