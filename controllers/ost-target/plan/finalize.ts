@@ -1,22 +1,22 @@
-// When a target that is being deleted may go. Pure.
+// Decides when a target that is being deleted may be removed. Pure.
 //
-// Its program is told first to take no new objects; only a count from after that is the last word.
-// The refusal is on the disk, so that neither a restarted program nor a restarted operator undoes
-// it.
+// Its program is first ordered to accept no new objects, and only an object count taken after that
+// is final. The order is stored on the disk, so that it survives a restart of the program or of the
+// operator.
 import { ANNOTATIONS, REASONS } from "#api/meta/index.ts";
 
 import type { Observed, ObservedTarget, TargetCall } from "./plan.ts";
 
 /**
- * Annotation whose value is the incarnation of the disk, or {@link UNKNOWN}: the target goes with
- * its children although objects are on it, or may be. The disk itself is never wiped.
+ * The annotation that lets a target and its children be deleted although its disk holds, or may
+ * hold, objects. Its value is the disk's incarnation, or {@link UNKNOWN}. The disk is never wiped.
  */
 export const ACCEPT_DATA_LOSS = ANNOTATIONS.acceptDataLoss;
 
-/** Stands for the incarnation where neither the record nor the program tells it. */
+/** The placeholder for an incarnation that neither the record nor the program reports. */
 export const UNKNOWN = "unknown";
 
-/** What the framework is told; see its type Finalization. */
+/** The finalizer's result; mirrors the framework's type Finalization. */
 export type TargetFinalization =
   | { readonly kind: "done"; readonly children: readonly [] }
   | {
@@ -27,13 +27,15 @@ export type TargetFinalization =
     };
 
 /**
- * Done once nothing is on the disk and nothing can come any more, nothing ever was on it, or a user
- * accepts the loss by name; and from then on, until all children are gone.
+ * Returns `done` if the disk is empty and closed to new objects, if it was never formatted, or if a
+ * user accepts the loss by naming its incarnation. The result then stays `done` until all children
+ * are deleted.
  */
 export function finalize(observed: Observed): TargetFinalization {
   const { seen, target, claim } = observed;
   const done: TargetFinalization = { kind: "done", children: [] };
-  // Deleting the claim comes before deleting the pod, which then says nothing any more.
+  // The claim is deleted before the pod, so its deletion shows that the target was already
+  // released.
   if (claim !== "kept") return done;
   const incarnation = incarnationOf(observed);
   if (incarnation === undefined) return done;
@@ -58,7 +60,9 @@ export function finalize(observed: Observed): TargetFinalization {
   return { kind: "waiting", reason: REASONS.InUse, message: `${count} on it; ${way}`, calls };
 }
 
-/** Of its disk; undefined if that was never formatted. A record that is lost says nothing. */
+/**
+ * The disk's incarnation; undefined if it was never formatted. A lost record does not prove that.
+ */
 function incarnationOf({ record, seen, target }: Observed): string | undefined {
   if (record !== undefined && !("malformed" in record)) return record.incarnation;
   const isOwn = seen.kind === "known" && seen.status.target === target.metadata.uid;
@@ -66,8 +70,9 @@ function incarnationOf({ record, seen, target }: Observed): string | undefined {
 }
 
 /**
- * Names this end of this target: one that was brought back from a backup and is deleted again has
- * another, so that a disk's word from before that is not taken for one about now.
+ * Identifies this deletion of this target. A target that is restored from a backup and deleted
+ * again gets another id, so that the disk's reply to the earlier deletion is not mistaken for a new
+ * one.
  */
 function endOf({ metadata }: ObservedTarget): string {
   return `${metadata.uid}@${metadata.deletionTimestamp ?? ""}`;

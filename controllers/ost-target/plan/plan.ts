@@ -1,8 +1,8 @@
-// What happens next to one OstTarget. Pure.
+// Plans the next step for one OstTarget. Pure.
 //
 // A disk is formatted once: the intent is recorded in the identity ConfigMap first, the pod may
-// then format a blank disk, and the incarnation that it serves is recorded.
-// From there on a blank disk is a lost or swapped one and stays refused.
+// then format a blank disk, and the incarnation that it serves is recorded. From there on a blank
+// disk is a lost or swapped one and stays refused.
 //
 // A device takes one more step. The pod that may format also makes the kubelet change the group of
 // every file on the volume, which would damage a foreign file system. So a pod without that right
@@ -12,7 +12,7 @@ import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import type { OstTarget, OstTargetStatus } from "#api/rawstor/v1alpha1/index.ts";
 import type { OstRefusal, OstStatus } from "#api/workload/rawstor/ost.ts";
 
-/** The target with what the API server filled in. */
+/** An OstTarget with the metadata that the API server sets. */
 export type ObservedTarget = OstTarget & {
   readonly metadata: {
     readonly name: string;
@@ -33,35 +33,35 @@ export interface TargetPod {
   readonly template: string;
   /** True if it was made with permission to format a blank disk. */
   readonly mayFormat: boolean;
-  /** It has the label by which a disruption budget refuses its eviction. */
+  /** True if the pod has the label by which a disruption budget refuses its eviction. */
   readonly isProtected?: boolean;
-  /** It has the label by which the disruption budgets ignore it. */
+  /** True if the pod has the label by which the disruption budgets ignore it. */
   readonly isVacated?: boolean;
   /** The value of the annotation rawstor.io/vacated-pods; absent if that is empty. */
   readonly vacatedPods?: string;
   /** The program's own reason for refusing the disk, until a later run is ready. */
   readonly refusal?: OstRefusal;
-  /** It has a device and waits for its start. `failure`: why the kubelet cannot mount that. */
+  /** Set while a pod with a device waits to start. `failure` is the kubelet's mount error. */
   readonly mounting?: { readonly failure?: string };
-  /** Why it does not run otherwise, in the kubelet's or scheduler's words. */
+  /** Any other reason why the pod does not run, as the kubelet or the scheduler reports it. */
   readonly trouble?: {
     readonly reason: string;
     readonly message: string;
-    /** It has crashed for longer than a rollout may take. */
+    /** True if the pod has been crashing for longer than a rollout may take. */
     readonly isLasting?: true;
   };
 }
 
-/** What is on record about a target's disk. */
+/** The content of a target's identity record. */
 export interface TargetRecord {
   readonly target: string;
-  /** Undefined: formatting is intended. */
+  /** The incarnation of the formatted disk; undefined while formatting is only intended. */
   readonly incarnation?: string;
   /** Uid of the OstTarget whose device was found empty. Removed once it has an incarnation. */
   readonly blankFor?: string;
 }
 
-/** What the program says of itself. */
+/** The status that a target's program reports, or the reason why there is none. */
 export type OstSeen =
   | { readonly kind: "absent" }
   | { readonly kind: "unreachable"; readonly message: string }
@@ -70,27 +70,27 @@ export type OstSeen =
 /** Everything that was seen in one pass. */
 export interface Observed {
   readonly target: ObservedTarget;
-  /** Undefined: there is no such node. */
+  /** The labels of the target's node; undefined if the node does not exist. */
   readonly nodeLabels?: Readonly<Record<string, string>>;
   readonly pod?: TargetPod;
   readonly record?: TargetRecord | { readonly malformed: string };
   readonly seen: OstSeen;
   readonly clusterIp?: string;
-  /** Its claim, the first child that is deleted when it goes. `none`: never made, or gone. */
+  /** The state of the claim, which is the first child to be deleted. `none`: it does not exist. */
   readonly claim: "none" | "kept" | "going";
-  /** Which claim that is: one that was made again has another. */
+  /** The uid of the claim, which changes when the claim is recreated. */
   readonly claimUid?: string;
   /** Value of the node's {@link HOSTNAME_LABEL} that its volume asks for; undefined: no volume. */
   readonly volumeHostname?: string;
-  /** Its volume has the mount options with which the kubelet does not format. */
+  /** True if the PersistentVolume has the mount options that keep the kubelet from formatting. */
   readonly isVolumeProtected?: boolean;
   /** Names of the other targets that were made and do not serve now. */
   readonly othersDown: readonly string[];
   /** Degraded volumes that would stop without this target, sorted. */
   readonly lastCopyOf?: readonly string[];
-  /** The snapshots that it stores. */
+  /** A summary of the snapshots that the target stores. */
   readonly snapshots?: OstTargetStatus["snapshots"];
-  /** It is down for more than a restart, and no volume needs it but deleted ones, which wait. */
+  /** Set when the target stays down and only deleted volumes wait for it. */
   readonly vacated?: { readonly deletions: number };
   /** The pods of all targets that have left the disruption budget, sorted. */
   readonly vacatedPods?: readonly string[];
@@ -108,13 +108,13 @@ export interface TargetDefaults {
   readonly allowedPathPrefixes: readonly string[];
   /** Names of Secrets for the image, in `namespace`. */
   readonly imagePullSecrets?: readonly string[] | undefined;
-  /** Of the pods; none if empty or not given. */
+  /** The PriorityClass of the targets' pods; none if empty or absent. */
   readonly priorityClassName?: string | undefined;
   /** For targets without `spec.publishedProtocol`; true if not given. */
   readonly publishedProtocol?: boolean | undefined;
 }
 
-/** Deletes the pod if it still is this one. */
+/** A call that deletes the pod with this uid. */
 export interface RestartPod {
   readonly kind: "restart-pod";
   readonly namespace: string;
@@ -122,7 +122,7 @@ export interface RestartPod {
   readonly uid: string;
 }
 
-/** Sets the labels by which the disruption budgets select the pod, if it still is this one. */
+/** A call that sets the labels by which the disruption budgets select the pod with this uid. */
 export interface ProtectPod extends Omit<RestartPod, "kind"> {
   readonly kind: "protect-pod";
   readonly isProtected: boolean;
@@ -134,14 +134,16 @@ export interface ProtectPod extends Omit<RestartPod, "kind"> {
   readonly vacatedPods: string;
 }
 
-/** The program of `target` shall take no new objects, for the end that `holder` names. */
+/**
+ * A call that makes the program of `target` refuse new objects. `holder` identifies the deletion.
+ */
 export interface CloseDisk {
   readonly kind: "close-disk";
   readonly target: string;
   readonly holder: string;
 }
 
-/** The program of `target` shall take new objects again if it is closed for `holder`. */
+/** A call that makes the program of `target` accept new objects if it is closed for `holder`. */
 export interface OpenDisk {
   readonly kind: "open-disk";
   readonly target: string;
@@ -151,14 +153,14 @@ export interface OpenDisk {
 /** One call outside of server-side apply. */
 export type TargetCall = RestartPod | ProtectPod | CloseDisk | OpenDisk;
 
-/** The plan. */
+/** The decisions of one pass over a target. */
 export interface TargetPlan {
   readonly refusal?: { readonly reason: string; readonly message: string; readonly path?: string };
   readonly record: TargetRecord;
   readonly format: "Never" | "IfBlank";
-  /** False until the record is stored: nothing that touches the disk is made before. */
+  /** False until the record is stored. No object that touches the disk is created before then. */
   readonly serve: boolean;
-  /** The disk is another one than on record. */
+  /** Set if the disk differs from the one in the record. */
   readonly trouble?: { readonly reason: string; readonly message: string };
 }
 
@@ -177,7 +179,7 @@ export const HOSTNAME_LABEL = "kubernetes.io/hostname";
 export const TEMPLATE_ANNOTATION = "rawstor.io/template";
 type Problem = NonNullable<TargetPlan["refusal"]>;
 
-/** Decides what happens next. */
+/** Decides whether the target may serve, whether it may format its disk, and what is recorded. */
 export function plan(observed: Observed, _now: Date, defaults: TargetDefaults): TargetPlan {
   const fresh: TargetRecord = { target: observed.target.metadata.uid };
   const refusal = invalid(observed, defaults) ?? recordProblem(observed);
@@ -232,10 +234,10 @@ function invalid(observed: Observed, defaults: TargetDefaults): Problem | undefi
 }
 
 /**
- * A record that is missing or cannot be parsed. Without one a blank disk could be taken for a
- * new one, so the target waits unless its program still says which disk it serves. A target that
- * was deleted and made again under the same name is no problem: the record keeps the old uid, which
- * the disk names too, so its data is found again.
+ * Reports a record that is missing or cannot be parsed. Without a record, a blank disk could be
+ * mistaken for a new one, so the target waits unless its program still reports which disk it
+ * serves. A target that was deleted and recreated under the same name is fine: the record keeps the
+ * old uid, which the disk names too, so its data is found again.
  */
 function recordProblem({ record, claim, seen, target }: Observed): Problem | undefined {
   const reason = REASONS.IdentityLost;
@@ -247,8 +249,8 @@ function recordProblem({ record, claim, seen, target }: Observed): Problem | und
 }
 
 /**
- * Calls of a plan: a disk that was closed for the end of an earlier target is opened, the pod
- * with a last copy is protected, and at most one restart. See {@link restart}.
+ * The calls of a plan: reopen a disk that was closed for an earlier deletion, protect a pod that
+ * holds a last copy, and restart the pod if needed. See {@link restart}.
  */
 export function calls(
   observed: Observed,
@@ -280,7 +282,7 @@ function open({ seen, target }: Observed, next: TargetPlan): readonly TargetCall
   return [{ kind: "open-disk", target: target.metadata.name, holder }];
 }
 
-/** True if the pod is not the one that is wanted, whether it may be replaced now or not. */
+/** True if the pod differs from the desired one, whether or not it may be replaced now. */
 export function isOutdated({ pod }: Observed, next: TargetPlan, template: string): boolean {
   if (pod === undefined || next.refusal !== undefined) return false;
   const otherFormat = pod.mayFormat !== (next.format === "IfBlank");
@@ -288,9 +290,9 @@ export function isOutdated({ pod }: Observed, next: TargetPlan, template: string
 }
 
 /**
- * Two targets never restart together, but a pod that serves nothing may always go, and so may one
- * that has just formatted its disk: it is not Ready before it runs without that permission, for a
- * restarted container would format a swapped disk too.
+ * Restarts an outdated pod. Two targets never restart together, with two exceptions: a pod that
+ * serves nothing, and a pod that has just formatted its disk. The latter is not Ready until it runs
+ * without permission to format, because a restarted container would format a swapped disk too.
  */
 function restart(observed: Observed, next: TargetPlan, template: string): readonly TargetCall[] {
   const { pod, othersDown, lastCopyOf = [] } = observed;

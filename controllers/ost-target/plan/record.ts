@@ -12,7 +12,7 @@ export function encodeRecord(record: TargetRecord): Readonly<Record<string, stri
   return { target, incarnation, ...(blankFor === undefined ? {} : { blankFor }) };
 }
 
-/** Reads it back; says what is wrong otherwise. */
+/** Parses the record's ConfigMap data, or describes why it is malformed. */
 export function parseRecord(
   data: Readonly<Record<string, string>> | undefined,
 ): TargetRecord | { readonly malformed: string } {
