@@ -44,7 +44,7 @@ export function withExportStatus(observed: Observed, status: Status): Status {
     endpoint: obstacle === undefined ? endpoint : undefined,
     exportSecret: exportSecretOf(observed),
   });
-  // The framework records an Event when Stalled changes.
+  // Only lost writes make the export Stalled. The framework records an Event when that changes.
   const needsUser = exported.reason === REASONS.WritesLost;
   const progress = needsUser ? conditions.STALLED : conditions.RECONCILING;
   const isWaiting =

@@ -13,9 +13,9 @@ import { volumeIdOf } from "./plan/plan.ts";
 
 /** The controller's own kind. */
 export const VOLUME: Kind<RawstorVolume> = defineKind<RawstorVolume>(RAWSTOR_VOLUME);
-/** Maps of volumes. */
+/** The kind RawstorMap. */
 export const MAP: Kind<RawstorMap> = defineKind<RawstorMap>(RAWSTOR_MAP);
-/** Targets. */
+/** The kind OstTarget. */
 export const TARGET: Kind<OstTarget> = defineKind<OstTarget>(OST_TARGET);
 
 /** Maps by the targets of their copies. */
@@ -43,7 +43,7 @@ export const VOLUMES_BY_ID: Index<RawstorVolume> = {
 };
 
 /**
- * Volumes by what their status says they lack: `copies` if they have too few, and `place` if
+ * Indexes volumes by the shortage in their status: `copies` if they have too few, and `place` if
  * they are not allocated or a copy cannot leave its target.
  */
 export const VOLUMES_BY_LACK: Index<RawstorVolume> = {

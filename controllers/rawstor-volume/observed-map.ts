@@ -1,4 +1,4 @@
-// What the plan of a volume reads of a map.
+// Extracts the parts of a map that the plan of a volume reads.
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";

@@ -1,7 +1,8 @@
-// What this controller may do beside what follows from its declaration (requiredPermissions in
-// controllers/runtime), as data; hack/gen turns both into config/operators/rawstor/rbac.yaml.
+// The RBAC rules that this controller needs beyond those derived from its declaration
+// (requiredPermissions in controllers/runtime). hack/gen turns both into
+// config/operators/rawstor/rbac.yaml.
 
-/** The rules. */
+/** The additional RBAC rules of the RawstorVolume controller. */
 export const permissions: readonly {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];

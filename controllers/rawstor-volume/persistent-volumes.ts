@@ -29,7 +29,7 @@ export interface Binding {
   readonly claim: { readonly namespace: string; readonly name: string };
   /** False once the claim is gone. */
   readonly isBound: boolean;
-  /** False if it was written by hand. */
+  /** False if the PersistentVolume was written by hand. */
   readonly isProvisioned: boolean;
 }
 
@@ -69,7 +69,7 @@ export function stageSecretsOf(mapId: string, reader: Reader): readonly SecretRe
   return volumes.flatMap(({ spec }) => spec?.csi?.nodeStageSecretRef ?? []);
 }
 
-/** All bindings. */
+/** The bindings of all cached PersistentVolumes that name a map and a claim. */
 export function bindingsOf(reader: Reader): readonly Binding[] {
   return reader.list(KINDS.PersistentVolume).flatMap((volume) => {
     const { spec, status } = volume;

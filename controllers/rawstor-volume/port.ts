@@ -1,8 +1,8 @@
-// What the RawstorVolume controller needs beside server-side apply: maps are changed by
-// compare-and-swap, because mds changes them, too.
+// The RawstorVolume controller's port for changing maps. Maps are changed by compare-and-swap
+// instead of server-side apply, because mds changes them too.
 import type { VolumeCall } from "./plan/plan.ts";
 
-/** The port; the operator implements it. */
+/** Creates, changes and deletes maps. The operator implements it. */
 export interface VolumePort {
   /** Makes the call; harmless to repeat. Rejects if the map does not allow it. */
   change(call: VolumeCall, signal: AbortSignal): Promise<void>;

@@ -37,7 +37,7 @@ import type { VolumeFields } from "./status.ts";
 import { computeVolumeStatus } from "./stripe-status.ts";
 import { targetWatches } from "./target-watches.ts";
 
-/** A volume may go once its data is gone; after this long it says so as `Stalled`. */
+/** A deleted volume waits until its data is gone. After this long it is reported as `Stalled`. */
 const FINALIZE_TIMEOUT_MS = 10 * 60 * 1000;
 
 /** How often a volume that waits for a place looks for one without being woken. */
@@ -81,7 +81,7 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
     served,
     port,
     defaults,
-    // One at a time: each sees what the one before has promised.
+    // Reconcile one volume at a time, so that each pass sees the space that the previous one took.
     concurrency: 1,
     observe: (key, reader) => withExport(observe(key, reader), reader, namespace),
     plan: (observed, now, settings) =>

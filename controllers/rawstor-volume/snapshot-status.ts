@@ -1,4 +1,4 @@
-// The part of a volume's status that tells of its snapshots and, for a clone, of its filling.
+// The part of a volume's status that reports its snapshots and a clone's progress.
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { MapSource, VolumeSnapshotStatus } from "#api/rawstor/v1alpha1/index.ts";

@@ -22,7 +22,7 @@ import { sizeText } from "./plan/placement.ts";
 import type { Observed, ObservedMap, VolumePlan } from "./plan/plan.ts";
 import { DATA_DELETED, servedCopies, volumeIdOf, wasAllocated } from "./plan/plan.ts";
 
-/** Everything in status but what the framework adds. */
+/** The status fields, without those that the framework adds. */
 export type VolumeFields = Omit<RawstorVolumeStatus, "conditions" | "observedGeneration">;
 
 const KIB = 1024;
@@ -154,7 +154,7 @@ function redundantWord(
     return { status: "False", reason: REASONS.Pending, message: "it is not allocated yet" };
   }
   const { spec, status } = map;
-  // The map alone does not tell: a copy is left out only when a client misses it.
+  // Check the targets too, since the map marks a copy as out only once a client misses it.
   const served = servedCopies({ places }, map);
   const count = served.length;
   const damage = damageText({ id: volumeIdOf(volume), stripe }, served, places);
@@ -258,7 +258,7 @@ function growthText({ spec, status }: ObservedMap): string {
   return why === undefined ? text : `${text}: ${why}`;
 }
 
-/** Of a volume whose copies serve. */
+/** The Ready condition of a volume whose copies all serve, which describes its use. */
 function useWord(node: string | undefined, observed: Observed): Word {
   const spec = observed.map?.spec;
   if (spec !== undefined && isImmutable(spec)) {
@@ -286,7 +286,7 @@ function useWord(node: string | undefined, observed: Observed): Word {
   return { status: "False", reason: REASONS.NodeNotReady, message };
 }
 
-/** Everything that is not as it shall be mends itself, sooner or later. */
+/** The condition Reconciling. Every remaining deviation eventually heals without intervention. */
 function progress(
   map: ObservedMap | undefined,
   ready: Word,

@@ -1,5 +1,5 @@
-// The status of a striped volume. Each stripe is judged like a volume of its own; the volume is as
-// well as its worst stripe, and its counts are the sums over all stripes.
+// The status of a striped volume. Each stripe is evaluated like a volume of its own. The volume is
+// as healthy as its worst stripe, and its counts are the sums over all stripes.
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { MapStripe, RedundancyCounts } from "#api/rawstor/v1alpha1/index.ts";
@@ -33,7 +33,7 @@ export function computeVolumeStatus(observed: Observed, plan: VolumePlan): Statu
     return computeStatus(asVolume(observed, [first, map], layout), stripePlan, map.spec.stripe);
   });
   const all = [own, ...later];
-  // Stripe 0 is made last, so until then the other stripes tell what the volume waits for.
+  // Stripe 0 is created last, so until then the other stripes show what the volume waits for.
   const order = first.spec.epoch === 0 ? [...all.keys()].reverse() : [...all.keys()];
   const merged = [...OF_ALL, ...OF_ANY].flatMap((type) => mergeCondition(type, all, order) ?? []);
   const others = own.conditions.filter(({ type }) => !merged.some((one) => one.type === type));

@@ -45,7 +45,7 @@ function differsIn(part: (target: Target) => unknown): (target: Target, before: 
   return (target, before) => JSON.stringify(part(target)) !== JSON.stringify(part(before));
 }
 
-/** What placement depends on, apart from free space. */
+/** The properties of a target on which placement depends, apart from free space. */
 function stateOf(target: Target): unknown {
   const { metadata, spec, status } = target;
   return [
