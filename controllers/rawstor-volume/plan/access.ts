@@ -1,4 +1,4 @@
-// What the map of a volume must say about encryption, limits and the export. Pure.
+// Computes the encryption, limits and export that a volume's map must record. Pure.
 import type { Quantity } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import type { MapQos, RawstorMapSpec, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
@@ -12,7 +12,7 @@ import { isLaterStripe } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { parseQuantity, present } from "#controllers/objects/index.ts";
 
-/** One block per second. */
+/** The lowest rate limit: one block per second. */
 const BYTES_PER_SECOND_MIN = 4096;
 
 /** The fields of a new map. */

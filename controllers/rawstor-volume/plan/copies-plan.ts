@@ -10,7 +10,7 @@ export interface Copies {
   readonly selector: LabelSelector | undefined;
   /** The last report of the client that rebuilds its copies. */
   readonly work?: MapWork | undefined;
-  /** The space of its snapshots, which every copy needs too. */
+  /** The space that the map's snapshots take, which every copy needs too. */
   readonly snapshots?: readonly SnapshotSpace[] | undefined;
   /** Targets that a new copy takes last, such as those of the volume's other stripes. */
   readonly avoid?: readonly string[] | undefined;
@@ -21,6 +21,6 @@ export interface CopiesPlan {
   readonly changes: readonly (WantedChange | MakingChange)[];
   /** Why there is no place for a copy that is missing. */
   readonly shortage?: string;
-  /** When the plan changes without an event, such as when a target counts as lost. */
+  /** The time until the plan changes without an event, such as when a target counts as lost. */
   readonly dueInMs?: number;
 }

@@ -20,7 +20,10 @@ export interface Timing {
 
 export type { Copies, CopiesPlan };
 
-/** No data is lost with a target of a volume that no client has had, and its claim waits. */
+/**
+ * The shorter replacement delay for a volume that no client has used yet. It has no data to lose,
+ * and its claim is waiting.
+ */
 const REPLACE_NEW_AFTER_MS = 60_000;
 /** How a target refuses an object or a layer. Other errors may date from an outage that is over. */
 const NO_ROOM_REFUSAL = /\d bytes (wanted|must be reserved)/;

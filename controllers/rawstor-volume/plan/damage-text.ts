@@ -3,7 +3,7 @@ import type { MapCopy, MapStripe, ObjectDamage } from "#api/rawstor/v1alpha1/ind
 
 import type { Place } from "./placement.ts";
 
-/** Keeps the message short. The OstTarget lists more. */
+/** The most ranges listed in a message, to keep it short. The OstTarget lists more. */
 const RANGES_MAX = 8;
 
 /** Undefined if no target of these copies reports damage in the map's object. */

@@ -5,7 +5,7 @@ import type { MapVolume } from "#api/rawstor/v1alpha1/index.ts";
 
 /** The objects of an export that exist. */
 export interface ObservedExport {
-  /** The operator's namespace, where they are. */
+  /** The operator's namespace, which holds the export's objects. */
   readonly namespace: string;
   readonly pod?: Pod;
   readonly accountUid?: string;
@@ -19,8 +19,8 @@ export interface CreateExportKey {
   readonly id: string;
   /** The name of both Secrets begins with this. */
   readonly prefix: string;
-  /** Owns the Secret for clients. */
+  /** The RawstorVolume, which owns the Secret for clients. */
   readonly volume: MapVolume;
-  /** Owns the Secret that the pod mounts. */
+  /** The export's ServiceAccount, which owns the Secret that the pod mounts. */
   readonly account: MapVolume;
 }

@@ -1,4 +1,4 @@
-// What the NBD export of a volume needs next. Pure.
+// Plans the next step for the NBD export of a volume. Pure.
 //
 // The export's pod runs in the operator's namespace, so no tenant gets credentials for mds or the
 // targets, and the operator needs no right to create workloads in other namespaces. The map names
@@ -12,7 +12,7 @@ import type { CreateExportKey, ObservedExport } from "./export-model.ts";
 import type { Observed, ObservedVolume, VolumeCall, VolumeDefaults } from "./plan.ts";
 import { isReassigned, mapVolumeOf, volumeIdOf } from "./plan.ts";
 
-/** Keeps the name of a Secret readable. */
+/** The most characters of the volume's name in a Secret's name, to keep it readable. */
 const SECRET_STEM_MAX = 48;
 
 /** The name of the export's StatefulSet, Service and ServiceAccount. */
@@ -45,7 +45,7 @@ export function isExportRunning(observed: Observed): boolean {
   return ownMapOf(observed) !== undefined && (pod !== undefined || hasWorkload);
 }
 
-/** The Secret with the key; undefined if there is none, or it went with an earlier account. */
+/** The name of the key's Secret; undefined if there is none or it belongs to an earlier account. */
 export function exportSecretOf({ volume, map, export: seen }: Observed): string | undefined {
   const secret = map?.spec.export?.secret;
   if (seen?.accountUid === undefined) return undefined;
@@ -91,7 +91,10 @@ export function exportEnding(
   return { reason: REASONS.Deleting, message: "its NBD export is ending", calls };
 }
 
-/** The annotation names one loss, so a forgotten annotation does not cover the next one. */
+/**
+ * Acknowledges lost writes. The annotation names one loss, so a forgotten one does not cover the
+ * next.
+ */
 function planAcknowledgement(observed: Observed): readonly VolumeCall[] {
   const { volume } = observed;
   const loss = exportLossOf(observed);

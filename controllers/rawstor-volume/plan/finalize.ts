@@ -1,4 +1,4 @@
-// When a RawstorVolume that is being deleted may go. Pure.
+// Decides when a RawstorVolume that is being deleted may be removed. Pure.
 import { ANNOTATIONS, REASONS } from "#api/meta/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { isClaimVolume, isDataDeleted, isIncomplete } from "#api/workload/rawstor/claim-volume.ts";
@@ -8,7 +8,7 @@ import type { Place } from "./placement.ts";
 import type { Observed, ObservedMap, ObservedVolume, VolumeCall } from "./plan.ts";
 import { volumeIdOf } from "./plan.ts";
 
-/** What the framework is told; see its type Finalization. */
+/** The finalizer's result; mirrors the framework's type Finalization. */
 export type VolumeFinalization =
   | { readonly kind: "done" }
   | {
@@ -19,8 +19,9 @@ export type VolumeFinalization =
     };
 
 /**
- * With Retain once the map stands alone; with Delete once the data is gone from all targets. A
- * deleted map that stays for its snapshots is let go too, because they may outlive the namespace.
+ * Returns `done` under Retain once the map is disowned, and under Delete once the data is gone from
+ * all targets. A deleted map that stays for its snapshots is disowned too, because the snapshots
+ * may outlive the namespace.
  */
 export function finalize(observed: Observed): VolumeFinalization {
   const { volume, map, laterStripes = [], places, provisioned } = observed;
@@ -31,7 +32,8 @@ export function finalize(observed: Observed): VolumeFinalization {
   // A claim has no PersistentVolume until its volume is complete, so no DeleteVolume will come.
   const isUnfinished = isClaimVolume(volume.metadata) && isIncomplete(map.spec);
   const isDeleted = isUnfinished || deletesData(volume);
-  // Labels, annotations and policy can be edited. DeleteVolume deletes the map itself.
+  // Users can edit labels and policy, so keep a provisioned volume's map for DeleteVolume to
+  // delete.
   if (isKeptForSnapshots || !isDeleted || (provisioned !== undefined && !map.isGoing)) {
     const { selector } = volume.spec.policy ?? {};
     const calls: VolumeCall[] = [
@@ -53,7 +55,7 @@ export function finalize(observed: Observed): VolumeFinalization {
   };
 }
 
-/** The data of a claim goes only by DeleteVolume, whatever its RawstorVolume's policy says. */
+/** Whether the data is deleted too. For a claim, only DeleteVolume decides this, not the policy. */
 function deletesData({ metadata, spec }: ObservedVolume): boolean {
   if (isClaimVolume(metadata)) return isDataDeleted(metadata);
   return effectiveRawstorVolume(spec).deletionPolicy === "Delete";

@@ -23,7 +23,7 @@ const LOCAL_SOURCES: ReadonlySet<string> = new Set([
   "secret",
 ]);
 
-/** How a node is. */
+/** The health of a node, as far as volume handover depends on it. */
 export type NodeState =
   | { readonly kind: "ready" | "deleted" | "out-of-service" }
   | { readonly kind: "not-ready"; readonly sinceMs: number };
@@ -95,7 +95,7 @@ export function graceEndMs({ metadata }: Pod): number {
   return time === undefined ? Infinity : Date.parse(time);
 }
 
-/** `wait`: the targets have not confirmed the fence yet. */
+/** The decision on force-deleting a pod. `wait`: the targets have not confirmed the fence yet. */
 export type PodVerdict =
   { readonly kind: "delete" | "wait" } | { readonly kind: "keep"; readonly why: string };
 

@@ -1,5 +1,5 @@
-// What differs for a volume of mode Immutable: the fields that it cannot have, the features of its
-// map, and its targets. Pure.
+// The special rules for a volume of mode Immutable: the fields that it cannot have, the features of
+// its map, and its targets. Pure.
 import { REASONS } from "#api/meta/index.ts";
 import type { MapPolicy, RawstorMapSpec, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
@@ -14,7 +14,7 @@ import type { Problem } from "#controllers/objects/index.ts";
 import type { Place, Placing } from "./placement.ts";
 import { domainOf, NOT_READY, obstacle } from "./placement.ts";
 
-/** For each feature: its field, and what a map with the feature and one without it are. */
+/** For each feature: its spec field, and how messages describe a map with it and one without it. */
 const FIELDS = {
   immutable: ["spec.mode", "mode Immutable", "mode Mutable"],
   zstd: ["spec.policy.compression", "compression Zstd", "no compression"],

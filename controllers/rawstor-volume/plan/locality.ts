@@ -12,16 +12,18 @@ import { domainOf, place, sizeText } from "./placement.ts";
 /** A node gets a copy after it has used the volume for this long, so short jobs move no data. */
 const SETTLED_AFTER_MS = 5 * 60_000;
 
-/** The changes for a local copy, and what the volume's status says about it. */
+/** The changes that create a local copy, and the locality to report in the volume's status. */
 export interface LocalityPlan extends CopiesPlan {
   readonly locality?: VolumeLocality;
 }
 
-/** What {@link planLocality} needs beside the map. */
+/** The inputs of {@link planLocality} besides the map. */
 export interface LocalityInput {
   readonly places: readonly Place[];
   readonly now: Date;
-  /** From the volume's status, which is the only record of when the node began to use it. */
+  /**
+   * The locality in the volume's status, the only record of when the node began to use the volume.
+   */
   readonly before: VolumeLocality | undefined;
 }
 
@@ -50,7 +52,8 @@ export function planLocality(copies: Copies, input: LocalityInput): LocalityPlan
   if (!isAtRest) return report("a copy moves here once all copies are current");
   const found = localPlace(copies, places, node);
   if (typeof found === "string") {
-    // Free space on a target that has no copy of this volume wakes nothing.
+    // Requeue by timer, since free space on a target without a copy of this volume does not wake
+    // it.
     return { ...report(`no copy can move here: ${found}`), dueInMs: SETTLED_AFTER_MS };
   }
   const { target, address = "" } = found;

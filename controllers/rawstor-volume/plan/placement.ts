@@ -1,8 +1,8 @@
-// Where the copies of a volume go: weighted rendezvous over failure domains. Every target draws a
-// number from the volume's id and its own name, longer for more weight, and the longest win, no two
-// of one failure domain. So a new target takes its share of new volumes, and one that goes moves
-// nothing but its own. Pure.
-// Source: Highest Random Weight, weighted by -w/ln(u) (Schindelhauer and Schomaker, 2005).
+// Places the copies of a volume by weighted rendezvous hashing over failure domains. Every target
+// gets a score from the volume's id and its own name, scaled by its weight. The highest scores win,
+// with at most one target per failure domain. A new target therefore takes its share of new
+// volumes, and removing a target moves only its own copies. Pure. Source: Highest Random Weight,
+// weighted by -w/ln(u) (Schindelhauer and Schomaker, 2005).
 import { sha256, type LabelSelector } from "#api/meta/index.ts";
 import type { FailureDomain, ObjectDamage } from "#api/rawstor/v1alpha1/index.ts";
 import { utf8Encode } from "#api/base/index.ts";
@@ -21,31 +21,31 @@ export interface Place {
   readonly host: string;
   readonly rack: string | undefined;
   readonly zone: string | undefined;
-  /** Relative to targets of the same size, in percent. */
+  /** The target's weight relative to targets of the same size, in percent. */
   readonly weight: number;
   readonly totalBytes: number;
-  /** What is left, less what has been promised to copies that are being made. */
+  /** The free space, less the space promised to copies that are being created. */
   readonly freeBytes: number;
-  /** What the target reports as left for new copies, before any promises. */
+  /** The space that the target reports as available for new copies, before any promises. */
   readonly availableBytes?: number;
-  /** What its file system has left; undefined if it does not report. */
+  /** The free space of the target's file system; undefined if it is not reported. */
   readonly diskFreeBytes?: number | undefined;
   /** Its file system has no room for writes. */
   readonly isFull?: boolean;
-  /** It promises more space than its disk has. */
+  /** True if the target promises more space than its disk has. */
   readonly isOvercommitted?: boolean;
-  /** Why nothing new may go there, such as `is cordoned`. */
+  /** The reason why the target takes no new copies, such as `is cordoned`. */
   readonly closed?: string;
-  /** Its data is to be moved away. */
+  /** True if the target's data must be moved away. */
   readonly isLeaving?: boolean;
-  /** Since when it does not serve, in milliseconds since the epoch. */
+  /** The time since which the target has been down, in milliseconds since the epoch. */
   readonly downSinceMs?: number;
 }
 
-/** `closed` of a target that takes copies again as soon as it is ready. */
+/** The value of `closed` for a target that takes copies again as soon as it is ready. */
 export const NOT_READY = "is not ready";
 
-/** What is to be placed. */
+/** A request for places for the copies of one volume. */
 export interface Placing {
   readonly volumeId: string;
   readonly sizeBytes: number;
@@ -59,7 +59,7 @@ export interface Placing {
   readonly avoid?: readonly string[] | undefined;
 }
 
-/** Targets in the order of their draw, or which failure domain is short of what. */
+/** The chosen targets, highest score first, or a description of the shortage. */
 export type Placement =
   | { readonly kind: "placed"; readonly places: readonly Place[] }
   | { readonly kind: "short"; readonly message: string };
@@ -94,7 +94,7 @@ export function withPromised(
   );
 }
 
-/** The failure domain that a place is in; undefined if its node does not tell. */
+/** The failure domain of a place; undefined if its rack or zone is unknown. */
 export function domainOf(one: Place, domain: FailureDomain): string | undefined {
   switch (domain) {
     case "Target":
@@ -108,7 +108,7 @@ export function domainOf(one: Place, domain: FailureDomain): string | undefined 
   }
 }
 
-/** Why the volume cannot have a copy there. */
+/** The reason why the volume cannot have a copy on this target, if any. */
 export function obstacle(wanted: Placing, one: Place): string | undefined {
   if (wanted.taken.includes(one.target)) return "has a copy";
   if (!selects(wanted.selector, one.labels)) return "is not selected";
@@ -134,7 +134,7 @@ function byDraw({ volumeId, avoid = [] }: Placing, places: readonly Place[]): re
   return drawn.map(({ one }) => one);
 }
 
-/** Exponentially distributed with the weight as its mean. */
+/** The target's pseudo-random score for this volume, scaled by its weight. */
 function draw(volumeId: string, one: Place): number {
   const digest = sha256(utf8Encode(`${volumeId}/${one.target}`));
   const view = new DataView(digest.buffer, digest.byteOffset, digest.byteLength);
@@ -171,7 +171,7 @@ function shortage(wanted: Placing, all: readonly Place[]): string {
 
 const UNITS = ["", "Ki", "Mi", "Gi", "Ti", "Pi"];
 
-/** Such as `1.5Gi`, rounded down. */
+/** Formats a size such as `1.5Gi`, rounded down. */
 export function sizeText(bytes: number): string {
   let unit = 0;
   let value = Math.max(0, bytes);

@@ -1,7 +1,7 @@
-// What happens next to one RawstorVolume. Pure.
+// Plans the next step for one RawstorVolume. Pure.
 //
-// The operator says where copies shall be and how large they are; the objects are made, filled and
-// released by mds or by the client that uses the volume, which say in the map what is so.
+// The operator decides where the copies should be and how large they are. mds, or the client that
+// uses the volume, creates, fills and releases the objects, and records their state in the map.
 import { ANNOTATIONS, REASONS } from "#api/meta/index.ts";
 import type {
   EffectiveRawstorVolume,
@@ -43,7 +43,7 @@ import { layoutProblem } from "./stripe-layout.ts";
 import type { PlacedStripe } from "./stripe-placement.ts";
 import { placeVolume } from "./stripe-placement.ts";
 
-/** The volume with what the API server filled in. */
+/** A RawstorVolume with the metadata that the API server sets. */
 export type ObservedVolume = RawstorVolume & {
   readonly metadata: {
     readonly name: string;
@@ -58,9 +58,9 @@ export type ObservedVolume = RawstorVolume & {
 export interface ObservedMap {
   readonly spec: RawstorMapSpec;
   readonly status?: RawstorMapStatus;
-  /** It has been deleted and waits for its objects to go. */
+  /** True if the map was deleted and waits for its objects to be released. */
   readonly isGoing: boolean;
-  /** It has the annotation rawstor.io/paused. */
+  /** True if the map has the annotation rawstor.io/paused. */
   readonly isPaused?: boolean;
   /** The namespace that may adopt it; undefined if its origin is not recorded. */
   readonly adoptableBy?: string;
@@ -69,7 +69,7 @@ export interface ObservedMap {
 /** The PersistentVolume that owns the data of a claim. Tenants cannot edit it. */
 export interface ProvisionedVolume {
   readonly name: string;
-  /** Of its present or last claim. */
+  /** The namespace of the PersistentVolume's current or last claim. */
   readonly namespace: string | undefined;
 }
 
@@ -84,13 +84,15 @@ export interface ObservedSource {
 /** Everything that was seen in one pass. */
 export interface Observed {
   readonly volume: ObservedVolume;
-  /** Its only map, or that of stripe 0. */
+  /** The volume's only map, or that of stripe 0. */
   readonly map?: ObservedMap;
   /** The maps of stripe 1 and above, with undefined for one that does not exist. */
   readonly laterStripes?: readonly (ObservedMap | undefined)[];
-  /** Of a clone that is yet to be made or filled; undefined if it has none that it may read. */
+  /**
+   * The source of a clone that is not complete yet; undefined if there is none that it may read.
+   */
   readonly source?: ObservedSource;
-  /** Every target. */
+  /** All targets, as places for copies. */
   readonly places: readonly Place[];
   /** The node that the volume is attached to; undefined if there is no attachment. */
   readonly node?: NodeState;
@@ -118,24 +120,24 @@ export type VolumeCall =
         | SnapshotChange
         | Extract<AttachmentChange, { kind: "revoke" }>;
     }
-  /** Its objects are released on all targets. */
+  /** Deleting a map releases its objects on all targets. */
   | { readonly kind: "delete-map"; readonly id: string };
 
 type Problem = { readonly reason: string; readonly message: string; readonly path?: string };
 
-/** The plan. */
+/** The decisions of one pass over a volume. */
 export interface VolumePlan {
   readonly refusal?: Problem;
   readonly calls: readonly VolumeCall[];
-  /** Why it is not as it shall be, though nothing needs to be edited. */
+  /** A problem that keeps the volume from its desired state but needs no edit of the spec. */
   readonly trouble?: Problem;
   /** Why there is no place for a copy that is missing. */
   readonly shortage?: string;
-  /** When the plan changes without an event, such as when a target counts as lost. */
+  /** The time until the plan changes without an event, such as when a target counts as lost. */
   readonly dueInMs?: number;
   /** For the status of an attached volume that prefers a local copy. */
   readonly locality?: VolumeLocality;
-  /** Of a striped volume: the part of this plan that concerns each stripe. */
+  /** For a striped volume, the part of this plan that concerns each stripe. */
   readonly stripes?: readonly VolumePlan[];
 }
 
@@ -162,7 +164,7 @@ export const DATA_DELETED: Problem = {
 /** Sizes of objects are multiples of this. */
 const BLOCK_BYTES = 4096;
 
-/** Id of the volume: that which it adopts, else its own uid, so that it is never drawn twice. */
+/** The id of the volume: the one that it adopts, or else its own uid, which never changes. */
 export function volumeIdOf({ spec, metadata }: ObservedVolume): string {
   return spec.volumeId ?? metadata.uid;
 }
@@ -260,8 +262,8 @@ export function servedCopies(
 }
 
 /**
- * A user takes a copy, by name, for a volume whose current ones are all gone, or whose clients
- * cannot go on because the copy lacks writes that another one had, which is gone.
+ * Promotes the copy that a user names in an annotation. This is allowed if all current copies are
+ * gone, or if clients cannot continue because the copy lacks writes that only a lost copy had.
  */
 function promotions(observed: Observed, map: ObservedMap): readonly WantedChange[] {
   const target = observed.volume.metadata.annotations?.[ANNOTATIONS.promoteCopy];
@@ -352,13 +354,13 @@ function changesOf(
 
 function policyOf({ policy }: EffectiveRawstorVolume): MapPolicy {
   const { redundancy, failureDomain, locality } = policy;
-  // Anything else was refused.
+  // Other kinds of redundancy were already refused.
   const { copies, minCopies } =
     redundancy.kind === "copies" ? redundancy : { copies: 1, minCopies: 1 };
   return { copies, minCopies, failureDomain, ...(locality === "None" ? {} : { locality }) };
 }
 
-/** Values that are valid and not served. */
+/** Refuses values that the schema accepts but the controller does not serve. */
 function invalid(volume: ObservedVolume, effective: EffectiveRawstorVolume): Problem | undefined {
   const { mode, policy } = effective;
   const unserved: readonly (readonly [boolean, string, string])[] = [
@@ -376,7 +378,7 @@ function invalid(volume: ObservedVolume, effective: EffectiveRawstorVolume): Pro
   return { reason: REASONS.Invalid, path: "spec.size", message };
 }
 
-/** The volume to be adopted is another's, or larger. */
+/** Refuses to adopt a volume that has another owner or is larger than the spec. */
 function foreign(observed: Observed, defaults: VolumeDefaults): Problem | undefined {
   const { volume, map, laterStripes = [] } = observed;
   if (map === undefined) return undefined;

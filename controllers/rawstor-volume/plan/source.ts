@@ -19,7 +19,9 @@ import type {
 } from "./plan.ts";
 import { wantedBytes, wasAllocated } from "./plan.ts";
 
-/** The snapshot that a volume is made from. That of `source.volume` is named by the clone. */
+/**
+ * The id of a clone's snapshot. For `source.volume`, the snapshot is named after the clone's uid.
+ */
 export function snapshotIdOf({ spec, metadata }: ObservedVolume): string {
   return spec.source?.snapshotId ?? metadata.uid;
 }
@@ -84,7 +86,7 @@ function obstacleOf(volume: ObservedVolume, source: ObservedSource): VolumePlan 
   );
 }
 
-/** The reader is added first, so that no map names a snapshot that is free to go. */
+/** Registers the clone as a reader first, so that no map names a snapshot that could be deleted. */
 function withReader(
   volume: ObservedVolume,
   { id, map }: ObservedSource,

@@ -139,7 +139,7 @@ function placingOf({ volumeId, policy, selector }: StripedPlacing, sizeBytes: nu
   return { volumeId, sizeBytes, count, failureDomain, selector, taken: [] };
 }
 
-/** The targets that may take the volume, whatever room they have, by failure domain. */
+/** The targets that may take the volume, regardless of their free space, by failure domain. */
 function domainsOf(
   volume: StripedPlacing,
   places: readonly Place[],
