@@ -1,6 +1,7 @@
-// Owners of the classes' short addresses: the records in the operator's namespace, and for classes
-// without one the oldest that is there. The leader writes what is missing; nothing is ever taken
-// from an owner. An administrator may give an address away by editing its record.
+// Tracks which namespace owns the short address of each class. Records in the operator's namespace
+// decide; for a class without a record, the oldest existing one wins. The leader writes missing
+// records and never takes an address from its owner. An administrator can transfer an address by
+// editing its record.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { FIELD_MANAGERS } from "#api/meta/index.ts";
@@ -20,18 +21,18 @@ const RUNTIME = defineKind<ClassRuntime>(CLASS_RUNTIME);
 const RETRY_MS = 2_000;
 const PAUSE_MS = 100;
 
-/** By class. */
+/** The address records, by class. */
 export type ClassAddresses = ReadonlyMap<string, ClassAddress>;
 
-/** A class that is there. */
+/** An existing class in one namespace, which claims the class's short address. */
 interface Claim {
   readonly cls: string;
   readonly namespace: string;
-  /** Sorts: the first is the owner where no record says otherwise. */
+  /** The sort key of a claim. Without a record, the first claim owns the address. */
   readonly age: string;
 }
 
-/** What the records are to say, given what they say and what is there. Pure. */
+/** Computes the desired records from the existing records and classes. Pure. */
 export function wantedAddresses(
   records: ClassAddresses,
   runtimes: readonly ClassRuntime[],
@@ -57,7 +58,7 @@ export function wantedAddresses(
   return wanted;
 }
 
-/** Of two equally old ones (times have whole seconds) the one that was served already. */
+/** The claim of an object. Creation times have whole seconds; on a tie, one already served wins. */
 function claimOf({ metadata, status }: ClassRuntime | OdgmCollection, cls: string): Claim {
   const { creationTimestamp = "", namespace = "" } = metadata;
   const rank = status?.acceptedGeneration === undefined ? 1 : 0;
@@ -82,7 +83,7 @@ export class AddressBook {
     ]);
   }
 
-  /** As the records are to be, which is how classes are routed already. */
+  /** The desired records, by which classes are routed even before they are written. */
   current(): ClassAddresses {
     const { reader } = this.#view;
     return wantedAddresses(this.#records(), reader.list(RUNTIME), reader.list(COLLECTION));
@@ -92,12 +93,14 @@ export class AddressBook {
     return this.#view.whenSynced();
   }
 
-  /** Calls back whenever {@link current} may have changed; answers how to end that. */
+  /**
+   * Calls `listener` whenever {@link current} may have changed. Returns a function to unsubscribe.
+   */
   onChange(listener: () => void): () => void {
     return this.#view.onChange(listener);
   }
 
-  /** Writes what the records lack until `signal` aborts. Runs on the leader. */
+  /** Keeps the records up to date until `signal` aborts. Runs on the leader. */
   async write(signal: AbortSignal, client: Client): Promise<void> {
     let wake: () => void = () => undefined;
     const stop = this.onChange(() => wake());
@@ -109,7 +112,7 @@ export class AddressBook {
       const changed = new Promise<void>((resolve) => (wake = resolve));
       const isDone = await this.#writeOnce(client);
       if (isDone) await Promise.race([changed, aborted]);
-      // Objects change often, and hardly ever the classes that there are.
+      // Pause between checks, because objects change often but the set of classes rarely does.
       await sleep(this.#timers, isDone ? PAUSE_MS : RETRY_MS, signal);
     }
     stop();
@@ -121,7 +124,7 @@ export class AddressBook {
     return new Map(records.map((record) => [record.cls, record]));
   }
 
-  /** True if the records are as they shall be; false to try again. */
+  /** Writes the outdated records. Returns false if a write failed and must be retried. */
   async #writeOnce(client: Client): Promise<boolean> {
     const records = this.#records();
     for (const [cls, address] of this.current()) {
@@ -135,7 +138,7 @@ export class AddressBook {
       try {
         await client.apply(KINDS.ConfigMap, object, {
           fieldManager: FIELD_MANAGERS.addresses,
-          // An edit that the cache does not show yet is kept.
+          // The precondition protects an edit that the cache does not show yet.
           expect: resourceVersion === undefined ? "Create" : { resourceVersion },
         });
       } catch (cause) {

@@ -20,14 +20,14 @@ import type { MemberClient } from "./grpc/member-client.ts";
 import type { MemberPool, PooledMember } from "./grpc/member-pool.ts";
 
 /**
- * How long a pass waits for a member that was never heard: an operator that has just started must
- * not report data as missing because it has not asked yet.
+ * How long a pass waits for a member's first report. An operator that has just started must not
+ * report data as missing only because it has not asked yet.
  */
 const FIRST_WORD_MS = 3_000;
-/** Owns what we set on claims and volumes, which have no parent. */
+/** The field manager for our changes to claims and volumes, which are not children. */
 const VOLUMES = `${FIELD_MANAGERS.odgmCollection}-volumes`;
 
-/** Retried by the framework: something that the call needs is not there yet. */
+/** A prerequisite of the call is not available yet. The framework retries the pass. */
 class NotReadyError extends PlatformError {
   override readonly name = "NotReadyError";
   readonly code = "NOT_READY";
@@ -49,9 +49,9 @@ export class OperatorCollectionPort implements CollectionPort {
   readonly #keeper: PortKeeper;
   readonly #client: Client;
   readonly #wakes = new Set<(key: CollectionKey) => void>();
-  /** Collections that were observed and must hear of a new CA. */
+  /** The observed collections, which are woken when the CA changes. */
   readonly #keys = new Map<string, CollectionKey>();
-  /** Classes of grids with the name of their grid, whose members' news wake them. */
+  /** The classes of grids, each with its grid's name. Changes of the grid's members wake them. */
   readonly #classes = new Map<string, { readonly key: CollectionKey; readonly grid: string }>();
 
   constructor(pool: MemberPool<PortMember>, keeper: PortKeeper, client: Client) {
@@ -78,7 +78,7 @@ export class OperatorCollectionPort implements CollectionPort {
     this.#pool.forget(key);
   }
 
-  /** To be called when collections came or went: lets go of the members of all but these. */
+  /** Disconnects from the members of all other collections. Call it when collections come or go. */
   retain(keys: readonly CollectionKey[]): void {
     const wanted = new Set(keys.map((key) => `${key.namespace}/${key.name}`));
     for (const text of this.#keys.keys()) if (!wanted.has(text)) this.#keys.delete(text);
@@ -121,7 +121,7 @@ export class OperatorCollectionPort implements CollectionPort {
     };
   }
 
-  /** To be called when what must be trusted has changed: every collection looks again. */
+  /** Wakes every collection. Call it when the set of trusted CAs has changed. */
   trustChanged(): void {
     for (const wake of this.#wakes) for (const key of this.#keys.values()) wake(key);
   }
@@ -178,7 +178,7 @@ export class OperatorCollectionPort implements CollectionPort {
     const claim = {
       apiVersion: "v1",
       kind: "PersistentVolumeClaim",
-      // With its uid, so that a claim that has gone is not made.
+      // The uid keeps the apply from recreating a claim that was deleted.
       metadata: { namespace, name, uid },
       spec: { resources: { requests: { storage: size } } },
     };

@@ -1,4 +1,4 @@
-// What the oaas operator runs: the list of its controllers and what stands beside them.
+// Assembles the oaas operator: its controllers and the components that run beside them.
 import type { Secret } from "kubernetes-types/core/v1.js";
 
 import { assert, VERSION } from "#api/base/index.ts";
@@ -71,7 +71,7 @@ import { zeroScaler } from "./zero/scaler.ts";
 
 type Parts = OperatorParts<OperatorOptions>;
 
-/** What the controllers need of the options, with images found. */
+/** The options that the controllers need, with the images resolved. */
 export interface ControllerSettings extends Pick<
   OperatorOptions,
   | "namespace"
@@ -106,7 +106,7 @@ interface Certificates {
   readonly keeper: CertificateKeeper;
   /** Undefined without `--sites`. */
   readonly site: OwnSite | undefined;
-  /** Set before the manager runs: who must hear of a new CA. */
+  /** The listener for a new CA. It is set before the manager runs. */
   onTrustChanged: () => void;
 }
 
@@ -210,7 +210,9 @@ function routes(parts: Parts, { own, keeper }: Certificates, clusterIssuer: Clus
   });
 }
 
-/** Connections to the members of a deleted collection end with it: no pass sees it any more. */
+/**
+ * Closes the connections to the members of deleted collections, for which no pass runs any more.
+ */
 function keepToLiving(manager: Manager, port: OperatorCollectionPort): void {
   const view = manager.view([{ kind: COLLECTION }]);
   manager.addRunnable({
@@ -231,7 +233,7 @@ function keyOf({ metadata }: Live<object>): CollectionKey {
   return { namespace: metadata.namespace ?? "", name: metadata.name };
 }
 
-/** Figures for the goals of classes; begins with the term of the leader. */
+/** The measurements for the goals of classes. They start when this replica becomes the leader. */
 function measurements({ manager, options, log }: Parts): Measurements {
   const { client } = manager;
   return new Measurements({
@@ -332,7 +334,7 @@ export function controllersOf(
   return settings.hub === undefined ? controllers.map(withoutSites) : controllers;
 }
 
-/** Images that no flag names are those beside the operator's own. */
+/** Builds the controllers' settings. Images without a flag are derived from the operator's own. */
 async function settingsOf({ manager, options, clusterUid }: Parts): Promise<ControllerSettings> {
   const { odgmImage, runnerImage, pod } = options;
   if (odgmImage !== undefined && (runnerImage !== undefined || pod === undefined)) {

@@ -8,7 +8,7 @@ import { whenAborted } from "#controllers/runtime/index.ts";
 import type { MemberClient } from "./grpc/member-client.ts";
 import type { MemberPool, PooledMember } from "./grpc/member-pool.ts";
 
-/** How long a pass waits for a member of this cluster that was never heard. */
+/** How long a pass waits for the first report of a member in this cluster. */
 const FIRST_WORD_MS = 3_000;
 
 /** A connection to one member, as the port uses it. */

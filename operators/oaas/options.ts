@@ -27,19 +27,19 @@ import {
   userIdsOption,
 } from "#controllers/runtime/index.ts";
 
-/** Everything that the operator can be told from outside; `namespace` also holds its CA. */
+/** All options of the operator. `namespace` is also where its CA is stored. */
 export interface OperatorOptions extends CommonOptions, FunctionUrlSettings {
-  /** By default the one beside the operator's own image. */
+  /** The image of data pods; by default derived from the operator's own image. */
   readonly odgmImage: string | undefined;
-  /** As above; where none follows from the own image, classes that bring their code are refused. */
+  /** The runner image, derived likewise. If there is none, classes that bring code are refused. */
   readonly runnerImage: string | undefined;
-  /** Where the operator's own image is read; undefined outside of pods. */
+  /** The operator's own pod, from which its image is read; undefined outside of pods. */
   readonly pod: ObjectKey | undefined;
   /** Names of Secrets for images of ours, in each namespace that is served. */
   readonly imagePullSecrets: readonly string[];
   /** StorageClass of data whose collection names none; the cluster's default if not given. */
   readonly storageClass: string | undefined;
-  /** Prometheus of environments that name none; undefined: nothing is measured there. */
+  /** The Prometheus URL for environments that name none. If undefined, they are not measured. */
   readonly prometheusUrl: string | undefined;
   /** From the OTEL_* variables: where the pods of classes export their spans. */
   readonly collector?: Collector | undefined;
@@ -81,7 +81,9 @@ interface Flags extends OperatorFlags, FunctionUrlSettings {
   readonly authorityLifetimeHours: number;
 }
 
-/** A new certificate takes up to two minutes into a pod; it must live well beyond that. */
+/**
+ * The shortest certificate lifetime. It must far exceed the two minutes a Secret takes into a pod.
+ */
 const HOURS_MIN = 0.1;
 
 function parseHours(text: string): number {
@@ -179,7 +181,7 @@ function parseStorageClass(text: string): string {
   return name;
 }
 
-/** As the pattern of Environment.spec.prometheusUrl wants it. */
+/** Parses a Prometheus URL by the same pattern as Environment.spec.prometheusUrl. */
 function parseUrl(text: string): string {
   if (!/^https?:\/\/[^\s?#@]+$/.test(text) || !URL.canParse(text)) {
     throw new InvalidArgumentError("expected a URL such as http://prometheus.monitoring:9090");
@@ -189,7 +191,7 @@ function parseUrl(text: string): string {
 
 const HOUR_MS = 60 * 60 * 1000;
 
-/** What the OTEL_* variables say about the spans of this operator. */
+/** The operator's tracing settings, from the OTEL_* variables. */
 export const TRACING: TracingEnv = parseTracingEnv(process.env, "oaas-operator");
 
 /** Parses flags (without node and script). Ends the process with a message if they are wrong. */

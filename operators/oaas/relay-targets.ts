@@ -1,6 +1,6 @@
-// The list of what the relay may reach: the link and admin ports of the data pods of sites, and
-// nothing else. Pods are listed once they are planned, because the kubelet takes up to a minute to
-// bring the ConfigMap to the relay.
+// Maintains the list of addresses that the relay may reach: only the link and admin ports of the
+// data pods of sites. Pods are listed as soon as they are planned, because the kubelet takes up to
+// a minute to bring the ConfigMap to the relay.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
@@ -15,7 +15,7 @@ import type { CacheView, Client, Manager, Timers } from "#controllers/runtime/in
 import { KINDS, sleep, systemTimers, whenAborted } from "#controllers/runtime/index.ts";
 
 const RETRY_MS = 2_000;
-/** Collections change often, and the list hardly ever. */
+/** The pause between checks. Collections change often, but the list rarely does. */
 const PAUSE_MS = 100;
 
 /**
@@ -91,7 +91,7 @@ export class RelayTargets {
     stop();
   }
 
-  /** True if the ConfigMap is as it shall be; false to try again. */
+  /** Writes the ConfigMap if it is outdated. Returns false if the write must be retried. */
   async #writeOnce(client: Client): Promise<boolean> {
     const { reader } = this.#view;
     const key = { namespace: this.#namespace, name: RELAY_TARGETS.configMap };

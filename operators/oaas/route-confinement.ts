@@ -20,7 +20,7 @@ import {
 import type { Reader } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 
-/** What {@link urlScopes} reads. */
+/** The watches that {@link urlScopes} needs. */
 export const CONFINEMENT_WATCHES = [
   { kind: KINDS.Service, labelSelector: `${LABELS.managedBy}=${MANAGED_BY.oaas}` },
   { kind: KINDS.EndpointSlice, labelSelector: HAND_MADE_ENDPOINTS, metadataOnly: true },

@@ -7,11 +7,13 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { ClsRouting } from "#api/gen/oprc-route_pb.ts";
 import { ClsRoutingSchema } from "#api/gen/oprc-route_pb.ts";
 
-/** Each is well above what the schemas allow: 4,096 partitions with 9 replicas in each site. */
+/**
+ * Size limits of a generation, well above the schemas' 4,096 partitions with 9 replicas per site.
+ */
 const GENERATION_LIMITS = { sites: 64, members: 16_384, partitions: 16_384, replicas: 262_144 };
 
 const ROUTE_BYTES_MAX = 16 * 1024 * 1024;
-/** About what the name of a field takes in JSON. */
+/** The approximate size of a field name in JSON. */
 const FIELD_BYTES = 16;
 
 /** Throws a RangeError if the generation is too large to build an entry from. */

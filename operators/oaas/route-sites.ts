@@ -1,5 +1,5 @@
-// What the route of a class says about its sites. A cluster has one entry per class, however many
-// of its sites are there. Pure.
+// Computes the sites in the route of a class. A cluster has one entry per class, however many of
+// the class's sites it holds. Pure.
 import { create } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
@@ -54,7 +54,10 @@ function packageOf({ runtime: { metadata } }: RoutedFunctions): string | undefin
   return owner?.uid ?? metadata.labels?.[LABELS.remotePackage];
 }
 
-/** A site whose members are all silent is not passed in, so another one is the default. */
+/**
+ * Joins the sites' entries. A site with only silent members is not passed in, so is never the
+ * default.
+ */
 function joinCollections(
   oldest: RoutedCollection,
   others: readonly RoutedCollection[],
@@ -153,7 +156,7 @@ function joinRuntimes(
   return create(ClsRoutingSchema, { ...route, functions, sites });
 }
 
-/** With the mark of those that must get no credential. */
+/** The functions of a runtime, with those marked that must get no credential. */
 function functionsOf(routed: RoutedFunctions, routeOf: RouteOf): readonly FunctionRoute[] {
   return withAccess(routeOf(routed), runtimeAccess(routed.runtime), false, undefined).functions;
 }

@@ -39,30 +39,32 @@ export interface RoutedFunctions {
 /** A class that can be routed. */
 export type RoutedClass = RoutedCollection | RoutedFunctions;
 
-/** A class that exists but has not told enough yet: an entry that it had stays. */
+/**
+ * A class that exists but has not reported enough to be routed yet. It keeps its previous entry.
+ */
 export interface UnknownClass {
   readonly cls: string;
   readonly namespace: string;
-  /** It is switched off or rests: that is known, and takes effect at once. */
+  /** True if the class is switched off or scaled to zero, which takes effect at once. */
   readonly disabled: boolean;
   /** Undefined if its spec is not accepted: the entry is then kept, and can only be disabled. */
   readonly access: WantedAccess | undefined;
 }
 
-/** What the spec of a class says about its callers. */
+/** The rules and caller settings in the spec of a class. */
 export interface WantedAccess {
   readonly resolvedClass: ResolvedClass | undefined;
   /** Its functions, by name. */
   readonly functions: ReadonlyMap<string, WantedFunction>;
-  /** If the spec has no rules: their removal was accepted, so the route may lose them, too. */
+  /** True if the removal of the spec's rules was accepted, so that the route may drop them too. */
   readonly mayOpen: boolean;
 }
 
-/** When a function gets no credential. */
+/** The cases in which a function gets no credential. */
 export interface WantedFunction {
-  /** While its route has rules. */
+  /** True if the function gets no credential while its route has rules. */
   readonly external: boolean;
-  /** While its route has none. */
+  /** True if the function gets no credential while its route has no rules. */
   readonly isExternalWhenOpen: boolean;
 }
 
@@ -84,7 +86,7 @@ export function collectionAccess(
   };
 }
 
-/** For a class without data. */
+/** The wanted access settings of a class without data, from its runtime. */
 export function runtimeAccess(runtime: ClassRuntime): WantedAccess {
   const { metadata, spec, status } = runtime;
   const functions = bindingsOf(runtime).map(({ name, function: target = name }) => {
@@ -116,13 +118,13 @@ export function isValidAccess({ resolvedClass }: Pick<WantedAccess, "resolvedCla
   return valid;
 }
 
-/** What {@link routedClasses} answers. */
+/** The result of {@link routedClasses}. */
 export interface RoutedClasses {
   readonly routed: readonly RoutedClass[];
   readonly unknown: readonly UnknownClass[];
 }
 
-/** Told when the entry of a class cannot be built. The class is then disabled, and no other. */
+/** Called when the entry of a class cannot be built. Only that class is then disabled. */
 export type OnRouteFailure = (
   place: Pick<UnknownClass, "cls" | "namespace">,
   cause: unknown,
@@ -170,7 +172,7 @@ export function routedClasses(
   return { routed, unknown };
 }
 
-/** Undefined: the object adds no entry. */
+/** The routing decision for one object; undefined if it adds no entry. */
 type Classified = RoutedClass | Pick<UnknownClass, "disabled" | "access"> | undefined;
 
 interface CollectionContext {
@@ -235,13 +237,15 @@ export function classGeneration(
   return entry.spec?.resting === true ? undefined : entry.spec;
 }
 
-/** Whether its status already says where its functions are. */
+/** Whether the runtime's status already lists all of its functions. */
 function isReconciled({ spec, status }: ClassRuntime): boolean {
   const told = new Set(status?.functions?.map((fn) => fn.name));
   return (spec.functions ?? []).every((fn) => told.has(fn.name));
 }
 
-/** Both the spec and the functions in status may then be those of a refused generation. */
+/**
+ * True if the last edit is not accepted, so that spec and status may describe a refused generation.
+ */
 function hasUnacceptedEdit({ metadata, status }: ClassRuntime): boolean {
   const accepted = status?.acceptedGeneration;
   return accepted !== undefined && accepted !== metadata.generation;

@@ -202,7 +202,7 @@ export function routingTable(
     const confined = withConfinement(route, scopes?.(namespace, cls));
     return create(ClsRoutingSchema, { ...confined, name, namespace, otherNamespaces });
   };
-  // Tables of operators that knew one class of a name do not say where it is.
+  // Tables written by older operators have no namespace in their entries, so use the owner's.
   const known = new Map(
     before?.clss.map((route) => {
       const cls = bareName(route.name);
@@ -249,7 +249,7 @@ export function routingTable(
   return unchanged ? before : create(ClsRoutingTableSchema, { clss, issuers: [...issuers] });
 }
 
-/** What a table depends on besides the classes. */
+/** The inputs of a routing table besides the classes. */
 export interface TableContext {
   readonly clusterUid: string;
   readonly addresses: ClassAddresses;
@@ -264,7 +264,9 @@ function bareName(name: string): string {
   return name.slice(name.indexOf("/") + 1);
 }
 
-/** A class that is off and of which nothing else is known: callers hear so, and not "no class". */
+/**
+ * The entry of a disabled class with no other data, so that callers get "disabled", not "no class".
+ */
 function disabledRoute(name: string): ClsRouting {
   return create(ClsRoutingSchema, {
     name,
@@ -306,7 +308,7 @@ function compare(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** A ConfigMap holds 1 MiB. */
+/** The size limit of the routes file, just below the 1 MiB that a ConfigMap holds. */
 const ROUTES_BYTES_MAX = 1_040_000;
 
 /** The text of the ConfigMap of routes, and the classes that did not fit into it. */
@@ -352,7 +354,7 @@ export function routesJson(table: ClsRoutingTable): string {
   return routesFile(table).text;
 }
 
-/** Reads {@link routesJson} back; undefined if it is not that. */
+/** Parses the output of {@link routesJson}; undefined if the text is not a routing table. */
 export function parseRoutesJson(text: string): ClsRoutingTable | undefined {
   try {
     return fromJsonString(ClsRoutingTableSchema, text, { ignoreUnknownFields: true });
@@ -361,7 +363,7 @@ export function parseRoutesJson(text: string): ClsRoutingTable | undefined {
   }
 }
 
-/** Holds the newest table and tells who listens. */
+/** Holds the newest routing table and notifies listeners when it changes. */
 export class RouteTable implements RouteSource {
   #table: ClsRoutingTable | undefined;
   #before: ClsRoutingTable | undefined;
@@ -381,7 +383,7 @@ export class RouteTable implements RouteSource {
     this.#before ??= table;
   }
 
-  /** Computes the table anew; listeners hear of it only if something changed. */
+  /** Recomputes the table, and notifies the listeners only if it changed. */
   update(classes: RoutedClasses, context: TableContext): void {
     const next = routingTable(classes, context, this.#before);
     this.#before = next;

@@ -149,7 +149,7 @@ export class Routing {
     return this.#written.reader.get(KINDS.ConfigMap, { namespace, name: ROUTES_CONFIG_MAP.name });
   }
 
-  /** True if the ConfigMap is as it shall be; false to try again. */
+  /** Writes the ConfigMap if it is outdated. Returns false if the write must be retried. */
   async #writeOnce(client: Client): Promise<boolean> {
     const table = this.table.current();
     if (table === undefined) return false;
@@ -182,7 +182,7 @@ export class Routing {
     }
   }
 
-  /** Many changes of one turn of the event loop make one table. */
+  /** Schedules an update, so that all changes in one turn of the event loop produce one table. */
   #schedule(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;

@@ -12,7 +12,7 @@ const RETRY_MS = 1_000;
 export interface ServedOptions {
   /** Calls GetServed. */
   readonly ask: (target: MemberTarget) => Promise<CollectionSpec | undefined>;
-  /** {@link ServedGenerations.newest} may now answer otherwise, or ask again. */
+  /** Called when {@link ServedGenerations.newest} may return another result or retry a fetch. */
   readonly onChange: () => void;
   readonly timers: Timers;
   readonly log: Logger;
