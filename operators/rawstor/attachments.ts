@@ -17,7 +17,7 @@ import { addSweeper } from "./sweeper.ts";
 /** How often the pods of a lost node are listed while a volume or a pod waits there. */
 const REVISIT_MS = 5_000;
 
-/** What is remembered of a node that needs attention. */
+/** The state kept for a node that needs attention. */
 interface Visited {
   /** The state of its maps and of the node at the last visit. */
   readonly state: string;

@@ -27,7 +27,7 @@ const S3_COPIES = [mdsTls.clientSecret, s3AdminTls.secret].map((secret) => ({
   namespace: S3_NAMESPACE,
 }));
 
-/** Keeps them while this replica leads. Returns a getter of the operator's own certificate. */
+/** Maintains the certificates while this replica leads. Returns a getter for the operator's own. */
 export function addCertificates(
   parts: OperatorParts<OperatorOptions>,
 ): () => LeafFiles | undefined {

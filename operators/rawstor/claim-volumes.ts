@@ -17,7 +17,9 @@ import { addSweeper, isWatched } from "./sweeper.ts";
 
 const RETRY_MS = 10_000;
 const KIB = 1024;
-/** For a map without the name. The kubelet takes the Secret from the PersistentVolume anyway. */
+/**
+ * The placeholder for a map that names no Secret. The kubelet uses the PersistentVolume's anyway.
+ */
 const UNKNOWN_SECRET = { name: "node-stage-secret" };
 
 interface Missing {
@@ -26,7 +28,7 @@ interface Missing {
   readonly spec: RawstorVolumeSpec;
 }
 
-/** Restores them while this replica leads. */
+/** Recreates the missing RawstorVolumes of bound claims while this replica leads. */
 export function restoreClaimVolumes(manager: Manager, parts: SweepParts): void {
   const view = manager.view([{ kind: MAP }, { kind: VOLUME }, PERSISTENT_VOLUMES]);
   const begin = (): Sweep => {

@@ -7,14 +7,14 @@ import { backoffMs, sleep, systemRng } from "#controllers/runtime/index.ts";
 /** The namespace is created before its Role, so the first write may be refused. */
 const RETRY = { baseMs: 500, maxMs: 30_000 };
 
-/** What {@link ClientCopy} works with. */
+/** The settings and dependencies of a {@link ClientCopy}. */
 export interface ClientCopyParts {
   readonly store: SecretStore;
   /** Name of the Secret. */
   readonly secret: string;
-  /** Where it is copied to. */
+  /** The namespace to which the Secret is copied. */
   readonly namespace: string;
-  /** Of that namespace, from the cache; undefined while it does not exist. */
+  /** Returns the cached uid of that namespace; undefined while it does not exist. */
   readonly namespaceUid: () => string | undefined;
   readonly log: Logger;
   readonly timers: Timers;
@@ -62,7 +62,7 @@ export class ClientCopy {
       this.#trouble = "";
       return true;
     } catch (cause: unknown) {
-      // Until then the CSI driver uses clear text, and S3 gateways wait.
+      // Until the copy succeeds, the CSI driver uses clear text and S3 gateways wait.
       const trouble = errorMessage(cause);
       if (trouble !== this.#trouble)
         log.info("certificate not copied", { name, namespace, trouble });

@@ -1,4 +1,4 @@
-// What the rawstor operator runs: the list of its controllers and their ports.
+// Assembles the rawstor operator: its controllers and their ports.
 import { assert } from "#api/base/index.ts";
 import { ostIdentity } from "#api/workload/rawstor/ost.ts";
 import type { TargetPort } from "#controllers/ost-target/port.ts";
@@ -26,7 +26,7 @@ import { keepSnapshotReaders } from "./snapshot-readers.ts";
 import { keepStripeMaps } from "./stripe-maps.ts";
 import { OperatorTargetPort, realTargetWorld } from "./target-port.ts";
 
-/** What the controllers need of the options, with the image found. */
+/** The options that the controllers need, with the image resolved. */
 export interface ControllerSettings extends Pick<
   OperatorOptions,
   "namespace" | "allowedPathPrefixes" | "replaceAfterSeconds" | "imagePullSecrets"

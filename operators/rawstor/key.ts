@@ -1,5 +1,5 @@
-// The key of all targets of the cluster. It is drawn once; the operator never reads it, pods mount
-// it.
+// The key that all targets of the cluster share. It is generated once. The operator never reads it;
+// pods mount it.
 import { randomBytes } from "node:crypto";
 
 import { LABELS, MANAGED_BY } from "#api/meta/index.ts";
@@ -7,7 +7,7 @@ import { rawstorKeySecret } from "#api/workload/rawstor/mds.ts";
 import type { Client, KubeObject } from "#controllers/runtime/index.ts";
 import { isStatus, KINDS } from "#controllers/runtime/index.ts";
 
-/** Makes the Secret unless there is one. */
+/** Creates the key's Secret unless it exists. */
 export async function ensureKey(client: Client, namespace: string): Promise<void> {
   const { name, entry, bytes } = rawstorKeySecret;
   const secret: KubeObject & { readonly data: object } = {
@@ -17,7 +17,7 @@ export async function ensureKey(client: Client, namespace: string): Promise<void
     data: { [entry]: randomBytes(bytes).toString("base64") },
   };
   try {
-    // Every replica may: the first one counts.
+    // Any replica may create the Secret without leading. The first create wins.
     await client.unfenced().create(KINDS.Secret, secret, { fieldManager: "rawstor-operator" });
   } catch (cause: unknown) {
     if (!isStatus(cause, 409)) throw cause;

@@ -17,7 +17,7 @@ import { createExportKey } from "./export-key.ts";
 
 const MAPS = defineKind<RawstorMap>(RAWSTOR_MAP);
 const fieldManager = FIELD_MANAGERS.rawstorVolume;
-/** Another writer was faster so often; the pass is made again later. */
+/** The number of compare-and-swap attempts. After that the pass fails and is retried later. */
 const ATTEMPTS = 5;
 
 /** The map does not allow the change. */
@@ -26,7 +26,7 @@ class MapRefusedError extends PlatformError {
   override readonly code = "MAP_REFUSED";
 }
 
-/** A map that loses its RawstorVolume records in the same write who may adopt it, and as what. */
+/** The map's metadata after a change. Disowning records in the same write who may adopt the map. */
 function metadataAfter({ metadata, spec }: Live<RawstorMap>, change: MapChange): Live["metadata"] {
   if (change.kind !== "disown" || spec.volume === undefined) return metadata;
   const annotations = { ...metadata.annotations, [ANNOTATIONS.adoptableBy]: spec.volume.namespace };
@@ -44,8 +44,8 @@ function assertReadable(map: Live<RawstorMap> | undefined, snapshotId: string): 
 }
 
 /**
- * The RawstorVolume controller's port to its maps. mds changes them, too, so every change is made
- * on what is there and stored by compare-and-swap.
+ * The RawstorVolume controller's port to its maps. mds changes them too, so every change is applied
+ * to the current map and stored by compare-and-swap.
  */
 export class OperatorVolumePort implements VolumePort {
   readonly #client: Client;
@@ -95,7 +95,7 @@ export class OperatorVolumePort implements VolumePort {
     try {
       await this.#client.create(MAPS, map, { fieldManager, signal });
     } catch (cause: unknown) {
-      // Made by an attempt whose answer was lost, or not in the caches yet.
+      // The map already exists: an earlier response was lost, or the caches are behind.
       if (!isStatus(cause, 409)) throw cause;
     }
   }

@@ -116,7 +116,7 @@ export class NodeVisit {
     const note =
       `the mount of volume ${nameOf(map)} on node ${node} has failed; ` +
       `delete the pods that use it, and their replacements get a new mount: ${failure}`;
-    // The controller reports on a RawstorVolume.
+    // Report on the map only if it is retained; otherwise the controller reports on its volume.
     const retained = map.spec.volume === undefined ? [map] : [];
     for (const one of [...this.#usersOf(map), ...retained]) {
       this.#tell(one, { reason: REASONS.MountFailed, action: "Mount", note }, number);
@@ -155,7 +155,7 @@ export class NodeVisit {
     const { manager, node, told, signal } = this.#context;
     const { uid } = pod.metadata;
     if (graceEndMs(pod) > this.#parts.clock.nowMs()) return false;
-    // It was force-deleted, and finalizers hold it.
+    // The pod was already force-deleted and is held only by finalizers.
     if (told.has(uid)) return true;
     const verdict = await this.#judge(pod);
     if (verdict.kind === "keep") {

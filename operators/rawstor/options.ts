@@ -20,11 +20,11 @@ import {
   userIdsOption,
 } from "#controllers/runtime/index.ts";
 
-/** Everything that the operator can be told from outside. */
+/** All options of the rawstor operator. */
 export interface OperatorOptions extends CommonOptions {
-  /** By default the one beside the operator's own image. */
+  /** The image of the targets; by default derived from the operator's own image. */
   readonly ostImage?: string;
-  /** Where the operator's own image is read; undefined outside of pods. */
+  /** The operator's own pod, from which its image is read; undefined outside of pods. */
   readonly pod: ObjectKey | undefined;
   /** Names of Secrets in the operator's namespace. */
   readonly imagePullSecrets: readonly string[];
@@ -40,11 +40,11 @@ export interface OperatorOptions extends CommonOptions {
   readonly publishedProtocol: boolean;
   /** Whether a retained map that names no namespace is closed to adoption. */
   readonly requireAdoptableBy: boolean;
-  /** The cluster that the disks name; absent: this one. */
+  /** The uid of the cluster that is recorded on the disks; this cluster's by default. */
   readonly disksOfCluster?: string;
   /** Whether S3Store, S3Bucket and S3Key are served. */
   readonly s3: boolean;
-  /** By default the one beside the operator's own image. */
+  /** The image of the S3 gateways; by default derived from the operator's own image. */
   readonly s3Image?: string;
   readonly userIds: UserIds;
   readonly logLevel: LogLevel;
@@ -171,7 +171,7 @@ function checkS3({ s3, s3Image, watchNamespaces }: Flags, isInPod: boolean): voi
   }
 }
 
-/** What the OTEL_* variables say about the spans of this operator. */
+/** The operator's tracing settings, from the OTEL_* variables. */
 export const TRACING: TracingEnv = parseTracingEnv(process.env, "rawstor-operator");
 
 /** Parses flags (without node and script). Ends the process with a message if they are wrong. */

@@ -1,5 +1,6 @@
-// What the rawstor operator does itself beside its controllers, as data. Rights of controllers and
-// of the framework are derived; hack/gen turns all of them into config/operators/rawstor/rbac.yaml.
+// The RBAC rules that the rawstor operator needs outside its controllers. The rules of controllers
+// and of the framework are derived; hack/gen turns all of them into
+// config/operators/rawstor/rbac.yaml.
 import { mdsTls } from "#api/workload/rawstor/mds.ts";
 import { S3_NAMESPACE, s3AdminTls } from "#api/workload/s3/s3.ts";
 

@@ -10,10 +10,10 @@ import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
 import type { Manager, Reader, Timers } from "#controllers/runtime/index.ts";
 import { sleep } from "#controllers/runtime/index.ts";
 
-/** A look reads caches only. */
+/** The interval between checks of the retained volumes. A check reads only caches. */
 const LOOK_MS = 10_000;
 
-/** What {@link keepRetainedVolumes} works with. */
+/** The settings and dependencies of {@link keepRetainedVolumes}. */
 export interface RetainedParts {
   readonly replaceAfterMs: number;
   readonly port: VolumePort;
@@ -22,7 +22,7 @@ export interface RetainedParts {
   readonly timers: Timers;
 }
 
-/** Keeps them while this replica leads. A problem is logged once, and retried until it ends. */
+/** Maintains retained volumes while this replica leads. A problem is logged once and retried. */
 export function keepRetainedVolumes(manager: Manager, parts: RetainedParts): void {
   const view = manager.view([{ kind: MAP }, { kind: TARGET }]);
   manager.addRunnable({
@@ -46,7 +46,7 @@ export function keepRetainedVolumes(manager: Manager, parts: RetainedParts): voi
   });
 }
 
-/** Answers the problems by volume id. */
+/** Plans and changes the copies of every retained volume. Returns the problems by volume id. */
 async function keepAll(
   reader: Reader,
   { replaceAfterMs, port, clock }: RetainedParts,

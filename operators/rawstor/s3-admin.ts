@@ -16,7 +16,7 @@ import type { LeafFiles } from "#controllers/certificates/secret-data.ts";
 import type { AdminCall } from "#controllers/s3/plan/model.ts";
 import type { AdminPort } from "#controllers/s3/port.ts";
 
-/** Limit of each request. It exceeds an election of the index. */
+/** The timeout of each request, which is longer than a leader election of the index. */
 const REQUEST_TIMEOUT_MS = 15_000;
 
 /** A gateway did not answer, or refused. */
@@ -25,7 +25,7 @@ class S3AdminError extends PlatformError {
   override readonly code = "S3_ADMIN";
 }
 
-/** What {@link HttpsAdminPort} works with. */
+/** The settings and dependencies of {@link HttpsAdminPort}. */
 export interface AdminParts {
   /** The operator's certificate; undefined until it is issued. */
   readonly ownLeaf: () => LeafFiles | undefined;
@@ -40,7 +40,7 @@ interface AdminRequest {
   readonly body?: object;
 }
 
-/** The port in an operator. Throws S3_ADMIN. */
+/** The admin port's implementation over HTTPS. Throws S3_ADMIN. */
 export class HttpsAdminPort implements AdminPort {
   readonly #parts: AdminParts;
 
@@ -99,7 +99,7 @@ export class HttpsAdminPort implements AdminPort {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const sent = request(originOf(store) + path, {
         method,
-        // A connection of its own: the Service then chooses a gateway that is ready now.
+        // Use a new connection, so that the Service chooses a gateway that is ready now.
         agent: false,
         headers: body === undefined ? {} : { "content-type": "application/json" },
         ca: leaf.caPem,

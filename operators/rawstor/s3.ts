@@ -1,4 +1,4 @@
-// What the operator runs with --s3: the controllers of S3Store, S3Bucket and S3Key, with ports.
+// The controllers of S3Store, S3Bucket and S3Key and their ports, which run with --s3.
 import { assert } from "#api/base/index.ts";
 import { s3GatewayIdentity, s3Ports } from "#api/workload/s3/s3.ts";
 import type { LeafFiles } from "#controllers/certificates/secret-data.ts";

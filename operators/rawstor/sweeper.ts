@@ -6,16 +6,18 @@ import { sleep, whenAborted } from "#controllers/runtime/index.ts";
 /** Changes within this time share one sweep. */
 const PAUSE_MS = 500;
 
-/** What every sweep works with. */
+/** The dependencies that every sweep shares. */
 export interface SweepParts {
   readonly log: Logger;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** All if undefined. */
+  /** The namespaces that the operator watches; all if undefined. */
   readonly watchNamespaces?: readonly string[] | undefined;
 }
 
-/** Handles its own failures. Answers when it is due again without a change; Infinity for never. */
+/**
+ * One sweep, which handles its own failures. Returns when it is next due, or Infinity for never.
+ */
 export type Sweep = (signal: AbortSignal) => Promise<number>;
 
 /** Sweeps while this replica leads. `begin` is called once per term, with the caches filled. */

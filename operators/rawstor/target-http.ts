@@ -13,10 +13,10 @@ import { uriNames } from "#controllers/certificates/peer-names.ts";
 import type { LeafFiles } from "#controllers/certificates/secret-data.ts";
 import type { CloseDisk, OpenDisk, OstSeen } from "#controllers/ost-target/plan/plan.ts";
 
-/** Limit of each request. */
+/** The timeout of each request. */
 export const REQUEST_TIMEOUT_MS = 3_000;
 
-/** The program did not do what it was told. */
+/** A target's program did not carry out an order. */
 export class OstOrderError extends PlatformError {
   override readonly name = "OstOrderError";
   override readonly code = "OST_ORDER";
@@ -47,7 +47,7 @@ export async function askTarget(url: string): Promise<OstSeen> {
   }
 }
 
-/** Has the program behind a status address close or open its disk. Throws OST_ORDER. */
+/** Orders the program behind a status URL to close or open its disk. Throws OST_ORDER. */
 export async function tellTarget(
   statusUrl: string,
   { kind, holder }: CloseDisk | OpenDisk,

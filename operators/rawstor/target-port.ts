@@ -24,36 +24,36 @@ import { askTarget, OstOrderError, REQUEST_TIMEOUT_MS, tellTarget } from "./targ
 
 const POLL_MS = 2_000;
 /**
- * How long the first answer of a program is waited for: until it has come or failed. A new leader
- * would otherwise report targets as away that it has not heard yet.
+ * How long the first status of a program is awaited, which is long enough for the request to
+ * succeed or fail. A new leader would otherwise report targets as down that it has not polled yet.
  */
 const FIRST_ANSWER_MS = REQUEST_TIMEOUT_MS + 500;
 /** Counts alone wake a target at most this often. */
 const COUNTS_MS = 30_000;
-/** By then a watch that tells nothing has been found dead, and the pods were listed again. */
+/** How long a deleted pod is remembered. By then a dead watch has been replaced by a new list. */
 const RESTARTED_MS = 120_000;
 
 interface Polled {
   readonly url: string;
   seen: OstSeen;
-  /** What was told last, and when. */
+  /** The status that last woke the target; `toldAtMs` is the time of that wake. */
   told: OstSeen;
   toldAtMs: number;
   stopped: boolean;
   isAsking: boolean;
-  /** What is being asked may be of the past already. */
+  /** True if the poll in flight may already be outdated, so that another must follow at once. */
   isAskedAgain: boolean;
-  /** The next question. */
+  /** Cancels the timer of the next poll. */
   cancel: CancelTimer;
 }
 
-/** Where time and the programs' answers come from. */
+/** The clock, timers and HTTP calls of the port, which tests replace. */
 export interface TargetWorld {
   readonly clock: Clock;
   readonly timers: Timers;
   /** Asks a program for its status; never rejects. */
   readonly ask: (url: string) => Promise<OstSeen>;
-  /** Has the program behind a status address do this; rejects if it did not. */
+  /** Sends an order to the program behind a status URL; rejects if it was not carried out. */
   readonly tell: (url: string, order: CloseDisk | OpenDisk) => Promise<void>;
 }
 
@@ -64,16 +64,16 @@ export function realTargetWorld(tls: TargetTls): TargetWorld {
 }
 
 /**
- * The OstTarget controller's port to the world: asks every target's program for its status, tells
- * it whether to take new objects, and deletes pods. Polling stays between the operator and the
- * pods; the API server hears only of changes.
+ * The OstTarget controller's port: polls every target's program for its status, orders it to accept
+ * or refuse new objects, and deletes pods. Polling goes directly to the pods; only changes reach
+ * the API server.
  */
 export class OperatorTargetPort implements TargetPort {
   readonly #client: Client;
   readonly #log: Logger;
   readonly #world: TargetWorld;
   readonly #polled = new Map<string, Polled>();
-  /** Deleted pods by name, and when; a pod is away long before it leaves the list. */
+  /** The pods that this port deleted, by name. A pod is gone long before its entry expires. */
   readonly #restarted = new Map<string, { readonly uid: string; readonly atMs: number }>();
   #wake: ((name: string) => void) | undefined;
 
@@ -132,14 +132,14 @@ export class OperatorTargetPort implements TargetPort {
     this.#forgetRestarts();
     const known = this.#restarted.get(name);
     if (known?.uid === uid) return true;
-    // The next one is there. Should this one come back, out of a backup, it is there again.
+    // A successor exists, so forget the deletion. A pod restored from a backup then counts as live.
     this.#restarted.delete(name);
     return false;
   }
 
   async restartPod(pod: ExactObject): Promise<void> {
     const outcome = await deleteExactly(this.#client, KINDS.Pod, pod);
-    // After a conflict the pod may be there as before: nothing is to be remembered that is not so.
+    // After a conflict the pod may still exist, so do not record it as deleted.
     if (outcome !== "going") return;
     this.#restarted.delete(pod.name);
     this.#restarted.set(pod.name, { uid: pod.uid, atMs: this.#world.clock.monotonicMs() });
@@ -202,7 +202,7 @@ export class OperatorTargetPort implements TargetPort {
       this.#log.debug("target changed", { target: name, seen: polled.seen.kind });
       this.#wake?.(name);
     }
-    // A pass of a term that is over may still ask; later answers have no listener.
+    // A pass may still poll after its term has ended. Schedule no further poll without a listener.
     if (this.#wake === undefined) return;
     const delayMs = polled.isAskedAgain ? 0 : POLL_MS;
     polled.isAskedAgain = false;
@@ -215,7 +215,7 @@ function stop(polled: Polled): void {
   polled.cancel();
 }
 
-/** Resolves with the answer, or after this long without one. */
+/** Resolves when `answer` does, or after `limitMs` at the latest. */
 async function firstOf(timers: Timers, answer: Promise<void>, limitMs: number): Promise<void> {
   const limit = new AbortController();
   const { signal } = limit;
@@ -224,10 +224,12 @@ async function firstOf(timers: Timers, answer: Promise<void>, limitMs: number): 
   limit.abort();
 }
 
-/** Free space below this share of the capacity is no news: others may use the file system too. */
+/**
+ * Changes of free space below this share of the capacity are ignored; others may share the disk.
+ */
 const AVAILABLE_SHARE = 0.01;
 
-/** `counts` if only figures that move with every write differ. */
+/** Classifies a status change. `counts`: only figures that move with every write differ. */
 export function changeBetween(before: OstSeen, after: OstSeen): "none" | "counts" | "much" {
   if (before.kind !== "known" || after.kind !== "known") {
     return JSON.stringify(before) === JSON.stringify(after) ? "none" : "much";
