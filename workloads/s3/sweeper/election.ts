@@ -33,7 +33,7 @@ export class Term {
   /** The election entry as this gateway last wrote or adopted it. */
   #value: Uint8Array | undefined;
   #hasEnded = false;
-  /** When the last renewal began that the index answered. */
+  /** The start time of the last renewal that the index has confirmed. */
   #renewedMs: number;
   /** Batches run one at a time, because a renewal changes the condition of all others. */
   #queue: Promise<unknown> = Promise.resolve();
@@ -95,7 +95,7 @@ export class Term {
     });
   }
 
-  /** All entries with a prefix, page by page. They are no snapshot. */
+  /** Yields all entries with a prefix, page by page. The pages are not one snapshot. */
   async *pages(prefix: string): AsyncGenerator<readonly IndexEntry[]> {
     const { index, settings } = this.#context;
     let scan: IndexScan = { prefix, limit: settings.pageEntries };
@@ -108,7 +108,7 @@ export class Term {
     }
   }
 
-  /** As `pages`, for the kinds of entries that fit into memory. */
+  /** Like `pages`, but returns one list. Only for kinds of entries that fit into memory. */
   async all(prefix: string): Promise<readonly IndexEntry[]> {
     const all: IndexEntry[] = [];
     for await (const page of this.pages(prefix)) all.push(...page);

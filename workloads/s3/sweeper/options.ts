@@ -97,7 +97,7 @@ export function contextOf(options: SweeperOptions): SweeperContext {
   return { index, segments, placements, log, clock, rng, scheduler, id, settings, unreadable };
 }
 
-/** 96 random bits. */
+/** Draws 96 random bits as hexadecimal text. */
 export function randomHex({ rng }: { readonly rng: Rng }): string {
   return Buffer.from(rng.bytes(12)).toString("hex");
 }

@@ -37,7 +37,7 @@ export const REPORT = plainCodec<SweepReport>("report");
 /** The value under `BACKUPS_KEY`. */
 export const BACKUPS = plainCodec<S3BackupRecord>("backups");
 
-/** Undefined before the first sweep. Throws IndexError. */
+/** Reads the last report; undefined before the first sweep. Throws IndexError. */
 export async function readSweepReport(index: Index): Promise<SweepReport | undefined> {
   const value = await index.get(REPORT_KEY);
   return value === undefined ? undefined : REPORT.decode(value);

@@ -48,7 +48,7 @@ interface Usage {
   uploadBytes: number;
 }
 
-/** The bucket's settings hold while `unchanged` does. */
+/** A bucket's settings, which are valid while the condition `unchanged` holds. */
 interface ScannedBucket {
   readonly unchanged: IndexCondition;
   readonly expiryDays: number | undefined;

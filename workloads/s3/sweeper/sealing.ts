@@ -66,7 +66,7 @@ export class GatewayWatch {
   isShort = false;
   readonly #context: SweeperContext;
   readonly #term: Term;
-  /** By key: the last beat that `look` read, and when it first did. */
+  /** For each heartbeat key, the last beat that `look` has read and when it first saw it. */
   #seen = new Map<string, { readonly beat: number; readonly sinceMs: number }>();
 
   constructor(context: SweeperContext, term: Term) {

@@ -31,9 +31,9 @@ export function startSweeper(options: SweeperOptions): Sweeper {
 
 /** The last sweep of this process. Times are monotonic. */
 interface LastSweep {
-  /** The next one begins then at the latest. */
+  /** The latest time at which the next sweep begins. */
   readonly nextMs: number;
-  /** While space is short, it begins then. */
+  /** The time at which the next sweep begins while space is short. */
   readonly earliestMs: number;
 }
 
@@ -126,7 +126,7 @@ class Loops implements Sweeper {
     log.debug("swept", { entries, liveBytes, segmentBytes, reclaimableBytes, movedChunks });
   }
 
-  /** For one beat, or until `close`. */
+  /** Sleeps for one heartbeat interval, or until `close`. */
   #sleep(): Promise<void> {
     const { scheduler, settings } = this.#context;
     if (this.#isClosed) return Promise.resolve();
