@@ -16,7 +16,7 @@ import type { Bucket, Listing, ListRequest, ObjectInfo, UploadInfo } from "./obj
 import { infoOf } from "./reads.ts";
 import { keyRefusal } from "./refusals.ts";
 
-/** One kind of entry in one bucket. */
+/** The source of a listing: one kind of entry in one bucket. */
 interface Source<Item> {
   /** Precedes the object's key in the index. */
   readonly base: string;

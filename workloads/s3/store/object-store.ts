@@ -13,7 +13,7 @@ import type {
 export const STORE_LIMITS = {
   /** A key is 1 to this many bytes of UTF-8, without NUL. */
   keyBytes: 1024,
-  /** One PUT or one part. */
+  /** Maximum size of one PUT or one part. */
   bodyBytes: 5 * 2 ** 30,
   /** Every part of a completed upload but the last. */
   partBytesMin: 5 * 2 ** 20,
@@ -123,7 +123,7 @@ export interface OpenObject {
 export interface ListRequest {
   readonly prefix: string;
   readonly delimiter: string;
-  /** Only keys and common prefixes above this text. */
+  /** Lists only the keys and common prefixes that sort after this text. */
   readonly after: string;
   /** Items and common prefixes together; may be 0. */
   readonly limit: number;
@@ -163,7 +163,7 @@ export interface PartInfo extends Digests {
 
 /** Ends an upload. */
 export interface CompleteRequest {
-  /** In ascending order of numbers. */
+  /** The parts, in ascending order of their numbers. */
   readonly parts: readonly { readonly number: number; readonly etag: string }[];
   readonly conditions?: WriteConditions | undefined;
   /**

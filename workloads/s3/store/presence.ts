@@ -14,7 +14,7 @@ export interface Holder {
   dropAll(): void;
 }
 
-/** More for the batch of a heartbeat. */
+/** Returns additional operations for the batch of a heartbeat. */
 export type Addition = (gatewayId: string) => {
   readonly conditions: readonly IndexCondition[];
   readonly set: readonly IndexEntry[];
