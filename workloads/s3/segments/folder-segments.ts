@@ -153,7 +153,7 @@ function openDevice(stem: string, sizeBytes: number): AppendDevice {
   const syncs = new GroupSync(() => (lastSync = lastSync.then(() => syncData(fd))));
   return {
     sizeBytes,
-    // The next write finds out about a seal.
+    // Always false, because the next write detects a seal.
     hasFailed: () => false,
     write: async (offset, blocks) => {
       if (!existsSync(`${stem}.open`)) throw new RawstorError("RAWSTOR_FENCED", "it is sealed");

@@ -36,7 +36,7 @@ export interface SegmentRef {
 /** A segment as `list` finds it. */
 export interface SegmentInfo {
   readonly name: string;
-  /** Absent while it is being created; `sizeBytes` is 0 then. */
+  /** The segment's id; absent while it is being created, and `sizeBytes` is then 0. */
   readonly id?: string;
   readonly sizeBytes: number;
   readonly sealed: boolean;

@@ -54,7 +54,7 @@ export class SegmentVolumes {
     this.#path = `/apis/${group}/${version}/namespaces/${options.namespace}/${plural}`;
   }
 
-  /** Throws EXISTS. */
+  /** Creates the RawstorVolume of a segment. Throws EXISTS if the name is taken. */
   async create(name: string, sizeBytes: number): Promise<void> {
     const { kube, store, policy } = this.#options;
     assertName(name);
@@ -130,7 +130,7 @@ export class SegmentVolumes {
     } while (token !== "");
   }
 
-  /** Undefined if there is no such volume. */
+  /** Sends a request for one volume; undefined if there is no such volume. */
   async #send(method: "GET" | "PATCH" | "DELETE", name: string, body?: object): Promise<unknown> {
     assertName(name);
     try {
