@@ -27,7 +27,7 @@ export class Budget {
     this.share = Math.ceil(total * KEY_SHARE);
   }
 
-  /** Undefined if the amount is not free now. */
+  /** Takes the amount without waiting; undefined if it is not free now. */
   takeNow(key: string, amount: number): Release | undefined {
     if (!this.#fits(key, amount)) return undefined;
     this.#add(key, amount);

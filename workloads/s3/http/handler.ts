@@ -78,7 +78,7 @@ export interface S3HandlerOptions {
   /** The secret for any id, also an unknown one. It must not change while the handler lives. */
   readonly secretOf: (accessKeyId: string) => string;
   readonly log: Logger;
-  /** In lower case. A request to BUCKET.DOMAIN is virtual-hosted. */
+  /** The domains, in lower case. A request to BUCKET.DOMAIN is virtual-hosted. */
   readonly domains?: readonly string[] | undefined;
   readonly onRequest?: ((report: S3RequestReport) => void) | undefined;
   readonly clock?: Clock | undefined;

@@ -20,7 +20,7 @@ export function defaultMemoryBytes(): number {
   return Math.floor(Math.min(limit, totalmem()) * MEMORY_SHARE);
 }
 
-/** For writing a body, whose size may be unknown. */
+/** The memory to reserve for writing a body, whose size may be unknown. */
 export function writingBytes(bodyBytes: number | undefined): number {
   return Math.min(bodyBytes ?? Infinity, STREAM_BYTES_MAX);
 }
@@ -30,7 +30,7 @@ export function readingBytes(rangeBytes: number, objectBytes: number): number {
   return Math.min(rangeBytes + 2 * chunkBytes, objectBytes, STREAM_BYTES_MAX);
 }
 
-/** For a copy, which does both. */
+/** The memory to reserve for a copy, which both reads and writes. */
 export function copyingBytes(rangeBytes: number, objectBytes: number): number {
   return readingBytes(rangeBytes, objectBytes) + writingBytes(rangeBytes);
 }

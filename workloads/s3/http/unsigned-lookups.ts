@@ -38,7 +38,7 @@ export class UnsignedLookups {
     return this.#isAllowed() && (await this.#store.getKey(accessKeyId)) === undefined;
   }
 
-  /** Throws SlowDown past the rate. */
+  /** Looks up a bucket. Throws SlowDown if the rate limit is exceeded. */
   getBucket(name: string): Promise<Bucket | undefined> {
     const running = this.#running.get(name);
     if (running !== undefined) return running;
