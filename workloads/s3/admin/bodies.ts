@@ -75,7 +75,7 @@ interface Bodies {
 /** A request that is answered with status 400. */
 export class BadRequest extends Error {}
 
-/** Throws BadRequest, which names the field. */
+/** Parses a request body. Throws BadRequest, which names the invalid field. */
 export function parseBody<Kind extends keyof Bodies>(kind: Kind, json: string): Bodies[Kind] {
   let value: unknown;
   try {

@@ -35,7 +35,7 @@ export function adminError(status: number, message: string): Page {
   return json({ message }, status);
 }
 
-/** Throws only for a bug. */
+/** Answers a request of the admin API. Throws only for a bug. */
 export async function adminPage(target: Administered, request: AdminRequest): Promise<Page> {
   try {
     return await route(target, request);
