@@ -10,7 +10,7 @@ import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import { startGateway } from "./program.ts";
 
-/** Less than the pod's grace period of 30 s. */
+/** The time limit of the shutdown, below the pod's grace period of 30 s. */
 const SHUTDOWN_MS = 25_000;
 
 new Command("s3")

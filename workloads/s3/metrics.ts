@@ -170,7 +170,7 @@ function sharedReader(measured: Measured, timeoutMs: number): () => Promise<Read
     }));
 }
 
-/** Undefined if the index is empty or down. */
+/** Reads the values for the metrics; undefined if the index is empty or down. */
 async function readIndex({ index, store }: Measured): Promise<Reading | undefined> {
   const status = await store.admin.status();
   if (status.index !== "Ready") return undefined;
