@@ -18,7 +18,7 @@ import { loadClass } from "./load.ts";
 import { classLogger, withOrigin } from "./unhandled.ts";
 
 const GATEWAY = "gateway.oaas-system.svc:8080";
-/** Says whose classes an address without a namespace means. */
+/** Names the namespace in which an address without a namespace is resolved. */
 const NAMESPACE_HEADER = "x-oprc-namespace";
 
 /** Serves the class of the module until a signal. `admit` is for a run without certificates. */
