@@ -10,7 +10,7 @@ import type { OpenedStripes } from "../stripes/open-stripes.ts";
 export interface ExportRecord {
   /** The number of a loss of writes that no user has acknowledged yet. */
   readonly unacknowledgedLoss: number | undefined;
-  /** As last seen in the map. */
+  /** The export's clients as last seen in the map. */
   readonly clients: readonly ExportClient[];
   readonly revision: number;
   /**

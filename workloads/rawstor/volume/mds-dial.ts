@@ -9,7 +9,7 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 import type { TlsFolder } from "#workloads/platform/tls/index.ts";
 import { openTlsFolder } from "#workloads/platform/tls/index.ts";
 
-/** Where mds is, and how to end with it. */
+/** The connection target of mds, and how to release its resources. */
 export interface MdsDial {
   readonly target: DialTarget;
   close(): void;

@@ -24,7 +24,7 @@ import { dialMds } from "./mds-dial.ts";
 import type { Connect } from "./ports.ts";
 import type { RedundantVolumeOptions } from "./redundant-volume.ts";
 
-/** Which volume, and for which client. */
+/** The volume to open, and the client that opens it. */
 export interface OpenVolumeOptions {
   /** host:port of mds; in a cluster `MDS_ADDRESS` of api/workload/rawstor/mds.ts. */
   readonly mds: string;
@@ -128,7 +128,7 @@ export async function openVolume(options: OpenVolumeOptions): Promise<OpenedVolu
   }
 }
 
-/** Throws RAWSTOR_REFUSED for anything but a UUID. */
+/** Parses a volume id. Throws RAWSTOR_REFUSED unless it is a UUID. */
 export function objectIdOf(volumeId: string): ObjectId {
   const id = parseObjectId(volumeId);
   if (id !== undefined) return id;

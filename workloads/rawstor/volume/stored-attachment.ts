@@ -4,7 +4,7 @@ import type { MapAttachment } from "#api/rawstor/v1alpha1/index.ts";
 import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
 import { isRecord } from "#workloads/core/rawstor/ost/index.ts";
 
-/** Undefined if the document has none, or a malformed one. */
+/** The attachment in a stored map; undefined if it has none or a malformed one. */
 export function storedAttachment({ attachment }: VolumeMapDocument): MapAttachment | undefined {
   const { node, pod, number } = isRecord(attachment) ? attachment : {};
   if (typeof node !== "string" || typeof number !== "number") return undefined;

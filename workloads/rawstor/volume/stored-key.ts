@@ -7,7 +7,7 @@ import { isNewerWrapping } from "#api/workload/rawstor/volume/volume-passphrase.
 import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
 import { isRecord } from "#workloads/core/rawstor/ost/index.ts";
 
-/** Undefined if the document is that of a plain volume. */
+/** The encryption settings in a stored map; undefined for a plain volume. */
 export function storedEncryption({ encryption }: VolumeMapDocument): MapEncryption | undefined {
   if (!isRecord(encryption)) return undefined;
   const { wrappedKey, keyGeneration, secretRef } = encryption;
