@@ -28,7 +28,7 @@ export interface OpenStripesOptions {
 export interface OpenedStripes {
   /** The whole volume; closing it closes every stripe. Without stripes it is `stripes[0]`. */
   readonly device: RedundantVolume | StripedVolume;
-  /** In the order of their indexes. */
+  /** The stripes in the order of their indexes. */
   readonly stripes: readonly [RedundantVolume, ...RedundantVolume[]];
   readonly attachmentNumber: number | undefined;
   /** Takes and deletes the volume's snapshots until the device is closed. */
