@@ -30,7 +30,7 @@ const NONCE = new Uint8Array(12);
 /** Where a chunk lies and how it is read. The user of the volume stores it. */
 export interface StoredChunk {
   readonly offset: number;
-  /** Without padding. */
+  /** The stored size of the chunk, without padding. */
   readonly storedBytes: number;
   /** The chunk's size before compression and encryption. */
   readonly bytes: number;

@@ -32,7 +32,7 @@ export interface ChunkReaderOptions {
   readonly locate: (volumeId: string) => Promise<LocatedVolume | undefined>;
   /** Copies on this node are read first. */
   readonly node: string;
-  /** To all targets together. */
+  /** Maximum number of connections to all targets together. */
   readonly connectionsMax: number;
 }
 

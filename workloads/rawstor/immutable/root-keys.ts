@@ -15,7 +15,7 @@ const CACHED_MAX = 64;
 
 /** A derived key. */
 export interface RootKey {
-  /** Empty for the fixed salt. */
+  /** The salt of the derivation; empty for the fixed salt. */
   readonly salt: Uint8Array;
   readonly key: Uint8Array;
   /** Tells passphrases apart, and reveals no more about them than a stored chunk does. */
