@@ -8,7 +8,7 @@ import { RawstorError } from "../errors.ts";
 /** The entries of a Secret. */
 export type SecretEntries = Readonly<Record<string, string>>;
 
-/** Without line breaks at their ends. */
+/** The passphrases of a volume, without trailing line breaks. */
 export interface Passphrases {
   readonly present: string;
   /** Set while the passphrase is being changed. */
