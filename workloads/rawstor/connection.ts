@@ -31,7 +31,7 @@ export interface TargetAddress {
 /** Deadlines of one connection. */
 export interface ConnectionTimeouts {
   readonly connectMs: number;
-  /** From the call to its answer. */
+  /** The time limit from a call to its answer. */
   readonly requestMs: number;
 }
 
@@ -43,7 +43,7 @@ export type CallOutcome =
 /** How often deadlines are looked at; they are late by this at most. */
 const TICK_MS = 50;
 
-/** Opened with {@link Connection.open}; useless once `broken`. */
+/** One connection, opened by {@link Connection.open}. It is unusable once it is `broken`. */
 export class Connection {
   readonly #socket: Socket;
   readonly #clock: Clock;

@@ -17,7 +17,7 @@ export interface KeeperOptions {
   readonly retry: RetryPolicy;
   readonly clock: Clock;
   readonly rng: Rng;
-  /** Bound on every new connection. */
+  /** The object that every new connection is bound to. */
   readonly object?: ObjectId;
   /** Called when a used connection breaks. Its unsynced writes may be lost. */
   readonly onBroken?: () => void;
@@ -76,7 +76,7 @@ export class SessionKeeper {
     this.#connection?.close();
   }
 
-  /** The answer, or why there is none that ends the matter. */
+  /** Returns the response, or the error that decides whether the call is retried. */
   #judge(call: OstCall, outcome: CallOutcome): OstResponse | RawstorError {
     const retry = { kind: "backoff" } as const;
     if (outcome.kind === "response") {

@@ -38,7 +38,7 @@ import type { Ask, VolumeCall } from "./volume-connection.ts";
 import { answerOf, unlessMissing, VolumeConnection } from "./volume-connection.ts";
 import { RemoteLayers } from "./volume-layers.ts";
 
-/** Which volume, where, and as which client. */
+/** The volume, the target's address, and the client's identity. */
 export interface VolumeTargetOptions {
   readonly address: TargetAddress;
   /** The zero id opens an administrator's session. */
