@@ -18,7 +18,7 @@ export interface ZenohClientOptions {
   readonly routers: readonly HostPort[];
   readonly handler: ZenohHandler;
   readonly log: Logger;
-  /** Larger messages are passed over. */
+  /** Maximum size of a message. Larger ones are skipped. */
   readonly messageBytesMax: number;
 }
 
@@ -30,7 +30,7 @@ const BACKOFF = { baseMs: 100, maxMs: 5_000 };
 /** Polling interval while waiting for running work to end. */
 const LOOK_MS = 20;
 
-/** Connects at once and again until it is closed. */
+/** A client that connects at once, and reconnects until it is closed. */
 export class ZenohClient {
   readonly #options: ZenohClientOptions;
   readonly #settings: SessionSettings;
