@@ -24,7 +24,7 @@ export class TlsError extends PlatformError {
   override readonly code = "TLS_FOLDER";
 }
 
-/** One coherent set, PEM. */
+/** A matching set of authority, certificate and key, in PEM. */
 export interface TlsMaterial {
   /** Empty if the folder was opened with `isServerOnly`. */
   readonly ca: Buffer;
