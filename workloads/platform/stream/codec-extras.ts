@@ -36,7 +36,7 @@ export function writeIdentity(to: WireWriter, identity: CallIdentity): void {
   to.message(1, (fields) => fields.text(1, session).varint(2, sequence).varint(3, settledBelow));
 }
 
-/** Undefined if it is of a kind that this program does not know. */
+/** Decodes an identity; undefined if this program does not know its kind. */
 export function readIdentity(message: Uint8Array): CallIdentity | undefined {
   let identity: CallIdentity | undefined;
   scan(message, (number, _varint, bytes) => {

@@ -169,7 +169,7 @@ export function decodeReplies(bytes: Uint8Array): readonly WireReply[] {
   return itemsOf(bytes, readReply);
 }
 
-/** Both batches have nothing but their items. */
+/** Decodes a batch of calls or replies, whose only field is its list of items. */
 function itemsOf<Item>(bytes: Uint8Array, read: (fields: WireReader) => Item): readonly Item[] {
   const items: Item[] = [];
   const batch = new WireReader(bytes);
