@@ -22,7 +22,7 @@ export class Endings {
   constructor(about: {
     readonly counter: Named;
     readonly histogram: Named;
-    /** Labels of both. */
+    /** The label names that the counter and the histogram share. */
     readonly labels: readonly string[];
     /** The label of the counter that says how it ended. */
     readonly how: string;

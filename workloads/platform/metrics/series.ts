@@ -14,7 +14,7 @@ export type Labels = Readonly<Record<string, string | number>>;
 
 /** One series of a counter; the caller adds to it. */
 export interface Count {
-  /** Since the last scrape. */
+  /** The count since the last scrape. */
   added: number;
 }
 
@@ -35,7 +35,7 @@ export class Counts {
     });
   }
 
-  /** A series; asked for once for the same labels. */
+  /** Creates a series. Call it only once for the same labels. */
   of(labels: Labels): Count {
     const count = { labels, added: 0 };
     this.#series.push(count);
@@ -89,7 +89,7 @@ export class Timing {
 
 /** One line of a metric. */
 export interface Line {
-  /** Where it is not that of the metric. */
+  /** The line's name, if it differs from the metric's. */
   readonly metricName?: string;
   readonly labels: Labels;
   readonly value: number;
@@ -121,7 +121,7 @@ export class Timings {
     }
   }
 
-  /** A series; asked for once for the same labels. */
+  /** Creates a series. Call it only once for the same labels. */
   of(labels: Labels): Timing {
     const timing = new Timing(labels, this.#bounds);
     this.#series.push(timing);
