@@ -28,10 +28,10 @@ export class KubeError extends PlatformError {
   }
 }
 
-/** One request. */
+/** One request to the API server. */
 export interface KubeRequest {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
-  /** From `/api` or `/apis` on, with its query. */
+  /** The path, starting with `/api` or `/apis`, and its query. */
   readonly path: string;
   /** Sent as JSON; with PATCH as a merge patch. */
   readonly body?: unknown;
