@@ -14,7 +14,7 @@ export type KernelErrorCode = "KERNEL_CALL" | "KERNEL_UNSUPPORTED";
 export class KernelError extends PlatformError {
   override readonly name = "KernelError";
   override readonly code: KernelErrorCode;
-  /** Name such as EBUSY; empty if the kernel was not asked. */
+  /** The error's name, such as EBUSY; empty if no system call was made. */
   readonly errno: string;
 
   constructor(code: KernelErrorCode, message: string, errno = "") {
@@ -64,13 +64,13 @@ function bind(call: KernelCall): Bound {
   return made;
 }
 
-/** Calls on this thread; -errno if it failed. */
+/** Makes a system call on this thread. Returns -errno if it fails. */
 export function callNow(call: KernelCall, ...args: readonly Argument[]): number {
   const result = Number(bind(call)(...args));
   return result < 0 ? -koffi.errno() : result;
 }
 
-/** Calls on this thread; throws {@link KernelError} if it failed. */
+/** Makes a system call on this thread. Throws {@link KernelError} if it fails. */
 export function must(what: string, call: KernelCall, ...args: readonly Argument[]): number {
   const result = callNow(call, ...args);
   if (result < 0) throw kernelError(what, -result);
