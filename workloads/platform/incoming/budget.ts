@@ -96,7 +96,7 @@ export class Budget {
     return this.#bytes;
   }
 
-  /** For {@link Claim}. */
+  /** Changes the total bytes. Called only by {@link Claim}. */
   add(change: number): void {
     this.#bytes += change;
     if (change <= 0 || this.#bytes <= this.bytesMax || this.#isShedding) return;

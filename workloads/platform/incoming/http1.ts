@@ -16,7 +16,7 @@ const HEAD_WIRE_BYTES_MAX = 64 * 1024;
 const HEAD_EXPANSION = 4;
 /** Estimated memory of a request and its response, besides the head. */
 const REQUEST_BYTES = 4 * 1024;
-/** For servers that carry out pipelined requests all at once. */
+/** Maximum pipelined requests, for servers that run them all at once. */
 const PIPELINED_MAX = 32;
 /** Estimated memory of a name or value besides its text. */
 const TEXT_BYTES = 32;

@@ -114,5 +114,5 @@ export class IncomingLimits {
   }
 }
 
-/** For all listeners of this process. */
+/** The limits that all listeners of this process share. */
 export const processIncoming = new IncomingLimits();
