@@ -38,7 +38,7 @@ const TIMED_OUT_MAX = 1_024;
  */
 export function isolatingTimeouts(lookup: LookupFunction): LookupFunction {
   const timedOut = new Set<string>();
-  /** The first one is running. */
+  /** The queued lookups. The first one is running. */
   const turns: (() => void)[] = [];
   const ask: LookupFunction = (hostname, options, callback) => {
     lookup(hostname, options, (error, ...answer) => {

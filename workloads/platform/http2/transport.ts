@@ -4,11 +4,11 @@ import type { Duplex } from "node:stream";
 import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
 import { Connection } from "#workloads/core/net/http2/index.ts";
 
-/** How to use a socket. */
+/** The role and callbacks of a transport. */
 export type TransportOptions =
   | {
       readonly role: "server";
-      /** A client's new stream; returns its listener. */
+      /** Called for each stream that the client opens. Returns the stream's listener. */
       readonly opened: (stream: Stream, fields: FieldList) => StreamListener;
       /** Streams that the client may have open at once. */
       readonly streamsMax: number;

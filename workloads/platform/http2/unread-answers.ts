@@ -1,8 +1,8 @@
 import type { Logger } from "#api/base/index.ts";
 
-/** A connection, as far as it matters here. */
+/** The parts of a connection that the limit on unread answers needs. */
 export interface Reader {
-  /** Bytes that were answered and have not left. */
+  /** The bytes of answers that are still buffered. */
   readonly unsentBytes: number;
   /** Ends it at once. */
   destroy(problem: string): void;
@@ -10,10 +10,10 @@ export interface Reader {
 
 /** The limit on unread responses, and where closed connections are reported. */
 export interface UnreadOptions {
-  /** Bytes of answers that wait for all clients together. */
+  /** Maximum buffered bytes of answers for all clients together. */
   readonly bytesMax: number;
   readonly log: Logger;
-  /** A connection was cut. */
+  /** Called when a connection is closed for exceeding the limit. */
   readonly onCut: () => void;
 }
 
