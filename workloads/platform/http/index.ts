@@ -15,7 +15,7 @@ import { USE_PATH } from "#api/workload/oaas/programs/function-use.ts";
 
 import { limitHttpServer } from "../incoming/index.ts";
 
-/** Far more than the probes, scrapers and operators that connect. */
+/** Maximum connections, far more than all probes, scrapers and operators need. */
 const CONNECTIONS_MAX = 1_000;
 
 /** The options of the health port. A check returns undefined if it passes, else the reason. */
@@ -23,7 +23,7 @@ export interface HealthServerOptions {
   readonly listen: { readonly host: string; readonly port: number };
   readonly registry: Registry;
   readonly log: Logger;
-  /** Is the process itself all right? Absent = yes. */
+  /** The liveness check of the process. If absent, the process always counts as live. */
   readonly live?: () => string | undefined;
   /** Does it serve its ports? Absent = as `live`. */
   readonly ready?: () => string | undefined;
