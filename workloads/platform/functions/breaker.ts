@@ -7,18 +7,18 @@ import { OTHER_VERSION_MESSAGE } from "#api/workload/oaas/programs/function.ts";
 import { systemClock } from "../clock/index.ts";
 import { GrpcFailure, status } from "../grpc/index.ts";
 
-/** When it opens, and for how long. */
+/** When a circuit breaker opens, and for how long. */
 export interface BreakerSettings {
-  /** Calls within the window before it judges. */
+  /** The minimum number of calls in the window before the breaker can open. */
   readonly callsMin: number;
   readonly windowMs: number;
-  /** Share of them that were not answered, in percent. */
+  /** The percentage of unanswered calls at which the breaker opens. */
   readonly failedPercent: number;
   /** How long the breaker stays open before it lets the next call through. */
   readonly openMs: number;
 }
 
-/** Half of at least 20 calls in 10 s; for a second. */
+/** Opens for a second when half of at least 20 calls in 10 s have failed. */
 export const BREAKER_SETTINGS: BreakerSettings = {
   callsMin: 20,
   windowMs: 10_000,
@@ -35,7 +35,7 @@ interface Bucket {
   failures: number;
 }
 
-/** One endpoint. */
+/** The circuit breaker of one endpoint. */
 export class Breaker {
   readonly #settings: BreakerSettings;
   readonly #clock: Pick<Clock, "monotonicMs">;

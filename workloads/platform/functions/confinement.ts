@@ -23,7 +23,7 @@ function familyOf(address: string): keyof typeof MASK_BITS {
   return isIP(address) === 6 ? "ipv6" : "ipv4";
 }
 
-/** A malformed range contains no address. */
+/** Builds a list of address ranges. A malformed range matches no address. */
 function listOf(ranges: readonly string[]): BlockList {
   const list = new BlockList();
   for (const range of ranges) {
@@ -53,7 +53,7 @@ export function isAllowedAddress(address: string, ranges: readonly string[]): bo
   return (isGlobal && !NOT_PUBLIC.check(address, family)) || listOf(ranges).check(address, family);
 }
 
-/** Equal for confinements whose calls may share connections. */
+/** A key that is equal for confinements whose calls may share connections. */
 export function confinementKey(confinement: Confinement | undefined): string {
   if (confinement === undefined) return "";
   return `${confinement.refusal}|${confinement.address}|${confinement.ranges.join()}`;

@@ -11,7 +11,7 @@ import type { Confinement } from "./confinement.ts";
 import { confinedLookup, confinementKey } from "./confinement.ts";
 import { CONNECT_MS, CONNECT_MS_MAX } from "./connect-time.ts";
 
-/** One call. */
+/** One call of a function that speaks plain HTTP. */
 export interface HttpFunctionCall {
   /** http:// or https://, with any path. */
   readonly url: string;
@@ -22,7 +22,7 @@ export interface HttpFunctionCall {
   readonly confinement?: Confinement | undefined;
 }
 
-/** As `FunctionDone`. */
+/** The same callback as `FunctionDone`. */
 type Done = (result: Uint8Array | GrpcFailure, maybeSent: boolean) => void;
 
 const IDLE_MS_MAX = 1_000;
@@ -198,7 +198,7 @@ class HttpCall {
     this.#end(new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", text, { cause }));
   }
 
-  /** The first end counts. */
+  /** Ends the call. Only the first end is reported. */
   #end(result: Uint8Array | GrpcFailure): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;

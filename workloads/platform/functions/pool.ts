@@ -38,7 +38,7 @@ export interface FunctionCall {
   /** Encoded request of that method. */
   readonly request: Uint8Array;
   readonly timeoutMs: number;
-  /** Handed on as they are. */
+  /** Headers that are passed on unchanged. */
   readonly headers?: Readonly<Record<string, string>>;
   /** Limits on the connections to this URL, which override those of the pool. */
   readonly limits?: Partial<FunctionPoolLimits> | undefined;
@@ -61,11 +61,11 @@ export interface FunctionPoolLimits {
   readonly connectionsMax: number;
   readonly ageMaxMs: number;
   readonly idleMaxMs: number;
-  /** Calls in flight per URL; beyond, OVERLOADED. */
+  /** Maximum calls in flight per URL. Further ones fail with OVERLOADED. */
   readonly callsMax: number;
 }
 
-/** 256 connections, a minute, five minutes, 65,536 calls. */
+/** The default limits of a pool. */
 export const FUNCTION_POOL_LIMITS: FunctionPoolLimits = {
   connectionsMax: 256,
   ageMaxMs: 60_000,
@@ -80,7 +80,7 @@ interface Place {
 
 interface Upstream {
   readonly address: string;
-  /** Undefined without a confinement. */
+  /** The lookup that enforces the confinement; undefined without one. */
   readonly lookup: LookupFunction | undefined;
   /** Why its confinement allows no call, as far as that is known without a lookup. */
   readonly refusal: GrpcFailure | undefined;
@@ -91,7 +91,7 @@ interface Upstream {
   places: Place[];
   inflight: number;
   usedAtMs: number;
-  /** Time that the next connection gets. */
+  /** The timeout of the next connection attempt. */
   connectMs: number;
   /** Moving average of the duration of calls. */
   callMs: number;

@@ -1,7 +1,7 @@
 import type { UseReport, UseReporter } from "#api/workload/oaas/programs/function-use.ts";
 import { serviceOfUrl, USE_HOLD_MS } from "#api/workload/oaas/programs/function-use.ts";
 
-/** Longer than the longest `scale.idleSeconds`. */
+/** How long a function's use is remembered; longer than the longest `scale.idleSeconds`. */
 const KEPT_MS = 25 * 3_600_000;
 /** Calls in flight are sampled while a report is held, so counting them costs a call nothing. */
 const SAMPLE_MS = 100;
@@ -23,7 +23,7 @@ export class FunctionUse implements UseReporter {
     else use.calls += 1;
   }
 
-  /** As {@link begin}, and held reports leave at once. */
+  /** Like {@link begin}, but also sends the held reports at once. */
   beginWait(url: string): void {
     this.begin(url);
     this.#waits += 1;

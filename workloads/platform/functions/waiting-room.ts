@@ -6,17 +6,17 @@ import { LINE_MAX, WAITING_SHARE } from "./line.ts";
 import { probe, PROBE_PAUSE_MS } from "./probe.ts";
 import type { FunctionUse } from "./use.ts";
 
-/** As `FunctionDone`. */
+/** The same callback as `FunctionDone`. */
 type Done = (result: Uint8Array | GrpcFailure, maybeSent: boolean) => void;
 
-/** One call. */
+/** A call that may wait for its function's first pod. */
 export interface PatientCall {
   readonly url: string;
   /** Finds the address that the probe connects to; undefined: the system's resolver. */
   readonly lookup?: LookupFunction | undefined;
   /** Size of the request. */
   readonly bytes: number;
-  /** For the wait and the answer together. */
+  /** The timeout for the wait and the answer together. */
   readonly timeoutMs: number;
   /** Makes one attempt; returns how to cancel it. */
   readonly send: (timeoutMs: number, done: Done) => () => void;
@@ -25,7 +25,7 @@ export interface PatientCall {
   readonly done: Done;
 }
 
-/** Requests that wait, of all functions together. */
+/** Maximum bytes of waiting requests, for all functions together. */
 export const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 /** A function keeps its pods for this long after an answer: half of the shortest idle time. */
 const AWAKE_MS = 5_000;
@@ -79,7 +79,7 @@ export class WaitingRoom {
     }
   }
 
-  /** Waiting calls fail. */
+  /** Closes the waiting room, which fails the waiting calls. */
   close(): void {
     this.#isClosed = true;
     for (const { runs } of this.#queues.values()) for (const run of runs) giveUp(run);
