@@ -30,7 +30,7 @@ function lockOnWindows(fd: number): boolean {
   const lockFile = kernel.func(
     "int __stdcall LockFile(intptr_t, uint32_t, uint32_t, uint32_t, uint32_t)",
   );
-  // The first byte stands for the file.
+  // Locking the first byte stands for locking the whole file.
   if (lockFile(handleOf(fd), 0, 0, 1, 0) !== 0) return true;
   const code = Number(lastError());
   if (code === ERROR_LOCK_VIOLATION) return false;
