@@ -31,7 +31,7 @@ export class Deadlines {
   #step = 0;
   #sweeper: NodeJS.Timeout | undefined;
 
-  /** Once for each item. */
+  /** Starts to watch an item's deadline. An item may be added only once. */
   add(item: Timed): void {
     if (this.#sweeper === undefined) {
       this.#step = Math.floor(performance.now() / STEP_MS);
@@ -85,5 +85,5 @@ export class Deadlines {
   }
 }
 
-/** For everything in this process. */
+/** The deadlines that the whole process shares. */
 export const systemDeadlines = new Deadlines();

@@ -5,7 +5,7 @@ const TICK_MS = 50;
 /** More than a loaded loop takes for a turn, and less than a peer has to answer. */
 const COUNTED_MS_MAX = 250;
 
-/** Measures until it is stopped. */
+/** Measures a peer's silence until it is stopped. */
 export class Pulse {
   readonly #timer: NodeJS.Timeout;
   #tickedAtMs = performance.now();
