@@ -1,4 +1,4 @@
-// Memory that things which wait may take together.
+// A shared limit on the memory of waiting requests.
 
 /** A memory budget, which grants at most `bytesMax` at a time. */
 export class ByteBudget {

@@ -1,9 +1,9 @@
 // Buffers that are used again. New memory costs a page fault for every 4 KiB: a MiB that is
 // written to for the first time takes longer than copying it.
 
-/** Below this, new memory comes from a slab that is warm anyway. */
+/** Smaller buffers are not pooled, because Node's own slab already serves them cheaply. */
 const POOLED_BYTES_MIN = 4 << 10;
-/** Kept for later at most. */
+/** Maximum total size of the free buffers that are kept. */
 const FREE_BYTES_MAX = 64 << 20;
 
 interface Entry {

@@ -52,7 +52,7 @@ export class Gathering {
     this.#bytes.set(piece, start);
   }
 
-  /** The whole; there is nothing afterwards. */
+  /** Returns all gathered bytes and empties the buffer. */
   take(): Buffer {
     const whole = this.#bytes.subarray(0, this.#size);
     this.#bytes = NO_BYTES;

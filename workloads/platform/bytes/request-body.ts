@@ -30,7 +30,7 @@ export class RequestBody {
     this.#declaredBytes = declaredBytes;
   }
 
-  /** All of it has come. */
+  /** Whether the whole body has arrived. */
   get isWhole(): boolean {
     return this.#isWhole;
   }
@@ -40,7 +40,7 @@ export class RequestBody {
     return this.#done !== undefined;
   }
 
-  /** Tells `done` how it ends, once; maybe before this returns. */
+  /** Reads the body and calls `done` once, possibly before this returns. */
   read(bytesMax: number, done: (result: BodyResult) => void): void {
     this.#bytesMax = bytesMax;
     this.#done = done;
