@@ -31,7 +31,7 @@ export async function writeVolumeRecord(
   await syncDirectory(folder);
 }
 
-/** All volumes; undefined where the file is damaged. */
+/** Reads the records of all volumes. A record is undefined if its file is damaged. */
 export async function readVolumeRecords(
   folder: string,
 ): Promise<ReadonlyMap<VolumeId, Installed | undefined>> {

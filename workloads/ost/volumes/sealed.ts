@@ -1,7 +1,7 @@
 // Small JSON documents with a checksum, so that damage is detected.
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-/** One line: the fields, and the XXH3 of their JSON text as hex. */
+/** Encodes the fields as one line, with the XXH3 of their JSON text as hex. */
 export function encodeSealed(fields: Readonly<Record<string, unknown>>): Buffer {
   return Buffer.from(`${JSON.stringify({ fields, xxh3: digest(fields) })}\n`);
 }

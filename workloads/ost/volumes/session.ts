@@ -57,7 +57,7 @@ export interface VolumeSessionOptions {
   readonly answered: () => void;
 }
 
-/** Bytes of requests under way before no more are started. */
+/** Maximum bytes of running requests. Beyond it, no more are started. */
 const RUNNING_BYTES_MAX = 64 << 20;
 const empty = new Uint8Array(0);
 

@@ -59,7 +59,7 @@ export interface VolumeClient {
   readonly client: string;
 }
 
-/** Made with {@link Volumes.load}. */
+/** The volumes of one target. Created by {@link Volumes.load}. */
 export class Volumes {
   readonly #options: VolumesOptions;
   readonly #folder: string;
@@ -74,7 +74,7 @@ export class Volumes {
     this.#spare = new Spare(join(this.#folder, "spare"), RECORD_SPARE);
   }
 
-  /** As the last run left them. */
+  /** Loads the volumes as the last run left them. */
   static async load(options: VolumesOptions): Promise<Volumes> {
     const volumes = new Volumes(options);
     for (const [id, installed] of await readVolumeRecords(volumes.#folder)) {
@@ -128,7 +128,7 @@ export class Volumes {
     this.#refillSpare();
   }
 
-  /** Throws OST_RELEASED if nothing is known of the volume. */
+  /** Returns the volume's record. Throws OST_RELEASED if the volume is unknown. */
   record(volume: VolumeId): VolumeRecord {
     this.#assertReadable(volume);
     const installed = this.#gates.get(volume)?.installed;
