@@ -13,7 +13,7 @@ import type { WriteGuard } from "../disk/write-guard.ts";
 
 /** An owner of an open file that can be closed while it is idle. */
 export interface Closable {
-  /** False if it needs the file just now. */
+  /** Closes the file. Returns false if it is in use. */
   close(): boolean;
 }
 
@@ -29,7 +29,7 @@ export interface DiskContext extends ReadProbe {
   readonly damage: Damage;
   /** Syncs that have failed since the disk was formatted. */
   readonly failedSyncs: number;
-  /** Monotonic. */
+  /** A monotonic clock in milliseconds. */
   nowMs(): number;
   /** Throws OST_FAILED once a sync has failed, because the state on disk is then unknown. */
   assertWritable(): void;
@@ -37,15 +37,15 @@ export interface DiskContext extends ReadProbe {
   readonly guard?: WriteGuard | undefined;
   /** Whether a failed sync may have left other bytes on the disk than were answered. */
   inDoubt(group: GroupKey): boolean;
-  /** A sync failed; the disk takes no more writes. */
+  /** Reports a failed sync, after which the disk takes no more writes. */
   fail(what: string, cause: unknown): void;
   /** Reports in the status a disk error that no client receives. */
   noteFailure(cause: unknown): void;
   /** Reports a block whose content differs from the written one. */
   damaged(error: PlatformError): void;
-  /** Resolves when some announced groups have been taken back. */
+  /** Resolves when some announced groups have been withdrawn from the intent table. */
   makeRoom(): Promise<void>;
-  /** The object has a file open now; others may be closed for it. */
+  /** Reports that an object has opened its file, which may close those of others. */
   opened(object: Closable): void;
   syncTook(ms: number): void;
 }

@@ -25,7 +25,7 @@ const IDLE_MS = 5000;
 const SWEEP_MS = 1000;
 const SLOTS_PER_SWEEP = 2048;
 
-/** An object as far as it is looked after here. */
+/** The parts of an object that housekeeping needs. */
 export interface Attended {
   syncApplied(): undefined | Promise<void>;
 }

@@ -47,7 +47,7 @@ export interface ObjectIdentity {
   sizeBytes: number;
 }
 
-/** How a read of one segment without waiting went. */
+/** The result of trying to read a segment without waiting. */
 export type ReadAttempt = "read" | "would-wait";
 
 const zeroBlock = new Uint8Array(BLOCK_BYTES);
@@ -266,7 +266,7 @@ export class ObjectBytes {
     reserveSpace(this.#open(), dataPosition(offset), lengthBytes);
   }
 
-  /** As `write`, when the disk is known to have room. */
+  /** Like `write`, for when the disk is known to have room. */
   writeReserved(segments: readonly Segment[], payload: Uint8Array, hash?: bigint): void {
     const base = segments[0]?.offset ?? 0;
     // The hash on the wire is that of the block at rest only if the payload is one block.
@@ -422,7 +422,7 @@ export class ObjectBytes {
     }
   }
 
-  /** Within one block. */
+  /** Zeroes a range within one block. */
   #zero(group: number, start: number, end: number): void {
     if (end <= start) return;
     this.write(

@@ -28,7 +28,7 @@ type Entry =
   | { readonly kind: "whole"; readonly object: StoredObject }
   /** The header or the owner cannot be read: refused with -EIO until released. */
   | { readonly kind: "damaged"; readonly owned: boolean }
-  /** Being made or removed: its id is taken, it cannot be opened. */
+  /** The object is being created or removed. Its id is taken, but it cannot be opened. */
   | { readonly kind: "reserved" };
 
 /** The folders of object files and of their owners, and the disk's shared context. */
@@ -43,7 +43,7 @@ export interface TableOptions {
   readonly releaseLayers: (id: ObjectId) => Promise<void>;
 }
 
-/** Made with {@link ObjectTable.load}. */
+/** The objects of one disk. Created by {@link ObjectTable.load}. */
 export class ObjectTable {
   readonly #options: TableOptions;
   readonly #directorySync: GroupSync;
@@ -141,7 +141,7 @@ export class ObjectTable {
     return this.#objects.get(handle);
   }
 
-  /** Throws OST_RELEASED. */
+  /** Returns the object with this handle. Throws OST_RELEASED if it is gone. */
   byHandle(handle: number): StoredObject {
     const object = this.#objects.get(handle);
     if (object === undefined) throw new OstError("OST_RELEASED", "the object is released");

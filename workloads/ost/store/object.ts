@@ -164,7 +164,7 @@ export class StoredObject {
     return this.#deferred.settle();
   }
 
-  /** Takes on a write that an earlier run of the process deferred. */
+  /** Resumes a write that an earlier run of the process has deferred. */
   resume(write: LoggedWrite): void {
     this.#deferred.add(Math.floor(write.offset / GROUP_BYTES), write);
   }
@@ -234,12 +234,12 @@ export class StoredObject {
     return this.#hold(this.#markDamaged(offset, hashes, token));
   }
 
-  /** Writes are counted no more. Harmless if the fill has ended. */
+  /** Stops tracking writes for this fill. Harmless if the fill has ended. */
   endFill(token: FillToken): void {
     if (this.#fillTracker?.token === token) this.#fillTracker = undefined;
   }
 
-  /** The file and its header say so already. */
+  /** Adopts a larger size, which the file and its header must already have. */
   grow(sizeBytes: number): void {
     this.owned?.marks.grow(groupCount(sizeBytes));
     this.#identity.sizeBytes = sizeBytes;
@@ -253,7 +253,7 @@ export class StoredObject {
     return this.#hold(this.#bytes.seal(group));
   }
 
-  /** From now on every operation fails with OST_RELEASED. */
+  /** Makes every later operation fail with OST_RELEASED. */
   release(): void {
     this.#released = true;
     this.owned?.marks.close();

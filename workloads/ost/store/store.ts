@@ -334,7 +334,7 @@ export class OstStore {
     return ok(object.discard(offset, lengthBytes, sync));
   }
 
-  /** Undefined if it belongs to a volume. */
+  /** The object with this handle; undefined if it belongs to a volume. */
   #changeable(handle: number): StoredObject | undefined {
     const object = this.#parts.table.byHandle(handle);
     return object.owned === undefined ? object : undefined;
