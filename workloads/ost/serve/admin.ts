@@ -23,7 +23,7 @@ import type { HealthOptions } from "./health.ts";
 import { closedPage } from "./health.ts";
 import { PendingConnections } from "./pending-connections.ts";
 
-/** A further connection replaces one of these. */
+/** Maximum admin connections. A further one replaces an existing one. */
 export const ADMIN_CONNECTIONS_MAX = 64;
 const RELOAD_MS = 5_000;
 const HANDSHAKE_MS = 5_000;

@@ -16,13 +16,13 @@ export interface HealthOptions {
   readonly listen: OstEndpoint;
   readonly metrics: OstMetrics;
   readonly logger: Logger;
-  /** Undefined when connections and writes are taken, else why not. */
+  /** Returns why the target takes no connections or writes; undefined if it does. */
   readonly notReady: () => string | undefined;
   /** Returns a notice to add to the answer of a ready target, if any. */
   readonly notice: () => string | undefined;
-  /** Undefined before the disk is open. */
+  /** Returns the target's status; undefined before the disk is open. */
   readonly status: () => Promise<OstStatus | undefined>;
-  /** Undefined unless the disk is open. */
+  /** Returns the allocation gate; undefined unless the disk is open. */
   readonly allocationGate: () => AllocationGate | undefined;
   /** Present if `/closed` needs mutual TLS on this port. */
   readonly adminPort?: number | undefined;
@@ -48,7 +48,7 @@ async function pageOf(options: HealthOptions, request: IncomingMessage): Promise
   return text(405, "method not allowed");
 }
 
-/** As long as a uid and a time. */
+/** The name of a gate's holder, long enough for a uid and a time. */
 const HOLDER = /^[\w:.@-]{1,100}$/;
 
 /** See {@link ostHealthPaths}. */

@@ -41,7 +41,7 @@ export interface ServerOptions {
  */
 const STALLED_SECONDS = 5;
 
-/** Listens until `close`. */
+/** The server of the Rawstor protocol. It listens until `close`. */
 export class OstServer {
   readonly #options: ServerOptions;
   readonly #server: Server;

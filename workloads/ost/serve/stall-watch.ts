@@ -15,7 +15,7 @@ export class StallWatch {
     this.#logger = logger;
   }
 
-  /** Bytes have arrived. */
+  /** Records that bytes have arrived. */
   heard(): void {
     this.#silentChecks = 0;
   }
