@@ -11,7 +11,7 @@ import type { Compare } from "./group-reader.ts";
 /** An object or a layer. */
 export interface ScrubbedFile {
   readonly id: ObjectId;
-  /** For messages. */
+  /** The file's name in messages. */
   readonly title: string;
   readonly path: string;
   readonly sizeBytes: number;

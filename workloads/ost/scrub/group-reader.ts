@@ -86,7 +86,7 @@ export async function damagedIn(
     .map((block) => group * GROUP_BLOCKS + block);
 }
 
-/** False if the medium fails, or if the file ends too early. */
+/** Reads into the buffer. Returns false if the medium fails or the file ends too early. */
 async function isRead(read: ReadAt, into: Uint8Array, position: number): Promise<boolean> {
   try {
     return (await read(into, position)) === into.byteLength;

@@ -26,7 +26,7 @@ const SAVE_MS = 60_000;
 
 /** How often and how fast. */
 export interface ScrubSettings {
-  /** From the end of one scrub to the start of the next; 0: never. */
+  /** The pause from the end of one scrub to the start of the next; 0 disables scrubs. */
   readonly intervalSeconds: number;
   readonly bytesPerSecond: number;
 }
