@@ -14,7 +14,7 @@ import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 import type { ExportConfig } from "./export.ts";
 import { VolumeExport } from "./export.ts";
 
-/** Less than the pod's grace period of 30 s. */
+/** The time limit of the shutdown, below the pod's grace period of 30 s. */
 const SHUTDOWN_MS = 25_000;
 
 function parseListen(text: string): HostPort {

@@ -36,7 +36,7 @@ export class Transmission {
   readonly #device: RemoteDevice;
   readonly #info: NbdExportInfo;
   readonly #log: Logger;
-  /** Undefined once it has been called. */
+  /** Called before the first change, and then reset to undefined. */
   #beforeFirstChange: (() => Promise<void>) | undefined;
   #running = 0;
   #runningBytes = 0;
