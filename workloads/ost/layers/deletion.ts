@@ -80,7 +80,7 @@ export class Deletions {
     );
   }
 
-  /** False if the deletion failed and has to be repeated. */
+  /** Tries to delete a layer. Returns false if that has failed and must be repeated. */
   async #attempt(chain: Chain, layer: Layer): Promise<boolean> {
     const { state, logger, spare, checkpoint } = this.#parts;
     try {

@@ -98,7 +98,7 @@ export interface HalfContent extends HalfHeader {
   readonly next: { readonly from: number; readonly to: number };
 }
 
-/** Undefined if the header of the half is damaged. */
+/** Decodes one half of the journal; undefined if its header is damaged. */
 export function decodeHalf(half: Buffer): HalfContent | undefined {
   const { order, salt, isClosed } = decodeSealed(half.subarray(0, half.indexOf(0))) ?? {};
   if (typeof order !== "number" || typeof salt !== "string") return undefined;

@@ -17,17 +17,17 @@ export interface Recovered {
   readonly mayLack: (layer: ObjectId) => boolean;
 }
 
-/** One half as it was found. */
+/** One half of the journal as it was found at the start. */
 export interface FoundHalf {
   readonly position: number;
   readonly bytes: Buffer;
-  /** Undefined if its header is damaged. */
+  /** The half's content; undefined if its header is damaged. */
   readonly content: HalfContent | undefined;
   /** The positions in the half of the pages that the disk cannot read. They count as zeros. */
   readonly unreadable: readonly number[];
 }
 
-/** Throws FilesError, but not for bad sectors. */
+/** Reads one half of the journal. Throws FilesError, but not for bad sectors. */
 export async function readHalf(
   fd: number,
   position: number,

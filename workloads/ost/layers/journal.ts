@@ -168,7 +168,7 @@ export class Journal {
     await this.#checkpoint;
   }
 
-  /** Leaves nothing to replay. Nothing may be committed any more. */
+  /** Checkpoints and closes the journal, so that no replay is needed. No commit may follow. */
   async close(): Promise<void> {
     await this.checkpoint();
     clearTimeout(this.#timer);

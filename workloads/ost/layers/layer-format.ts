@@ -38,7 +38,7 @@ export function encodeLayerHeader(header: LayerHeader): Buffer {
   return sector;
 }
 
-/** Undefined if the sector is damaged. */
+/** Decodes a layer's header; undefined if the sector is damaged. */
 export function decodeLayerHeader(sector: Buffer): LayerHeader | undefined {
   // The checksum shows that these are the fields of `encodeLayerHeader`.
   return decodeSealed(sector.subarray(0, sector.indexOf(0))) as LayerHeader | undefined;
