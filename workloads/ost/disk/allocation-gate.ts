@@ -26,7 +26,7 @@ export class AllocationGate {
     this.#closedFor = closedFor;
   }
 
-  /** As the last run left it. Throws FilesError. */
+  /** Loads the gate as the last run left it. Throws FilesError. */
   static async load(dataDir: string): Promise<AllocationGate> {
     const path = join(dataDir, CLOSED);
     try {

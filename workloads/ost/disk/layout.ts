@@ -51,7 +51,7 @@ export const BLOCK_BYTES = 4096;
 export const GROUP_BLOCKS = 512;
 /** Data under one checksum page; also the unit in which writes are announced in `intents`. */
 export const GROUP_BYTES = BLOCK_BYTES * GROUP_BLOCKS;
-/** In front of every object file. */
+/** The size of the header of every object file. */
 export const HEADER_BYTES = 4096;
 /** Where the header names the newest checkpoint: in a sector of its own, outside the hash. */
 export const CHECKPOINT_POSITION = 512;
@@ -103,7 +103,7 @@ export function fileBytes(sizeBytes: number): number {
 /** A part of a byte range that lies within one group. */
 export interface Segment {
   readonly group: number;
-  /** Within the object. */
+  /** The segment's offset within the object. */
   readonly offset: number;
   readonly lengthBytes: number;
 }
@@ -120,7 +120,7 @@ export function segmentsOf(offset: number, lengthBytes: number): readonly Segmen
   return segments;
 }
 
-/** The first 4 KiB of an object's file. */
+/** Encodes the header, which is the first 4 KiB of an object's file. */
 export function encodeHeader(
   object: { readonly id: ObjectId; readonly sizeBytes: number },
   hasher: Hasher,
