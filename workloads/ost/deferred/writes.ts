@@ -8,7 +8,7 @@ import type { Segment } from "../disk/layout.ts";
 import type { LoggedWrite } from "./log.ts";
 
 interface Queue {
-  /** In the order in which they were answered; never empty. */
+  /** The writes in the order in which they were answered; never empty. */
   readonly writes: LoggedWrite[];
   /** The attempt to apply them. Undefined after it has failed, until a request needs the group. */
   applying: Promise<void> | undefined;
