@@ -23,7 +23,7 @@ type Result = "ok" | "error" | "busy";
 
 const EBUSY = -16;
 
-/** Command and result. */
+/** The labels of the request counters, each a command and a result. */
 const REQUESTS: readonly string[] = [
   ...Object.keys(commandNumbers).flatMap((name) => [`${name} ok`, `${name} error`, `${name} busy`]),
   ...Object.keys(volumeCommands).flatMap((name) => [`volume-${name} ok`, `volume-${name} error`]),

@@ -22,7 +22,7 @@ const READ_BACKLOG_BYTES_MAX = 128 << 20;
 
 /** A target that serves. */
 export interface RunningOst {
-  /** Port of the Rawstor protocol, also if 0 was asked for. */
+  /** The bound port of the Rawstor protocol, even if 0 was requested. */
   readonly port: number;
   /** Finishes the running requests, flushes, marks the disk clean and releases it. */
   close(): Promise<void>;
@@ -43,7 +43,7 @@ export async function startOst(config: OstConfig, logger: Logger): Promise<Runni
     notReady: () => (server === undefined ? "starting" : store?.problem()),
     notice: () => store?.notice(),
     status: () => store?.status() ?? Promise.resolve(undefined),
-    // Only while it serves: at the end the disk is no longer ours.
+    // Offer the gate only while serving: after shutdown the disk is no longer ours.
     allocationGate: () => (server === undefined ? undefined : store?.allocationGate),
   });
   let disk: OpenDisk | undefined;
