@@ -52,7 +52,7 @@ class OpenPoll implements Responder {
     if (this.end()) this.#respond.fail(failure);
   }
 
-  /** False if it had already ended. */
+  /** Ends the poll. Returns false if it had already ended. */
   end(): boolean {
     if (!this.#open.delete(this)) return false;
     this.#release?.();
