@@ -15,7 +15,7 @@ export interface ProposedCommit {
   readonly token: ExclusiveToken;
   /** Undefined until `settle` reports the outcome. */
   hasSucceeded: boolean | undefined;
-  /** Called after that. */
+  /** Called when the outcome is known. */
   readonly waiters: (() => void)[];
   readonly records: (readonly [Uint8Array, Uint8Array | undefined])[];
 }

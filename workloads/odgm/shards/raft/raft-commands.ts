@@ -62,7 +62,7 @@ export type PartitionCommand =
   | { readonly kind: "open-session" | "close-session"; readonly session: string }
   /** A new token for an exclusive call of this object. */
   | { readonly kind: "token"; readonly id: string }
-  /** Slots come or go. */
+  /** A step of a slot move. */
   | { readonly kind: "move"; readonly command: MoveCommand }
   /** Sets the times of objects, sessions and keys back to its own. Implies `store-keys`. */
   | { readonly kind: "rewind" }
@@ -113,10 +113,10 @@ export const COMMAND_LEVELS: Readonly<Record<PartitionCommand["kind"], number>> 
   "store-keys": PURGE_LEVEL,
 };
 
-/** As {@link COMMAND_LEVELS}, for a write with terms. */
+/** The feature level that a write with terms needs; see {@link COMMAND_LEVELS}. */
 const TERMS_LEVEL = 4;
 
-/** As {@link COMMAND_LEVELS}, for a write that queues calls. */
+/** The feature level that a write which queues calls needs; see {@link COMMAND_LEVELS}. */
 const LATER_LEVEL = 6;
 
 /** As {@link COMMAND_LEVELS}, for the parts of a restore that discard objects or carry calls. */
@@ -140,7 +140,7 @@ export const CALL_FORMAT_LEVEL = 11;
 /** As {@link COMMAND_LEVELS}, for moves that mirror calls, with their `sweep` and `reopen`. */
 export const MIRROR_LEVEL = 12;
 
-/** As {@link COMMAND_LEVELS}, for this proposal with its effects. */
+/** The feature level that this proposal and its effects need; see {@link COMMAND_LEVELS}. */
 export function levelOfProposal({ command, effects, outbox = [] }: InvocationProposal): number {
   if (isCallFormatCommand(command)) return CALL_FORMAT_LEVEL;
   if (isSteeringCommand(command)) return STEERING_LEVEL;
@@ -148,7 +148,7 @@ export function levelOfProposal({ command, effects, outbox = [] }: InvocationPro
   return Math.max(COMMAND_LEVELS.invocation, ...(effects?.writes ?? []).map(levelOf));
 }
 
-/** As {@link COMMAND_LEVELS}, for this write. */
+/** The feature level that this write needs; see {@link COMMAND_LEVELS}. */
 export function levelOf(write: ObjectWrite): number {
   const terms = termsOf(write);
   if (terms === undefined) return COMMAND_LEVELS.write;
@@ -203,7 +203,7 @@ const IN_SESSION = 32;
 const HAS_KEY = 64;
 const HAS_TOKEN = 128;
 
-/** Bytes of a command. Large values are referred to. */
+/** Encodes a command. Large values are referenced, not copied. */
 export function encodeCommand(command: PartitionCommand): Rope {
   const writer = new ByteWriter();
   const terms = command.kind === "write" ? termsOf(command.write) : undefined;
@@ -424,19 +424,19 @@ function readIdentity(reader: ByteReader, flags: number): RequestIdentity {
   return { kind: "key", key, fingerprint, slot: reader.varint() };
 }
 
-/** Bytes of a token. */
+/** Encodes an exclusive token. */
 export function encodeToken(writer: ByteWriter, token: ExclusiveToken): void {
   writer.varint(token.term);
   writer.varint(token.sequence);
 }
 
-/** The inverse. */
+/** Decodes an exclusive token. */
 export function readToken(reader: ByteReader): ExclusiveToken {
   const term = reader.varint();
   return { term, sequence: reader.varint() };
 }
 
-/** Bytes of an outcome. */
+/** Encodes the outcome of a command. */
 export function encodeOutcome(outcome: PartitionOutcome): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(OUTCOMES.indexOf(outcome.kind));
@@ -480,7 +480,7 @@ export function encodeOutcome(outcome: PartitionOutcome): Uint8Array {
   return writer.finish();
 }
 
-/** The outcome. Asserts that it is one: we made it. */
+/** Decodes an outcome. Asserts that it is valid, because this program has encoded it. */
 export function decodeOutcome(bytes: Uint8Array): PartitionOutcome {
   return decodeKind(bytes, OUTCOMES, readOutcome);
 }

@@ -35,7 +35,7 @@ const LEVEL_WAITERS_MAX = 10_000;
 
 type Done = (outcome: InvocationOutcome | GrpcFailure) => void;
 
-/** The shard, as far as its invocations need it. */
+/** The parts of a shard that its invocations need. */
 export interface RaftInvocationHost {
   readonly partition: number;
   readonly group: Group;

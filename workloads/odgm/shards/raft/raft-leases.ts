@@ -21,7 +21,7 @@ const PARTITION_SEQUENCES = 2 ** 36;
 /** Held tokens that one `hold` examines. Above one, so that their table can shrink. */
 const EXAMINED_MAX = 2;
 
-/** The shard, as far as its leases need it. */
+/** The parts of a shard that its leases need. */
 export interface LeaseHost {
   readonly partition: number;
   readonly group: Pick<Group, "isLeading" | "read" | "view">;
@@ -77,7 +77,7 @@ export class RaftLeases {
         this.take(object, done);
       });
     } else if (this.#purge?.batch.tokens.includes(object) === true) {
-      // The fence would name a token record that is about to go.
+      // Wait for the purge, or the fence would name a token record that is about to be removed.
       this.#purge.waiters.push(() => this.take(object, done));
     } else if (proposed?.isUsable === false) {
       proposed.commits[0]?.waiters.push(() => this.take(object, done));

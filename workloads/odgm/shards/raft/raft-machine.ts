@@ -67,9 +67,9 @@ interface WriteMoment extends Pick<GroupCommand, "index" | "timeMs"> {
   readonly depth: number;
 }
 
-/** One partition on one replica. */
+/** The state machine of one partition on one replica. */
 export class RaftMachine implements GroupMachine {
-  /** Which slots are here. */
+  /** Tracks which slots this partition serves. */
   readonly moves: SlotMoves;
   /** Notified of all writes while slots are copied away. */
   watcher: SlotWatcher | undefined;
@@ -334,7 +334,7 @@ export class RaftMachine implements GroupMachine {
     const at = { index, timeMs, depth: effects?.depth ?? 0 };
     for (const write of effects?.writes ?? []) {
       const written = this.write({ kind: "write", write, ...WITHOUT }, at, state);
-      // Only the first has a condition, so nothing was changed before.
+      // Only the first write has a condition, so a failure leaves the state unchanged.
       if (written.kind !== "done") return written;
     }
     if (fence !== undefined) this.issue(term, place, state, fence.after);
@@ -356,7 +356,7 @@ export class RaftMachine implements GroupMachine {
     return stored.term !== fence.after.term || stored.sequence !== fence.after.sequence;
   }
 
-  /** Writes records that go with their slot. */
+  /** A writer for records that move with their slot. */
   private recordWriter(state: GroupWriter): GroupWriter {
     return {
       number: state.number,

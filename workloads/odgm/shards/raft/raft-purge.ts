@@ -13,7 +13,7 @@ import type { RaftInvocations } from "./raft-invocations.ts";
 import type { RaftMachine } from "./raft-machine.ts";
 import { tokensAfter } from "./raft-records.ts";
 
-/** The shard, as far as its purge needs it. */
+/** The parts of a shard that its purge needs. */
 export interface RaftPurgeHost {
   readonly group: Pick<Group, "appliedIndex" | "isLeading" | "propose" | "reaches">;
   readonly machine: Pick<RaftMachine, "moves" | "storedKeys" | "tokenFloor">;

@@ -51,7 +51,7 @@ export function answerKey(shard: number, session: string, sequence: number): Uin
   return recordKey(shard, ANSWER, rest);
 }
 
-/** Key of a request with a key of its own. */
+/** The store key of a request with an idempotency key. */
 export function requestKey(shard: number, key: string): Uint8Array {
   return recordKey(shard, KEY, utf8Encode(key));
 }
@@ -61,7 +61,7 @@ export function tokenKey(shard: number, id: string): Uint8Array {
   return recordKeyOf(shard, TOKEN, id);
 }
 
-/** Bytes of a session's record. */
+/** Encodes a session's record. */
 export function encodeHeader(header: SessionHeader): Uint8Array {
   const writer = new ByteWriter();
   writer.varint(header.settledBelow);
@@ -69,7 +69,7 @@ export function encodeHeader(header: SessionHeader): Uint8Array {
   return writer.finish();
 }
 
-/** Bytes of a remembered request. */
+/** Encodes the record of a request with an idempotency key. */
 export function encodeKeyRecord(record: KeyRecord): Uint8Array {
   const writer = new ByteWriter();
   writer.text(record.fingerprint);
@@ -79,14 +79,14 @@ export function encodeKeyRecord(record: KeyRecord): Uint8Array {
   return writer.finish();
 }
 
-/** Bytes of a token's record. */
+/** Encodes a token's record. */
 export function encodeTokenRecord(token: ExclusiveToken): Uint8Array {
   const writer = new ByteWriter();
   encodeToken(writer, token);
   return writer.finish();
 }
 
-/** The inverse. */
+/** Decodes a token's record. */
 export function decodeTokenRecord(bytes: Uint8Array): ExclusiveToken {
   return readToken(new ByteReader(bytes));
 }

@@ -17,9 +17,9 @@ import { historyOf, RaftShard } from "./raft-shard.ts";
 export const RAFT_OPTIONS = {
   /** "true": reads trust the leader's clock. Counts from the next start of a member on. */
   leaseReads: "leaseReads",
-  /** Entries after which the log is cut. */
+  /** The number of entries at which the log is compacted. */
   logEntriesMax: "logEntriesMax",
-  /** Bytes after which the log is cut. */
+  /** The size in bytes at which the log is compacted. */
   logBytesMax: "logBytesMax",
 } as const;
 
@@ -43,7 +43,7 @@ export function raftSettings(
   const founders = alone === undefined ? assigned.founders : [alone];
   const entries = Number(spec.options[RAFT_OPTIONS.logEntriesMax] ?? "");
   const bytes = Number(spec.options[RAFT_OPTIONS.logBytesMax] ?? "");
-  // Incarnations name members.
+  // The incarnations are the member ids of the Raft group.
   const wanted = wantedGroupOf(spec, members as MemberId[]);
   const lacking = replicasLackingFunctions(spec, partition).map(({ incarnation }) => incarnation);
   return {

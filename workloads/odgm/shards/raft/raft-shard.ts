@@ -86,7 +86,7 @@ export interface RaftShardOptions {
   readonly open: (
     parts: Pick<GroupOptions, "machine" | "onApplied" | "onChange" | "wanted">,
   ) => Group;
-  /** Leader or standing changed. */
+  /** Called when the leader or the shard's standing changes. */
   readonly onChange: () => void;
 }
 
@@ -230,7 +230,7 @@ export class RaftShard implements Shard {
     this.machine.watcher = withListener(this.slotWatcher, listener);
   }
 
-  /** Serves by this generation from now on. */
+  /** Switches to the settings of a new generation. */
   configure(settings: RaftShardSettings): void {
     this.leaseReads = settings.leaseReads;
     if (settings.leaseReads) this.group.keepLeases();
@@ -269,7 +269,7 @@ export class RaftShard implements Shard {
     return { incarnation: this.options.history, index: this.group.appliedIndex };
   }
 
-  /** False once its group, as far as known here, has let go of it. */
+  /** False once this replica knows that its group has removed it. */
   get takesPart(): boolean {
     return this.group.takesPart;
   }
@@ -294,7 +294,7 @@ export class RaftShard implements Shard {
     });
   }
 
-  /** Why nothing can be read here at all. */
+  /** Why this replica cannot serve any read; undefined if it can. */
   private unfit(): GrpcFailure | undefined {
     const { standing, standingMessage } = this.group;
     const text = `partition ${this.partition}: ${standingMessage}`;

@@ -11,7 +11,7 @@ import type { RaftInvocations } from "./raft-invocations.ts";
 import type { RaftMachine } from "./raft-machine.ts";
 import { STORED_KEYS_MIN } from "./stored-keys.ts";
 
-/** The shard, as far as its sweep needs it. */
+/** The parts of a shard that its sweep needs. */
 export interface RaftSweepHost {
   readonly group: Group;
   readonly machine: Pick<RaftMachine, "latestMs" | "loadedKeys" | "moves" | "nowMs">;
