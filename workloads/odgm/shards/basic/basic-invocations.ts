@@ -54,7 +54,7 @@ interface WrittenRecord {
   readonly value: Uint8Array | undefined;
 }
 
-/** The shard, as far as its invocations need it. */
+/** The parts of a shard that its invocations need. */
 export interface BasicInvocationHost {
   readonly gate: WriteGate;
   /** Adds the writes to the next commit, as one atomic operation. */
@@ -79,7 +79,7 @@ export interface BasicInvocationHost {
   runOutbox(command: OutboxCommand): void;
   readonly format: FormatGate;
   readonly callFormat: CallFormatGate;
-  /** A record was written that may have to go with its slot. */
+  /** Reports a written record that may have to move with its slot. */
   readonly recordWritten: SlotWatcher["recordWritten"];
 }
 
@@ -240,7 +240,7 @@ export class BasicInvocations implements ShardInvocations {
     if (refused !== undefined) return refused;
     if (effects !== undefined && host.isStale(place, effects.token)) return tokenStale(place);
     for (const write of effects?.writes ?? []) {
-      // Only the first has a condition, so nothing was changed before.
+      // Only the first write has a condition, so a failure leaves the state unchanged.
       if (host.write(write, effects?.depth ?? 0) !== "planned") return effectsOutdated();
     }
     for (const one of outbox) host.runOutbox(one);

@@ -8,7 +8,7 @@ import type { ObjectLease, WhenCertain } from "../invocations.ts";
 /** The parts from which a lease is built. */
 export interface BasicLeaseParts extends Pick<ObjectLease, "isProposed" | "reader" | "token"> {
   readonly committer: Pick<Committer, "expectWrite" | "whenDurable">;
-  /** Why the run could not commit any more. */
+  /** Returns why the run can no longer commit, if that is so. */
   readonly refusal: () => GrpcFailure | undefined;
   readonly release: () => void;
 }

@@ -7,7 +7,7 @@ import type { BasicSlots } from "./basic-slots.ts";
 import type { CallFormatGate } from "./format-gate.ts";
 import type { WriteGate } from "./write-gate.ts";
 
-/** The shard, as far as its purge needs it. */
+/** The parts of a shard that its purge needs. */
 export interface BasicPurgeHost {
   readonly gate: Pick<WriteGate, "isClosed">;
   readonly callFormat: CallFormatGate;

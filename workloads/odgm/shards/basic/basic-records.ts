@@ -29,7 +29,7 @@ export interface PendingObject {
 }
 
 interface PendingEntry {
-  /** Undefined: it is removed. */
+  /** The entry's value; undefined if it is removed. */
   readonly value: Uint8Array | undefined;
   readonly batch: number;
 }
@@ -55,7 +55,7 @@ export function recordChanges(
   });
 }
 
-/** The newest state is that after this change. */
+/** Applies a change to the object's pending state. */
 export function remember(pending: PendingObject, change: RecordChange): void {
   switch (change.kind) {
     case "record":
@@ -98,7 +98,7 @@ export interface Counters {
   readonly usesCallFormat: boolean;
 }
 
-/** Bytes of that record. */
+/** Encodes the counters as the shard's record. */
 export function encodeCounters({ index, objects, term, usesCallFormat }: Counters): Uint8Array {
   const writer = new WireWriter().varint(1, index).varint(2, objects);
   if (term > 0) writer.varint(3, term);

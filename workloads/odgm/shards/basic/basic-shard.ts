@@ -231,7 +231,7 @@ export class BasicShard implements Shard, CommitMember {
   }
 
   readonly standing: Standing = { kind: "ready" };
-  /** There are no other replicas. */
+  /** Always 0, because there are no other replicas. */
   readonly lagMs = 0;
   readonly isIdleDuringSync = true;
   readonly lead: Lead = { kind: "here" };
@@ -321,7 +321,7 @@ export class BasicShard implements Shard, CommitMember {
   }
 
   close(): void {
-    // No timers, no links.
+    // A Basic shard has no timers or links to close.
   }
 
   /** Objects that exist (durably). */
@@ -462,7 +462,7 @@ export class BasicShard implements Shard, CommitMember {
     watcher?.recordWritten(record.key, record.value && joined(record.value), reader);
   }
 
-  /** Records other than those of a write to an object. */
+  /** Adds records that do not belong to an object write to the next commit. */
   #add(writes: readonly Omit<StoreWrite, "index">[]): void {
     assert(!this.gate.isClosed, "a shard that is being converted does not write");
     this.#index += 1;

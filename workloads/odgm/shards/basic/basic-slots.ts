@@ -33,7 +33,7 @@ import {
 } from "./idempotency-records.ts";
 import type { WriteGate } from "./write-gate.ts";
 
-/** The shard, as far as its slots need it. */
+/** The parts of a shard that its slots need. */
 export interface BasicSlotHost {
   /** Adds the writes to the next commit, as one atomic operation. */
   add(writes: readonly Omit<StoreWrite, "index">[]): void;
