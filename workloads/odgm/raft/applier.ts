@@ -8,13 +8,13 @@ import type { MatchedIndex } from "./matched-index.ts";
 import type { ReplicaStorage } from "./replica-storage.ts";
 import type { Requests } from "./requests.ts";
 
-/** Part of the log's limits that is kept when it is cut. */
+/** The share of the log's limits that a compaction keeps. */
 const KEPT_SHARE = 0.25;
 
 type Commands = NonNullable<ReturnType<typeof decodeCommands>>;
 const NO_COMMANDS: Commands = { timeMs: 0, commands: [] };
 
-/** The replica, as far as it matters here. */
+/** The parts of a replica that the applier needs. */
 export interface ApplierReplica {
   readonly storage: ReplicaStorage;
   readonly requests: Requests;

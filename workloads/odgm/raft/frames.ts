@@ -46,13 +46,13 @@ export interface SnapshotItem {
   readonly value: Uint8Array | undefined;
 }
 
-/** Which snapshot; the name is new for every attempt. */
+/** Identifies a snapshot. Every attempt has a new name. */
 export interface SnapshotName {
   readonly group: GroupId;
   readonly snapshot: string;
 }
 
-/** One message. */
+/** A message between two hosts. */
 export type HostMessage =
   /** Messages of the core, as `encodeFrame` made them. */
   | { readonly kind: "frame"; readonly frame: Rope }
@@ -72,7 +72,7 @@ export type HostMessage =
       readonly frame: Rope;
     } & SnapshotName);
 
-/** Bytes of a message. */
+/** Encodes a message with the sender's note. */
 export function encodeMessage(message: HostMessage, note: PeerNote): Rope {
   const writer = new ByteWriter();
   writer.byte(VERSION);
@@ -121,12 +121,12 @@ export function decodeMessage(
   return { message, note };
 }
 
-/** Bytes of an answer. */
+/** Encodes the answer to a message. */
 export function encodeAnswer(note: PeerNote, isTaken: boolean): Uint8Array {
   return new Uint8Array([VERSION, noteByte(note), isTaken ? 1 : 0]);
 }
 
-/** Undefined if the bytes are no answer. */
+/** Decodes an answer; undefined if it is malformed. */
 export function decodeAnswer(
   bytes: Uint8Array,
 ): { readonly note: PeerNote; readonly isTaken: boolean } | undefined {
@@ -137,7 +137,7 @@ export function decodeAnswer(
   return reader.failed || reader.remaining > 0 ? undefined : { note, isTaken };
 }
 
-/** Bytes of the answer to `clock`. */
+/** Encodes the answer to `clock`. */
 export function encodeClockAnswer({ wallMs, isConfirmed }: ClockReading): Uint8Array {
   const bytes = new Uint8Array(READING_BYTES);
   bytes.set([VERSION, isConfirmed ? 1 : 0]);
@@ -145,7 +145,7 @@ export function encodeClockAnswer({ wallMs, isConfirmed }: ClockReading): Uint8A
   return bytes;
 }
 
-/** Undefined if the answer holds no reading. */
+/** Decodes the answer to `clock`; undefined if it holds no reading. */
 export function decodeClockAnswer(bytes: Uint8Array): ClockReading | undefined {
   if (bytes.byteLength !== READING_BYTES || bytes[0] !== VERSION) return undefined;
   const wallMs = new DataView(bytes.buffer, bytes.byteOffset).getFloat64(2);
@@ -204,7 +204,7 @@ function writeName(writer: ByteWriter, { group, snapshot }: SnapshotName): void 
 function readGroup(reader: ByteReader): GroupId {
   const group = reader.varint();
   if (group > GROUP_ID_MAX) reader.fail();
-  // Checked just above.
+  // The range was checked just above, so the cast is safe.
   return group as GroupId;
 }
 

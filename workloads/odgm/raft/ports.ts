@@ -58,11 +58,11 @@ export interface GroupObserver {
   proposed(commands: number, bytes: number): void;
   /** Called with the time from a local command's request to its application. */
   commandApplied(milliseconds: number): void;
-  /** A group here knows another leader than before, or none. */
+  /** Called when a local group's leader changes or is lost. */
   leaderChanged(): void;
-  /** A tick came so much later than it should have. */
+  /** Called with the delay of a late tick. */
   loopLag(milliseconds: number): void;
-  /** A snapshot was delivered to or taken from another member. */
+  /** Called when a snapshot was sent to or received from another member. */
   snapshot(direction: "sent" | "received", bytes: number): void;
 }
 

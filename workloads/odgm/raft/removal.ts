@@ -25,7 +25,7 @@ export class Removal {
   readonly end: string;
   readonly sum: StateDigest;
   readonly #source: GroupReader;
-  /** By {@link keyText}. In byte order unless `#hasNewKeys`. */
+  /** The keys by {@link keyText}, in byte order unless `#hasNewKeys`. */
   readonly #keys = new Map<string, Uint8Array>();
   /** Set by `noteWrite` when it adds a key at the end of `#keys`. */
   #hasNewKeys = false;

@@ -13,9 +13,9 @@ import { encodeCommands } from "./commands.ts";
 import type { CommandOutcome, ReadReady } from "./group.ts";
 import type { GroupObserver } from "./ports.ts";
 
-/** Commands of one entry: below what one append carries, */
+/** Maximum bytes of commands in one entry, below the size of one append. */
 const BATCH_BYTES_MAX = 96 << 10;
-/** and so few that an entry is applied, and answered, in about a millisecond. */
+/** Maximum commands in one entry, so that it is applied and answered in about a millisecond. */
 const BATCH_COMMANDS_MAX = 32;
 /** Commands of a lost leadership get their outcome within this many ticks, or are unknown. */
 const LINGER_TICKS = 24;
@@ -156,7 +156,7 @@ export class Requests {
     done({ kind: "ready", stillHolds: leaseUntilMs === undefined ? undefined : isWithin });
   }
 
-  /** The command at this place was applied. */
+  /** Reports the result of the command at this position in the log. */
   applied(
     at: { readonly index: LogIndex; readonly term: Term; readonly position: number },
     result: Uint8Array,
@@ -178,7 +178,7 @@ export class Requests {
     }
   }
 
-  /** A snapshot took the place of everything up to there. */
+  /** Ends the commands whose entries a snapshot up to `index` has replaced. */
   onSnapshotInstalled(index: LogIndex): void {
     for (const [at, { waiters }] of this.waiting) {
       if (at > index) continue;
@@ -197,7 +197,7 @@ export class Requests {
     return this.lostAtTick !== undefined;
   }
 
-  /** A tick while it awaits outcomes. */
+  /** Counts a tick while commands await their outcomes. */
   tick(stillLeads: (term: Term) => boolean): void {
     this.ticks += 1;
     if (this.lostAtTick === undefined || this.ticks - this.lostAtTick < LINGER_TICKS) return;

@@ -128,7 +128,7 @@ export class SnapshotReceiver {
     this.world.committer.whenDurable(() => done(this.arriving.get(part.group) === arriving));
   }
 
-  /** The core takes the snapshot over: where the state will be. */
+  /** Hands the snapshot to the core, and returns the place of its state. */
   take(group: GroupId, handle: SnapshotHandle): StatePlace | undefined {
     const arriving = this.arriving.get(group);
     if (arriving?.snapshot !== handle || !arriving.isWhole) return undefined;
@@ -136,7 +136,7 @@ export class SnapshotReceiver {
     return arriving.place;
   }
 
-  /** The core does not need it. */
+  /** Drops a snapshot that the core does not need. */
   discard(group: GroupId, handle: SnapshotHandle): void {
     if (this.arriving.get(group)?.snapshot === handle) this.drop(group);
   }

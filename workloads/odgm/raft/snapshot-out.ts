@@ -78,7 +78,7 @@ export class SnapshotSender {
     this.portions = host.world.portions ?? PORTIONS;
   }
 
-  /** Begins when the ones before have ended. */
+  /** Queues a snapshot, which is sent after the earlier ones have ended. */
   start(group: GroupId, request: SnapshotRequest): void {
     this.works.push({ group, request });
     if (!this.isRunning) void this.run();
@@ -271,7 +271,7 @@ export class SnapshotSender {
     for (let seen = record; ; seen = record) {
       record = state.storedRecord();
       if (isEqual(seen, record)) break;
-      // Another one has become visible just now.
+      // Another commit has just become visible, so read the values again.
       parts = [...this.valuesOf(keys, state.number)];
     }
     const { applied } = decodeStateRecord(record);

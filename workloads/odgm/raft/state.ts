@@ -34,7 +34,7 @@ export const EMPTY_STATE: StateRecord = {
 const RECORD_VERSION = 1;
 /** Entries that change nothing are applied again after a restart, but no more of them than this. */
 const UNSEALED_MAX = 512;
-/** A write reads the record of its object and what it sets. */
+/** Cached reads per entry. A write reads its object's record and the entries that it sets. */
 const READS_MAX = 8;
 /** A batch reads all its keys before it sets the first, so an entry may keep this much more. */
 const ENTRY_READ_BYTES = 1 << 20;
@@ -174,7 +174,7 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     return this.isPrepared;
   }
 
-  /** Entries from here on are this one. */
+  /** Begins to apply the entry at `index`. */
   begin(index: LogIndex): void {
     assert(index > this.index, `entry ${index} was applied before`);
     this.index = index;

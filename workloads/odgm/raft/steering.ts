@@ -5,7 +5,7 @@ import type { GroupView } from "./group.ts";
 
 /** The leader's knowledge of other members, in addition to the view of its group. */
 export interface OtherMembers {
-  /** Members that take no leadership now. */
+  /** Whether the member currently refuses leadership. */
   isResigned(member: MemberId): boolean;
   /** Members that lead only if no other can, such as those whose disk is full. */
   isLastChoice(member: MemberId): boolean;
@@ -21,7 +21,7 @@ export type Step =
   | { readonly kind: "wait"; readonly why: string }
   /** The group is as wanted, except that its preferred leader is on probation. */
   | { readonly kind: "probation" }
-  /** The group is as wanted. */
+  /** The group has the wanted members and leader. */
   | { readonly kind: "settled" };
 
 /** True if the voters are exactly the wanted members, without learners and not joint. */

@@ -4,7 +4,7 @@ import { copyOf, keyAfter, stateRanges } from "./keys.ts";
 import { damagedKeyOf } from "./log.ts";
 import type { GroupCommitMember, GroupWorld } from "./ports.ts";
 
-/** Records of one slice. */
+/** Records removed per slice. */
 const SLICE = 500;
 
 interface Work {

@@ -1,4 +1,4 @@
-// A replica as others see it.
+// Builds the view of a replica for status and metrics.
 import type { GroupStatus, LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { makeConfiguration } from "#workloads/core/grid/raft/index.ts";
 
