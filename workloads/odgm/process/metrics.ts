@@ -150,7 +150,7 @@ export class OdgmMetrics implements CommitObserver, GroupObserver {
     return this.#isGrid ? { collection } : {};
   }
 
-  /** A client did not read its answers. */
+  /** Counts a connection that was closed because its client did not read its answers. */
   connectionCut(): void {
     this.#connectionsCut.inc();
   }
@@ -227,12 +227,12 @@ export class OdgmMetrics implements CommitObserver, GroupObserver {
     );
   }
 
-  /** A call has ended. */
+  /** Counts a finished call. */
   called(method: Method, code: number): void {
     this.#calls.get(method).get(code).added += 1;
   }
 
-  /** A function has answered. */
+  /** Records a function's answer. */
   invoked(fn: string, { collection, status, milliseconds }: InvocationResult): void {
     const labels = { ...this.#labelsOf(collection), function: fn, code: statusName(status) };
     this.#invocationSeconds.observe(labels, milliseconds / 1000);

@@ -86,7 +86,7 @@ export interface RunningOdgm {
   objectIdsOf(cls: string): ObjectIds | undefined;
   /** Whether this member stores objects, pending calls or dead letters of the collection. */
   hasData(cls: string): boolean;
-  /** To be run in this order. */
+  /** The shutdown steps, in the order in which they must run. */
   readonly shutdown: readonly ShutdownStep[];
 }
 
@@ -274,7 +274,7 @@ interface CallParts {
   readonly callers: Callers | undefined;
 }
 
-/** How functions are reached that this program calls by itself. */
+/** The routes to the functions that this program calls by itself. */
 function routesOf(
   { gateway }: OdgmConfig,
   { member, functions, callers }: CallParts,

@@ -16,7 +16,7 @@ export type CommandLine =
   | { readonly kind: "compact"; readonly dataDir: string }
   /** A run of a backup or restore. */
   | { readonly kind: "job"; readonly job: BackupJob }
-  /** Print and leave. */
+  /** Print the output and exit. */
   | { readonly kind: "exit"; readonly code: number; readonly out: string; readonly error: string };
 
 interface Flag {
@@ -107,7 +107,7 @@ const FLAGS: readonly Flag[] = [
   },
 ];
 
-/** Never exits and never prints by itself. */
+/** Parses the command line. It never exits or prints by itself. */
 export function parseCommandLine(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,

@@ -50,7 +50,7 @@ export interface Servers {
   readonly admin: GrpcServer | undefined;
 }
 
-/** Listens; rejects if a port cannot be had. */
+/** Starts the servers. Rejects if a port cannot be bound. */
 export async function startServers(
   options: ServerOptions,
   parts: {

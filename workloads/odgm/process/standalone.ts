@@ -48,7 +48,7 @@ interface CollectionRequest {
   readonly content: CollectionSpec;
   readonly partitions: number;
   readonly replicas: number;
-  /** Unchecked: a program that runs alone does not read them. */
+  /** Not validated here, because a program that runs alone does not read them. */
   readonly assignments: unknown;
 }
 
@@ -272,14 +272,14 @@ function asText(value: unknown, path: string): string {
   throw new CollectionsError(`${path}: must be a string`);
 }
 
-/** As a route says it: gRPC is left out. */
+/** Parses a protocol into the form of a route, in which gRPC is the empty string. */
 function asProtocol(value: unknown, path: string): string {
   if (value === "Grpc") return "";
   if (value === "Http") return value;
   throw new CollectionsError(`${path}: must be "Grpc" or "Http"`);
 }
 
-/** 0 stands for an absent one. */
+/** Parses a call format. 0 means that none is given. */
 function asCallFormat(value: unknown, path: string): number {
   if (value === 0 || value === FIRST_CALL_FORMAT || value === CALL_FORMAT) return value;
   throw new CollectionsError(`${path}: must be ${FIRST_CALL_FORMAT} or ${CALL_FORMAT}`);
