@@ -13,7 +13,7 @@ import type { LedPartition } from "./due-call.ts";
 
 /** Interval of the patrol, and the pause of a call that cannot start. */
 export const POLL_MS = 1_000;
-/** In the order in which they are started. */
+/** The kinds of attempts, in the order in which they are started. */
 const KINDS = ["alarm", "timed", "resumed", "ordinary", "durable"] as const;
 /** Calls of one kind that are looked at in one event-loop turn. */
 const TURN_MAX = 64;
@@ -106,7 +106,7 @@ export class Scheduler {
     this.wake();
   }
 
-  /** Undefined unless this member leads the shard. */
+  /** The shard's backlog; undefined unless this member leads the shard. */
   backlogOf({ invocations }: LedPartition["shard"]): Backlog | undefined {
     return invocations && this.#backlogs.get(invocations);
   }
