@@ -16,7 +16,7 @@ export function jsonResponse(value: unknown): Uint8Array {
   return toBinary(InvocationResponseSchema, create(InvocationResponseSchema, { payload, headers }));
 }
 
-/** An answer that says why the function could not. */
+/** An answer that reports why the function has failed. */
 export function refusalResponse(message: string): Uint8Array {
   return errorResponse(ResponseStatus.APP_ERROR, message);
 }

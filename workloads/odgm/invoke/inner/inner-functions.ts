@@ -24,7 +24,7 @@ export class InnerFunctions {
   /** Runs the function and returns a cancel function. Calls `done` once, possibly synchronously. */
   call(job: Job, done: CallEnded): () => void {
     try {
-      // A request without an object is one of these, too.
+      // A request without an object can be decoded with this schema too.
       const request = fromBinary(ObjectInvocationRequestSchema, job.call.request);
       const isSent = job.fn.builtin === "Send";
       const run = job.fn.macro !== "" ? runMacro : isSent ? send : runBuiltin;

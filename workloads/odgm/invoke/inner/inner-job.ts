@@ -22,7 +22,7 @@ export interface InnerHost {
   readonly collection: (cls: string) => ServedCollection;
   /** The current spec of a class. Unlike `collection`, it never throws. */
   readonly specOf: (cls: string) => CollectionSpec | undefined;
-  /** Calls of this program. */
+  /** Makes a call through this program's own request handler. */
   readonly call: (call: DataCall, respond: Responder) => Cancel;
   readonly routes: DeliveryRoutes;
   /** The data service of the gateway; undefined if no gateway address is configured. */

@@ -41,9 +41,9 @@ import { callerHeaders } from "./inner-job.ts";
 
 /** The request option in which a run stores the definition that it started with. */
 const RUN_OPTION = "oaas-macro-run";
-/** Most bytes of it: with the request it is one command of a log. */
+/** Maximum size of that option, because it forms one log command with the request. */
 const RUN_BYTES_MAX = 384 * 1024;
-/** Macros that call each other: so deep, and no deeper. */
+/** Maximum depth of macros that call each other. */
 const DEPTH_MAX = 16;
 const BACKOFF = { baseMs: 100, maxMs: 2_000 };
 
