@@ -12,7 +12,7 @@ import { statusName } from "../../events/deliver.ts";
 
 /** Most characters or bytes of the error, the argument and the list of steps that are kept. */
 const QUOTED_MAX = 4_096;
-/** Most characters of an error in the log. */
+/** Maximum characters of an error in the log. */
 export const LOGGED_MAX = 200;
 
 /** A durable call whose last attempt has failed. */

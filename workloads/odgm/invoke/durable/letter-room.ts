@@ -21,7 +21,7 @@ import { parseKey } from "#workloads/core/grid/store/index.ts";
 import { DEAD_LETTERS_MAX } from "../../events/dispatcher.ts";
 import type { DurableCall } from "./durable-call.ts";
 
-/** Bytes of the letters that a partition keeps. */
+/** Maximum bytes of the dead letters that a partition keeps. */
 export const LETTERS_BYTES_MAX = 16 * 1024 * 1024;
 /** One pass reads at most this multiple of the limits. */
 const READ_FACTOR = 4;
@@ -35,7 +35,7 @@ export interface TrimmedLetters {
   readonly sizes: readonly number[];
 }
 
-/** A partition, as far as its letters are concerned. */
+/** The parts of a partition that managing its dead letters needs. */
 type Letters = Pick<DurableCall, "shard" | "invocations">;
 
 interface Tally {
