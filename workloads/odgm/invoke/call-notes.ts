@@ -102,7 +102,7 @@ export class CallNotes {
       : undefined;
   }
 
-  /** No caller's key has a space. */
+  /** The id of the next note. Its space keeps it apart from callers' keys, which have none. */
   #nextId({ id, fingerprint }: Head): string {
     return `note.${this.#notes.length}.${fingerprint} ${id}`;
   }
