@@ -60,7 +60,7 @@ export interface CallAddress {
   readonly partition: number;
   readonly stamp: string;
   readonly key: Buffer;
-  /** Empty for the class. */
+  /** The object id; empty for a call of the class. */
   readonly object: string;
 }
 
@@ -70,7 +70,7 @@ export function callIdOf(found: Listed, partition: number): string {
   return `${source}${partition}-${stampOf(found)}-${key.toString("base64url")}`;
 }
 
-/** Undefined if the text is not an id. */
+/** Parses a call id; undefined if the text is malformed. */
 export function parseCallId(id: string, object: string): CallAddress | undefined {
   const [, source = "", partition, stamp = "", key] = CALL_ID.exec(id) ?? [];
   if (key === undefined) return undefined;

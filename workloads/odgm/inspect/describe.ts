@@ -44,7 +44,7 @@ interface Subject {
   readonly acceptedAtMs?: bigint;
 }
 
-/** How far it has come. */
+/** The progress of a call. */
 interface Progress {
   readonly state: CallState;
   readonly attempts: number;

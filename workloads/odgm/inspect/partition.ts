@@ -36,7 +36,7 @@ export interface LedPartition {
   readonly dispatcher: Dispatcher;
 }
 
-/** Undefined unless the shard leads and records calls. */
+/** The partition to inspect; undefined unless the shard leads and records calls. */
 export function ledPartitionOf(
   host: InspectionHost,
   collection: ServedCollection,
