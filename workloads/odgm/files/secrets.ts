@@ -43,7 +43,7 @@ export class FileSecrets {
     return keys;
   }
 
-  /** Empty if there is no such file. */
+  /** Reads one key of a Secret; empty if there is no such file. */
   #read(secret: string, key: string): string {
     if (this.#folder === undefined) return "";
     try {

@@ -10,7 +10,7 @@ import type { AccessKeys } from "./secrets.ts";
 /** One request to the bucket. */
 export interface BucketRequest {
   readonly method: "GET" | "PUT" | "DELETE";
-  /** Empty for the bucket itself. */
+  /** The object's key; empty for a request to the bucket itself. */
   readonly key: string;
   readonly query?: Readonly<Record<string, string>>;
   /** These headers are signed, so the request must include them. */
