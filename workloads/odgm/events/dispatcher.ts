@@ -73,7 +73,7 @@ export interface DispatcherOptions {
   readonly observer: EventObserver;
 }
 
-/** Most events in each list of one `settle` command. */
+/** Maximum number of events in each list of one `settle` command. */
 const BATCH_EVENTS_MAX = 200;
 /** Dead letters kept per partition. The oldest are evicted beyond this number. */
 export const DEAD_LETTERS_MAX = 1_000;

@@ -41,7 +41,7 @@ export interface OwnInvocation {
   readonly spanName?: string;
 }
 
-/** How it ended. */
+/** The outcome of a call that the member has made itself. */
 export type OwnOutcome =
   /** The function has answered; whether it liked the request is in the status of its answer. */
   | { readonly kind: "answered"; readonly response: InvocationResponse }
