@@ -1,6 +1,6 @@
 /** Why the latest failed attempt of a call or event has failed. */
 export interface LastFailure {
-  /** As "CODE: message". */
+  /** The error in the form "CODE: message". */
   readonly why: string;
   /** Epoch milliseconds; 0 if unknown. */
   readonly atMs: number;

@@ -4,7 +4,7 @@ import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
 
 import { refuse } from "./errors.ts";
 
-/** How names are treated. */
+/** The settings for validating object ids and entry keys. */
 export interface NameSettings {
   readonly idLengthMax: number;
   readonly entryKeys: boolean;

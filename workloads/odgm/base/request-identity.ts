@@ -46,7 +46,7 @@ export function identityOf(call: DataCall, write: ObjectWrite): RequestIdentity 
  */
 export function invocationIdOf({ identity }: DataCall): string | undefined {
   if (identity === undefined) return undefined;
-  // No key has a space.
+  // The space keeps a session's ids apart from keys, which have none.
   if (identity.kind === "session") return `${identity.session} ${identity.sequence}`;
   if (isIdempotencyKey(identity.key)) return identity.key;
   throw refuse("INVALID_IDEMPOTENCY_KEY", "an idempotency key is 1 to 255 visible characters");

@@ -39,7 +39,7 @@ export const nodeTime: Time = { clock: memberClock, timers: nodeTimers };
 /** The time of the machine, for requests to a bucket, which checks it against its own. */
 export const systemTime: Time = { clock: systemClock, timers: nodeTimers };
 
-/** Both clocks now. */
+/** Reads the wall clock and the monotonic clock. */
 export function nowOf({ clock }: Pick<Time, "clock">): Now {
   return { wallMs: clock.nowMs(), monotonicMs: clock.monotonicMs() };
 }
