@@ -29,7 +29,7 @@ import type { Shard } from "../../shards/shard.ts";
 /** How long the partition may take until everything that was answered before can be read. */
 const READABLE_MS = 10_000;
 const PULL_LOOK_MS = 50;
-/** Bytes of one part, about; a larger value is a part of its own. */
+/** The approximate size of one part. A larger value is a part of its own. */
 const PART_BYTES = 256 * 1024;
 /** The shard's number before every key. */
 const NUMBER_BYTES = 4;
