@@ -110,7 +110,7 @@ function candidatesOf(backups: readonly BackupManifest[], wish: Wish): readonly 
     const relevant = [...histories.values()].filter((all) =>
       all.some((backup) => wish.collections.some((one) => matchesOf(backup, one).length > 0)),
     );
-    // Without any, the newest backup tells which classes there are.
+    // If no history matches, use the newest backup to report which classes exist.
     return relevant.length > 0 ? relevant.flat() : ([...histories.values()][0] ?? []);
   }
   const chosen = histories.get(wish.history);

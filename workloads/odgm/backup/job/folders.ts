@@ -30,7 +30,7 @@ export interface Folders {
   readonly unfinished: readonly string[];
 }
 
-/** The run, as far as its folders are concerned. */
+/** The parts of a run that managing its folders needs. */
 export interface FolderUser {
   readonly store: BackupStore;
   readonly owner: BackupOwner | undefined;

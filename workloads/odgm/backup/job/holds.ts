@@ -7,7 +7,7 @@ import { idOf, timeOfId } from "#workloads/core/grid/backup/index.ts";
 import type { BackupStore } from "./store.ts";
 import { textChunks } from "./store.ts";
 
-/** A restore, as far as holds are concerned. */
+/** The parts of a restore that its holds need. */
 export interface Holder {
   readonly store: BackupStore;
   readonly restore: number;

@@ -14,7 +14,7 @@ import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/index
 /** A client of one member. */
 export type BackupClient = GrpcClient<typeof Backup>;
 
-/** One short call. */
+/** The options of a short call. */
 export const CALL = { timeoutMs: 30_000 };
 /** How long a call is retried without any success. */
 const RETRY_FOR_MS = 120_000;

@@ -16,7 +16,7 @@ import { isCallFormatRecord } from "#workloads/core/grid/invocations/index.ts";
 
 import type { BackupStore } from "./store.ts";
 
-/** Fast: most of the time goes to the disk and the network. */
+/** A fast level, so that most of the time goes to the disk and the network. */
 const GZIP_LEVEL = 3;
 
 /** The manifest fields that result from writing a file. */

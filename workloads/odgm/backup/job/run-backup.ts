@@ -130,7 +130,7 @@ async function copyPartitions(
   return files.toSorted((a, b) => a.partition - b.partition);
 }
 
-/** Where objects are, as text. */
+/** The collection's placement of objects as text, for comparison. */
 function placesOf({ partitions, slots }: CollectionSpec): string {
   const spans = slots.map(({ first, last, partition }) => `${first}-${last}:${partition}`);
   return `${partitions.length} ${spans.join()}`;

@@ -19,7 +19,7 @@ export type S3Credentials = NonNullable<S3ClientConfig["credentials"]>;
 
 const ATTEMPTS_MAX = 5;
 const CONNECT_MS = 10_000;
-/** Without a byte from the server. */
+/** The timeout for a server that sends no bytes. */
 const SILENCE_MS = 120_000;
 
 /** Throws if the CA bundle cannot be used. */

@@ -2,7 +2,7 @@
 
 /** One target. Paths have `/` between their parts. */
 export interface BackupStore {
-  /** For people: where it is. */
+  /** The target's location, for messages. */
   readonly place: string;
   /** Names of the folders. */
   folders(): Promise<readonly string[]>;
