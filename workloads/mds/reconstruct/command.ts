@@ -12,7 +12,7 @@ export interface ReconstructFlags {
   readonly kubeconfig?: string;
   readonly write?: boolean;
   readonly without: readonly string[];
-  /** Each with all its stripes. Empty: all. */
+  /** The volumes to reconstruct, each with all its stripes. Empty means all volumes. */
   readonly volume: readonly string[];
 }
 

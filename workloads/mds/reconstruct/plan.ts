@@ -217,7 +217,7 @@ function stepOf(
 
 const STATES: readonly unknown[] = ["Current", "Syncing", "Out"] satisfies CopyState[];
 
-/** Undefined if no client has had the volume yet. */
+/** Parses a target's stored map; undefined if no client has opened the volume yet. */
 function storedOf(map: VolumeRecord["map"]): Stored | undefined {
   const { sizeBytes, policy, copies, volume } = map;
   if (typeof sizeBytes !== "number" || !Array.isArray(copies)) return undefined;
@@ -235,7 +235,7 @@ function storedOf(map: VolumeRecord["map"]): Stored | undefined {
   };
 }
 
-/** All its objects are equal: nothing was written. */
+/** The map of a volume that was never opened, and whose objects are therefore all equal. */
 function neverOpened(
   records: readonly { readonly target: string; readonly record: VolumeRecord }[],
 ): Stored {
