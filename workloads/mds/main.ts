@@ -13,7 +13,7 @@ import { startMds } from "./program.ts";
 import type { ReconstructFlags } from "./reconstruct/command.ts";
 import { reconstruct } from "./reconstruct/command.ts";
 
-/** Less than the pod's grace period of 30 s. */
+/** The shutdown times stay below the pod's grace period of 30 s. */
 const GRACE_MS = 10_000;
 const SHUTDOWN_MS = 25_000;
 const isInPod = process.env["KUBERNETES_SERVICE_HOST"] !== undefined;

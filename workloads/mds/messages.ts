@@ -54,7 +54,7 @@ export function copyMessages(
   });
 }
 
-/** The whole map. */
+/** Converts a whole map to its message. */
 export function mapMessage(
   volumeId: string,
   spec: RawstorMapSpec,

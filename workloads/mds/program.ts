@@ -36,7 +36,7 @@ export interface Endpoint {
 export interface MdsConfig {
   readonly listen: Endpoint;
   readonly healthListen: Endpoint;
-  /** Absent: the pod's ServiceAccount. */
+  /** The kubeconfig file. If absent, the pod's ServiceAccount is used. */
   readonly kubeconfig?: string;
   /** Folder with its certificates and the identity of its clients; absent: clear text. */
   readonly tlsFolder?: string;

@@ -39,7 +39,7 @@ import {
 /** The dependencies of the service. */
 export interface MdsParts {
   readonly maps: MapStore;
-  /** Absent: every caller is admitted. */
+  /** Checks callers. If absent, every caller is admitted. */
   readonly admit?: Admission;
   /** The key of a volume on its targets. */
   readonly keyOf: (volumeId: string) => Uint8Array;
