@@ -32,7 +32,7 @@ const SHUTTING_DOWN: CallFault = {
   message: "the gateway is shutting down",
 };
 
-/** Where a watcher is filed. */
+/** The keys under which the hub has registered a watcher. */
 interface Seat {
   readonly classKey: string;
   readonly objectKey: string;

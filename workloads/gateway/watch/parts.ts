@@ -33,7 +33,7 @@ export interface WatchClient {
   refuse(failure: Failure): void;
 }
 
-/** Why a stream has ended, as the label `reason` says it. */
+/** Why a stream has ended; the values of the metric label `reason`. */
 export type EndReason = "client" | "error" | "unread" | "shutdown";
 
 /** Receives the hub's events for the metrics. */

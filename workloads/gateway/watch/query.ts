@@ -83,7 +83,7 @@ export class Query implements Feed {
     this.#want(audience);
   }
 
-  /** The last watcher takes the runs and the timer with it. */
+  /** Removes a watcher. Removing the last one also ends the runs and the timer. */
   remove(watcher: Watcher, identity: string): void {
     const audience = this.#audiences.get(identity);
     audience?.watchers.delete(watcher);

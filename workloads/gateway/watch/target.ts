@@ -11,7 +11,7 @@ import type { ClassRoute, FunctionTarget } from "../routing/class-route.ts";
 export interface WatchTarget {
   readonly kind: "target";
   readonly route: ClassRoute;
-  /** Undefined for a stream of versions. */
+  /** The watched function; undefined for a stream of versions. */
   readonly fn: FunctionTarget | undefined;
 }
 

@@ -27,7 +27,7 @@ const OLD_MEMBER: CallFault = {
   message: "the class cannot be watched until its data pods are upgraded",
 };
 
-/** Where an object is. */
+/** The address of a watched object. */
 export type ObjectAddress = Pick<CallSubject, "cls" | "namespace" | "partition" | "object">;
 
 /** Supplies the watchers of one request. `identity` is equal for callers that look the same. */

@@ -214,7 +214,7 @@ export class Watcher {
     if (this.#end(reason)) this.#stream?.abort();
   }
 
-  /** False if it had already ended. */
+  /** Ends the watch. Returns false if it had already ended. */
   #end(reason: EndReason): boolean {
     if (this.#isEnded) return false;
     this.#isEnded = true;
