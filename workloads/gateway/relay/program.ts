@@ -14,7 +14,7 @@ import { RelayMetrics } from "./metrics.ts";
 import { TargetsFile } from "./targets.ts";
 
 const POLL_MS = 1_000;
-/** Each holds a buffer for its ClientHello: 16 MiB together. */
+/** Maximum connections that await their ClientHello. Their buffers total 16 MiB. */
 const GREETINGS_MAX = 1_024;
 const HELLO_MS = 5_000;
 
