@@ -25,7 +25,7 @@ export interface AuditedCall {
   readonly traceparent?: string | undefined;
 }
 
-/** Limited lines of one kind per window. */
+/** Maximum rate-limited lines of one kind per window. */
 export const LINES_MAX = 20;
 const WINDOW_MS = 1000;
 const NAME_LENGTH_MAX = 256;
@@ -74,7 +74,7 @@ export class Audit {
     this.#log.info("audit: call allowed", via === undefined ? fields : { ...fields, via });
   }
 
-  /** A call was refused. */
+  /** Logs a refused call. */
   refused(call: AuditedCall, { reason, message }: CallFault): void {
     this.#refusals.write(() => ({
       ...fieldsOf(call),

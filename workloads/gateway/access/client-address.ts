@@ -13,7 +13,7 @@ export class TrustedProxiesError extends PlatformError {
   override readonly code = "TRUSTED_PROXIES";
 }
 
-/** Most entries of X-Forwarded-For that are read. */
+/** Maximum number of X-Forwarded-For entries that are read. */
 export const HOPS_MAX = 16;
 /** How a socket that listens on IPv6 reports an IPv4 peer. */
 const MAPPED = /^::ffff:(?=\d+\.)/;

@@ -26,7 +26,7 @@ import { viewOf } from "./visibility.ts";
 /** The operation that a client requests on a class. */
 export interface Intent {
   readonly method: Method;
-  /** As the request names it; empty if it names none. */
+  /** The object id as the request gives it; empty if it names none. */
   readonly object: string;
   /** As the request names it; empty for raw state and for the default function. */
   readonly fn: string;
@@ -51,11 +51,11 @@ type Refusal = Extract<Admission, { kind: "refused" }>;
 /** The dependencies of the guard. */
 export interface GuardOptions {
   readonly log: Logger;
-  /** Without one, only API keys and classes are identified. */
+  /** Verifies tokens. Without it, only API keys and classes are identified. */
   readonly tokens?: TokenVerifier | undefined;
   /** Replaces the identification of callers. Only `oaas dev` sets it. */
   readonly authenticate?: typeof authenticate;
-  /** Without them, X-Forwarded-For is ignored. */
+  /** The trusted proxies. Without them, X-Forwarded-For is ignored. */
   readonly proxies?: TrustedProxies;
   /** Called for every refusal. */
   readonly onRefusal?: (policy: ClassPolicy, reason: Reason) => void;
@@ -63,7 +63,7 @@ export interface GuardOptions {
 
 const OPEN: Admission = { kind: "open" };
 
-/** Decides on the calls of one gateway. */
+/** Admits or refuses the calls of one gateway. */
 export class Guard {
   readonly audit: Audit;
   readonly #options: GuardOptions;

@@ -9,14 +9,14 @@ import type { ClassPolicy } from "./policy.ts";
 
 /** The fields of an outside call that the rule checked. Only they reach the member or function. */
 export interface OutsideCall {
-  /** Empty for an anonymous caller. */
+  /** The caller's id; empty for an anonymous caller. */
   readonly callerId: string;
   /** The client's IP address, for the audit log. */
   readonly address: string;
   /** A class of another package or namespace calls. */
   readonly isClass: boolean;
   readonly rule: RuleName;
-  /** In its stored form; empty if the call has no object. */
+  /** The object id in its stored form; empty if the call has no object. */
   readonly object: string;
   /** The function name, with the default filled in; empty for access to raw state. */
   readonly fn: string;

@@ -44,9 +44,9 @@ export interface Rate {
 
 /** A class as the guard sees it. Nothing in it depends on where the class runs. */
 export interface ClassPolicy {
-  /** As requests name it. */
+  /** The class name as requests give it. */
   readonly cls: string;
-  /** Empty where the table does not say it. */
+  /** The class's namespace; empty if the routing table has none. */
   readonly namespace: string;
   readonly objectIds: ObjectIds;
   /** Name of the function that answers calls which name none; empty if there is none. */
