@@ -36,7 +36,7 @@ export interface AdoptionParts {
   readonly keeper: KeeperClient;
   readonly open: OpenVolume;
   readonly settings: AttachmentOptions;
-  /** The driver is ending. */
+  /** Whether the driver is shutting down. */
   readonly isStopped: () => boolean;
 }
 

@@ -16,7 +16,7 @@ const SWEEP_MS = 60_000;
 /** A volume of this node, as far as the map knows it. */
 export type Recorded = Pick<Held, "context" | "attachmentNumber">;
 
-/** No method rejects. */
+/** Updates the maps at mds for this node. No method rejects. */
 export class MapRecords {
   readonly #attachments: Attachments;
   readonly #log: Logger;
@@ -29,7 +29,7 @@ export class MapRecords {
     this.#log = log;
   }
 
-  /** The node has no device of the volume any more. */
+  /** Releases the attachment, once the node no longer has a device for the volume. */
   async release({ context, attachmentNumber }: Recorded): Promise<void> {
     const { [VOLUME_ID_KEY]: id } = context;
     if (id === undefined) return;

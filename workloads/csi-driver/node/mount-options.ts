@@ -29,7 +29,7 @@ const FLAGS: readonly (readonly [set: string, clear: string | undefined, flag: n
   ["lazytime", "nolazytime", 1 << 25],
 ];
 
-/** The kernel refuses these. */
+/** Options that are dropped, because the kernel would refuse them. */
 const IGNORED = /^(|defaults|(no)?auto|nofail|_netdev|no(users?|owner|group)|comment=.*|[xX]-.*)$/;
 
 /** The options as the system call takes them. Of two opposite options the later one counts. */

@@ -66,7 +66,7 @@ export function parseMounts(text: string): readonly MountPoint[] {
   });
 }
 
-/** Blanks and the like are written in octal. */
+/** Decodes the octal escapes with which the kernel writes blanks and similar characters. */
 function unescape(text: string): string {
   return text.replace(/\\([0-7]{3})/g, (_, octal: string) =>
     String.fromCharCode(Number.parseInt(octal, 8)),

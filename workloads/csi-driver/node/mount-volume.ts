@@ -26,7 +26,7 @@ export async function mountVolume(
   const { path } = attachment;
   const mounted = await mountAt(target);
   if (mounted?.source === path) return;
-  // Left by a block device that has ended.
+  // Remove a mount that was left by a block device that has ended.
   if (mounted !== undefined) await unmount(target, { detach: true });
   // XFS refuses a UUID that is mounted, and an old pod may still have this volume's failed mount.
   const options = mountOptions(type === "xfs" ? [...flags, "nouuid"] : flags);

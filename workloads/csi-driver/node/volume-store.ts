@@ -20,13 +20,13 @@ export interface DeadMount {
 /** A volume from its attach to its unstage. */
 export interface StoredVolume {
   readonly held: Held;
-  /** Absent: an older driver staged it. */
+  /** The staging path; absent if an older driver staged the volume. */
   readonly stagingPath?: string | undefined;
   /** Why the device of `held` must not be used again. */
   readonly failure?: string | undefined;
   /** The device of `held` has ended, so its path may belong to another volume. */
   readonly hasEnded?: boolean;
-  /** Some may have been unmounted since. */
+  /** The pods' mounts of ended devices. Some may have been unmounted since. */
   readonly deadMounts: readonly DeadMount[];
 }
 

@@ -42,7 +42,7 @@ import { writeBackUnused } from "./write-back.ts";
 export interface NodeVolumesOptions {
   readonly keeper: KeeperClient;
   readonly open: OpenVolume;
-  /** Absent: there is no mds. */
+  /** The attachments at mds; absent if there is no mds. */
   readonly attachments?: Attachments | undefined;
   readonly log: Logger;
   /** The file in which the next driver finds the state that the keeper does not hold, if any. */
@@ -344,7 +344,7 @@ export class NodeVolumes {
     return all.filter((one) => this.#isServed(one));
   }
 
-  /** False from the moment at which its detach begins. */
+  /** Whether the volume is still served. False as soon as its detach begins. */
   #isServed(served: Served): boolean {
     const { volumeId } = served.held;
     return this.#volumes.get(volumeId) === served && !this.#ending.has(volumeId);
