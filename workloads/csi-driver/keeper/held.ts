@@ -31,9 +31,9 @@ export interface Held {
   readonly failure?: string | undefined;
 }
 
-/** The only resource. */
+/** The path of the keeper's only HTTP resource. */
 export const HELD_PATH = "/held";
-/** Far more than a context may have. */
+/** Maximum size of a request body, far above that of any volume context. */
 export const HELD_BYTES_MAX = 64 * 1024;
 
 /** The value in `text`; throws if it is none. */
