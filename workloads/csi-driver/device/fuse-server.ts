@@ -31,7 +31,7 @@ const memoryOfProcess = new RequestMemory();
 
 /** The dependencies of a FUSE server. */
 export interface FuseServerOptions {
-  /** From openFuse; stays the caller's. */
+  /** The descriptor from openFuse, which the caller still owns. */
   readonly fuse: number;
   readonly device: BlockDevice;
   readonly readiness: Readiness;
