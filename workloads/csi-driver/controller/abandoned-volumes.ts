@@ -34,7 +34,7 @@ export interface VolumeSweep {
   /** Listed before `claims`, so that a claim that is missing has been deleted. */
   readonly volumes: readonly ProvisionedVolume[];
   readonly claims: readonly Claim[];
-  /** As the previous sweep saw them; empty if that has failed. */
+  /** The unbound volumes that the previous sweep saw; empty if it failed. */
   readonly unbound: readonly UnboundVolume[];
 }
 
@@ -64,7 +64,7 @@ export async function observeUnbound(
   return found.filter(({ volume }) => after.has(volume.metadata.name));
 }
 
-/** One sweep. Rejects with GrpcFailure. */
+/** Removes abandoned volumes in one sweep. Rejects with GrpcFailure. */
 export async function removeAbandonedVolumes(
   kube: KubeClient,
   { volumes, claims, unbound }: VolumeSweep,

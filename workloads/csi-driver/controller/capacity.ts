@@ -20,9 +20,9 @@ const DOMAIN: FailureDomain = "Host";
 
 /** The room for the volumes of one StorageClass. */
 export interface VolumeRoom {
-  /** For all of them together. */
+  /** The room for all new volumes together. */
   readonly totalBytes: number;
-  /** For the largest one. */
+  /** The size of the largest single volume that fits. */
   readonly largestBytes: number;
 }
 
@@ -40,7 +40,7 @@ export function roomFor(policy: ClassPolicy, targets: readonly OstTarget[]): Vol
   return { totalBytes: largestBytes === 0 ? 0 : Math.floor(sum / copies), largestBytes };
 }
 
-/** Undefined for a class of whole volumes. */
+/** The stripe policy of a class; undefined if its volumes are not striped. */
 function stripePolicyOf(policy: ClassPolicy): StripePolicy | undefined {
   const { copies = COPIES, failureDomain = DOMAIN, chunkSize = "Whole", targets = 0 } = policy;
   const chunkBytes = chunkSizeBytes(chunkSize);

@@ -5,7 +5,7 @@ import { STRIPES_MAX } from "#api/workload/rawstor/volume/volume-stripes.ts";
 
 import { invalid } from "../refusals.ts";
 
-/** How the volumes of a class are cut up. */
+/** How the volumes of a class are divided into chunks and stripes. */
 export interface ClassLayout {
   readonly chunkSize?: ChunkSize;
   /** The number of stripes; 0 lets the operator choose. */

@@ -14,7 +14,7 @@ export function bytesOf(quantity: string): number {
   return Number(((parseQuantity(quantity)?.nano ?? 0n) + NANO - 1n) / NANO);
 }
 
-/** For people, such as `1.5Gi`, rounded down. */
+/** Formats a size for messages, such as `1.5Gi`, rounded down. */
 export function sizeText(bytes: number): string {
   const units = ["", "Ki", "Mi", "Gi", "Ti", "Pi"];
   const at = units.findLastIndex((_, power) => bytes >= 1024 ** power);

@@ -33,7 +33,7 @@ const POLL_MS = 500;
 const ALLOCATED_MS = 60_000;
 /** Volumes that no pod uses are left alone for up to a minute before mds grows them. */
 const GROWN_MS = 100_000;
-/** For a discarded RawstorVolume to disappear. */
+/** How long to wait for a discarded RawstorVolume to disappear. */
 const GONE_MS = 30_000;
 
 /** The state that the calls of one process share. */

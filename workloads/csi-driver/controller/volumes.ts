@@ -18,7 +18,7 @@ export interface WantedVolume {
   readonly sizeBytes: number;
   readonly limitBytes?: number | undefined;
   readonly parameters: Readonly<Record<string, string>>;
-  /** Absent: it starts blank. */
+  /** The source to copy. If absent, the volume starts blank. */
   readonly source?: ContentSource | undefined;
   /** The file system with which a copy of `source` is mounted; absent for a raw block volume. */
   readonly fileSystem?: string | undefined;
@@ -37,7 +37,7 @@ export interface KnownSnapshot {
   /** The size of the volume when the snapshot was taken. */
   readonly sizeBytes: number;
   readonly createdAt: Date;
-  /** False if its data has been lost. */
+  /** False if the snapshot's data has been lost. */
   readonly isReady: boolean;
 }
 
@@ -59,7 +59,7 @@ export interface Snapshots {
   create(wanted: WantedSnapshot): Promise<KnownSnapshot>;
   /** Records the deletion; the space returns later. Gone already is fine. */
   remove(snapshotId: string): Promise<void>;
-  /** In the order of their ids. */
+  /** Lists the snapshots in the order of their ids. */
   list(filter: SnapshotFilter): Promise<readonly KnownSnapshot[]>;
 }
 
@@ -67,7 +67,7 @@ export interface Snapshots {
 export interface Volumes {
   /** Whether some of them can. */
   readonly canGrow: boolean;
-  /** Absent if none of them can have snapshots or be cloned. */
+  /** The snapshot operations; absent if the volumes support neither snapshots nor clones. */
   readonly snapshots?: Snapshots | undefined;
   /** Makes the volume, or finds it; ready for use when it returns. */
   create(wanted: WantedVolume): Promise<KnownVolume>;
