@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 type Handler = (request: never, context: never) => Promise<unknown>;
 
-/** Knows when all calls of the tracked handlers have ended. */
+/** Tracks the calls of handlers, so that a shutdown can wait until all have ended. */
 export class CallTracker {
   readonly #running = new Set<Promise<unknown>>();
 

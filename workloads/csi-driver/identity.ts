@@ -15,7 +15,7 @@ import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
 
 /** The version that the driver reports. The image's tag identifies the build. */
 
-/** The handlers. `isReady`: calls can be served. */
+/** The handlers of the Identity service. `isReady` returns whether calls can be served. */
 export function identityService(isReady: () => boolean): ServiceHandlers<typeof Identity> {
   return {
     getPluginInfo: () =>

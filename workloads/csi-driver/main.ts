@@ -21,7 +21,7 @@ import { startKeeper } from "./keeper/keeper.ts";
 import type { CsiOptions } from "./options.ts";
 import { parseCommandLine } from "./options.ts";
 
-/** Kubernetes waits for 30 s. */
+/** The time limit of the shutdown, below the 30 s that Kubernetes waits. */
 const END_MS = 25_000;
 /** A mount holds a thread for as long as its volume waits, which must not hold up other mounts. */
 const POOL_THREADS = 64;

@@ -20,7 +20,7 @@ export function notNow(message: string): GrpcFailure {
   return new GrpcFailure(status.FAILED_PRECONDITION, "NOT_NOW", message);
 }
 
-/** The storage does not answer now; the call may be repeated. */
+/** The failure for storage that does not answer now. The call may be retried. */
 export function unavailable(message: string): GrpcFailure {
   return new GrpcFailure(status.UNAVAILABLE, "UNAVAILABLE", message);
 }
@@ -67,7 +67,7 @@ export function usageOf(capability: VolumeCapability | undefined): Usage | strin
   return { kind: "mount", isExclusive, type, flags };
 }
 
-/** As {@link usageOf}; throws INVALID_ARGUMENT if it cannot be. */
+/** Like {@link usageOf}, but throws INVALID_ARGUMENT for an unsupported capability. */
 export function requiredUsage(capability: VolumeCapability | undefined): Usage {
   const usage = usageOf(required(capability, "volume_capability"));
   if (typeof usage === "string") throw invalid(`volume_capability: ${usage}`);
