@@ -27,7 +27,7 @@ export interface DeleteDocument {
 /** A part as CompleteMultipartUpload lists it. */
 export interface ListedPart {
   readonly number: number;
-  /** Without quotes. */
+  /** The part's ETag, without quotes. */
   readonly etag: string;
   readonly checksums: readonly StatedChecksum[];
 }
