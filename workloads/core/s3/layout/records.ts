@@ -61,7 +61,7 @@ export interface SegmentEntry {
   readonly gateway: string;
   readonly sizeBytes: number;
   readonly createdMs: number;
-  /** Absent if the segment was never open. */
+  /** The id of the segment's volume; absent if the segment was never open. */
   readonly id?: string | undefined;
   readonly sealedMs?: number | undefined;
   /** When the first complete scan ended that began after sealing and found no reference. */
@@ -79,7 +79,7 @@ export interface GatewayEntry {
   readonly segments: readonly string[];
   /** Set if the gateway last found no room for a segment, which asks the sweeper for a scan. */
   readonly short: boolean;
-  /** Why it can take no upload; absent if it can. */
+  /** Why the gateway can take no upload; absent if it can. */
   readonly writeProblem?: string | undefined;
 }
 
