@@ -155,7 +155,7 @@ export function encodeVolumeResponse(response: VolumeResponse): Uint8Array {
   return head;
 }
 
-/** Why bytes are not this protocol. */
+/** The reason why a decoder has rejected its input. */
 export type VolumeReject = "bad-magic" | "unknown-command" | "frame-too-large";
 
 /** The frames that a chunk of bytes has completed. After a reject the decoder yields no more. */
@@ -171,7 +171,7 @@ const takeNew: Take = (lengthBytes) => new Uint8Array(lengthBytes);
 
 interface Shape<Frame extends { readonly payload: Uint8Array }> {
   readonly headBytes: number;
-  /** Where the payload's length stands. */
+  /** The offset of the payload's length in the header. */
   readonly lengthAt: number;
   readonly parse: (head: DataView, command: VolumeCommand, payload: Uint8Array) => Frame;
 }

@@ -102,7 +102,7 @@ export interface VolumeTarget {
   readonly layers?: TargetLayers | undefined;
   /** Durable on the target, and older epochs fenced, when it resolves. */
   install(epoch: number, map: VolumeMapDocument): Promise<void>;
-  /** Undefined if the target knows nothing of the volume. */
+  /** The target's record of the volume; undefined if it has none. */
   record(): Promise<VolumeRecord | undefined>;
   space(): Promise<TargetSpace>;
   /** Makes an object of zeros, durably; harmless to repeat by the same client. */
@@ -111,7 +111,7 @@ export interface VolumeTarget {
   resize(id: ObjectId, sizeBytes: number): Promise<void>;
   /** Removes an object and its layers, durably. */
   release(id: ObjectId): Promise<"released" | "missing">;
-  /** Undefined if there is no such object. */
+  /** Opens an object; undefined if it does not exist. */
   open(id: ObjectId): Promise<TargetObject | undefined>;
   close(): void;
 }
@@ -186,6 +186,6 @@ export interface TargetObject {
   startFill(): Promise<FillToken>;
   /** Writes only the ranges not written since `startFill`. Rejects with RAWSTOR_FILL_ENDED. */
   fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void>;
-  /** The copy is current: writes are not counted any more. */
+  /** Ends the fill once the copy is current, so that writes are no longer tracked. */
   endFill(token: FillToken): Promise<void>;
 }
