@@ -24,7 +24,7 @@ export type ClientInput =
       readonly kind: "call";
       readonly token: CallToken;
       readonly call: OstCall;
-      /** Monotonic milliseconds. */
+      /** The call's deadline in monotonic milliseconds. */
       readonly deadlineAtMs: number;
     }
   | { readonly kind: "response"; readonly response: OstResponse }

@@ -5,15 +5,15 @@ import type { Brand } from "#api/base/index.ts";
 
 /** First four bytes of every frame, little-endian `72 74 73 72`. The only endianness check. */
 export const MAGIC = 0x72737472;
-/** Magic, command and cid, in front of every frame. */
+/** The size of every frame's header: magic, command and cid. */
 export const HEAD_BYTES = 8;
 /** A request that is not READ, WRITE or DISCARD. */
 export const BASIC_REQUEST_BYTES = 40;
-/** READ, WRITE (without its payload) and DISCARD. */
+/** The size of a READ, WRITE (without its payload) or DISCARD request. */
 export const IO_REQUEST_BYTES = 29;
-/** A response without its payload. */
+/** The size of a response without its payload. */
 export const RESPONSE_BYTES = 20;
-/** An id on the wire. */
+/** The size of an id on the wire. */
 export const ID_BYTES = 16;
 
 /** The largest payload of one READ or WRITE, 64 MiB, as upstream. */
