@@ -2,9 +2,9 @@
 // replies as values. Integers are in the byte order of the host; Linux on x86-64 and arm64 is
 // little-endian. Source: include/uapi/linux/fuse.h of Linux, protocol 7.31 to 7.45.
 
-/** In front of every request. */
+/** The size of the header of every request. */
 export const REQUEST_HEAD_BYTES = 40;
-/** In front of every reply. */
+/** The size of the header of every reply. */
 export const REPLY_HEAD_BYTES = 16;
 /** The largest READ and WRITE. */
 export const TRANSFER_BYTES_MAX = 1 << 20;
@@ -55,9 +55,9 @@ export type FuseRequest = { readonly unique: bigint } & (
   | { readonly kind: "write"; readonly offset: number; readonly data: Uint8Array }
   /** The range is to read as zeros. */
   | { readonly kind: "zero"; readonly offset: number; readonly lengthBytes: number }
-  /** To be answered with success, and nothing else. */
+  /** A request that only needs an empty reply of success. */
   | { readonly kind: "release" }
-  /** Never answered. */
+  /** A request that has no reply. */
   | { readonly kind: "silent" }
   | { readonly kind: "refused"; readonly errno: number }
 );

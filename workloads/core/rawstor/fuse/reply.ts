@@ -6,7 +6,7 @@ import { fuseErrno, REPLY_HEAD_BYTES, TRANSFER_BYTES_MAX } from "./protocol.ts";
 const PROTOCOL_MAJOR = 7;
 /** The newest minor version whose layouts are the ones here. */
 const PROTOCOL_MINOR = 41;
-/** The oldest: Linux 5.4. */
+/** The oldest supported minor version, that of Linux 5.4. */
 const PROTOCOL_MINOR_MIN = 31;
 
 const ASYNC_READ = 1n << 0n;
@@ -132,7 +132,7 @@ function encodeInit(init: Extract<FuseRequest, { readonly kind: "init" }>): Uint
   });
 }
 
-/** Valid for no time, so that every stat asks again. */
+/** Encodes attributes that expire at once, so that every stat asks again. */
 function encodeAttributes(unique: bigint, { sizeBytes }: ServedFile): Uint8Array {
   return encodeBody(unique, 104, (view, at) => {
     view.setBigUint64(at + 16, ROOT_NODE, true);
