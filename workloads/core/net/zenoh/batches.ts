@@ -27,7 +27,7 @@ export class BatchCutter {
   }
 }
 
-/** The batch as it goes into the stream. */
+/** Prefixes a batch with its length, as it is sent on a stream. */
 export function withLength(batch: Uint8Array): Uint8Array {
   const length = batch.byteLength;
   const bytes = new Uint8Array(LENGTH_BYTES + Math.min(length, BATCH_BYTES_MAX));

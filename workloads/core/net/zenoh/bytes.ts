@@ -7,7 +7,7 @@ import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
 const INTEGER_BYTES_MAX = 9;
 const NONE = new Uint8Array(0);
 
-/** Grows as it is written to. */
+/** A growing buffer for Zenoh's encoding. */
 export class Writer {
   #buffer = new Uint8Array(128);
   #length = 0;
@@ -29,20 +29,20 @@ export class Writer {
     this.byte(rest);
   }
 
-  /** Bytes as they are. */
+  /** Writes bytes without a length. */
   raw(value: Uint8Array): void {
     this.#reserve(value.byteLength);
     this.#buffer.set(value, this.#length);
     this.#length += value.byteLength;
   }
 
-  /** Bytes with their length before them. */
+  /** Writes length-prefixed bytes. */
   bytes(value: Uint8Array): void {
     this.integer(value.byteLength);
     this.raw(value);
   }
 
-  /** UTF-8 with its length before it. */
+  /** Writes a length-prefixed UTF-8 text. */
   text(value: string): void {
     this.bytes(utf8Encode(value));
   }
@@ -76,7 +76,7 @@ export class Reader {
     return this.failed ? 0 : this.#buffer.byteLength - this.#offset;
   }
 
-  /** The next byte, which stays; undefined at the end. */
+  /** Peeks at the next byte; undefined at the end. */
   get next(): number | undefined {
     return this.failed ? undefined : this.#buffer[this.#offset];
   }

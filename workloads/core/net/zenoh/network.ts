@@ -11,7 +11,7 @@ import { HAS_EXTENSIONS, Reader, readExtensions, Writer, writeExtensions } from 
 export interface WireKey {
   readonly scope: number;
   readonly suffix: string;
-  /** The number was declared by the sender; else by the receiver. */
+  /** True if the sender declared the scope's id, and false if the receiver did. */
   readonly isSenders: boolean;
 }
 
@@ -244,7 +244,7 @@ function readData(reader: Reader, header: number): Uint8Array {
   return reader.bytes();
 }
 
-/** A number, of which the lowest bit says that a text follows. */
+/** Skips an encoding: a number whose lowest bit says that a text follows. */
 function skipEncoding(reader: Reader): void {
   if (reader.integer(U32_MAX) % 2 === 1) reader.bytes();
 }

@@ -16,9 +16,9 @@ export interface SessionSettings {
   readonly node: Uint8Array;
   /** A peer that is silent for this long counts as gone; announced to the router. */
   readonly leaseMs: number;
-  /** Time until the router has answered the handshake. */
+  /** The time within which the router must answer the handshake. */
   readonly openingMs: number;
-  /** Larger messages are passed over. */
+  /** Maximum size of a message. Larger ones are skipped. */
   readonly messageBytesMax: number;
 }
 
@@ -57,7 +57,7 @@ export type SessionInput =
   | { readonly kind: "received"; readonly bytes: Uint8Array }
   /** Sends a message. Allowed only after the {@link SessionEffect} `open`. */
   | { readonly kind: "send"; readonly message: ClientMessage }
-  /** To be given a few times in every lease. */
+  /** A timer tick. The caller must send several during each lease. */
   | { readonly kind: "tick" }
   | { readonly kind: "close" };
 
@@ -66,7 +66,7 @@ export type SessionEffect =
   | { readonly kind: "write"; readonly bytes: Uint8Array }
   | { readonly kind: "open" }
   | { readonly kind: "event"; readonly event: ClientEvent }
-  /** A message was too large, or made no sense by itself. */
+  /** A message was skipped, because it was too large or invalid. */
   | { readonly kind: "passed-over"; readonly why: string }
   | { readonly kind: "end"; readonly why: string };
 
@@ -83,14 +83,14 @@ export interface SessionState {
   batchBytesMax: number;
   marksFragments: boolean;
   assemblies: { readonly reliable: Assembly; readonly bestEffort: Assembly };
-  /** The router's. */
+  /** The lease that the router has announced. */
   leaseMs: number;
   readonly startedAtMs: number;
   sentAtMs: number;
   heardAtMs: number;
 }
 
-/** Signs of life in every lease, so that some may come late. */
+/** Keep-alives per lease. There are several, so that some may arrive late. */
 const SIGNS_PER_LEASE = 4;
 const SEQUENCE_BITS = 32;
 const INVALID = 2;

@@ -9,7 +9,7 @@ import { HAS_EXTENSIONS, Reader, readExtensions, Writer, writeExtensions } from 
 import type { ReadMessage } from "./network.ts";
 import { readMessage } from "./network.ts";
 
-/** Most bytes of a batch, without its length. */
+/** Maximum bytes of a batch, without its length prefix. */
 export const BATCH_BYTES_MAX = 0xffff;
 
 /** Version of the protocol, that of every Zenoh 1.x. */
@@ -29,9 +29,9 @@ export type TransportMessage =
       readonly cookie: Uint8Array | undefined;
       readonly version: number;
       readonly role: NodeRole;
-      /** 1 to 16 bytes. */
+      /** The sender's node id, 1 to 16 bytes. */
       readonly node: Uint8Array;
-      /** Bits of the numbers of frames. */
+      /** The width of the frames' sequence numbers in bits. */
       readonly sequenceBits: number;
       readonly batchBytesMax: number;
       /** The first fragment of a message is marked, and so is the last of one that is given up. */
@@ -51,7 +51,7 @@ export type TransportMessage =
       readonly kind: "frame";
       readonly isReliable: boolean;
       readonly sequence: number;
-      /** One message or more, one after the other. */
+      /** One or more network messages, concatenated. */
       readonly payload: Uint8Array;
     }
   | {
