@@ -12,7 +12,7 @@ export interface CallQuery {
   readonly kinds: string[];
   readonly fnId: string;
   readonly limit: number;
-  /** The data pods check it. */
+  /** An opaque position, which the data pods validate. */
   readonly cursor: string;
 }
 

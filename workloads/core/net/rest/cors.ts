@@ -5,11 +5,11 @@ import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
 import type { HeaderSource } from "./headers.ts";
 import type { RestScope } from "./routes.ts";
 
-/** Pages that may call from outside. */
+/** The web pages of other origins that may call. */
 export interface CorsPolicy {
   /** `https://host[:port]`, or "*" alone. */
   readonly origins: readonly string[];
-  /** Cookies and the like go with their calls; never with "*". */
+  /** Whether their calls may carry credentials such as cookies. Never true with "*". */
   readonly credentials: boolean;
 }
 
@@ -19,7 +19,7 @@ type Headers = Readonly<Record<string, string>>;
 const MAX_AGE_SECONDS = 7200;
 const METHODS = "GET, HEAD, POST, PUT, DELETE";
 const READ_METHODS: readonly string[] = ["GET", "HEAD", "OPTIONS"];
-/** Names in a list, as a browser sends them. */
+/** A list of header names as a browser sends it. */
 const NAMES = /^[!#$%&'*+\-.^_`|~0-9A-Za-z, ]{1,8192}$/;
 
 const NOTHING: Headers = {};

@@ -11,7 +11,7 @@ export type HeaderSource = Readonly<Record<string, string | readonly string[] | 
 export const OPTION_PREFIX = "x-oprc-opt-";
 /** Prefix of response headers made of the function's headers. */
 export const RESULT_PREFIX = "x-oprc-h-";
-/** Longest that the caller wants to wait, in milliseconds. */
+/** The caller's timeout in milliseconds. */
 export const TIMEOUT_HEADER = "x-oprc-timeout-ms";
 /** Id of the invocation: on the response, and on the call that a function gets. */
 export const INVOCATION_HEADER = "x-oprc-invocation-id";

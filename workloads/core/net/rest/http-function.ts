@@ -20,7 +20,7 @@ const CLASS_HEADER = "x-oprc-class";
 const OBJECT_HEADER = "x-oprc-object";
 const PARTITION_HEADER = "x-oprc-partition";
 
-/** Options that HTTP has a header of its own for. */
+/** Options that map to standard HTTP headers. */
 const OWN_HEADERS: ReadonlySet<string> = new Set([
   "accept",
   "content-type",
@@ -83,7 +83,7 @@ export interface HttpFunctionResponse {
   readonly body: Uint8Array;
 }
 
-/** The encoded oprc.InvocationResponse for it. */
+/** Converts a function's HTTP response to an encoded oprc.InvocationResponse. */
 export function httpFunctionAnswer({ status, headers, body }: HttpFunctionResponse): Uint8Array {
   const own: Record<string, string> = {};
   for (const [name, value] of Object.entries(headers)) {

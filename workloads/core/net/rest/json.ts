@@ -121,7 +121,7 @@ export function fieldsOf(value: unknown, path: string): Fields {
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
     return reject(path, "must be an object");
   }
-  // The check above is the proof.
+  // The check above makes the cast safe.
   return value as Fields;
 }
 
@@ -265,7 +265,7 @@ export function readMeta(value: unknown): ObjMeta {
   });
 }
 
-/** One value. */
+/** Decodes one value from its JSON text. */
 export function decodeValData(text: string, base64: Base64): JsonDecoded<ValData> {
   return decoded(text, (value) => readValData(value, "value", base64));
 }

@@ -1,4 +1,4 @@
-// Where a request of an object goes.
+// The address of the object that a request is for.
 import type { EntityTag } from "./query.ts";
 
 /** An object, and the content that a write expects of it; undefined = any. */

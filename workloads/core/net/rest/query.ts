@@ -31,7 +31,7 @@ export function encodeCursor(cursor: Uint8Array): string {
   return base64Encode(cursor, "url");
 }
 
-/** The inverse; undefined if the text is not base64url. */
+/** Decodes a cursor; undefined if the text is not base64url. */
 export function decodeCursor(text: string): Uint8Array | undefined {
   if (!/^[A-Za-z0-9_-]*$/.test(text) || text.length % 4 === 1) return undefined;
   return base64Decode(text);

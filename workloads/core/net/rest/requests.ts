@@ -34,7 +34,7 @@ export function encodeJsonSetRequest(
   base64: Base64,
 ): JsonDecoded<Uint8Array> {
   return decoded(text, (value) => {
-    // Values are shorter than their base64.
+    // The text's length is enough room, since values are shorter than their base64.
     const request = beginSet(place, text.length);
     request.message(OBJECT, (object) => writeJsonObject(object, value, base64));
     return withTag(request.text(OBJECT_ID, place.object), place.tag).finish();
@@ -48,7 +48,7 @@ function beginSet({ cls, object, partition }: ObjectPlace, objectBytes: number):
 
 function withTag(request: WireWriter, tag: EntityTag | undefined): WireWriter {
   if (tag === undefined) return request;
-  // Above 2^53 it is not exact, and still none that an object has.
+  // A version above 2^53 is rounded, but still matches no object.
   request.varint(1000, Number(tag.version));
   return tag.digest === undefined ? request : request.bytes(1001, tag.digest);
 }

@@ -49,7 +49,7 @@ export type RestRoute = { readonly template: string; readonly verb: RestVerb } &
   | {
       readonly kind: "invoke-class";
       readonly scope: RestScope;
-      /** Empty: the class says which. */
+      /** The function's name; empty for the class's default function. */
       readonly fn: string;
       /** Given in the path: the caller does not wait, and will ask for the result by it. */
       readonly id?: string;
@@ -64,7 +64,7 @@ export type RestRoute = { readonly template: string; readonly verb: RestVerb } &
   | {
       readonly kind: "result";
       readonly scope: RestScope;
-      /** Empty: of a function of the class. */
+      /** The object id; empty for a function of the class. */
       readonly object: string;
       readonly fn: string;
       readonly id: string;
@@ -78,13 +78,13 @@ export type RestRoute = { readonly template: string; readonly verb: RestVerb } &
   | {
       readonly kind: "calls";
       readonly scope: RestScope;
-      /** Empty: the calls of the class and of all its objects. */
+      /** The object id; empty for the calls of the class and of all its objects. */
       readonly object: string;
     }
   | {
       readonly kind: "call" | "cancel-call" | "retry-call";
       readonly scope: RestScope;
-      /** Empty: a call without an object. */
+      /** The object id; empty for a call without an object. */
       readonly object: string;
       /** The id that a listing gives. */
       readonly call: string;
@@ -112,7 +112,7 @@ export type RouteMatch =
   | { readonly kind: "route"; readonly route: RestRoute }
   | { readonly kind: "fault"; readonly fault: RestFault; readonly template: string };
 
-/** Template of a path that is none of ours. */
+/** The template that stands for all unknown paths. */
 export const UNKNOWN_TEMPLATE = "unknown";
 
 const ALLOWED = {
@@ -186,7 +186,7 @@ interface ClassPath {
   readonly scope: RestScope;
   /** Template up to the class and partition. */
   readonly base: string;
-  /** Segments after it. */
+  /** The path segments after the class and partition. */
   readonly rest: readonly string[];
 }
 

@@ -5,11 +5,11 @@ import type { Parsed } from "./query.ts";
 /** The caller's description of the file that it will upload. */
 export interface UploadWish {
   readonly size: bigint;
-  /** Empty if the caller names none. */
+  /** The content type; empty if the caller names none. */
   readonly contentType: string;
 }
 
-/** A valid body is far shorter. */
+/** Maximum size of the request's body. A valid one is far shorter. */
 const BODY_MAX = 4096;
 const FORM = 'the body must be JSON such as {"size": 1234, "content_type": "image/png"}';
 
@@ -31,7 +31,7 @@ function refused(message: string): Parsed<never> {
   return { kind: "fault", fault: restFault(400, "INVALID_REQUEST", message) };
 }
 
-/** JSON has no undefined: it says that the text is none. */
+/** Parses JSON. Returns undefined, which JSON cannot express, for an invalid text. */
 function parsed(text: string): unknown {
   try {
     return JSON.parse(text) as unknown;
