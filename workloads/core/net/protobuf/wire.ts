@@ -31,7 +31,7 @@ export class WireReader {
   varint = 0;
   readonly #bytes: Uint8Array;
   readonly #end: number;
-  /** Where the next field begins, and the value of this one. */
+  /** The offsets of the next field and of the current field's value. */
   #at: number;
   #valueAt = 0;
   #isSized = false;
@@ -91,7 +91,7 @@ export class WireReader {
     return BigInt.asUintN(64, value).toString();
   }
 
-  /** The value, a view; empty unless the field is a sized one. */
+  /** A view of the field's value; empty unless the field is length-delimited. */
   bytes(): Uint8Array {
     return this.#valueAt === this.#at ? EMPTY : this.#bytes.subarray(this.#valueAt, this.#at);
   }
@@ -109,7 +109,7 @@ export class WireReader {
     return new WireReader(this.#bytes, this.#valueAt, this.#at, this);
   }
 
-  /** As {@link bytes}, of a value that is to be a message. */
+  /** Like {@link bytes}, for a value that must be a well-formed message. */
   messageBytes(): Uint8Array {
     const fields = this.message();
     while (fields.next());
@@ -175,7 +175,7 @@ export class WireWriter {
     this.#bytes = shortLivedBytes(sizeHint);
   }
 
-  /** A varint field, also if it is zero. `value` is below 2^53. */
+  /** Writes a varint field, even if it is zero. `value` must be below 2^53. */
   varint(number: number, value: number): this {
     this.#reserve(20);
     this.#push(number * 8);
@@ -183,7 +183,7 @@ export class WireWriter {
     return this;
   }
 
-  /** A length-delimited field, also if it is empty. */
+  /** Writes a length-delimited field, even if it is empty. */
   bytes(number: number, value: Uint8Array): this {
     this.#reserve(10);
     this.#push(number * 8 + 2);
@@ -209,7 +209,7 @@ export class WireWriter {
     return this;
   }
 
-  /** Bytes that are fields already. */
+  /** Appends fields that are already encoded. */
   raw(value: Uint8Array): this {
     this.#reserve(value.byteLength);
     this.#bytes.set(value, this.#length);
@@ -242,7 +242,7 @@ export class WireWriter {
   message<What>(number: number, write: (writer: this, what?: What) => void, what?: What): this {
     this.#reserve(20);
     this.#push(number * 8 + 2);
-    // Most are below 128 bytes; the size of others moves them on.
+    // Reserve one byte for the size, which fits most messages. Larger ones are shifted later.
     const start = this.#length + 1;
     const referredBefore = this.#references?.bytes ?? 0;
     this.#length = start;
