@@ -4,7 +4,7 @@
 
 /** The largest that the runtime makes without asking the system for memory, which takes long. */
 const FIRST_BYTES = 64;
-/** More than any integer here has. */
+/** An upper bound on the encoded size of any integer that is written here. */
 const INTEGER_BYTES_MAX = 6;
 const LENGTH_MASK = 0x7f;
 const LATIN1_MAX = 0xff;

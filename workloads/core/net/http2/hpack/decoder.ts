@@ -70,7 +70,7 @@ export class HpackDecoder {
     return fields === undefined ? { kind: "too-large" } : { kind: "fields", fields };
   }
 
-  /** Only at the beginning of a block (section 4.2). */
+  /** Reads table size updates, which may only begin a block (section 4.2). */
   #readSizeUpdates(): void {
     while (this.#at < this.#block.byteLength) {
       const first = this.#block[this.#at] ?? 0;
@@ -82,7 +82,7 @@ export class HpackDecoder {
     }
   }
 
-  /** Undefined if there are too many. */
+  /** Reads the block's fields; undefined if the list exceeds its limit. */
   #readFields(): FieldList | undefined {
     const { listBytesMax } = this.#limits;
     const fields: string[] = [];
@@ -142,7 +142,7 @@ export class HpackDecoder {
     return 0;
   }
 
-  /** Section 5.2. */
+  /** Reads a string literal (section 5.2). */
   #text(): string {
     const first = this.#block[this.#at];
     const length = this.#integer(LENGTH_MASK);

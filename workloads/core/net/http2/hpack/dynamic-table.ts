@@ -12,7 +12,7 @@ const FREE_PLACES_MAX = 64;
 
 /** A table with a maximum size, which evicts its oldest fields first. */
 export class DynamicTable {
-  /** The newest is the last; those before `#oldest` were evicted. */
+  /** The names, newest last. Those before `#oldest` were evicted. */
   readonly #names: string[] = [];
   readonly #values: string[] = [];
   #oldest = 0;

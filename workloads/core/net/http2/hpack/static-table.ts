@@ -1,6 +1,6 @@
 // The static table (RFC 7541 appendix A): fields that every HPACK program knows by their numbers.
 
-/** Names and values in turn, from number 1 on. */
+/** Alternating names and values, starting with field 1. */
 const STATIC_FIELDS: readonly string[] = [
   ...[":authority", "", ":method", "GET", ":method", "POST", ":path", "/"],
   ...[":path", "/index.html", ":scheme", "http", ":scheme", "https", ":status", "200"],
