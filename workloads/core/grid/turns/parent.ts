@@ -9,7 +9,7 @@ type Headers = Readonly<Record<string, string>>;
 
 /** A running turn, and the partition whose leader knows it. */
 export interface Parent {
-  /** Empty without certificates. */
+  /** The namespace of the parent's class; empty without certificates. */
   readonly namespace: string;
   readonly cls: string;
   readonly partition: number;
