@@ -93,7 +93,7 @@ function lostReplica(current: CollectionSpec, wanted: CollectionSpec): SpecProbl
     const kept = new Set([...(next?.members ?? []), ...(next?.retiring ?? [])]);
     for (const id of members) {
       const ordinal = ordinalOf(current, id);
-      // Another store in its place: the loss of this one was accepted.
+      // A member that has the same ordinal replaces it, so the loss of its store was accepted.
       const isReplaced = wanted.members.some((one) => one.ordinal === ordinal && one.id !== id);
       // The member's whole site has left the generation, because an administrator gave it up.
       const isGivenUp = wanted.sites.length > 0 && siteOf(wanted, ordinal ?? 0) === undefined;
