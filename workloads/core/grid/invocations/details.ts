@@ -4,7 +4,7 @@
 import type { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 
 const ORIGINS = ["client", "send", "alarm", "event"] as const;
-/** Most characters of a stored error. */
+/** Maximum characters of a stored error. */
 const WHY_MAX = 4_096;
 /** A longer report is left out, because a part of it could not be parsed. */
 const REPORT_MAX = 16 * 1024;
@@ -14,7 +14,7 @@ export type CallOrigin = (typeof ORIGINS)[number];
 
 /** Why an attempt has failed. */
 export interface AttemptFailure {
-  /** As "CODE: message". */
+  /** The error in the form "CODE: message". */
   readonly why: string;
   /** The function's report of the attempt. The state machine does not read it. */
   readonly report?: string | undefined;
@@ -25,7 +25,7 @@ export interface AttemptFailure {
 /** The last failure of a call. */
 export interface StoredError {
   readonly why: string;
-  /** Empty if there is none. */
+  /** The runner's report; empty if there is none. */
   readonly report: string;
   /** Epoch milliseconds. */
   readonly atMs: number;
@@ -68,7 +68,7 @@ interface Values {
   refusal: StoredRefusal;
 }
 
-/** Any record or command, as far as it has these fields. */
+/** The detail fields that any record or command may have. */
 export type Details = { [Name in keyof Values]?: Values[Name] | undefined };
 
 interface Codec<T> {

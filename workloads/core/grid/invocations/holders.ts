@@ -13,7 +13,7 @@ const HOLDERS_MAX = 64;
 
 /** A call that wants to begin or commit on an object. */
 export interface Entrant {
-  /** Undefined for a call without a key. */
+  /** The invocation id; undefined for a call without a key. */
   readonly id?: string | undefined;
   /** The id of the holder that gives way to this call. */
   readonly admittedBy?: string | undefined;

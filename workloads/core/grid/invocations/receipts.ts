@@ -10,7 +10,7 @@ import { indexKey, KIND, kindRange, parseIndexKey } from "./keys.ts";
 import { deleteInvocation, findInvocation, isReceipt, putEnded } from "./records.ts";
 import { timeText } from "./time-keys.ts";
 
-/** Most receipts in one command. */
+/** Maximum number of receipts in one command. */
 export const RECEIPTS_MAX = 256;
 
 /** A receipt that has expired at `atMs`. */

@@ -36,7 +36,7 @@ import { deleteSteps, putStep } from "./steps.ts";
 
 /** A `finish` sweeps in one of this many milliseconds, because the scan costs more than it does. */
 const FINISH_SWEEP_MS = 7;
-/** Most expired invocations that one command deletes. */
+/** Maximum number of expired invocations that one command deletes. */
 const SWEPT_MAX = 32;
 /** A durable call that is overdue by this much was interrupted, for example by a restore. */
 const INTERRUPTED_MS = 3_600_000;
