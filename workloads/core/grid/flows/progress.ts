@@ -10,7 +10,7 @@ export interface FlowStart {
   /** Wire id of its class. */
   readonly cls: string;
   readonly partition: number;
-  /** Undefined: it was called on the class. */
+  /** The object; undefined if the flow was called on the class. */
   readonly object: string | undefined;
   /** Payload of the call. */
   readonly input: unknown;
@@ -23,15 +23,15 @@ export interface FlowCall {
   readonly step: string;
   readonly cls: string;
   readonly partition: number;
-  /** Undefined: of the class. */
+  /** The object to call; undefined for a function of the class. */
   readonly object: string | undefined;
   readonly fn: string;
-  /** JSON; undefined: there is none. */
+  /** The payload as JSON; undefined if there is none. */
   readonly payload: string | undefined;
   /** The idempotency key, which identifies a repetition of the call. */
   readonly key: string;
   readonly timeoutMs: number | undefined;
-  /** To be waited before. */
+  /** The delay before the call is made. */
   readonly delayMs: number;
 }
 
@@ -129,7 +129,7 @@ export class FlowProgress {
     }
   }
 
-  /** A step beside them cannot begin, so these do not, either. */
+  /** Withdraws calls that were about to start, because a step beside them cannot begin. */
   #giveBack(calls: readonly FlowCall[]): readonly FlowCall[] {
     this.#running -= calls.length;
     return [];
