@@ -90,7 +90,7 @@ export function eventRanges(ids: readonly EventId[]): readonly EventRange[] {
   return ranges;
 }
 
-/** Bytes of a command. */
+/** Encodes an outbox command. */
 export function encodeOutboxCommand(command: OutboxCommand): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(KINDS.indexOf(command.kind));

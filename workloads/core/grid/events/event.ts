@@ -19,7 +19,7 @@ export interface EventTarget {
   /** Wire id of the class. */
   readonly cls: string;
   readonly partition: number;
-  /** Undefined: a call of the class. */
+  /** The object to call; undefined for a function of the class. */
   readonly object: string | undefined;
   readonly fn: string;
   readonly options: Readonly<Record<string, string>>;
@@ -32,7 +32,7 @@ export interface GridEvent {
   readonly depth: number;
   /** Milliseconds since the epoch. */
   readonly atMs: number;
-  /** Where it happened; undefined: on the class. */
+  /** The object on which the event occurred; undefined for the class. */
   readonly object: string | undefined;
   /** Entry that was changed. */
   readonly key: string | undefined;
@@ -45,7 +45,7 @@ export interface GridEvent {
 
 /** Names an event. */
 export interface EventId {
-  /** Where it was written first. */
+  /** The partition in which the event was first written. */
   readonly partition: number;
   readonly order: number;
   /** Place among those of this order. */
@@ -83,7 +83,7 @@ const HAS_KEY = 2;
 const HAS_FUNCTION = 4;
 const HAS_PAYLOAD = 8;
 
-/** As text, visible characters only. */
+/** Formats an event id as text with only visible characters. */
 export function eventIdText({ partition, order, n, replica }: EventId): string {
   const text = `${partition}-${order}-${n}`;
   return replica === undefined ? text : `${replica}-${text}`;
@@ -154,7 +154,7 @@ export function encodeEventId(id: EventId): Uint8Array {
   return bytes;
 }
 
-/** The inverse; undefined if the bytes name no event. */
+/** Decodes an event id; undefined if the bytes are malformed. */
 export function decodeEventId(bytes: Uint8Array): EventId | undefined {
   if (bytes.byteLength < ID_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, ID_BYTES);
@@ -165,7 +165,7 @@ export function decodeEventId(bytes: Uint8Array): EventId | undefined {
   return replica === undefined ? undefined : { ...id, replica };
 }
 
-/** Bytes of an event. */
+/** Encodes an event. */
 export function encodeEvent(event: GridEvent): Uint8Array {
   const writer = new ByteWriter();
   const { object, key, fn, payload } = event;
@@ -185,7 +185,7 @@ export function encodeEvent(event: GridEvent): Uint8Array {
   return writer.finish();
 }
 
-/** The inverse. Asserts that it is one: it had a checksum. */
+/** Decodes an event. Asserts that it is valid, because it was stored with a checksum. */
 export function decodeEvent(bytes: Uint8Array): GridEvent {
   const reader = new ByteReader(bytes);
   const kind = KINDS[reader.byte()];
@@ -215,7 +215,7 @@ export function writeTexts(writer: ByteWriter, texts: Readonly<Record<string, st
   }
 }
 
-/** The inverse. */
+/** Decodes a map of texts. */
 export function readTexts(reader: ByteReader): Readonly<Record<string, string>> {
   const texts: [string, string][] = [];
   for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
@@ -225,7 +225,7 @@ export function readTexts(reader: ByteReader): Readonly<Record<string, string>> 
   return Object.fromEntries(texts);
 }
 
-/** Bytes of a target. */
+/** Encodes an event's target. */
 export function writeTarget(writer: ByteWriter, target: EventTarget): void {
   writer.text(target.cls);
   writer.varint(target.partition);
@@ -235,7 +235,7 @@ export function writeTarget(writer: ByteWriter, target: EventTarget): void {
   writeTexts(writer, target.options);
 }
 
-/** The inverse. */
+/** Decodes an event's target. */
 export function readTarget(reader: ByteReader): EventTarget {
   const cls = reader.text(reader.remaining);
   const partition = reader.varint();

@@ -18,7 +18,7 @@ export function eventTrace(
 ): { readonly traceparent: string; readonly tracestate: string } {
   const part = (salt: string): string => {
     const value = hash(utf8Encode(`${salt} ${key}`));
-    // All zeros would be no id.
+    // An id of all zeros would be invalid.
     return (value === 0n ? 1n : value).toString(16).padStart(16, "0");
   };
   return {
