@@ -14,7 +14,7 @@ import type { ClassState } from "./class-state.ts";
 /** Entries that a caller may neither see nor write, with their access. `NAME/` stands for rows. */
 export type HiddenEntries = ReadonlyMap<string, Access>;
 
-/** For callers that may use every entry. */
+/** The empty set of hidden entries, for callers that may use every entry. */
 export const NOTHING_HIDDEN: HiddenEntries = new Map();
 
 /** Entries closed to functions of the class `caller`, undefined for an external caller. */
@@ -49,7 +49,7 @@ export function hidesRows(table: string, hidden: HiddenEntries): boolean {
   return hidden.has(rowsName(table));
 }
 
-/** No declared key contains the separator. */
+/** The name for a table's rows. It is unique, as no declared key contains the separator. */
 function rowsName(table: string): string {
   return table + ROW_SEPARATOR;
 }
