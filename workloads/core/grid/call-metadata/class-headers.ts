@@ -22,7 +22,7 @@ export function isClassHeader(name: string): boolean {
   return CHECKS.has(name.toLowerCase());
 }
 
-/** The well-formed ones of a call; undefined if it has none. */
+/** Reads the well-formed class headers of a call; undefined if it has none. */
 export function readClassHeaders(
   get: (name: string) => string | undefined,
 ): Readonly<Record<string, string>> | undefined {

@@ -13,13 +13,13 @@ export function isConsistency(text: string): text is Consistency {
   return (CONSISTENCIES as readonly string[]).includes(text);
 }
 
-/** All of it must hold for a read to be answered. */
+/** The conditions that must all hold before a read is answered. */
 export interface ReadDemand {
   /** The read sees every write that was answered before the read began. */
   readonly strong: boolean;
   /** The maximum staleness of the data; undefined if any age is acceptable. */
   readonly boundMs: number | undefined;
-  /** The read sees the writes that brought these marks back. */
+  /** The read must see the writes that returned these marks. */
   readonly marks: readonly SessionMark[];
 }
 
@@ -41,7 +41,7 @@ export function demandOf(
   };
 }
 
-/** Both. */
+/** Combines two demands into one that satisfies both. */
 export function strongerDemand(a: ReadDemand, b: ReadDemand): ReadDemand {
   const bounds = [a.boundMs, b.boundMs].filter((bound) => bound !== undefined);
   return {

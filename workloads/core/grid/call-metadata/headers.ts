@@ -42,7 +42,7 @@ const TRACE_HEADERS = ["traceparent", "tracestate"] as const;
 /** The parsed headers of a call. */
 export interface CallHeaders {
   readonly idempotencyKey: string | undefined;
-  /** Without the marks, which are `session`. */
+  /** The read demand, without its marks, which are in `session`. */
   readonly demand: ReadDemand;
   /** The marks of the caller's session; undefined if it keeps none. */
   readonly session: readonly PlacedMark[] | undefined;
@@ -153,7 +153,7 @@ function readDemand(
   if (!/^\d{1,9}$/.test(staleness) || Number(staleness) < 1) {
     return `${STALENESS_HEADER} must be a number of at least 1`;
   }
-  // A bound alone asks for just that.
+  // A staleness bound without a consistency implies BoundedStaleness.
   return demandOf(consistency ?? "BoundedStaleness", Number(staleness));
 }
 

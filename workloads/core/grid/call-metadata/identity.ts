@@ -76,7 +76,7 @@ export function renderExclusiveToken(token: HeldToken): string {
   return `${token.term}.${token.sequence}${staged}@${token.cls}/${escapeId(token.object)}`;
 }
 
-/** The inverse; undefined if the text is no token. */
+/** Parses an exclusive token; undefined if the text is malformed. */
 export function parseExclusiveToken(text: string): HeldToken | undefined {
   const match = /^(\d{1,16})\.(\d{1,16})(\+?)@([^/]{1,256})\/([^/]{1,480})$/.exec(text);
   if (match === null) return undefined;

@@ -10,11 +10,11 @@ import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 export interface SessionMark {
   /** The incarnation of the partition. The index has no meaning in another incarnation. */
   readonly incarnation: string;
-  /** Below 2^53. */
+  /** The index of the operation in its partition; below 2^53. */
   readonly index: number;
 }
 
-/** A mark and the partition that it is of. */
+/** A mark with the class and partition that it belongs to. */
 export interface PlacedMark extends SessionMark {
   readonly cls: string;
   readonly partition: number;

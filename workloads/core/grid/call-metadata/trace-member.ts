@@ -18,14 +18,14 @@ export class TraceMember {
     return this.#pattern.exec(headers["tracestate"] ?? "")?.[1];
   }
 
-  /** The headers with this value, before all other members. */
+  /** Returns the headers with this value as the first member of tracestate. */
   write(headers: Headers, value: string): Headers {
     const others = this.#others(headers);
     const member = `${this.#name}=${value}`;
     return { ...headers, tracestate: others === "" ? member : `${member},${others}` };
   }
 
-  /** The headers without it. */
+  /** Returns the headers without this member of tracestate. */
   remove(headers: Headers): Headers {
     const { tracestate: _, ...rest } = headers;
     const others = this.#others(headers);
