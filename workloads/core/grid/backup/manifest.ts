@@ -12,10 +12,10 @@ export const BACKUP_FORMAT = 4;
 /** Name of the manifest in the folder of a backup. */
 export const MANIFEST_NAME = "manifest.json";
 
-/** One partition. */
+/** The file of one partition in a backup. */
 export interface BackupFile {
   readonly partition: number;
-  /** In the folder of the backup, with `/`. */
+  /** The path within the backup's folder, with `/` as the separator. */
   readonly path: string;
   readonly bytes: number;
   /** Hexadecimal. */
@@ -37,7 +37,7 @@ export interface BackupFile {
   readonly at: string;
 }
 
-/** One collection. */
+/** One collection in a backup. */
 export interface BackupCollection {
   /** The name of the OdgmCollection. */
   readonly name: string;
@@ -47,7 +47,7 @@ export interface BackupCollection {
   readonly environment?: string;
   readonly shardType: string;
   readonly partitioning: string;
-  /** Absent: Folded. */
+  /** The rule for object ids. If absent, it is Folded. */
   readonly objectIds?: "Exact";
   readonly partitions: number;
   /** By partition, digests of the stores that its data goes back to. */
@@ -101,7 +101,7 @@ export function encodeManifest(manifest: BackupManifest): string {
   return `${JSON.stringify(manifest, undefined, 2)}\n`;
 }
 
-/** The inverse. Never throws. */
+/** Parses a manifest. Never throws. */
 export function parseManifest(text: string): ManifestResult {
   let value: unknown;
   try {
