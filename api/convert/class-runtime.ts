@@ -14,7 +14,9 @@ import { dnsLabel, nonEmpty, optionsOf, present, requirements, telemetry } from 
 import type { Field, Fields } from "./reader.ts";
 import { DIMENSIONS, ENFORCEMENT_MODES, TEMPLATES } from "./words.ts";
 
-/** One runtime. Its environment is left unset: upstream's is the cluster that it lives in. */
+/**
+ * Converts one runtime. Its environment stays unset, since upstream means the cluster it lives in.
+ */
 export function convertClassRuntime(fields: Fields): ClassRuntime | undefined {
   fields.get("apiVersion");
   fields.get("kind");
@@ -68,7 +70,7 @@ export function convertClassRuntime(fields: Fields): ClassRuntime | undefined {
 type Called = Pick<ClassRuntimeSpec, "resolvedClass" | "disabledFunctions" | "standbyFunctions">;
 
 /**
- * Routes of upstream say how functions are bound; their addresses follow from the functions here.
+ * Converts upstream's routes to function bindings. Addresses are derived from the functions here.
  */
 function calledOf(field: Field | undefined): Called {
   const fields = field?.fields();

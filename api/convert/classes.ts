@@ -14,7 +14,7 @@ import { classRef, namedValues, nonEmpty, outputClassOf, present } from "./parts
 import type { Field, Fields } from "./reader.ts";
 import { ACCESSES, CONSISTENCIES, KEY_TYPES, STATE_TYPES, STORAGE_PROVIDERS } from "./words.ts";
 
-/** What a class is read against. */
+/** The package against which a class's references are resolved. */
 export interface PackageContext {
   readonly packageName: string;
   /** Names of the package's functions. */
@@ -50,7 +50,10 @@ export function convertClass(field: Field, context: PackageContext): OPackageCla
   return name === undefined ? undefined : { name, ...spec };
 }
 
-/** Files of an object are entries here, as every other value. */
+/**
+ * Converts `stateType`. Upstream's FILES needs no type of its own, since files are ordinary
+ * entries.
+ */
 function stateTypeOf(field: Field | undefined): StateType | undefined {
   if (field?.source.kind !== "scalar" || field.source.text.toUpperCase() !== "FILES") {
     return field?.word(STATE_TYPES);
@@ -187,12 +190,12 @@ function convertBinding(field: Field, context: PackageContext): FunctionBinding 
   return { name, ...binding };
 }
 
-/** A binding without a name goes by the last part of its function's. */
+/** The default name of a binding: the last part of its function's name. */
 function lastPart(called: Field | undefined): string | undefined {
   return called?.source.kind === "scalar" ? called.source.text.split(".").at(-1) : undefined;
 }
 
-/** "Record.echo", ".echo", "package.echo" or a dependency's "other.echo". */
+/** Resolves a function reference: "Record.echo", ".echo", "package.echo" or "dependency.echo". */
 function functionRef(field: Field, context: PackageContext): string | undefined {
   const text = field.text();
   if (text === undefined) return undefined;

@@ -22,7 +22,7 @@ import {
 import type { Field, Fields } from "./reader.ts";
 import { SHARD_TYPES, TEMPLATES } from "./words.ts";
 
-/** One deployment. */
+/** Converts one deployment; undefined after a refusal. */
 export function convertDeployment(
   field: Field,
   context: PackageContext,
@@ -66,7 +66,9 @@ export function convertDeployment(
   return { name, class: className, ...spec };
 }
 
-/** The key, in lower case where it must be: it is no part of a wire id. */
+/**
+ * The deployment's name: its key in lower case. That is safe, as the key is not part of a wire id.
+ */
 function deploymentName(field: Field | undefined): string | undefined {
   const text = field?.text();
   if (field === undefined || text === undefined) return undefined;
@@ -120,7 +122,7 @@ function gridOf(fields: Fields, className: string | undefined, context: PackageC
 
 type Places = Pick<OPackageDeployment, "environments" | "members" | "availableEnvironments">;
 
-/** Environments by name, or members where something is said about one of them. */
+/** Converts environments to a list of names, or to members if any of them has settings. */
 function placesOf(fields: Fields): Places {
   const members = fields.get("members")?.items() ?? [];
   const targets = fields.get("target_envs", "targetEnvs")?.items() ?? [];
@@ -182,7 +184,7 @@ function convertMember(field: Field): DeploymentMember | undefined {
   return { id, environment, ...member };
 }
 
-/** Assignments choose among members, so they say nothing if they name the only one. */
+/** Converts assignments. They choose among members, so they are dropped if there is only one. */
 function assignmentsOf(
   field: Field | undefined,
   { members, environments }: Places,

@@ -26,10 +26,10 @@ import type { Field, Fields } from "./reader.ts";
 import { entryOf } from "./source.ts";
 import { FUNCTION_STATES, FUNCTION_TYPES, PULL_POLICIES } from "./words.ts";
 
-/** Port of a function of upstream that names none: what its Deployment template takes. */
+/** The default port of an upstream function, as in upstream's Deployment template. */
 const UPSTREAM_PORT = 80;
 
-/** One function. `packageName` is the package that it must belong to, if it says one. */
+/** Converts one function. If it names its package, that must be `packageName`. */
 export function convertFunction(
   field: Field,
   packageName: string | undefined,
@@ -144,7 +144,7 @@ function provisionOf(fields: Fields, env: readonly EnvVar[]): Provisioned | unde
   return text === undefined ? undefined : { provision: { staticUrl: text }, scale: undefined };
 }
 
-/** oaas-rs: one flat block. */
+/** Converts the provision format of oaas-rs, which is one flat block. */
 function flatProvision(field: Field, env: readonly EnvVar[]): Provisioned | undefined {
   const fields = field.fields();
   if (fields === undefined) return undefined;
@@ -214,7 +214,7 @@ function concurrencyOf(fields: Fields): number | undefined {
   return limit ?? target;
 }
 
-/** The fewest pods. A `max` of 0 is no limit. */
+/** Converts the minimum number of pods. A `max` of 0 means no limit. */
 function minScaleOf(field: Field | undefined, max = 0): number | undefined {
   const min = field?.integer({ min: 0, max: 1000 });
   if (min === undefined || max === 0 || min <= max) return min;
@@ -235,7 +235,7 @@ function dockerProvision(fields: Fields, config: readonly EnvVar[]): Provisioned
   return { provision: { deployment: { image, ...parts } }, scale: undefined };
 }
 
-/** What Java's provisions say of CPU and memory, and of HTTP/2. */
+/** Converts the CPU and memory of a Java provision, and warns that `http2` is left out. */
 function javaResources(fields: Fields): ContainerParts["resources"] | undefined {
   fields.leave("set protocol of the provision instead, if it is not the default", "http2");
   return resources({
@@ -246,7 +246,7 @@ function javaResources(fields: Fields): ContainerParts["resources"] | undefined 
   });
 }
 
-/** The port that is named, else what HTTP_PORT tells the function, else upstream's default. */
+/** The function's port: the explicit one, else the value of HTTP_PORT, else upstream's default. */
 function portOf(field: Field | undefined, env: readonly EnvVar[]): number | undefined {
   if (field !== undefined) return field.integer(PORT);
   const told = env.find((variable) => variable.name === "HTTP_PORT")?.value ?? "";

@@ -1,5 +1,5 @@
-// Public face of the converter: upstream's documents to our kinds. Nothing is rounded, nothing is
-// dropped without a word: what has no place here is a warning, what cannot be meant is a refusal.
+// Public face of the converter from upstream's documents to our kinds. No value is rounded or
+// silently dropped: a field without an equivalent causes a warning, and an invalid one a refusal.
 
 import type { ClassRuntime, OdgmCollection, OPackage } from "../oaas/v1alpha1/index.ts";
 
@@ -13,7 +13,7 @@ import type { Source } from "./source.ts";
 
 export type { Note } from "./reader.ts";
 
-/** What a conversion gives. `objects` is empty if there are refusals. */
+/** The result of a conversion. `objects` is empty if there are refusals. */
 export interface Conversion {
   readonly objects: readonly (OPackage | ClassRuntime | OdgmCollection)[];
   readonly warnings: readonly Note[];

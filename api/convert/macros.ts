@@ -30,7 +30,7 @@ function nameOf(field: Field): string | undefined {
   return source?.kind === "scalar" && source.type !== "null" ? source.text : undefined;
 }
 
-/** What a step has answered, as a template. */
+/** The template that refers to a step's result. */
 function resultOf(step: string): string {
   return `{$.steps.${step}.result}`;
 }
@@ -49,7 +49,7 @@ function stepOf(field: Field, index: number, names: ReadonlySet<string>): MacroS
   const isStep = target !== undefined && names.has(target);
   const before = fields.get("dependsOn", "depends_on")?.texts() ?? [];
   const step = present<Omit<MacroStep, "name" | "function">>({
-    // `$` and `@` are the macro's own object, a step's name is what that step has made.
+    // `$` and `@` mean the macro's own object; a step's name means the object that step created.
     target: isStep ? resultOf(target) : target?.replace(/^[$@]$/, "$.self"),
     args: nonEmpty(
       args.flatMap(([argument, entry]) => {

@@ -43,7 +43,7 @@ export function convertCollection(field: Field): OdgmCollection | undefined {
   };
 }
 
-/** The wire name stays as it is; the object's is its lower-case form. */
+/** Derives a kube object name from a collection's wire name, which itself stays unchanged. */
 function objectName(collection: string): string {
   const lower = collection.toLowerCase().replace(/[^a-z0-9]+/g, "-");
   return lower.slice(0, 63).replace(/-+$/, "");

@@ -10,7 +10,7 @@ import { dnsLabel, leaveObserved, nonEmpty, present } from "./parts.ts";
 import type { Field, Fields } from "./reader.ts";
 import { entryOf } from "./source.ts";
 
-/** Always there on the Java platform, and never declared. */
+/** The package that the Java platform always provides and that documents never declare. */
 const BUILTIN = "builtin";
 
 /** One package, or undefined after refusals. */
@@ -62,7 +62,7 @@ export function convertPackage(fields: Fields): OPackage | undefined {
   return { apiVersion: "oaas.io/v1alpha1", kind: "OPackage", metadata: { name }, spec };
 }
 
-/** True if something refers to the package that the Java platform brings along. */
+/** True if a class refers to the Java platform's `builtin` package. */
 function usesBuiltin(classes: readonly OPackageClass[]): boolean {
   return classes.some(
     ({ parents = [], functions = [] }) =>

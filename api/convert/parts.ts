@@ -18,7 +18,7 @@ import { LOG_LEVELS } from "./words.ts";
 export const INT32 = { min: 0, max: 2_147_483_647 } as const;
 /** Non-negative integers that JavaScript holds exactly. */
 export const INT64 = { min: 0, max: Number.MAX_SAFE_INTEGER } as const;
-/** Ports. */
+/** The range of port numbers. */
 export const PORT = { min: 1, max: 65_535 } as const;
 
 /** The same object without members that are undefined: absent and undefined differ here. */
@@ -45,7 +45,7 @@ export function dnsLabel(field: Field | undefined, what: string): string | undef
   );
 }
 
-/** `.Class` is one of the same package. */
+/** Converts a class reference. Upstream's `.Class` names a class of the same package. */
 export function classRef(text: string): string {
   return text.replace(/^\./, "");
 }

@@ -5,7 +5,7 @@ import { withoutExponent } from "./numbers.ts";
 import type { ScalarSource, Source } from "./source.ts";
 import { entryOf } from "./source.ts";
 
-/** Something that a person must know about the conversion. */
+/** A warning or refusal that the conversion reports to the user. */
 export interface Note {
   /** Path in the foreign document, such as `classes[0].state_spec`; empty for the whole. */
   readonly path: string;
@@ -14,8 +14,10 @@ export interface Note {
   readonly message: string;
 }
 
-/** Collects notes. A warning is about something that was left out or means something else here; a
- * refusal is about something that cannot be converted, and then there is no result. */
+/**
+ * Collects notes. A warning reports a field that was left out or has another meaning here. A
+ * refusal reports a field that cannot be converted, in which case there is no result.
+ */
 export class Notes {
   readonly warnings: Note[] = [];
   readonly refusals: Note[] = [];
@@ -171,7 +173,7 @@ export class Fields {
     return first;
   }
 
-  /** Like get, for what has no place here: warns with the reason if it is there. */
+  /** Marks fields that have no equivalent here as read, and warns with `reason` if they are set. */
   leave(reason: string, ...names: readonly string[]): void {
     for (const name of names) this.get(name)?.warn(`left out: ${reason}`);
   }

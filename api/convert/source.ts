@@ -18,9 +18,9 @@ export type Source =
 export interface ScalarSource {
   readonly kind: "scalar";
   readonly line: number;
-  /** As it was written, without quotes. */
+  /** The value as it was written, without quotes. */
   readonly text: string;
-  /** What it would be to a reader that guesses; text in quotes is always a string. */
+  /** The type that a YAML parser would infer. Quoted text is always a string. */
   readonly type: "string" | "number" | "boolean" | "null";
 }
 
@@ -30,7 +30,7 @@ export interface SyntaxProblem {
   readonly message: string;
 }
 
-/** The documents of a text, empty ones left out, or what is wrong with it. */
+/** Parses the non-empty documents of a text, or returns its syntax problems. */
 export function parseSource(
   text: string,
 ): { readonly documents: readonly Source[] } | { readonly problems: readonly SyntaxProblem[] } {

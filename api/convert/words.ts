@@ -1,4 +1,5 @@
-// Upstream's words and ours. Java writes UPPER_CASE, oaas-rs both; readers ignore case.
+// Maps upstream's enum values to ours. Java writes UPPER_CASE and oaas-rs either case, so lookups
+// ignore case.
 
 import type {
   Access,
@@ -38,7 +39,7 @@ export const ACCESSES: Readonly<Record<string, Access>> = {
   PRIVATE: "Private",
 };
 
-/** WASM is known and refused by its reader. */
+/** The function types. WASM is listed so that the function reader can refuse it by name. */
 export const FUNCTION_TYPES: Readonly<Record<string, FunctionType | "Wasm">> = {
   TASK: "Task",
   CUSTOM: "Task",
