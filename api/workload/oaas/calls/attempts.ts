@@ -1,4 +1,4 @@
-// What a member tells a runner about one attempt of a call, and what the runner reports back.
+// The terms that a member sends to a runner for one attempt of a call, and the runner's report.
 // Older runners ignore the terms, and a runner reports only to a member that has sent terms.
 import { cutUtf8 } from "../../../base/index.ts";
 
@@ -18,9 +18,9 @@ export const ATTEMPT_MS_MAX = METHOD_TIMEOUT_MS_MAX + 5_000;
 /** A member answers a poll for a cancellation after this time at the latest. */
 export const CANCEL_POLL_MS = 20_000;
 
-/** Bytes of each text of a {@link Failure}. */
+/** The maximum size in bytes of each text of a {@link Failure}. */
 export const FAILURE_TEXT_BYTES_MAX = 1_024;
-/** Causes of a {@link Failure}. */
+/** The maximum number of causes in a {@link Failure}. */
 export const CAUSES_MAX = 8;
 
 /** The content of {@link TERMS_HEADER}. */
@@ -79,13 +79,13 @@ export interface Failure {
   readonly endedAtMs?: number | undefined;
 }
 
-/** Open steps that a runner reports. */
+/** The maximum number of open steps that a runner reports. */
 export const OPEN_STEPS_MAX = 10;
 const OPEN_NAME_BYTES_MAX = 512;
 
 /** A step or nested call that has begun and has no known outcome. */
 export interface OpenStep {
-  /** As `Failure.step`. */
+  /** The step's name, in the same form as `Failure.step`. */
   readonly name: string;
   readonly startedAtMs: number;
 }
@@ -118,7 +118,7 @@ export interface AttemptReport {
   /** The pause before the next attempt, in place of the backoff. */
   readonly retryDelayMs?: number | undefined;
   readonly failure?: Failure | undefined;
-  /** What a failed attempt has stopped waiting for. It may still take effect. */
+  /** The steps that a failed attempt stopped waiting for. They may still take effect. */
   readonly open?: readonly OpenStep[] | undefined;
 }
 

@@ -1,7 +1,10 @@
 // The JSON of the REST routes that list, show, cancel and retry calls. The gateway writes it, and
 // `oaas calls` and the console read it. Times are RFC 3339.
 
-/** What stored a call: a durable method, a caller that did not wait, a write, or an event. */
+/**
+ * The kinds of stored calls: from a durable method, a caller that did not wait, a write or an
+ * event.
+ */
 export const CALL_KINDS = ["durable", "queued", "send", "alarm", "trigger", "timer"] as const;
 /** One of {@link CALL_KINDS}. */
 export type CallKind = (typeof CALL_KINDS)[number];
@@ -23,7 +26,7 @@ export type CallState = (typeof CALL_STATES)[number];
 export interface CallStep {
   /** The name that the author gave, or "METHOD on TARGET" for a nested call. */
   readonly name: string;
-  /** It has thrown, and `result` describes the error. */
+  /** True if the step threw; `result` then describes the error. */
   readonly failed?: boolean;
   readonly started_at?: string;
   readonly ended_at?: string;
@@ -64,7 +67,7 @@ export interface CallSummary {
   /** When the next attempt is due. */
   readonly due_at?: string;
   readonly ended_at?: string;
-  /** It keeps its object until it ends. */
+  /** True if the call holds its object until it ends. */
   readonly holds?: boolean;
   readonly last_error?: CallError;
 }
@@ -81,11 +84,13 @@ export interface CallValue {
 /** One call in full. Values are absent under the same condition as the message of an error. */
 export interface CallDetail extends CallSummary {
   readonly argument?: CallValue;
-  /** Of a finished call, which keeps neither its argument nor its steps. */
+  /** The result of a finished call, which keeps neither its argument nor its steps. */
   readonly result?: CallValue;
-  /** In the order of their completion. */
+  /** The completed steps, in the order of their completion. */
   readonly steps: readonly CallStep[];
-  /** What the latest attempt has begun without a known outcome. It may still take effect. */
+  /**
+   * The steps that the latest attempt began without a known outcome. They may still take effect.
+   */
   readonly open_steps?: readonly CallStep[];
   /** Another call that holds the object, and for which this one must wait. */
   readonly held_by?: { readonly id: string; readonly function: string };

@@ -1,4 +1,4 @@
-// What the data pods, the runner and TestWorld agree on about durable methods.
+// The headers and limits of durable methods that data pods, the runner and TestWorld share.
 
 /**
  * Header with which a member tells a function that the call is stored and will be retried. A runner
@@ -33,7 +33,7 @@ export const DURABLE_RETRY_MS = 24 * 3_600_000;
  */
 export const RETRIED_BY_HEADER = "x-oprc-retried-by";
 
-/** What repeats a call: a durable call further up its chain, or the queue of a sender. */
+/** The source of repeats of a call: a durable call further up its chain, or a sender's queue. */
 export type Retrier = "durable" | "send";
 
 /** Reads the value of {@link RETRIED_BY_HEADER}; undefined if it is absent or unknown. */
@@ -41,13 +41,13 @@ export function parseRetrier(text: string | undefined): Retrier | undefined {
   return text === "durable" || text === "send" ? text : undefined;
 }
 
-/** Steps that one call may record, including the results of its nested calls. */
+/** The maximum number of steps that one call may record, including results of nested calls. */
 export const STEPS_MAX = 1_000;
-/** Bytes of one step's result. */
+/** The maximum size in bytes of one step's result. */
 export const STEP_BYTES_MAX = 256 * 1024;
-/** Bytes of all steps of one call, which a retry loads in one message. */
+/** The maximum size in bytes of all steps of one call, which a retry loads in one message. */
 export const STEPS_BYTES_MAX = 2 * 1024 * 1024;
-/** UTF-8 bytes of a step's name. */
+/** The maximum size of a step's name, in UTF-8 bytes. */
 export const STEP_NAME_BYTES_MAX = 256;
 
 /** Bounds on the records of one call. */
@@ -69,8 +69,9 @@ const WITH_DETAILS: JournalLimits = {
 };
 
 /**
- * What a partition stores of one call. A call of format 2 has room for the details of its steps and
- * for their failures beside the results. Replicas apply these bounds as part of the format.
+ * The limits on the records that a partition stores for one call. Format 2 leaves room for the
+ * details and failures of steps besides their results. Replicas apply these limits as part of the
+ * format.
  */
 export function journalLimits(hasCallFormat: boolean): JournalLimits {
   return hasCallFormat ? WITH_DETAILS : RESULTS;
@@ -80,7 +81,7 @@ export function journalLimits(hasCallFormat: boolean): JournalLimits {
 export interface DurableAttempt {
   /** When the call was first stored. It is the same in every attempt, also after a restore. */
   readonly acceptedAtMs: number;
-  /** Counts from 1. The first attempt has no recorded steps. */
+  /** The number of the attempt, from 1. The first attempt has no recorded steps. */
   readonly attempt: number;
 }
 

@@ -1,5 +1,5 @@
-// Who may repeat a call, and what has caused it. Members set both headers. A gateway accepts them
-// from a class of any package, and drops those of a client.
+// The headers that name a call's owner, which may repeat it, and its origin. Members set both
+// headers. A gateway accepts them from a class of any package, and drops those of a client.
 import { escapeId, unescapeId } from "../classes/object-ids.ts";
 
 /**
@@ -17,8 +17,8 @@ export const OWNER_LENGTH_MAX = 4_096;
 const DELIVERIES = ["send", "ordered", "alarm", "event", "step"] as const;
 
 /**
- * What a member delivers. The sender of an `ordered` send awaits it before it makes the next, and a
- * `step` is a call that a macro makes.
+ * The kind of call that a member delivers. The sender of an `ordered` send awaits it before it
+ * makes the next, and a `step` is a call that a macro makes.
  */
 export type Delivery = (typeof DELIVERIES)[number];
 
@@ -29,15 +29,15 @@ export interface CallOwner {
    * calls.
    */
   readonly kind: "send" | "durable";
-  /** Empty for a member without certificates. */
+  /** The owner's namespace; empty for a member without certificates. */
   readonly namespace: string;
   readonly cls: string;
-  /** Counts only for a class whose partitions are chosen by the caller. */
+  /** The owner's partition. Relevant only for a class whose partitions are chosen by the caller. */
   readonly partition: number;
   readonly object: string;
   /** The id under which the partition stores the call. */
   readonly id: string;
-  /** Tells the call from earlier and later ones with its id. */
+  /** Distinguishes the call from earlier and later calls with the same id. */
   readonly stamp: string;
 }
 

@@ -33,16 +33,16 @@ const KINDS = [
  */
 export type StepKind = (typeof KINDS)[number];
 
-/** What is known of a step beside its result. Older records have none of it. */
+/** The details of a step besides its result. Older records have none of them. */
 export interface StepFacts {
   /** Its place in the order in which the steps of the call have completed, from 1. */
   readonly number?: number | undefined;
-  /** By the runner's clock. */
+  /** The step's start and end times, by the runner's clock. */
   readonly startedAtMs?: number | undefined;
   readonly endedAtMs?: number | undefined;
   /** The name of the author's step, if the record has another name. */
   readonly step?: string | undefined;
-  /** Of a nested call: "class/partition/id", and the method. */
+  /** For a nested call, its target as "class/partition/id", and its method. */
   readonly target?: string | undefined;
   readonly method?: string | undefined;
   /** The top-level step inside which it has run. */
@@ -87,7 +87,7 @@ export function parseStepRecord(bytes: Uint8Array): StepRecord | undefined {
   };
 }
 
-/** What people call the step of a record: its name, or "METHOD on TARGET" for a nested call. */
+/** The display name of a record's step: its name, or "METHOD on TARGET" for a nested call. */
 export function stepTitleOf(name: string, { step, target, method }: StepFacts = {}): string {
   return target === undefined ? (step ?? name) : `${method} on ${target}`;
 }

@@ -1,6 +1,6 @@
-// What the gateway and the runner agree on when a readonly method is called for a watch.
+// The option and headers that the gateway and the runner use to call a readonly method for a watch.
 
-/** Option of such a call. It asks the runner for the two headers below. */
+/** The call option that asks the runner for the two headers below. */
 export const WATCH_OPTION = "oaas-watch";
 /**
  * Header of the result, also of an application error: the lowest version of the object that the

@@ -1,6 +1,6 @@
 // Limits of what a function writes to its object. odgm enforces them, and so does TestWorld.
 
-/** Calls that one write queues. */
+/** The maximum number of calls that one write may queue. */
 export const LATER_MAX = 256;
 /** Longest delay of a queued call: ten years. */
 export const LATER_MS_MAX = 315_360_000_000;
@@ -9,7 +9,7 @@ export const LATER_MS_MAX = 315_360_000_000;
  * Raft log, which has at most 1 MiB.
  */
 export const EFFECT_BYTES_MAX = 448 * 1024;
-/** The message for a call that exceeds it. */
+/** The error message for a call that exceeds `EFFECT_BYTES_MAX`. */
 export const EFFECT_TOO_LARGE =
   `one call writes at most ${EFFECT_BYTES_MAX} bytes to its object, and a changed field is ` +
   "written whole: keep a large collection in a Table, or spread the rows over several calls";
