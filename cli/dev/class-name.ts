@@ -1,5 +1,4 @@
-// The name of the class in a file, told by the class itself: it is loaded once, in a process of its
-// own.
+// Finds the name of the class in a file by loading the class once in a separate process.
 import { once } from "node:events";
 import { dirname } from "node:path";
 
@@ -8,10 +7,10 @@ import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { startClass, startHost } from "./class-process.ts";
 import { withModuleFile } from "./module-file.ts";
 
-/** Nothing is there; what only loads a class makes no calls. */
+/** A placeholder address. A process that only loads a class makes no calls. */
 const NOWHERE = "127.0.0.1:1";
 
-/** The name, or what keeps the class from being served anywhere. */
+/** The class's name and methods, or the problem that keeps it from being served. */
 export type NamedClass =
   | {
       readonly kind: "named";

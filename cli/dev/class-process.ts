@@ -11,25 +11,27 @@ import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import type { ClassOrder, ClassReport } from "./class/messages.ts";
 import { ENDING_MESSAGES, SERVED_MESSAGE } from "./class/messages.ts";
 
-/** For the process itself, on the busiest of machines. */
+/** The timeout for starting the process, generous enough for a very busy machine. */
 const START_MS = 120_000;
-/** Longer than the runner itself waits for a module: only a loop without end gets here. */
+/**
+ * The timeout for loading the module. It exceeds the runner's, so only an endless loop reaches it.
+ */
 const LOAD_MS = 12_000;
-/** Calls of a version that was replaced get so long to end. */
+/** How long the calls of a replaced version may take to finish. */
 const DRAIN_MS = 5000;
 
-/** What every process of a project is started with. */
+/** The options with which every class process of a project is started. */
 export interface ClassHostOptions {
   /** The program cli/dev/class/main. */
   readonly program: string;
-  /** Folder for what Node has compiled. */
+  /** The folder of Node's compile cache. */
   readonly compileCache: string;
   /** host:port of the data service and of the gateway. */
   readonly dataService: string;
   readonly gateway: string;
 }
 
-/** A process that waits for a class. */
+/** Starts a process that waits for a class to serve. */
 export function startHost(options: ClassHostOptions): ChildProcess {
   return spawn(process.execPath, [options.program], {
     stdio: ["ignore", "pipe", "pipe", "ipc"],
@@ -44,7 +46,7 @@ export function startHost(options: ClassHostOptions): ChildProcess {
   });
 }
 
-/** What a version is. */
+/** One version of a class, and the settings for serving it. */
 export interface ClassVersion {
   /** Compiled module. */
   readonly module: string;
@@ -56,7 +58,7 @@ export interface ClassVersion {
   readonly packageName: string;
   /** Gets each line that the process prints. */
   readonly print: (line: string) => void;
-  /** Gives it up. */
+  /** Cancels the start of this version. */
   readonly signal: AbortSignal;
 }
 
@@ -68,20 +70,20 @@ export interface ClassProcess {
   /** The length of its list of migrations. */
   readonly migrations: number;
   readonly url: string;
-  /** Settled when the process has ended, with what it ended by. */
+  /** Resolves with the exit code or signal when the process has ended. */
   readonly ended: Promise<string>;
-  /** Listens for a debugger there, or for none. */
+  /** Opens the debugger on `port`, or closes it if `port` is undefined. */
   inspect(port: number | undefined): void;
-  /** Lets its calls end for a while, then ends it. */
+  /** Gives running calls some time to finish, then ends the process. */
   stop(): Promise<void>;
 }
 
-/** How the start of a version went. */
+/** The result of starting a version. */
 export type ClassStart =
   | { readonly kind: "serves"; readonly process: ClassProcess }
   | { readonly kind: "refused"; readonly problem: string };
 
-/** Serves a version in a waiting process; answers once it can be called, or says why it cannot. */
+/** Serves a version in a waiting process. Resolves once it can be called, or with the problem. */
 export async function startClass(child: ChildProcess, version: ClassVersion): Promise<ClassStart> {
   const { module, folder, file, packageName, print, signal } = version;
   const ended = once(child, "exit").then(([code, by]) => (by === null ? `code ${code}` : `${by}`));
@@ -107,7 +109,7 @@ export async function startClass(child: ChildProcess, version: ClassVersion): Pr
   };
   signal.addEventListener("abort", giveUp("there is a newer version"), { once: true });
   void ended.then((by) => {
-    // What it had to say comes first.
+    // Defer the refusal, so that the process's own last messages are handled first.
     setImmediate(giveUp(`the process of the class has ended (${by}) while it was loaded`));
   });
   order(child, { kind: "serve", module, folder, file, packageName });
@@ -121,7 +123,7 @@ export async function startClass(child: ChildProcess, version: ClassVersion): Pr
 }
 
 function order(child: ChildProcess, what: ClassOrder): void {
-  // One that has ended tells so by itself.
+  // Ignore send errors: a process that has ended is reported by its own event.
   if (child.connected) child.send(what, () => undefined);
 }
 
@@ -155,7 +157,7 @@ function running(
   };
 }
 
-/** Hands on what the process prints; resolves to the port once it serves. */
+/** Passes on the lines that the process prints. Resolves with its port once it serves. */
 function readLines(child: ChildProcess, print: (line: string) => void): Promise<number> {
   return new Promise((resolve) => {
     for (const input of [child.stdout, child.stderr]) {

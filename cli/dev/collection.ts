@@ -13,11 +13,11 @@ import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { withMethods } from "#controllers/class-runtime/plan/methods.ts";
 
-/** What is served under the name of a class. */
+/** A class as `oaas dev` serves it. */
 export interface ServedClass {
   /** Wire id "package.Class". */
   readonly name: string;
-  /** Where its methods are, http://host:port. */
+  /** The URL at which its methods are served, as http://host:port. */
   readonly url: string;
   readonly methods: readonly CodeMethod[];
 }

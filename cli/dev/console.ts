@@ -14,7 +14,7 @@ import type { FolderState } from "./package-view.ts";
 import { renderPackage } from "./package-view.ts";
 import { consoleFile } from "./state.ts";
 
-/** Where the console listens, and what it shows. */
+/** The console's port and the sources of the state that it shows. */
 export interface DevConsoleOptions {
   readonly port: number;
   readonly gatewayPort: number;

@@ -30,7 +30,7 @@ import type { FileHost } from "./served-file.ts";
 import { ServedFile } from "./served-file.ts";
 import { consoleFile, STATE_FOLDER, stateFile } from "./state.ts";
 
-/** An editor may write a file in several steps. */
+/** The delay before a change is read, because an editor may write a file in several steps. */
 const SETTLE_MS = 25;
 const SHUTDOWN_MS = 10_000;
 
@@ -156,14 +156,14 @@ class SpareHost {
     this.#options = options;
   }
 
-  /** The one that waits, or a new one. */
+  /** Returns the waiting process, or starts a new one. */
   take(): ChildProcess {
     const spare = this.#spare;
     this.#spare = undefined;
     return spare?.connected === true ? spare : startHost(this.#options);
   }
 
-  /** Has one ready for next time. */
+  /** Starts a spare process for the next save. */
   prepare(): void {
     if (!this.#isClosed) this.#spare ??= startHost(this.#options);
   }
@@ -184,7 +184,7 @@ interface ProjectHost extends FileHost {
   readonly platform: Pick<Platform, "configure" | "retireUnserved">;
 }
 
-/** The files of the project by name, with what was last seen in them. */
+/** The project's class files by name, with the source that was last read from each. */
 class Files {
   readonly #host: ProjectHost;
   readonly #inspectPort: number | undefined;
@@ -230,7 +230,7 @@ class Files {
     listener(this.#state());
   }
 
-  /** Something in the folder has changed. */
+  /** Schedules an update after a change in the folder. */
   look(): void {
     clearTimeout(this.#timer);
     if (this.#isStopped) return;
@@ -239,7 +239,7 @@ class Files {
     }, SETTLE_MS);
   }
 
-  /** Serves what has changed. */
+  /** Serves the files that have changed. */
   async update(): Promise<void> {
     const stale = await this.#staleFiles();
     const { files, folders, warnings } = await findClasses(this.#host.folder);

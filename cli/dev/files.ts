@@ -9,7 +9,7 @@ import type { ClassBody, OPackageClass } from "#api/oaas/v1alpha1/index.ts";
 import { S3_ENV } from "#api/workload/oaas/programs/backup.ts";
 import { S3_REGION } from "#api/workload/s3/s3.ts";
 
-/** What the grid is told about the files of a class. */
+/** The File keys and bucket settings of a class, as the grid receives them. */
 export type ClassFiles = Pick<ClassBody, "keys" | "files">;
 
 interface Bucket {

@@ -1,11 +1,12 @@
-// Log lines of classes for people: time and level go, what the author said and where stays.
+// Formats the log lines of classes for people: drops time and level, and keeps the author's message
+// and its source.
 import { fieldText } from "#api/base/index.ts";
 
 const KNOWN = new Set(["level", "time", "service", "message", "error"]);
 
 /**
- * A line of a class's process as it is shown: its JSON log for people, anything else as it is. Of
- * an error the frames in `folder` are shown.
+ * Formats a line from a class's process. JSON log lines are made readable, and other lines stay
+ * unchanged. For an error, only the stack frames in `folder` are shown.
  */
 export function shownLine(line: string, folder: string): string {
   const entry = parsed(line);
@@ -25,7 +26,7 @@ function parsed(line: string): Readonly<Record<string, unknown>> | undefined {
     const entry = JSON.parse(line) as Readonly<Record<string, unknown>>;
     return typeof entry["message"] === "string" ? entry : undefined;
   } catch {
-    // An author's own line that only begins like one.
+    // The line only starts like JSON, so it is the author's own output.
     return undefined;
   }
 }

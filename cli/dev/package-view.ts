@@ -11,7 +11,7 @@ import { rulesOf } from "../rules/file.ts";
 import { DEV_NAMESPACE } from "./callers.ts";
 import type { DevRules } from "./route.ts";
 
-/** What `oaas dev` serves at one moment. */
+/** The classes, rules and errors of `oaas dev` at one moment. */
 export interface FolderState {
   /** Wire ids, "package.Class". */
   readonly classes: readonly string[];

@@ -8,7 +8,7 @@ import { readRules, RULES_FILE } from "../rules/file.ts";
 import type { ServedClass } from "./collection.ts";
 import type { DevRules } from "./route.ts";
 
-/** The rules as last read, and what to tell the author about them. */
+/** The rules as last read, and the message about them for the author. */
 export interface ReadRules {
   readonly rules: DevRules;
   readonly message: string;

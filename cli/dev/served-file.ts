@@ -18,7 +18,7 @@ const SETTLED_MS = 2000;
 const PAUSE_MS = 250;
 const PAUSE_MS_MAX = 10_000;
 
-/** What all files of a project have in common. */
+/** The settings and services that all class files of a project share. */
 export interface FileHost {
   readonly packageName: string;
   /** A process for a class; the next one is started when `prepareHost` is called. */
@@ -28,9 +28,9 @@ export interface FileHost {
   readonly folder: string;
   /** Serves a class; throws if it cannot be. */
   readonly serve: (served: ServedClass) => Promise<void>;
-  /** File by class, of those that serve. */
+  /** The file that serves each class, by class. */
   readonly owners: Map<string, string>;
-  /** Tells of what the project's author has to know. */
+  /** Prints a message for the project's author. */
   readonly tell: (line: string) => void;
   readonly print: (name: string, line: string) => void;
   /** Reads the file again and serves it. */
@@ -47,7 +47,9 @@ export class ServedFile {
   readonly #loads = new SerialQueue();
   /** Module of the last version that served. */
   #servedModule: string | undefined;
-  /** What the newest build has read. `update` clears it, and sets it when that build has ended. */
+  /**
+   * The input files of the newest build. `update` clears this, and sets it when that build ends.
+   */
   #inputs: Inputs | undefined;
   #restart: NodeJS.Timeout | undefined;
   #pauseMs = 0;
@@ -113,7 +115,7 @@ export class ServedFile {
     });
   }
 
-  /** Ends what serves. */
+  /** Stops the process that serves the file. */
   async stop(): Promise<void> {
     this.#loading.abort();
     await this.#loads.drained();
@@ -133,7 +135,7 @@ export class ServedFile {
     this.#host.tell(`${this.#file}: removed; ${name} is not served any more, its objects are kept`);
   }
 
-  /** What keeps the module from being served; undefined if it is served. */
+  /** Replaces the served version with this module. Returns the problem, or undefined on success. */
   async #replace(code: string, signal: AbortSignal): Promise<string | undefined> {
     const [host, file] = [this.#host, this.#file];
     const { folder, packageName } = host;
@@ -180,7 +182,9 @@ export class ServedFile {
     void ended.then(() => next.inspect(this.#inspectPort));
   }
 
-  /** Author's code may end its process; the class goes on in a new one. */
+  /**
+   * Restarts the class in a new process when its process ends, which the author's code can cause.
+   */
   #restartAfter(process: ClassProcess): void {
     const startedAt = performance.now();
     void process.ended.then((by) => {

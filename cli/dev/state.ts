@@ -1,11 +1,11 @@
-// Where `oaas dev` keeps what belongs to a project, and how other commands find it.
+// The files in which `oaas dev` keeps a project's state, through which other commands find it.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
 /** Folder in the project; can be removed when `oaas dev` does not run. */
 export const STATE_FOLDER = ".oaas";
 
-/** The file that tells where `oaas dev` serves; it is there while it runs. */
+/** The file with the address of `oaas dev`, which exists while that command runs. */
 export function stateFile(folder: string): string {
   return join(folder, STATE_FOLDER, "dev.json");
 }
@@ -24,7 +24,7 @@ export async function runningDev(folder: string): Promise<string | undefined> {
     process.kill(pid, 0);
     return url;
   } catch {
-    // It was killed and could not remove the file.
+    // `oaas dev` was killed and could not remove the file.
     return undefined;
   }
 }
