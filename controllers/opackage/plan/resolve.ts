@@ -67,7 +67,7 @@ export function resolveClass(
       const cls = merge.setting(name);
       return cls === undefined ? [] : [[name, cls.body[name]]];
     }),
-  ) as Pick<ClassBody, (typeof settings)[number]>; // each value came from the field of that name
+  ) as Pick<ClassBody, (typeof settings)[number]>; // Safe cast: each value came from its field.
   // The bound belongs to the consistency: both come from the same class.
   const consistent = merge.setting("consistency") ?? self;
   const resolved: ResolvedClass = present({
