@@ -23,9 +23,9 @@ import { StatusError } from "./status-error.ts";
 
 export { StatusError } from "./status-error.ts";
 
-/** What to do instead of, or around, a request. */
+/** A fault that replaces or disturbs a request. */
 export type Fault =
-  /** Answer this and do nothing. */
+  /** The server returns this response without acting. */
   | {
       readonly kind: "answer";
       readonly status: number;
@@ -36,15 +36,15 @@ export type Fault =
   | { readonly kind: "lost-request" }
   /** The server acts, but its answer is lost. */
   | { readonly kind: "lost-answer" }
-  /** Goes on once this resolves. */
+  /** The request waits until `until` resolves. */
   | { readonly kind: "delay"; readonly until: Promise<void> }
-  /** The server acts at once; its answer comes when this resolves, and is of the past by then. */
+  /** The server acts at once, but its response arrives only when `until` resolves. */
   | { readonly kind: "late-answer"; readonly until: Promise<void> };
 
 /** Settings of a {@link FakeApiServer}. */
 export interface FakeApiServerOptions {
   readonly clock: FakeClock;
-  /** Served besides Kubernetes' own kinds. */
+  /** Custom kinds to serve besides Kubernetes' own. */
   readonly kinds?: readonly KindId[];
   /** False: behaves like a server without streaming lists; true if not given. */
   readonly streamingLists?: boolean;
@@ -86,28 +86,28 @@ export class FakeApiServer implements Transport {
   readonly storage = new FakeStorage();
   /** Every request, oldest first; tests may clear it. */
   readonly log: LoggedRequest[] = [];
-  /** Asked before every request; undefined lets it through. */
+  /** Called before every request to choose a fault; undefined lets the request through. */
   intercept: (request: ApiRequest, isWatch: boolean) => Fault | undefined = () => undefined;
-  /** Told of every request that was acted on, with the storage's version before it. */
+  /** Called for every request that the server acted on, with the storage's version before it. */
   answered: (request: ApiRequest, status: number, before: number, body: unknown) => void = () =>
     undefined;
   /** How late the next line of a watch is, in milliseconds. */
   lag: () => number = () => 0;
-  /** How much later than the one before an object of a streamed list is, in milliseconds. */
+  /** The delay between two objects of a streaming list, in milliseconds. */
   listLag: () => number = () => 0;
-  /** Objects on a page of a list, if it asks for pages at all; as many as it asks for if not set. */
+  /** The maximum page size of a paged list. By default a page has as many objects as requested. */
   pageItemsMax = Number.POSITIVE_INFINITY;
   readonly #clock: FakeClock;
   readonly #kinds = new Map<string, KindId>();
   readonly #writes: FakeWrites;
   readonly #collector: FakeCollector;
   readonly #collectorDelayMs: (() => number) | undefined;
-  /** Takes back the next look of a garbage collector that takes its time. */
+  /** Cancels the next scheduled run of a delayed garbage collector. */
   #cancelLook: CancelTimer | undefined;
   readonly #scaleFields: Readonly<Record<string, string>>;
   readonly #streamingLists: boolean;
   readonly #watches = new Set<FakeWatch>();
-  /** What lists show that go on, by kind and version. */
+  /** The snapshots of paged lists that are in progress, by kind and version. */
   readonly #snapshots = new Map<string, readonly Stored[]>();
   readonly #targets = new Map<string, Target>();
 
@@ -196,7 +196,7 @@ export class FakeApiServer implements Transport {
     return [...new Map(kinds).values()];
   }
 
-  /** Open watches tell their last events once more. */
+  /** Makes the open watches send their last events again. */
   replayWatches(): void {
     for (const watch of [...this.#watches]) watch.replay();
   }
@@ -216,14 +216,14 @@ export class FakeApiServer implements Transport {
     for (const watch of this.#watches) watch.silence();
   }
 
-  /** Events wait from now on, of all watches or those of one kind, until {@link releaseWatches}. */
+  /** Holds back the events of all watches, or those of one kind, until {@link releaseWatches}. */
   holdWatches(kind?: KindId): void {
     for (const watch of this.#watches) {
       if (kind === undefined || kindId(watch.kind) === kindId(kind)) watch.hold();
     }
   }
 
-  /** Delivers what was held. */
+  /** Delivers the events that were held back. */
   releaseWatches(): void {
     for (const watch of this.#watches) watch.release();
   }
@@ -234,7 +234,7 @@ export class FakeApiServer implements Transport {
     this.#snapshots.clear();
   }
 
-  /** Restarts with an older state, of a backup; see FakeStorage. What is under way is lost. */
+  /** Restores the server from a backup; see FakeStorage. Open watches and paged lists break. */
   restore(backup: Backup, options: { readonly rewinds?: boolean } = {}): void {
     this.breakWatches();
     this.#snapshots.clear();
@@ -242,7 +242,7 @@ export class FakeApiServer implements Transport {
     this.#collectGarbage();
   }
 
-  /** Lets the garbage collector do now what it has put off. */
+  /** Runs the garbage collector's delayed work now. */
   collectGarbage(): void {
     this.#cancelLook?.();
     this.#cancelLook = undefined;
@@ -373,7 +373,7 @@ export class FakeApiServer implements Transport {
     const more = start + limit < found.length;
     if (more) this.#snapshots.set(id, snapshot);
     const isPartial = isMetadataOnly(request.accept);
-    // Custom kinds always say whether the list goes on.
+    // Lists of custom kinds always have a `continue` field, which is empty on the last page.
     const end = isCustom(target.kind) && !isPartial ? { continue: "" } : {};
     const next = {
       continue: `snapshot-${version}-${start + limit}`,
@@ -442,7 +442,9 @@ export class FakeApiServer implements Transport {
     }
   }
 
-  /** The document that goes out: with managedFields, or metadata only. Frozen but for its top. */
+  /**
+   * Renders an object for a response, in full or as metadata only. All but its top level is frozen.
+   */
   #render(stored: Stored, accept: string | undefined): unknown {
     const { object, managers } = stored;
     const { resourceVersion, ...given } = object.metadata;
@@ -466,7 +468,7 @@ export class FakeApiServer implements Transport {
       (field === null || stored.object.metadata.name === field[1]);
   }
 
-  /** What a path is about; read once, for a client asks for the same ones again and again. */
+  /** Parses a request path. The result is cached, because clients repeat the same paths. */
   #target(path: string): Target {
     let target = this.#targets.get(path);
     if (target === undefined) {
@@ -504,7 +506,7 @@ export class FakeApiServer implements Transport {
   }
 }
 
-/** What the real server calls these statuses. */
+/** The `reason` that the real server gives for each status. */
 const REASON_OF: Readonly<Record<number, string>> = {
   401: "Unauthorized",
   403: "Forbidden",

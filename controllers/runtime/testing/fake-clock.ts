@@ -1,5 +1,5 @@
-// Time for tests: stands still until told to go on. Timers run in order of their due time, and
-// between two of them everything that promises can do is done.
+// A clock for tests that moves only when advanced. Timers run in order of their due time, and all
+// pending promises settle between two timers.
 
 import type { Clock } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
@@ -56,12 +56,12 @@ export class FakeClock implements Clock, Timers {
     };
   }
 
-  /** Timers that wait; for finding leaks. */
+  /** The number of pending timers, for finding leaks. */
   get waiting(): number {
     return this.#waiting;
   }
 
-  /** Moves time on, running what becomes due, and lets everything settle before and after. */
+  /** Advances the time and runs the timers that become due. Promises settle before and after. */
   async advance(ms: number): Promise<void> {
     await settle(this.#settleTurns);
     const untilMs = this.#elapsedMs + ms;
@@ -79,7 +79,7 @@ export class FakeClock implements Clock, Timers {
     await settle(this.#settleTurns);
   }
 
-  /** The process was stopped: time goes on, but no timer has fired yet when code runs again. */
+  /** Simulates a suspended process: advances the time without firing any timer. */
   freezeProcess(ms: number): void {
     this.#move(this.#elapsedMs + ms);
   }
@@ -146,7 +146,7 @@ export async function settle(turns = SETTLE_TURNS): Promise<void> {
   }
 }
 
-/** A world that stands still, with the same randomness every time. */
+/** A world with a fake clock and seeded randomness. */
 export function fakeWorld(seed = 1): World & { readonly clock: FakeClock } {
   const clock = new FakeClock();
   return { clock, timers: clock, rng: seededRng(seed) };

@@ -5,8 +5,9 @@ import { FOREGROUND, keyOfStored, ORPHAN } from "./fake-storage.ts";
 import type { FakeWrites } from "./fake-writes.ts";
 
 /**
- * What the garbage collector of kube-controller-manager does: dependents of owners that are gone,
- * foreground deletion, orphans. It is level-triggered and looks only where something may be to do.
+ * Imitates the garbage collector of kube-controller-manager: deletes the dependents of deleted
+ * owners, and handles foreground and orphan deletion. It is level-triggered and examines only
+ * objects that a change may have affected.
  */
 export class FakeCollector {
   readonly #storage: FakeStorage;
@@ -27,7 +28,7 @@ export class FakeCollector {
       const isGoing = stored.object.metadata.deletionTimestamp !== undefined;
       if (isGoing || ownerReferences.length > 0) this.#suspects.add(uid);
       if (isGoing) for (const { stored: one } of storage.dependentsOf(uid)) this.#suspect(one);
-      // An owner that was let go may have waited for just this one.
+      // An owner in foreground deletion may have been waiting for this dependent.
       for (const owner of previous?.object.metadata.ownerReferences ?? []) {
         this.#suspects.add(owner.uid);
       }
@@ -44,7 +45,7 @@ export class FakeCollector {
     while (this.isBusy) this.step();
   }
 
-  /** Looks once at everything that is suspect now; what comes of it waits for the next time. */
+  /** Examines each current suspect once. Suspects that this creates wait for the next step. */
   step(): void {
     const now = [...this.#suspects];
     this.#suspects.clear();
@@ -66,7 +67,7 @@ export class FakeCollector {
     else if ((metadata.ownerReferences ?? []).length > 0) this.#judge(kind, stored);
   }
 
-  /** A dependent: does it have an owner that stays? */
+  /** Deletes a dependent unless it has an owner that stays. */
   #judge(kind: KindId, stored: Stored): void {
     const references = stored.object.metadata.ownerReferences ?? [];
     const owners = references.map((one) => this.#storage.byUid(one.uid)?.stored.object.metadata);
@@ -80,7 +81,7 @@ export class FakeCollector {
       this.#writes.change(kind, stored, metadata);
       return;
     }
-    // It waits for its own dependents if its owner does so for it.
+    // Foreground deletion propagates: if the owner waits for this object, it waits for its own.
     const isAwaited = references.some(
       (one, at) => owners[at] !== undefined && one.blockOwnerDeletion === true,
     );
@@ -97,7 +98,7 @@ export class FakeCollector {
     });
   }
 
-  /** An object that is going: orphans its dependents, or waits for them. */
+  /** Continues the deletion of an object: orphans its dependents, or waits for them. */
   #goOn(kind: KindId, stored: Stored): void {
     const { metadata } = stored.object;
     const dependents = this.#storage.dependentsOf(metadata.uid);

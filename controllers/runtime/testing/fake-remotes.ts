@@ -23,7 +23,7 @@ export class FakeRemotes implements RemoteClusters {
   readonly #listeners = new Set<(cluster: string) => void>();
   #version = 0;
 
-  /** These clusters exist and are empty. */
+  /** Creates an empty cluster for each name. */
   constructor(clusters: readonly string[]) {
     for (const name of clusters) this.#objects.set(name, new Map());
   }

@@ -48,27 +48,27 @@ export interface HistoryEntry {
   /** The new state, or the last one with the version of the deletion. */
   readonly stored: Stored;
   readonly previous: Stored | undefined;
-  /** `client` for requests, else the given actor: `kubectl`, `garbage-collector`. */
+  /** The author of the change: `client` for requests, or an actor such as `garbage-collector`. */
   readonly actor: string;
 }
 
-/** No client has seen an earlier version. */
+/** The version at which the storage starts. */
 const FIRST_VERSION = 100;
-/** A restored backup goes on so far beyond every version that a client can have seen. */
+/** A restore raises the version by this much, beyond any version that a client can have seen. */
 const RESTORE_BUMP = 1_000_000;
 
 interface KindObjects {
   readonly kind: KindId;
   readonly byKey: Map<string, Stored>;
-  /** By key; undefined after an object came or went. */
+  /** The sorted keys; reset to undefined when an object is added or removed. */
   sorted: readonly string[] | undefined;
-  /** Oldest first. */
+  /** The changes of this kind, oldest first. */
   history: HistoryEntry[];
 }
 
 /** The state at one moment, as a backup of etcd holds it. */
 export interface Backup {
-  /** The last one that it knows. */
+  /** The last version that the backup includes. */
   readonly version: number;
   readonly kinds: readonly {
     readonly kind: KindId;
@@ -83,7 +83,7 @@ export interface Found {
 }
 
 /**
- * What etcd and the watch cache are to the real server: objects, one counter of versions, and a
+ * The fake server's equivalent of etcd and the watch cache: objects, one version counter, and a
  * history from which watches resume until it is compacted. Objects are frozen and shared.
  */
 export class FakeStorage {
@@ -102,7 +102,7 @@ export class FakeStorage {
     return this.#version;
   }
 
-  /** How often it was restored from a backup. */
+  /** The number of restores from a backup. */
   get restores(): number {
     return this.#restores;
   }
@@ -117,7 +117,7 @@ export class FakeStorage {
     return this.#byUid.size;
   }
 
-  /** Does `deed` in the name of `actor`. */
+  /** Runs `deed`, and records `actor` as the author of its changes. */
   as<T>(actor: string, deed: () => T): T {
     const before = this.#actor;
     this.#actor = actor;
@@ -213,7 +213,7 @@ export class FakeStorage {
     this.#compacted = this.#version;
   }
 
-  /** Everything as it is now. */
+  /** Takes a backup of the current state. */
   backup(): Backup {
     const kinds = [...this.#kinds.values()];
     return {
@@ -223,11 +223,10 @@ export class FakeStorage {
   }
 
   /**
-   * Everything as it was: objects have their old versions again, the next change has a version that
-   * no client has seen, and no watch may resume. So `etcdutl snapshot restore --bump-revision
-   * --mark-compacted` leaves it. With `rewinds` it is done without these: the versions since the
-   * backup are given out once more, to other states. Listeners are told of each difference in the
-   * name of `restore`.
+   * Restores a backup as `etcdutl snapshot restore --bump-revision --mark-compacted` does: objects
+   * get their old versions back, the next change has a version that no client has seen, and no
+   * watch may resume. `rewinds` omits those two flags, so the versions since the backup are reused
+   * for other states. Listeners receive each difference with the actor `restore`.
    */
   restore(backup: Backup, { rewinds = false }: { readonly rewinds?: boolean } = {}): void {
     const differences: HistoryEntry[] = [];

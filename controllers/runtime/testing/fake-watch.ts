@@ -6,10 +6,10 @@ import type { FakeClock } from "./fake-clock.ts";
 import type { FakeStorage, HistoryEntry, Stored } from "./fake-storage.ts";
 
 const BOOKMARK_MS = 60_000;
-/** How many past events a replay tells again. */
+/** The number of past events that a replay sends again. */
 const REPLAYED = 3;
 
-/** What a watch is about. */
+/** The selection, query and delays of one watch. */
 export interface FakeWatchOptions {
   readonly storage: FakeStorage;
   readonly clock: FakeClock;
@@ -20,7 +20,7 @@ export interface FakeWatchOptions {
   readonly render: (stored: Stored) => unknown;
   /** How late the next line is, in milliseconds; lines of one watch never overtake each other. */
   readonly lag: () => number;
-  /** How much later than the one before an object of the initial list is, in milliseconds. */
+  /** The delay between two objects of the initial list, in milliseconds. */
   readonly listLag: () => number;
   readonly ended: () => void;
 }
@@ -36,7 +36,7 @@ export class FakeWatch {
   readonly #held: WatchLine[] = [];
   readonly #told: WatchLine[] = [];
   #state: "open" | "held" | "silent" | "ended" = "open";
-  /** Lines that wait for their time. */
+  /** The number of delayed lines that have not been delivered yet. */
   #late = 0;
   #lateUntilMs = 0;
   /** Nothing up to this version is sent: a resuming client has seen it. */
@@ -56,7 +56,7 @@ export class FakeWatch {
     if (seconds > 0) this.#stop.push(clock.schedule(seconds * 1000, () => this.end()));
   }
 
-  /** Sends what there is to begin with. */
+  /** Sends the initial list or the missed events, and starts the bookmarks. */
   begin(): void {
     this.#begin();
     if (this.#state !== "ended") this.#scheduleBookmark();
@@ -80,7 +80,7 @@ export class FakeWatch {
     }
   }
 
-  /** The client has had enough. */
+  /** Closes the watch from the client's side, dropping unread lines. */
   close(): void {
     this.#lines.length = 0;
     this.end();
@@ -117,7 +117,7 @@ export class FakeWatch {
     this.#wake();
   }
 
-  /** Tells the last few events once more, as a proxy or a server with a lagging cache may. */
+  /** Sends the last few events again, as a proxy or a server with a lagging cache may. */
   replay(): void {
     for (const line of this.#told.slice(-REPLAYED)) this.#push(copyOf(line));
   }
@@ -132,7 +132,7 @@ export class FakeWatch {
         this.end();
         return;
       }
-      // Also where the server is not there yet: then nothing is told until it is.
+      // A version that the server has not reached is accepted too; nothing is sent until it has.
       this.#after = Number(version);
       for (const entry of storage.since(kind, this.#after)) this.#see(entry);
       return;
@@ -213,13 +213,13 @@ export class FakeWatch {
   }
 }
 
-/** Readers may change the top of what they get, as those of real bytes do. */
+/** Copies the top level of a line, which readers may mutate as they would freshly parsed JSON. */
 function copyOf(line: WatchLine): WatchLine {
   const object = line.object as { readonly metadata: object };
   return { ...line, object: { ...object, metadata: { ...object.metadata } } };
 }
 
-/** What left the selection is told as it was, under the version at which it left. */
+/** An object that left the selection is reported in its previous state, with the new version. */
 function deletionOf({ type, stored, previous }: HistoryEntry): Stored {
   if (type === "DELETED" || previous === undefined) return stored;
   const { resourceVersion } = stored.object.metadata;

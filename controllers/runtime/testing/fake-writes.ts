@@ -13,7 +13,7 @@ import type { Json } from "./json.ts";
 import { frozen, jsonPatch, mergePatch, sameJson } from "./json.ts";
 import { StatusError } from "./status-error.ts";
 
-/** What a write leads to: an object (on a dry-run, as it would be), or a Status. */
+/** The result of a write: the object (for a dry-run, as it would be stored), or a Status. */
 export type Written =
   | { readonly status: number; readonly stored: Stored }
   | { readonly status: number; readonly body: object };
@@ -26,7 +26,7 @@ export interface Write {
   readonly manager: string;
   readonly force: boolean;
   readonly dryRun: boolean;
-  /** Frozen. */
+  /** The request body, deeply frozen. */
   readonly body: unknown;
 }
 
@@ -75,7 +75,7 @@ export class FakeWrites {
       throw invalid(write, "metadata.name", "Required value: name or generateName is required");
     }
     if (body.metadata.resourceVersion !== undefined && body.metadata.resourceVersion !== "") {
-      // So the real server answers, for custom kinds at least.
+      // The real server responds like this, at least for custom kinds.
       throw new StatusError(500, "", "resourceVersion should not be set on objects to be created");
     }
     const key = { namespace: write.key.namespace, name };
@@ -233,7 +233,7 @@ export class FakeWrites {
     return { status: 200, stored };
   }
 
-  /** The collector's changes of metadata. */
+  /** Stores a change of metadata that the garbage collector makes. */
   change(kind: KindId, live: Stored, metadata: StoredMeta): void {
     const object = { ...live.object, metadata };
     const untyped = isCustom(kind);
@@ -258,7 +258,9 @@ export class FakeWrites {
     return this.#store(write, { object, managers: result.managers }, live);
   }
 
-  /** A patch may name the uid, which stays; a replacement that does has set a precondition. */
+  /**
+   * Stores a patched object. A patch cannot change the uid; in a PUT, the uid is a precondition.
+   */
   #patched(write: Write, live: Stored, body: Json): Written {
     const { uid } = (body["metadata"] ?? {}) as { readonly uid?: string };
     if (write.subresource === "" && uid !== live.object.metadata.uid) {
@@ -304,7 +306,7 @@ export class FakeWrites {
     return { status: 200, stored: this.#store(write, { object, managers }, live) };
   }
 
-  /** Stores what has changed: generation, no-op check, and the end of a finalised object. */
+  /** Stores a write: skips a no-op, raises the generation, and removes a fully finalized object. */
   #store(write: Write, next: Stored, live?: Stored): Stored {
     if (live === undefined || this.#storage.get(write.kind, keyOfStored(live)) === undefined) {
       return write.dryRun ? next : this.#put(write.kind, next);
@@ -318,7 +320,7 @@ export class FakeWrites {
     return write.dryRun ? counted : this.#finish(write.kind, counted);
   }
 
-  /** Stores; an object whose owner is not there is garbage from the beginning. */
+  /** Stores an object, and wakes the garbage collector if one of its owners does not exist. */
   #put(kind: KindId, next: Stored): Stored {
     const stored = this.#storage.put(kind, next);
     const owners = next.object.metadata.ownerReferences ?? [];
@@ -331,7 +333,7 @@ export class FakeWrites {
     if (metadata.deletionTimestamp !== undefined && (metadata.finalizers ?? []).length === 0) {
       this.#storage.remove(kind, next);
       this.#garbage();
-      // The answer is the last state that there was, not the one of the deletion.
+      // The response has the object's last state, not the version of the deletion.
       return next;
     }
     return this.#put(kind, next);
@@ -408,7 +410,7 @@ function isCounted(kind: KindId): boolean {
   return COUNTED_GROUPS.has(kind.group) || isCustom(kind) || kind.kind === "Pod";
 }
 
-/** Whose a change is that is no apply. */
+/** The field manager that owns a change which is not an apply. */
 function ownerOf(write: Write): Parameters<typeof updateFields>[3] {
   const { manager, subresource, kind } = write;
   return { manager, subresource, untyped: isCustom(kind) };
@@ -435,7 +437,7 @@ function saidOf(body: Json): object {
   return withoutEmpty(body["metadata"] ?? {});
 }
 
-/** What the writer sent back as managers: none if it emptied the list, else as they were. */
+/** The field managers after a write: none if the writer emptied the list, otherwise unchanged. */
 function managersGiven(live: Stored, given: readonly Json[] | undefined): readonly ManagerFields[] {
   if (given === undefined) return live.managers;
   const isReset = given.length === 0 || (given.length === 1 && !("manager" in (given[0] ?? {})));

@@ -1,8 +1,8 @@
-// Server-side apply as far as operators use it: which manager owns which part, what a new apply
-// takes over, what it lets go. Sets of fields have the shape of fieldsV1: `f:<field>`, `k:<keys>`
-// for elements of list maps, `v:<value>` for elements of sets, and a mark for the place itself.
-// Source: Kubernetes docs "Server-Side Apply" and structured-merge-diff; held to the real server by
-// test/conformance/apiserver.
+// Implements server-side apply as far as operators use it: which manager owns which field, and
+// which fields a new apply takes over or gives up. Sets of fields have the shape of fieldsV1:
+// `f:<field>`, `k:<keys>` for elements of list maps, `v:<value>` for elements of sets, and a mark
+// for the place itself. Source: Kubernetes docs "Server-Side Apply" and structured-merge-diff; held
+// to the real server by test/conformance/apiserver.
 
 import { isAtomicMap, isSet, listKeys } from "../apply/list-keys.ts";
 import type { FieldSet } from "./field-set.ts";
@@ -22,11 +22,11 @@ export interface ManagerFields {
 /** A field that another manager owns with another value. */
 export interface Conflict {
   readonly manager: string;
-  /** As the server writes it: `.spec.containers[name="a"].image`. */
+  /** The field's path as the server writes it: `.spec.containers[name="a"].image`. */
   readonly field: string;
 }
 
-/** What an apply leads to. */
+/** The result of an apply: the merged object, or the conflicts. */
 export type Applied =
   | { readonly kind: "merged"; readonly object: Json; readonly managers: readonly ManagerFields[] }
   | { readonly kind: "conflict"; readonly conflicts: readonly Conflict[] };
@@ -101,7 +101,7 @@ export function applyFields(
   };
 }
 
-/** Ownership after a write that is no apply: what it changed is the writer's, as `Update`. */
+/** Ownership after a write that is not an apply: the writer owns the changed fields as `Update`. */
 export function updateFields(
   before: Json,
   after: Json,
@@ -131,12 +131,12 @@ export function updateFields(
   return [...others, entryOf({ manager, subresource, operation: "Update", fields }, mine)];
 }
 
-/** `entry`, or the one that was there if it says the same: its document is made already. */
+/** Returns the previous entry if it equals `entry`, so that its cached document is reused. */
 function entryOf(entry: ManagerFields, before: ManagerFields | undefined): ManagerFields {
   return before !== undefined && sameFields(before.fields, entry.fields) ? before : entry;
 }
 
-/** As `metadata.managedFields` shows it, without times. */
+/** Renders the managers as `metadata.managedFields`, without timestamps. */
 export function managedFieldsOf(
   apiVersion: string,
   managers: readonly ManagerFields[],
@@ -170,7 +170,7 @@ export function parseFields(document: Json): FieldSet {
   return parts.size === 0 ? LEAF : { self, parts };
 }
 
-/** The top of an object: type and what the server sets in metadata have no owner. */
+/** False for apiVersion, kind and the metadata that the server sets, which have no owner. */
 function isOwnable(depth: "top" | "metadata" | "below", name: string): boolean {
   if (depth === "top") return name !== "apiVersion" && name !== "kind";
   return depth === "below" || !SYSTEM_METADATA.has(name);
@@ -180,7 +180,7 @@ function depthBelow(depth: "top" | "metadata" | "below", name: string): "metadat
   return depth === "top" && name === "metadata" ? "metadata" : "below";
 }
 
-/** Every place that a document mentions. */
+/** The set of all fields that a document sets. */
 function fieldsOf(document: Json): FieldSet {
   return mapFields(document, "top");
 }
@@ -246,7 +246,7 @@ function elementStep(item: unknown, keys: readonly string[]): string | undefined
   return `k:{${parts.join()}}`;
 }
 
-/** `over` laid on `base`, with everything of `base` that `over` does not mention. */
+/** Merges `over` into `base`, keeping the fields of `base` that `over` does not set. */
 function mergeFields(base: unknown, over: unknown, name: string, top = false): unknown {
   if (base === over) return base;
   if (Array.isArray(over)) return mergeLists(base, over, name);
@@ -268,7 +268,7 @@ function mergeLists(base: unknown, over: readonly unknown[], name: string): unkn
   const old = elements(base, name);
   const wanted = elements(over, name);
   if (old === undefined || wanted === undefined) return over;
-  // What both have keeps the order of the apply; what only the live list has stays where it is.
+  // Shared elements take the order of the apply; elements only in the live list keep their place.
   const result: unknown[] = [];
   const pending = [...wanted];
   for (const [step, item] of old) {
@@ -296,7 +296,7 @@ function sharedBefore(old: ReadonlyMap<string, unknown>, step: string, limit: st
   return false;
 }
 
-/** Places whose value is new or another one in `after`. */
+/** The fields whose value is new or different in `after`. */
 function changedFields(before: Json, after: Json): FieldSet {
   return changedMap(before, after, "top");
 }
@@ -357,7 +357,7 @@ function changedElement(
   return sameJson(was, item) ? EMPTY : LEAF;
 }
 
-/** Places of `before` that are not there any more. */
+/** The fields of `before` that `after` no longer has. */
 function removedFields(before: Json, after: Json): FieldSet {
   if (hasAllOf(after, before)) return EMPTY;
   return difference(fieldsWithParents(before), fieldsWithParents(after));

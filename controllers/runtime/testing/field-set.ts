@@ -1,16 +1,15 @@
-// Sets of places in an object, in the shape of fieldsV1, and what can be done with two of them. Sets
-// never change.
+// Immutable sets of an object's fields, in the shape of fieldsV1, and set operations on them.
 
-/** Which places are owned: this one (`self`), and what is below. */
+/** A set of owned fields: this field itself (`self`), and the fields below it. */
 export interface FieldSet {
   readonly self: boolean;
   readonly parts: ReadonlyMap<string, FieldSet>;
 }
 
 const NOTHING: ReadonlyMap<string, FieldSet> = new Map();
-/** This place and nothing below. */
+/** The set of one field without anything below it. */
 export const LEAF: FieldSet = { self: true, parts: NOTHING };
-/** No place. */
+/** The empty set. */
 export const EMPTY: FieldSet = { self: false, parts: NOTHING };
 
 /** True if nothing is owned. */
@@ -29,7 +28,7 @@ export function sameFields(a: FieldSet, b: FieldSet): boolean {
   return true;
 }
 
-/** Places of either. */
+/** The fields that are in either set. */
 export function union(a: FieldSet, b: FieldSet): FieldSet {
   if (isEmpty(a)) return b;
   if (isEmpty(b) || a === b) return a;
@@ -41,7 +40,7 @@ export function union(a: FieldSet, b: FieldSet): FieldSet {
   return { self: a.self || b.self, parts };
 }
 
-/** Places of `a` that `b` does not have. */
+/** The fields of `a` that are not in `b`. */
 export function difference(a: FieldSet, b: FieldSet): FieldSet {
   if (isEmpty(b)) return a;
   const parts = new Map<string, FieldSet>();
@@ -53,7 +52,7 @@ export function difference(a: FieldSet, b: FieldSet): FieldSet {
   return { self: a.self && !b.self, parts };
 }
 
-/** Places of both. */
+/** The fields that are in both sets. */
 export function intersection(a: FieldSet, b: FieldSet): FieldSet {
   const parts = new Map<string, FieldSet>();
   for (const [step, below] of a.parts) {
@@ -65,7 +64,7 @@ export function intersection(a: FieldSet, b: FieldSet): FieldSet {
   return { self: a.self && b.self, parts };
 }
 
-/** What `mine` holds and `other` does not touch at all: a place with something of theirs stays. */
+/** The fields of `mine` in and below which `other` owns nothing. */
 export function abandoned(mine: FieldSet, other: FieldSet): FieldSet {
   const parts = new Map<string, FieldSet>();
   for (const [step, below] of mine.parts) {

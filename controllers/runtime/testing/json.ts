@@ -5,10 +5,10 @@
 /** Plain JSON. */
 export type Json = Readonly<Record<string, unknown>>;
 
-/** Everything that {@link frozen} has made; shallowly frozen objects of others are not in it. */
+/** The values that {@link frozen} created. Objects that others froze shallowly are not included. */
 const known = new WeakSet();
 
-/** A frozen copy of what JSON would carry of `value`; parts that came from here are shared. */
+/** A deeply frozen JSON copy of `value`. Parts that this function already froze are shared. */
 export function frozen<T>(value: T): T {
   if (typeof value !== "object" || value === null || known.has(value)) return value;
   const copy = Array.isArray(value) ? value.map(element) : fields(value);
@@ -56,7 +56,7 @@ export function isMap(value: unknown): value is Json {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** RFC 7396. */
+/** Applies a JSON merge patch (RFC 7396). */
 export function mergePatch(target: unknown, patch: unknown): unknown {
   if (!isMap(patch)) return frozen(patch);
   const merged: Record<string, unknown> = isMap(target) ? { ...target } : {};
@@ -67,7 +67,7 @@ export function mergePatch(target: unknown, patch: unknown): unknown {
   return frozen(merged);
 }
 
-/** What RFC 6902 leads to; undefined if a test fails or a path is not there. */
+/** Applies a JSON patch (RFC 6902). Returns undefined if a test fails or a path does not exist. */
 export function jsonPatch(target: Json, operations: readonly Json[]): Json | undefined {
   let result: unknown = target;
   for (const operation of operations) {
@@ -128,7 +128,7 @@ function changeOf(operation: Json): PlaceChange | undefined {
   const value = operation["value"];
   switch (operation["op"]) {
     case "test":
-      // The server takes what is not there for null.
+      // The real server treats a missing value as null.
       return (old, there) => (sameJson(there ? old : null, value) ? { value: old } : undefined);
     case "remove":
       return REMOVE;

@@ -7,7 +7,7 @@ export interface Answer {
   readonly body: unknown;
 }
 
-/** Raised inside and turned into an answer at the edge. */
+/** An error that the fake server throws internally and turns into a response. */
 export class StatusError extends Error {
   override readonly name = "StatusError";
   readonly answer: Answer;

@@ -59,7 +59,7 @@ type WidgetController = Controller<
   undefined
 >;
 
-/** What is outside Kubernetes for a widget. */
+/** The widget controller's port for calls outside Kubernetes. */
 export interface WidgetPort {
   readonly calls: string[];
   fail: boolean;
