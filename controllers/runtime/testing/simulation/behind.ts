@@ -1,6 +1,5 @@
-// What the caches of a process do not show as the API server has it. A process whose watch waits
-// out a pause has not seen the last change yet: a measurement of rest before that measures its
-// work.
+// Finds caches that lag behind the API server. A process whose watch is in backoff has not seen the
+// last change yet, and a check for idleness before then would count its catching up as work.
 import { exactDifferences } from "../../apply/match.ts";
 import { compileSelector } from "../../client/paths.ts";
 import type { Informer } from "../../cache/informers.ts";
@@ -9,7 +8,9 @@ import type { Live } from "../../kinds/kind.ts";
 import type { SimProcess } from "./process.ts";
 import type { SimWorld } from "./world.ts";
 
-/** One line per cache of a running process that is not what the API server has; empty if all are. */
+/**
+ * Describes each cache of a running process that differs from the API server; empty if none does.
+ */
 export function behindOf(sim: SimWorld): readonly string[] {
   return sim.alive.flatMap((process) => cachesOf(process).flatMap(behind(sim, process)));
 }
@@ -43,12 +44,12 @@ function behind(sim: SimWorld, process: SimProcess): (cache: Informer) => readon
   };
 }
 
-/** What decoding may change. */
+/** Copies the parts of an object that decoding mutates. */
 function copyOf(object: { readonly metadata: object }): object {
   return { ...object, metadata: { ...object.metadata } };
 }
 
-/** Of a server that gives versions out again the same one may stand for another state. */
+/** Compares content, because a restored server may reuse a version for another state. */
 function isSame(seen: Live, stored: Live): boolean {
   const bare = (object: Live): object => {
     return { ...object, metadata: { ...object.metadata, managedFields: [] } };

@@ -38,7 +38,7 @@ export class Dice {
     return this.pick(list);
   }
 
-  /** Dice of their own, so that one part's draws do not shift another's. */
+  /** Creates independent dice, so that one component's draws do not shift another's. */
   fork(): Dice {
     return new Dice(this.int(0, 0x7fffffff));
   }

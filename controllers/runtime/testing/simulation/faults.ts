@@ -17,19 +17,21 @@ const WATCH_FAULTS = [
 ] as const;
 
 /**
- * Faults of the way to the API server: refused, lost and late requests, watches that break, stop,
- * fall silent, wait, are late each in its own way, tell things twice, or must list again. Which and
- * when comes from the dice.
+ * Injects faults between the operators and the API server. Requests are refused, lost or delayed.
+ * Watches break, end, fall silent, are held back, lag independently, repeat events or expire. The
+ * dice decide which fault happens when.
  */
 export class FaultInjector {
   readonly counts: Record<string, number> = {};
-  /** Part of the requests that go wrong; 0 when all is well. */
+  /** The share of requests that fail; 0 for none. */
   rate = 0;
-  /** Events of watches take up to this long, each watch by itself: kinds overtake each other. */
+  /**
+   * The maximum lag of watch events. Each watch lags independently, so kinds overtake each other.
+   */
   lagMsMax = 0;
-  /** Lists take this long and more: per object where they are streamed, else as a whole. */
+  /** The maximum delay of a list: per object if it is streamed, otherwise for the whole list. */
   listMsMax = 0;
-  /** The garbage collector takes up to this long to look. */
+  /** The maximum delay of the garbage collector. */
   collectorMsMax = 0;
   #downUntilMs = 0;
   readonly #server: FakeApiServer;
@@ -50,7 +52,7 @@ export class FaultInjector {
     this.counts[name] = (this.counts[name] ?? 0) + 1;
   }
 
-  /** Does something to the watches that are open now; says what. */
+  /** Applies a random fault to the open watches, and returns its name. */
   disturbWatches(): string {
     const fault = this.#dice.pick(WATCH_FAULTS);
     this.count(`watch-${fault}`);
@@ -81,7 +83,7 @@ export class FaultInjector {
         server.breakWatches();
         break;
       case "unobserved":
-        // What happens in the next seconds is never told: only its result is listed again.
+        // Drop the events of the next seconds, so that clients see only their result in a relist.
         server.holdWatches();
         this.#clock.schedule(this.#dice.int(1_000, 10_000), () => {
           server.compact();
@@ -95,7 +97,7 @@ export class FaultInjector {
     return fault;
   }
 
-  /** A new draw of how much goes wrong. */
+  /** Draws new fault rates and delays. */
   drawWeather(): void {
     const dice = this.#dice;
     this.rate = dice.pick([0, 0.05, 0.15, 0.35]);
@@ -116,7 +118,7 @@ export class FaultInjector {
     this.#downUntilMs = this.#clock.monotonicMs() + forMs;
   }
 
-  /** Everything works from now on. */
+  /** Ends all faults and delays. */
   end(): void {
     this.rate = 0;
     this.lagMsMax = 0;

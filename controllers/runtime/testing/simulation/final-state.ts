@@ -1,5 +1,5 @@
-// What a settled world looks like to its users: the objects that people have made and those that
-// belong to them, without what is another one in each run (uids, versions, times).
+// The state of a settled world as its users see it: the objects that users created and their
+// children, without values that differ in each run (uids, versions, times).
 import type { KindId } from "#api/meta/index.ts";
 
 import { stampNames } from "../../apply/stamp.ts";

@@ -1,18 +1,18 @@
-// What a simulated process is made with, and how it is spoiled on purpose.
+// The inputs of a simulated process, and the deliberate bugs that tests can put into it.
 import type { Client } from "../../client/client.ts";
 import type { ApiRequest } from "../../client/transport.ts";
 import type { AnyController } from "../../controller/types.ts";
 import type { Dice } from "./dice.ts";
 import type { SimProcess } from "./process.ts";
 
-/** What the controllers of one process are made with. */
+/** The inputs from which the controllers of one process are created. */
 export interface Host<W> {
   readonly world: W;
   /** The process: its timers, its clock, and whether it runs. */
   readonly process: SimProcess;
   /** The process's client, for ports. Only to be used while the process leads. */
   readonly client: Client;
-  /** For ports that need chance; not the world's. */
+  /** Dice for ports that need randomness, separate from the world's. */
   readonly dice: Dice;
 }
 

@@ -12,38 +12,38 @@ import type { CancelTimer, Timers } from "../../base/timers.ts";
 import type { FakeApiServer } from "../fake-api-server.ts";
 import type { FakeClock } from "../fake-clock.ts";
 
-/** Told about every request at the moment at which the process sends it. */
+/** Called for every request at the moment at which the process sends it. */
 export type RequestWitness = (process: SimProcess, request: ApiRequest) => void;
 
-/** What a process knows of its own last write of an object, by the server's answer. */
+/** The server's response to a process's last write of an object. */
 export interface OwnWrite {
   /** Undefined if the server has confirmed that the object is gone. */
   readonly version: string | undefined;
   readonly atMs: number;
 }
 
-/** What a process is made of. */
+/** The settings and dependencies of a simulated process. */
 export interface SimProcessOptions {
   readonly identity: string;
   readonly server: FakeApiServer;
   readonly clock: FakeClock;
-  /** Added to its wall clock; its monotonic clock goes right. */
+  /** The offset of the process's wall clock. Its monotonic clock is accurate. */
   readonly skewMs: number;
   readonly witness: RequestWitness;
 }
 
 /**
- * One operator process: it can be killed between any two steps, frozen and thawed, and its clock may
- * be wrong. It owns the transport, the timers and the clock of its manager, so a dead one acts no
- * more, whatever its code still waits for, and a frozen one hears nothing until it goes on.
+ * One simulated operator process. It can be killed between any two steps, frozen and thawed, and
+ * its clock may be skewed. It provides its manager's transport, timers and clock, so a dead process
+ * does nothing more, and a frozen one receives nothing until it is thawed.
  */
 export class SimProcess implements Transport, Timers, Clock {
   readonly host = "fake";
   readonly identity: string;
   readonly skewMs: number;
-  /** By uid. */
+  /** The last own write of each object, by uid. */
   readonly ownWrites = new Map<string, OwnWrite>();
-  /** Set once it is made. */
+  /** The process's manager; set once that is created. */
   manager: Manager | undefined;
   readonly #server: FakeApiServer;
   readonly #clock: FakeClock;
@@ -51,7 +51,7 @@ export class SimProcess implements Transport, Timers, Clock {
   readonly #watches = new Set<WatchResponse>();
   readonly #late: (() => void)[] = [];
   #state: "running" | "frozen" | "dead" = "running";
-  /** At which of its next writes it dies; undefined: it lives on. */
+  /** The upcoming write at which the process is killed; undefined if none is planned. */
   #end: { readonly left: number; readonly when: "before" | "after" } | undefined;
 
   constructor(options: SimProcessOptions) {
@@ -67,7 +67,7 @@ export class SimProcess implements Transport, Timers, Clock {
     return this.#state !== "dead";
   }
 
-  /** True while it is stopped and will go on. */
+  /** True while the process is suspended. */
   get isFrozen(): boolean {
     return this.#state === "frozen";
   }
@@ -80,7 +80,7 @@ export class SimProcess implements Transport, Timers, Clock {
     return this.#clock.monotonicMs();
   }
 
-  /** Ends it here: nothing that it has begun and nothing that it waits for goes on. */
+  /** Kills the process. None of its pending timers, requests or watches continues. */
   kill(): void {
     this.#state = "dead";
     this.#late.length = 0;
@@ -88,7 +88,9 @@ export class SimProcess implements Transport, Timers, Clock {
     this.#watches.clear();
   }
 
-  /** It dies right before its `left`-th write from now, or when the server has just acted on it. */
+  /**
+   * Kills the process at its `left`-th write from now: before it, or after the server acted on it.
+   */
   killAtWrite(left: number, when: "before" | "after"): void {
     this.#end = { left, when };
   }
@@ -98,7 +100,7 @@ export class SimProcess implements Transport, Timers, Clock {
     if (this.#state === "running") this.#state = "frozen";
   }
 
-  /** SIGCONT: what came due meanwhile happens now. */
+  /** Simulates SIGCONT: timers and responses that became due meanwhile run now. */
   thaw(): void {
     if (this.#state !== "frozen") return;
     this.#state = "running";
@@ -119,7 +121,7 @@ export class SimProcess implements Transport, Timers, Clock {
     };
   }
 
-  /** Goes on when the process runs; never if it is dead. */
+  /** Resolves when the process is running; never resolves if it is dead. */
   running(): Promise<void> {
     if (this.#state === "running") return Promise.resolve();
     if (this.#state === "dead") return new Promise(() => undefined);
@@ -145,7 +147,7 @@ export class SimProcess implements Transport, Timers, Clock {
     try {
       const response = await answer;
       await this.running();
-      // What a backup has undone meanwhile was never written.
+      // Do not remember a write that a restore has undone in the meantime.
       if (this.#server.storage.restores === restores) this.#remember(request, response);
       return response;
     } finally {

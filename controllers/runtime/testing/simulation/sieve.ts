@@ -1,6 +1,6 @@
-// The oracle of Sieve (OSDI'22): a run with faults ends as the run without them, and does nothing on
-// the way that the other would never have done. People want the same things in the same order in
-// both; the run without faults has time to do each of them.
+// The oracle of Sieve (OSDI'22): a run with faults must end in the same state as the run without
+// them, and must have no side effects that the other run lacks. Users make the same changes in the
+// same order in both runs; the run without faults has time to complete each of them.
 import type { KindId } from "#api/meta/index.ts";
 
 import { kindId } from "../../kinds/kind.ts";
@@ -10,38 +10,40 @@ import { simulate } from "./simulate.ts";
 import type { Action, Hand, Invariant, Simulation, SimulationReport } from "./types.ts";
 import type { SimWorld } from "./world.ts";
 
-/** Something that people want from now on. */
+/** A change of the desired state that a user makes. */
 export interface Intent<W> {
   readonly name: string;
   run(world: W): void;
 }
 
-/** What is done in both runs, and what in one. */
+/** The intents of both runs, and the disturbances of the run with faults. */
 export interface SievePlan<W> {
-  /** In order. Must not look at what is there but for whether it is there. */
+  /**
+   * The intents, in order. They may check whether an object exists, but must not read its content.
+   */
   readonly intents: readonly Intent<W>[];
-  /** What may happen besides the kit's own faults, and must not matter in the end. */
+  /** Extra actions in the run with faults, which must not affect the final state. */
   readonly disturbances: readonly Action<W>[];
   /** Kinds of which a controller may delete objects more often because of faults. */
   readonly restless: readonly KindId[];
-  /** Text in objects that is another one in each run, such as addresses. */
+  /** Patterns of text in objects that differs in each run, such as addresses. */
   readonly volatile: readonly RegExp[];
 }
 
-/** Until one intent is done where nothing goes wrong. */
+/** The time that the run without faults gets to complete one intent. */
 const CALM_MS = 40_000;
 const PAUSES_MS = [0, 50, 400, 2_000, 8_000];
 const STRIKES_MAX = 2;
 
 interface Observed {
   readonly report: SimulationReport;
-  /** By place; undefined if the run did not settle. */
+  /** The final objects by kind and key; undefined if the run did not settle. */
   readonly end: ReadonlyMap<string, string> | undefined;
   readonly made: ReadonlySet<string>;
   readonly deleted: ReadonlySet<string>;
 }
 
-/** Both runs of one seed; the report is that of the run with faults, with what sets them apart. */
+/** Runs a seed with and without faults. Returns the faulty run's report, plus the differences. */
 export async function sieve<W>(
   simulation: Simulation<W>,
   plan: SievePlan<W>,
@@ -150,7 +152,7 @@ function sideEffects(
   ].map((text) => `side-effects: ${text}, which never happens without faults`);
 }
 
-/** The first place at which two texts differ, with what is around it. */
+/** Shows the first difference between two texts, with some context. */
 function apart(is: string, want: string): string {
   let at = 0;
   while (at < is.length && is[at] === want[at]) at += 1;

@@ -17,18 +17,18 @@ const SETTLE_MS_MAX = 600_000;
 /** A watch that was silenced is found dead after this long. */
 const SILENCE_MS = 80_000;
 const REST_MS = 65_000;
-/** From taking the lease until a process has looked at everything, and gone back to what waited. */
+/** The time that a restarted leader gets to reconcile every object and finish its requeues. */
 const RESTART_MS = 30_000;
 const ENDS = ["rest", "restart"] as const;
 const VIOLATIONS_MAX = 20;
-/** A new draw of how much goes wrong after this many steps. */
+/** The fault rates are drawn again after this many steps. */
 const WEATHER_STEPS = 4;
 /** The share of steps that take a backup, and the share of faults that restore the last one. */
 const BACKUP_SHARE = 0.3;
 const RESTORE_SHARE = 0.15;
-/** Of the restored servers so many give the same versions out again. */
+/** The share of restores after which the server reuses versions. */
 const REWIND_SHARE = 0.35;
-/** Until the hourly list of a cache that nothing else has told of it. */
+/** The settling limit after versions were reused; it includes the caches' hourly relist. */
 const SETTLE_REWOUND_MS_MAX = 4_500_000;
 
 /** Runs one seed. Throws only if the simulation itself is broken. */
@@ -60,7 +60,7 @@ class Run<W> {
     const sim = new SimWorld({ seed, kinds, sabotage, lease });
     this.#sim = sim;
     this.#trace = new Trace(() => sim.clock.monotonicMs(), simulation.traceAll);
-    // Without a world of one's own the simulator's is the world.
+    // Without a `setup`, the simulator's own world is used.
     this.#world = setup?.(sim, sim.dice.fork()) ?? (sim as unknown as W);
     sim.runs((host) => simulation.controllers({ ...host, world: this.#world }));
     const { onlooker } = simulation;
@@ -125,7 +125,7 @@ class Run<W> {
       await this.#atRest("after a restart with empty memory", sim.leaseMs + RESTART_MS);
     }
     for (const { level, message, fields } of sim.lines) {
-      // Of a process that was stopped, a timer fires before the answer that has long been there.
+      // In a thawed process, the timeout can fire before a response that arrived during the freeze.
       const isOfFreeze = message.startsWith("pass does not end") && this.#wasFrozen;
       if (level !== "error" || isOfFreeze) continue;
       this.#violated("no-bugs", `${message} ${JSON.stringify(fields)}`);
@@ -133,7 +133,7 @@ class Run<W> {
     for (const cause of sim.failures) this.#violated("no-exit", errorMessage(cause));
   }
 
-  /** Nothing of this run goes on. */
+  /** Stops all processes of this run. */
   end(): void {
     this.#sim.end();
   }
@@ -174,7 +174,7 @@ class Run<W> {
     while (this.#sim.alive.length < processes) this.#sim.startProcess();
   }
 
-  /** Something that people or machines do. */
+  /** Performs a random action of a user or machine, and returns its description. */
   #deed(): string {
     const { dice } = this.#sim;
     const action = dice.weighted(this.#simulation.actions);
@@ -215,7 +215,7 @@ class Run<W> {
     return `${name} ${process.identity}`;
   }
 
-  /** Lets time pass until everything is well, with people doing what is to be done. */
+  /** Advances time and calls `mend` until everything has settled. Returns false on timeout. */
   async #settled(): Promise<boolean> {
     const { clock, faults, server } = this.#sim;
     const startedAtMs = clock.monotonicMs();
@@ -252,7 +252,7 @@ class Run<W> {
     return troubles.length > 0 ? troubles : behindOf(this.#sim);
   }
 
-  /** Nothing is written when nothing changes. */
+  /** Checks that nothing is written while nothing changes. */
   async #atRest(when: string, forMs: number): Promise<void> {
     this.#writes = [];
     await this.#sim.clock.advance(forMs);

@@ -1,6 +1,6 @@
 /**
- * What happened in a run: lines for people, and a hash over everything, which is equal for equal
- * runs. The hash is no secret and costs little: two FNV-1a style sums over UTF-16 units.
+ * The trace of a run: lines for people, and a hash over all events that is equal for equal runs.
+ * The hash is cheap and not cryptographic: two FNV-1a style sums over UTF-16 units.
  */
 export class Trace {
   readonly #lines: string[] = [];
@@ -20,19 +20,19 @@ export class Trace {
     return this.#lines;
   }
 
-  /** Sixteen hexadecimal digits. */
+  /** The hash of the run, as sixteen hexadecimal digits. */
   get digest(): string {
     const hex = (part: number): string => (part >>> 0).toString(16).padStart(8, "0");
     return `${hex(this.#high)}${hex(this.#low)}`;
   }
 
-  /** Something that a reader wants to know. */
+  /** Adds a line to the trace and to the hash. */
   note(what: string): void {
     this.#lines.push(`${(this.#nowMs() / 1_000).toFixed(3)} s  ${what}`);
     this.#add(what);
   }
 
-  /** One of many; in the hash, and a line only if everything is asked for. */
+  /** Adds a frequent event to the hash. It becomes a line only if `everything` is set. */
   detail(what: string): void {
     const text = `${this.#nowMs()} ${what}`;
     if (this.#everything) this.#lines.push(`${(this.#nowMs() / 1_000).toFixed(3)} s    ${what}`);

@@ -1,4 +1,4 @@
-// Whether an object is well, as its own status says.
+// Decides from an object's own status whether it has settled.
 import type { Condition } from "#api/meta/index.ts";
 
 import { kindId } from "../../kinds/kind.ts";

@@ -1,5 +1,5 @@
-// What one hands to a simulation and what comes back. `W` is the world that actions, invariants and
-// scripts get: the simulator's own, or one's own around it, with people, machines and ports in it.
+// The input and the report of a simulation. `W` is the world that actions, invariants and scripts
+// receive: the simulator's own, or a custom wrapper that adds users, machines and ports.
 import type { KindId } from "#api/meta/index.ts";
 
 import type { AnyController } from "../../controller/types.ts";
@@ -9,38 +9,38 @@ import type { SimWorld } from "./world.ts";
 
 export type { Host, LeaseTimes, Sabotage } from "./host.ts";
 
-/** Something that people, or machines, may do at any time. */
+/** An action that users or machines may perform at any time. */
 export interface Action<W> {
   readonly name: string;
-  /** How often it is drawn beside the others; 1 if not given. */
+  /** The relative frequency with which the action is drawn; 1 by default. */
   readonly weight?: number;
-  /** Does it, through `world.server.user...`; may say what it did, for the trace. */
+  /** Performs the action through `world.server.user...`. May return a description for the trace. */
   run(world: W, dice: Dice): string | undefined;
 }
 
-/** Says that something happened that must not. */
+/** Reports a violation of an invariant. */
 export type Violated = (what: string) => void;
 
-/** One rule. */
+/** A rule that is checked throughout a run. */
 export interface Invariant<W> {
   readonly name: string;
-  /** Where the rule is from. */
+  /** The source from which the rule is taken. */
   readonly source: string;
-  /** Begins to listen; returns a look at the settled world, if there is one to take. */
+  /** Starts checking. May return a function that checks the world once it has settled. */
   begin(world: W, violated: Violated): (() => void) | undefined;
 }
 
-/** What a script may do with the simulator's faults. */
+/** The controls with which a script injects faults. */
 export interface Hand {
-  /** A new draw of how much goes wrong from now on. */
+  /** Draws new fault rates and delays. */
   drawWeather(): void;
-  /** One drawn fault of the network or of a process. */
+  /** Injects one random fault of the network or of a process. */
   strike(): void;
   /** A line for the trace. */
   note(what: string): void;
 }
 
-/** A simulation: what runs in it, its actors, and what must hold. */
+/** A simulation: its controllers, its actors and its invariants. */
 export interface Simulation<W> {
   /** The same seed gives the same run, to the last request. */
   readonly seed: number;
@@ -48,18 +48,21 @@ export interface Simulation<W> {
   readonly controllers: (host: Host<W>) => readonly AnyController[];
   /** Custom kinds that the API server serves: one's own and those of children. */
   readonly kinds: readonly KindId[];
-  /** What people do; drawn in the safety phase. */
+  /** The actions of users, which are drawn at random in the safety phase. */
   readonly actions: readonly Action<W>[];
   /** Rules besides those that hold for every operator. */
   readonly invariants?: readonly Invariant<W>[];
-  /** The world around the API server; may write what is there to begin with. */
+  /** Builds the custom world around the API server, and may create the initial objects. */
   readonly setup?: (sim: SimWorld, dice: Dice) => W;
   /**
-   * After the last fault: people leave their objects in a state that can become well. Called again
-   * every ten seconds until everything is settled; what it returns is noted.
+   * Repairs the users' objects after the last fault, so that they can become ready. Called every
+   * ten seconds until everything has settled. The returned lines go into the trace.
    */
   readonly mend?: (world: W, round: number) => readonly string[];
-  /** What is not well yet; if not given, objects of the controllers' kinds that are not Ready. */
+  /**
+   * Lists the remaining problems; by default, the objects of the controllers' kinds that are not
+   * Ready.
+   */
   readonly troubles?: (world: W) => readonly string[];
   /** Steps of the safety phase; 8 if not given. */
   readonly steps?: number;
@@ -72,9 +75,9 @@ export interface Simulation<W> {
    * one, or both in that order (the default).
    */
   readonly ends?: readonly ("rest" | "restart")[];
-  /** False: nothing fails; true if not given. */
+  /** Whether faults are injected; true by default. */
   readonly faults?: boolean;
-  /** Instead of drawn steps: exactly this. For named scenarios. */
+  /** A script that replaces the random steps, for named scenarios. */
   readonly script?: (world: W, hand: Hand) => Promise<void>;
   /** Watches the simulator's own world, besides the rules. */
   readonly onlooker?: Invariant<SimWorld>;
@@ -88,16 +91,16 @@ export interface Simulation<W> {
 /** How often each fault was injected. */
 export type FaultCounts = Readonly<Record<string, number>>;
 
-/** How a run went. */
+/** The result of a run. */
 export interface SimulationReport {
   readonly seed: number;
   /** `<invariant>: <what>`, in order; empty if all is well. */
   readonly violations: readonly string[];
-  /** What was done, with virtual seconds. */
+  /** The steps of the run, each with its virtual time in seconds. */
   readonly trace: readonly string[];
   readonly faults: FaultCounts;
-  /** Writes of operators, leases and Events apart. */
+  /** The number of operators' writes, not counting leases and Events. */
   readonly writes: number;
-  /** Of every change of every object and every request: equal for equal runs. */
+  /** A hash of every change and every request, which is equal for equal runs. */
   readonly digest: string;
 }

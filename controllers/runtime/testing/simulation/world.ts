@@ -20,7 +20,7 @@ import type { Host, LeaseTimes, Sabotage } from "./host.ts";
  */
 const METRICS = silentMetrics();
 
-/** Something that watches controllers from inside a process. */
+/** Wraps a controller in order to observe it from inside its process. */
 export type Probe = (controller: AnyController, process: SimProcess) => AnyController;
 
 /** The operators' Lease. */
@@ -28,15 +28,15 @@ export const SIM_LEASE = { namespace: "sim-system", name: "sim-operator" } as co
 
 /** Wall clocks of processes are wrong by at most this much. */
 const SKEW_MS_MAX = 30_000;
-/** So many of the API servers know streaming lists; the others answer in small pages. */
+/** The share of simulated API servers that support streaming lists. The others use small pages. */
 const STREAMING_SHARE = 0.75;
 const PAGE_ITEMS = 2;
-/** The longest outage, the backoff of a watch, and a slow list; a renewal's deadline comes on top. */
+/** The time to notice a restore: the longest outage, a watch's backoff and a slow list. */
 const RESTORE_GRACE_MS = 35_000;
-/** As in the runtime. */
+/** The runtime's default lease times. */
 const LEASE = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000 } as const;
 
-/** What a world is made of. */
+/** The settings of a simulated world. */
 export interface SimWorldOptions {
   readonly seed: number;
   readonly kinds: readonly KindId[];
@@ -59,11 +59,11 @@ export class SimWorld {
   readonly lines: LogLine[] = [];
   readonly witnesses: ((process: SimProcess, request: ApiRequest) => void)[] = [];
   readonly probes: Probe[] = [];
-  /** Runs of processes that failed; there must be none. */
+  /** The errors with which processes ended; there must be none. */
   readonly failures: unknown[] = [];
-  /** As declared, of the last process that was started. */
+  /** The controllers of the last process that was started, as they were declared. */
   controllers: readonly AnyController[] = [];
-  /** When the server was last restored from a backup; never: minus infinity. */
+  /** The time of the last restore from a backup; minus infinity if there was none. */
   restoredAtMs = Number.NEGATIVE_INFINITY;
   /** True once a restored server has given versions out again. */
   isRewound = false;
@@ -110,7 +110,7 @@ export class SimWorld {
     return this.#acting > 0;
   }
 
-  /** Does what a person or another controller does. Every write of such goes through here. */
+  /** Runs an action of a user or another controller. All their writes must go through here. */
   act<T>(deed: () => T): T {
     this.#acting += 1;
     try {
@@ -120,15 +120,15 @@ export class SimWorld {
     }
   }
 
-  /** Keeps the state of now, for {@link restore}. */
+  /** Takes a backup of the current state, for {@link restore}. */
   backUp(): void {
     this.#backup = this.server.storage.backup();
   }
 
   /**
-   * The server is restored from the last backup and is down for so long: what was written since has
-   * never been. With `rewinds`, versions go back, too, and are given out once more. False if there
-   * is no backup.
+   * Restores the server from the last backup, losing all later writes, and keeps it down for
+   * `downMs`. With `rewinds`, versions go back too and are reused. Returns false if there is no
+   * backup.
    */
   restore(downMs: number, options: { readonly rewinds?: boolean } = {}): boolean {
     if (this.#backup === undefined) return false;
@@ -140,12 +140,12 @@ export class SimWorld {
     return true;
   }
 
-  /** True if no process can be expected yet to know what a restored server has. */
+  /** True while processes cannot yet be expected to know the state of a restored server. */
   get isJustRestored(): boolean {
     return this.clock.monotonicMs() - this.restoredAtMs < RESTORE_GRACE_MS + this.renewDeadlineMs;
   }
 
-  /** Says what runs in every process; before the first one is started. */
+  /** Sets the controllers that every process runs. Call it before the first process is started. */
   runs(make: (host: Host<SimWorld>) => readonly AnyController[]): void {
     this.#make = make;
   }
