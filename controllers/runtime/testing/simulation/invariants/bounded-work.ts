@@ -5,9 +5,9 @@ import type { Invariant, Violated } from "../types.ts";
 import type { SimWorld } from "../world.ts";
 
 const WINDOW_MS = 60_000;
-/** Passes of one object; a backoff from 5 ms on makes about 14 attempts before it reaches 60 s. */
+/** The limit of passes per object and minute. Backoff from 5 ms makes about 14 attempts in 60 s. */
 const PASSES_MAX = 240;
-/** Requests of one process per object that there is. */
+/** The limit of a process's requests per minute for each existing object. */
 const REQUESTS_PER_OBJECT = 60;
 const REQUESTS_BASE = 600;
 
@@ -15,7 +15,7 @@ class Meter {
   #windowAtMs = 0;
   #count = 0;
 
-  /** How many times in this minute. */
+  /** Counts one occurrence, and returns the count in the current minute. */
   hit(nowMs: number): number {
     if (nowMs - this.#windowAtMs >= WINDOW_MS) {
       this.#windowAtMs = nowMs;
@@ -49,8 +49,8 @@ function probe(controller: AnyController, process: SimProcess, violated: Violate
 }
 
 /**
- * No hot loop: what a process sends and how often it reconciles one object is bounded per simulated
- * minute, whatever happens. A loop in which no time passes at all ends the run at once.
+ * No hot loop: a process's requests and its passes of one object are bounded per simulated minute,
+ * under all faults. A loop in which no time passes at all ends the run at once.
  */
 export const boundedWork: Invariant<SimWorld> = {
   name: "bounded-work",

@@ -28,8 +28,8 @@ function leftBehind(
 }
 
 /**
- * A finalizer is removed last: when a process lets an object that is being deleted go, none of the
- * children that it prunes is there any more that the garbage collector would not take along.
+ * A finalizer is removed last: when a process releases a deleted object, no prunable child is left
+ * that the garbage collector would not delete.
  */
 export const finalizerLast: Invariant<SimWorld> = {
   name: "finalizer-last",

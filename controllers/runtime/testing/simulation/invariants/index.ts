@@ -1,4 +1,4 @@
-// What holds for every operator on this framework, at every moment of every run.
+// The invariants that hold for every operator on this framework, at every moment of every run.
 import type { Invariant } from "../types.ts";
 import type { SimWorld } from "../world.ts";
 import { boundedWork } from "./bounded-work.ts";
@@ -12,7 +12,7 @@ import { onePass } from "./one-pass.ts";
 import { ownWritesSeen } from "./own-writes-seen.ts";
 import { userFieldsUntouched } from "./user-fields.ts";
 
-/** Each in its file, with its source. */
+/** The standard invariants. Each has its own file, which names its source. */
 export const STANDARD_INVARIANTS: readonly Invariant<SimWorld>[] = [
   boundedWork,
   conditionsAgree,

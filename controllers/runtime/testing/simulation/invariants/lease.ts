@@ -6,9 +6,8 @@ import type { Invariant } from "../types.ts";
 import { SIM_LEASE, type SimWorld } from "../world.ts";
 
 /**
- * Only the holder of the Lease writes, and none whose last renewal is longer ago than it may be: a
- * process that was frozen, cut off or replaced sends nothing any more. Two processes never lead at
- * once.
+ * Only the holder of the Lease writes, and only within the renew deadline, so a process that was
+ * frozen, cut off or replaced sends no more writes. Two processes never lead at once.
  */
 export const leaseHolderWrites: Invariant<SimWorld> = {
   name: "lease",

@@ -3,9 +3,13 @@ import { isOwnWrite } from "../process.ts";
 import type { Invariant } from "../types.ts";
 import type { SimWorld } from "../world.ts";
 
-/** A pass and the silence of a watch that is dead. */
+/**
+ * The time by which a process must know of a change: a pass's timeout plus a dead watch's silence.
+ */
 const KNOWN_AFTER_MS = 60_000 + 75_000 + 30_000;
-/** Where versions were given out again, a watch may stay blind until every cache is filled anew. */
+/**
+ * The same after the server reused versions, when a watch may miss changes until the hourly list.
+ */
 const KNOWN_AFTER_REWIND_MS = 60 * 60_000 + KNOWN_AFTER_MS;
 
 /**

@@ -10,8 +10,8 @@ function isHeld({ finalizers = [] }: Pick<StoredMeta, "finalizers">): boolean {
 }
 
 /**
- * Once everything has settled, nothing carries the inventory mark of an owner that is gone, but
- * what was rendered to be kept, and what was orphaned on purpose.
+ * Once everything has settled, no object carries the inventory label of a deleted owner, except
+ * children that were rendered to be kept or were orphaned on purpose.
  */
 export const noLeak: Invariant<SimWorld> = {
   name: "no-leak",
@@ -19,9 +19,9 @@ export const noLeak: Invariant<SimWorld> = {
   begin(world, violated) {
     const orphans = new Set<string>();
     /**
-     * Owners that a restored backup does not know, or that it does not hold as they were held: the
-     * operator that still served them left children, or was not asked when they went. Also those
-     * that were let go before every cache showed which of their children had come back.
+     * Owners whose children may leak because of a restore. These are owners that the backup lacks
+     * or holds without their finalizer, and owners that were released before every cache showed
+     * which of their children had come back.
      */
     const undone = new Set<string>();
     world.server.storage.subscribe(({ type, stored, previous, actor }) => {

@@ -42,9 +42,9 @@ function probe(
 }
 
 /**
- * Never two reconciles of one key at once. Within a pass every function works on what the pass saw
- * last; if a function of a key is called with an older picture than the newest one of that key in
- * the same process, two passes ran into each other.
+ * One key never has two reconciles at once. Within a pass, every function works on the pass's
+ * latest observation. If a function is called with an older observation than the newest one for
+ * that key in the same process, two passes have overlapped.
  */
 export const onePass: Invariant<SimWorld> = {
   name: "one-pass",

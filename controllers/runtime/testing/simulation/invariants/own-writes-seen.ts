@@ -56,11 +56,11 @@ function probe(controller: AnyController, process: SimProcess, violated: Violate
 }
 
 /**
- * Read your own writes: what a reconcile sees of an object is never older than the last answer that
- * its process has had to a write of that object, and what the server has confirmed to be gone is
- * not seen again. Writes of the same instant are left out: their answer may still be on its way
- * from the transport to the cache. So are kinds that a controller only watches: what a port writes
- * there with the manager's client comes back through the watch alone.
+ * Read your own writes: a reconcile never sees an object older than its process's last write
+ * response for it, and never sees an object again whose deletion the server has confirmed. Writes
+ * of the same instant are exempt, because their response may not have reached the cache yet. Kinds
+ * that a controller only watches are exempt too, because a port's writes to them arrive only
+ * through the watch.
  */
 export const ownWritesSeen: Invariant<SimWorld> = {
   name: "own-writes-seen",

@@ -13,8 +13,8 @@ function usersPart(object: Json & { readonly metadata: StoredMeta }): object {
 }
 
 /**
- * What a user has applied belongs to the user: an operator changes nothing of an object of its own
- * kind that no controller rendered, but its status and its finalizers.
+ * An object that a user applied belongs to the user: operators change only its status and its
+ * finalizers. This covers objects of the operators' own kinds that no controller rendered.
  */
 export const userFieldsUntouched: Invariant<SimWorld> = {
   name: "user-fields",
