@@ -1,6 +1,6 @@
-// Provides the programs of sources.ts in the caches folder, once per version and recipe: ready
-// built where a source has them, else compiled. Everything is made in a scratch folder that is
-// renamed into place, so a folder that has the final name is complete, whatever died before.
+// Provides the programs of sources.ts in the caches folder, once per version and recipe: prebuilt
+// if a source has them, otherwise compiled. Each is made in a scratch folder that is then renamed,
+// so a folder with the final name is complete even if an earlier attempt crashed.
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { homedir } from "node:os";
@@ -16,7 +16,7 @@ import { fetchReadyBuilt, readyBuiltPorts } from "./ready-built.ts";
 import { METRICS_SERVER, RECIPES } from "./sources.ts";
 import type { Recipe } from "./sources.ts";
 
-/** Those of every cluster, and what is asked for by name. */
+/** The recipes that every cluster needs, and the optional ones that are requested by name. */
 const ALL: readonly Recipe[] = [...RECIPES, METRICS_SERVER, FIREWALL];
 
 const PROVIDE_DEADLINE_MS = 50 * 60_000;
@@ -110,7 +110,7 @@ async function provide(runner: CommandRunner, say: Say, recipe: Recipe): Promise
 
 let compiling: Promise<unknown> = Promise.resolve();
 
-/** One compiler at a time: each uses every core. */
+/** Runs compilations one at a time, because each uses every core. */
 async function inTurn(body: () => Promise<void>): Promise<void> {
   const mine = compiling.then(body, body);
   compiling = mine;

@@ -100,7 +100,7 @@ async function upstreamGoMod(
   const wanted = `${module}@${version}`;
   const result = await check(runner, ["go", "mod", "download", "-json", wanted], {
     cwd: folder,
-    // Outside of any module; -mod would be refused.
+    // This command runs outside any module, where Go refuses -mod.
     env: { ...GO_ENV, GOFLAGS: "" },
   });
   const { GoMod: path } = JSON.parse(result.stdout) as { readonly GoMod?: string };

@@ -14,11 +14,11 @@ import type { ReleaseFile } from "./releases.ts";
 
 /** Time limits of a download, in milliseconds. */
 export interface DownloadLimits {
-  /** Until the connection is there. */
+  /** The timeout for establishing the connection. */
   readonly connectMs: number;
-  /** Between two pieces of an answer. */
+  /** The longest silence between two chunks of a response. */
   readonly silenceMs: number;
-  /** For the whole file. */
+  /** The timeout for the whole file. */
   readonly totalMs: number;
 }
 

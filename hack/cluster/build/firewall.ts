@@ -75,7 +75,7 @@ func main() {
 }
 `;
 
-/** Only clusters with `networkPolicies` need it. */
+/** The firewall's recipe, which only clusters with `networkPolicies` need. */
 export const FIREWALL: Recipe = {
   name: "firewall",
   version: KUBE_ROUTER_VERSION,

@@ -30,7 +30,7 @@ export const SNAPSHOT_CONTROLLER = programOfSnapshotter("snapshot-controller");
 /** The sidecar that turns VolumeSnapshots into calls. */
 export const SNAPSHOTTER = programOfSnapshotter("csi-snapshotter");
 
-/** Those that `config/csi/controller.yaml` names, in these versions. */
+/** The sidecars that `config/csi/controller.yaml` names, in the same versions. */
 export const SIDECARS: readonly PublishedProgram[] = [
   PROVISIONER,
   {

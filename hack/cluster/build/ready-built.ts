@@ -13,7 +13,7 @@ import type { Published, Release, ReleaseFile } from "./releases.ts";
 const VERSION_DEADLINE_MS = 5_000;
 const CONDA_DEADLINE_MS = 180_000;
 
-/** What the sources need from outside; tests bring their own. */
+/** The dependencies of the sources, which tests replace. */
 export interface ReadyBuiltPorts {
   readonly runner: CommandRunner;
   /** Absolute path of a program in PATH. */

@@ -19,7 +19,7 @@ export interface ReleaseFile {
   readonly program: string;
 }
 
-/** How a program in PATH tells that it serves: arguments and what its answer must match. */
+/** The arguments that print a program's version, and the pattern that a usable version matches. */
 export interface VersionCall {
   readonly args: readonly string[];
   readonly matches: RegExp;
@@ -29,7 +29,7 @@ export interface VersionCall {
 export interface Release {
   readonly programs: readonly string[];
   readonly inPath: VersionCall;
-  /** Empty if this project takes none of them. */
+  /** The release files to download; empty if none are used. */
   readonly files: readonly ReleaseFile[];
   /** `name=version` for micromamba; empty if conda-forge lacks the version. */
   readonly condaPackages: readonly string[];
@@ -60,7 +60,7 @@ export function releaseOf(name: Published["name"], arch: string): Release | unde
   }
 }
 
-/** For tests and pages only: what PATH and conda-forge have is enough. */
+/** The release of Helm. Only tests and guides need it, so PATH and conda-forge suffice. */
 function helm(): Release {
   return {
     programs: ["helm"],
@@ -90,7 +90,9 @@ function prometheus(arch: string): Release {
   };
 }
 
-/** Published as an image only. */
+/**
+ * The release of metrics-server, which is published only as an image and so is found only in PATH.
+ */
 function metricsServer(): Release {
   return {
     programs: ["metrics-server"],

@@ -19,7 +19,7 @@ export interface Recipe {
    * Whether `k8s.io/X => ./staging/...` lines of the module's go.mod become version replacements.
    */
   readonly staging: boolean;
-  /** What to expect on two cores with cold caches, for the progress line. */
+  /** The expected build time on two cores with cold caches, for the progress line. */
   readonly coldBuild: string;
 }
 
@@ -81,7 +81,9 @@ export const RECIPES: readonly Recipe[] = [
   },
 ];
 
-/** What `kubectl top` and autoscalers ask; only with monitoring. */
+/**
+ * The recipe of the server that `kubectl top` and autoscalers query. Needed only with monitoring.
+ */
 export const METRICS_SERVER: Recipe = {
   name: "metrics-server",
   version: METRICS_SERVER_VERSION,
