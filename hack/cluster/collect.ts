@@ -1,4 +1,4 @@
-// What kubectl can tell about a cluster on which something failed, in files.
+// Collects a cluster's state with kubectl into files, after a failure.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runKubectl } from "./kubectl.ts";
@@ -6,7 +6,10 @@ import type { KubectlTarget } from "./kubectl.ts";
 
 const CALL_TIMEOUT_MS = 30_000;
 
-/** Writes events, nodes, pods and all objects but Secrets; parts that fail say so in their file. */
+/**
+ * Writes events, nodes, pods and all objects except Secrets. A failed part writes its error
+ * instead.
+ */
 export async function collectObjects(target: KubectlTarget, folder: string): Promise<void> {
   mkdirSync(folder, { recursive: true });
   const ask = async (file: string, args: readonly string[]): Promise<string> => {

@@ -1,12 +1,14 @@
-// The one interface behind which a cluster is a cluster, whatever made it.
+// The interface that all cluster engines implement.
 import type { CommandResult } from "./run.ts";
 
-/** What can make a cluster. `local` needs Linux, root and Go; `kind` needs Docker. */
+/**
+ * The engines that can provide a cluster. `local` needs Linux, root and Go; `kind` needs Docker.
+ */
 export type EngineName = "local" | "kind" | "kubeconfig";
 
-/** What to bring up. */
+/** The description of a cluster to bring up. */
 export interface ClusterSpec {
-  /** 1 to 20 of a-z, 0-9, "-". Two names never collide. */
+  /** The cluster's name: 1 to 20 of a-z, 0-9 and "-". Clusters of different names never collide. */
   readonly name: string;
   /** Worker nodes; 2 by default. */
   readonly nodes?: number;
@@ -14,7 +16,7 @@ export interface ClusterSpec {
   readonly controlPlaneOnly?: boolean;
   /** With `controlPlaneOnly`: also kube-controller-manager (garbage collection, namespaces). */
   readonly controllerManager?: boolean;
-  /** Take nothing over: a cluster of that name that is up is removed first. */
+  /** If true, a running cluster of that name is removed first instead of being reused. */
   readonly fresh?: boolean;
   /** Audit log of level Metadata; on by default. Engine `local` only. */
   readonly audit?: boolean;
@@ -45,22 +47,22 @@ export interface DiskSpec {
   readonly rawMib?: number;
 }
 
-/** What can be done to one node. All of it is idempotent and returns when it is done. */
+/** Operations on one node. Each is idempotent and returns when it has finished. */
 export interface NodeControl {
   readonly name: string;
   /** Power off: kubelet, containerd, all pods and mounts gone, link down. */
   stop(): Promise<void>;
   /** Power on again with the same disks; returns when the node is Ready. */
   start(): Promise<void>;
-  /** Pull the network cable; everything on the node goes on. */
+  /** Disconnects the node from the network. Its programs keep running. */
   cut(): Promise<void>;
-  /** Plug it in again; returns when the node is Ready. */
+  /** Reconnects the node to the network, and returns when it is Ready. */
   heal(): Promise<void>;
   /** Runs a program on the node, in its namespaces, as root. Never rejects for an exit code. */
   exec(argv: readonly string[], options?: { readonly input?: string }): Promise<CommandResult>;
 }
 
-/** What `npm run cluster -- node VERB NODE` accepts. */
+/** The verbs that `npm run cluster -- node VERB NODE` accepts. */
 export const NODE_VERBS = ["stop", "start", "cut", "heal", "exec"] as const;
 
 /** Whether a word is one of {@link NODE_VERBS}. */
@@ -81,7 +83,7 @@ export interface KubectlOptions {
   readonly input?: string;
   /** `false`: a failing command is a result, not an error. */
   readonly check?: boolean;
-  /** Killed after this long. */
+  /** The timeout after which kubectl is killed. */
   readonly timeoutMs?: number;
 }
 
@@ -92,17 +94,18 @@ export interface Cluster {
   readonly kubeconfigPath: string;
   /** JSON lines of audit.k8s.io/v1 Events, if there is an audit log. */
   readonly auditLogPath?: string;
-  /** What stands in for the repository prefix `oaas-operator.local` in image names, if anything. */
+  /** The registry that replaces the prefix `oaas-operator.local` in image names, if any. */
   readonly imageRegistry?: string;
   /** Names of the nodes that `node` accepts. */
   readonly nodes: readonly string[];
   /**
-   * Runs kubectl against this cluster. Throws {@link ClusterError} with its last words on failure.
+   * Runs kubectl against this cluster. On failure, throws {@link ClusterError} with its last
+   * output.
    */
   kubectl(args: readonly string[], options?: KubectlOptions): Promise<CommandResult>;
   /** Program and leading arguments of this cluster's kubectl; it needs KUBECONFIG. */
   readonly kubectlCommand: readonly string[];
-  /** kubectl on the terminal of this process; the exit code. */
+  /** Runs kubectl on this process's terminal, and returns its exit code. */
   kubectlInteractive(args: readonly string[]): Promise<number>;
   /**
    * Makes the images of docker archives (files) usable on every running node. Cheap when repeated;
@@ -121,9 +124,9 @@ export interface ClusterEngine {
   readonly name: EngineName;
   /** Brings the cluster up or finds it up. Leftovers of a killed one are cleared first. */
   up(spec: ClusterSpec): Promise<Cluster>;
-  /** Attaches to a cluster that is up; nothing if there is none of that name. */
+  /** Attaches to a running cluster; undefined if there is none of that name. */
   find(spec: ClusterSpec): Promise<Cluster | undefined>;
-  /** Removes whatever is there under that name; fine if nothing is. */
+  /** Removes the cluster of that name, or its leftovers. Succeeds if there is none. */
   down(spec: ClusterSpec): Promise<void>;
   status(spec: ClusterSpec): Promise<readonly PartStatus[]>;
 }

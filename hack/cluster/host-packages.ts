@@ -13,14 +13,14 @@ export interface HostProgram {
   readonly places?: readonly string[];
   /** Debian package that brings it. */
   readonly package: string;
-  /** What it is for; part of the message when it cannot be had. */
+  /** The program's purpose, for the message when it cannot be installed. */
   readonly purpose: string;
 }
 
 /** Folders in which CNI plugins are installed by distributions and by hand. */
 export const CNI_FOLDERS = ["/usr/lib/cni", "/opt/cni/bin", "/usr/libexec/cni"] as const;
 
-/** What the local cluster engine needs besides its own programs. */
+/** The programs that the local cluster engine needs besides those that it builds. */
 export const CLUSTER_PROGRAMS: readonly HostProgram[] = [
   { program: "containerd", package: "containerd", purpose: "runs the pods" },
   { program: "ctr", package: "containerd", purpose: "loads images" },
@@ -45,17 +45,17 @@ export const CLUSTER_PROGRAMS: readonly HostProgram[] = [
   },
 ];
 
-/** What nodes need to enforce NetworkPolicies. */
+/** The programs that nodes need to enforce NetworkPolicies. */
 export const FIREWALL_PROGRAMS: readonly HostProgram[] = [
   { program: "ipset", package: "ipset", purpose: "holds the addresses of a NetworkPolicy's peers" },
 ];
 
-/** What the image of the CSI driver takes from this machine besides. */
+/** The additional programs that the CSI driver's image takes from this machine. */
 export const STORAGE_PROGRAMS: readonly HostProgram[] = [
   { program: "mkfs.xfs", package: "xfsprogs", purpose: "formats volumes with XFS" },
 ];
 
-/** What runs Zenoh's own clients and routers, to which tests compare ours. */
+/** The programs that run Zenoh's own clients and routers, with which tests compare ours. */
 export const PYTHON_PROGRAMS: readonly HostProgram[] = [
   { program: "python3", package: "python3", purpose: "runs Zenoh's own clients" },
   { program: "pip3", package: "python3-pip", purpose: "fetches them" },
@@ -82,7 +82,7 @@ export const BACKUP_PROGRAMS: readonly HostProgram[] = [
   { program: "restic", package: "restic", purpose: "backs up the snapshot of a claim" },
 ];
 
-/** What `npm run e2e` installs besides the programs of the cluster. */
+/** The programs that `npm run e2e` installs besides those of the cluster. */
 export const TEST_PROGRAMS: readonly HostProgram[] = [
   ...PYTHON_PROGRAMS,
   ...STORAGE_PROGRAMS,

@@ -30,7 +30,7 @@ export type { ClusterErrorCode, CommandResult } from "./run.ts";
 /** A cluster to open. Without `engine`: `local` if this is Linux with root, else `kind`. */
 export interface OpenOptions extends ClusterSpec {
   readonly engine?: EngineName;
-  /** Told about progress, one line at a time; stderr by default. */
+  /** Receives progress lines; by default they go to stderr. */
   readonly say?: Say;
 }
 
@@ -43,9 +43,8 @@ export async function openCluster(options: OpenOptions): Promise<Cluster> {
 }
 
 /**
- * Brings up a control plane without nodes for one test file, as new as on the first day; with the
- * controllers of Kubernetes unless told otherwise. `name` has at most 13 characters. Throws
- * {@link ClusterError}.
+ * Brings up a fresh control plane without nodes for one test file, by default with the controllers
+ * of Kubernetes. `name` has at most 13 characters. Throws {@link ClusterError}.
  */
 export async function openControlPlane(name: string, controllerManager = true): Promise<Cluster> {
   const options = { controlPlaneOnly: true, fresh: true, controllerManager };
@@ -60,11 +59,11 @@ export function nameInCheckout(name: string): string {
     .slice(0, 6)}`;
 }
 
-/** What decides which engine is taken. */
+/** The options that decide which engine is used. */
 export interface EngineChoice {
-  /** Asked for by name; nothing else counts then. */
+  /** An explicit engine, which overrides all other criteria. */
   readonly engine?: EngineName;
-  /** A local cluster of this name stays local. */
+  /** If a local cluster of this name exists, the local engine is used. */
   readonly name?: string;
   readonly controlPlaneOnly?: boolean;
   readonly say?: Say;

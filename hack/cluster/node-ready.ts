@@ -1,4 +1,4 @@
-// Whether a node is Ready now, asked through kubectl; for engines without a direct line.
+// Checks through kubectl whether a node is Ready, for engines without direct API access.
 import type { Cluster } from "./engine.ts";
 import type { Probe } from "./wait.ts";
 

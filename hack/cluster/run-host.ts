@@ -50,7 +50,7 @@ function run(argv: readonly string[], options: CommandOptions): Promise<CommandR
       stderr.push(chunk);
       options.onStderr?.(chunk.toString());
     });
-    // A program may end without reading its input; EPIPE then says nothing new.
+    // A program may exit without reading its input, so ignore EPIPE.
     child.stdin?.on("error", () => undefined);
     child.stdin?.end(options.input);
     let failure: Error | undefined;

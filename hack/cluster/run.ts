@@ -2,7 +2,7 @@
 // (kind, kubeconfig) are tested against a recorded runner. No shell is ever involved.
 import { PlatformError } from "#api/base/index.ts";
 
-/** What a finished program left behind. */
+/** The exit code and output of a finished program. */
 export interface CommandResult {
   /** Exit code; 128 + n after signal n, 127 if it could not be started. */
   readonly code: number;
@@ -20,9 +20,9 @@ export interface CommandOptions {
   readonly inputFile?: string;
   /** Called with each chunk of stderr as it arrives, for progress. */
   readonly onStderr?: (chunk: string) => void;
-  /** `true`: the three streams are ours; stdout and stderr of the result are then empty. */
+  /** If true, the program uses this process's three streams, and the result's output is empty. */
   readonly inherit?: boolean;
-  /** Killed with SIGKILL after this long. */
+  /** The timeout after which the program is killed with SIGKILL. */
   readonly timeoutMs?: number;
 }
 
@@ -31,7 +31,7 @@ export interface CommandRunner {
   run(argv: readonly string[], options?: CommandOptions): Promise<CommandResult>;
 }
 
-/** Told about progress, one line at a time. */
+/** Receives progress messages, one line at a time. */
 export type Say = (line: string) => void;
 
 /** Closed set of failures of the harness. */
@@ -59,7 +59,10 @@ export function tail(text: string, lines = 20): string {
   return text.trimEnd().split("\n").slice(-lines).join("\n");
 }
 
-/** The result if the command succeeded; {@link ClusterError} with its last words otherwise. */
+/**
+ * Runs a command and returns its result. On failure, throws {@link ClusterError} with its last
+ * output.
+ */
 export async function check(
   runner: CommandRunner,
   argv: readonly string[],

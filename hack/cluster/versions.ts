@@ -16,7 +16,7 @@ export const COREDNS_VERSION = "v1.14.7";
 /** Prometheus, for `npm start -- --monitoring`; conda-forge has no newer one. */
 export const PROMETHEUS_VERSION = "v2.34.0";
 
-/** metrics-server, beside it. */
+/** The version of metrics-server, which runs beside Prometheus. */
 export const METRICS_SERVER_VERSION = "v0.8.1";
 
 /** kube-router, whose policy controller enforces NetworkPolicies in test clusters. */

@@ -4,11 +4,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { errorMessage } from "#api/base/index.ts";
 import { ClusterError } from "./run.ts";
 
-/** What a probe saw: done with a value, or not yet and why. */
+/** The result of a probe: done with a value, or not yet done with the reason. */
 export type Probe<T> =
   { readonly done: true; readonly value: T } | { readonly done: false; readonly why: string };
 
-/** How long to wait for what. */
+/** The subject, deadline and interval of a wait. */
 export interface WaitOptions {
   /** Completes "waited N s for ...". */
   readonly what: string;
@@ -43,8 +43,8 @@ export async function waitFor<T>(probe: () => Promise<Probe<T>>, options: WaitOp
 }
 
 /**
- * Waits until all have ended, then throws the first failure if there was one. Unlike Promise.all
- * nothing is still at work afterwards, so that what was begun can be undone.
+ * Waits until all tasks have ended, then throws the first failure, if any. Unlike with Promise.all,
+ * no task is still running afterwards, so the caller can safely clean up.
  */
 export async function together(tasks: readonly Promise<unknown>[]): Promise<void> {
   const results = await Promise.allSettled(tasks);
