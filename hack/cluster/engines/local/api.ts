@@ -1,4 +1,4 @@
-// Small questions to the API server that the harness asks often enough to avoid a kubectl process.
+// Direct requests to the API server, for checks that are too frequent to start kubectl each time.
 import { readFileSync } from "node:fs";
 import { Agent, request } from "node:https";
 import { join } from "node:path";
@@ -51,10 +51,10 @@ export async function apiRequest(
   });
 }
 
-/** Connections are kept, or a poll every second would be mostly handshakes. */
+/** Keep-alive agents. Without them, a poll every second would consist mostly of TLS handshakes. */
 const agents = new Map<string, Agent>();
 
-/** The agent for one set of certificates; a cluster of the same name made anew has others. */
+/** The agent for the cluster's current certificates. A recreated cluster gets a new agent. */
 function agentOf(layout: ClusterLayout): Agent {
   const files = leafFiles(layout, "admin");
   const cert = readFileSync(files.cert, "utf8");
@@ -67,7 +67,7 @@ function agentOf(layout: ClusterLayout): Agent {
   return agent;
 }
 
-/** Whether `path` is answered with 200; otherwise what was said, failed checks of /readyz first. */
+/** Probes whether `path` returns 200. Otherwise reports the failed /readyz checks or the body. */
 export async function answersOk(layout: ClusterLayout, path: string): Promise<Probe<undefined>> {
   const answer = await apiRequest(layout, path);
   if (answer.status === 200) return { done: true, value: undefined };
@@ -76,9 +76,9 @@ export async function answersOk(layout: ClusterLayout, path: string): Promise<Pr
 }
 
 /**
- * Whether a node is Ready and said so after `sinceMs` (wall clock of this host, which is the node's
- * too). An old Ready says nothing: a node that was switched off keeps it until the grace period
- * ends.
+ * Whether a node is Ready and has reported after `sinceMs` (this host's wall clock, which the node
+ * shares). An older Ready is not enough: a node that was switched off stays Ready until the grace
+ * period ends.
  */
 export async function nodeReady(
   layout: ClusterLayout,

@@ -1,5 +1,5 @@
-// The two images that a node needs before anything is loaded, both with busybox: one holds a pod's
-// namespaces, the other is there to look around with. Written as one docker archive.
+// Builds the two busybox images that a node needs before anything is loaded: the pause image, which
+// holds a pod's namespaces, and one for debugging. Both are written into one docker archive.
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

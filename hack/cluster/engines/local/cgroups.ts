@@ -18,7 +18,7 @@ export interface CgroupHost {
   readonly version: 1 | 2;
   /** Version 1: one folder per hierarchy; version 2: the one folder. */
   readonly roots: readonly string[];
-  /** Hierarchies besides, in which the container runtime leaves folders. */
+  /** Additional hierarchies, in which the container runtime leaves folders. */
   readonly others: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-// A local cluster that is up, as its users see it.
+// The handle through which tests and scripts use a running local cluster.
 import { existsSync } from "node:fs";
 import type { Cluster } from "../../engine.ts";
 import { runKubectl, runKubectlInteractive } from "../../kubectl.ts";

@@ -46,7 +46,7 @@ export function apiserverArgs(
     `--etcd-servers=http://${layout.loopbackAddress}:2379`,
     `--bind-address=${nodes ? layout.bridgeAddress : layout.loopbackAddress}`,
     `--secure-port=${API_PORT}`,
-    // Without nodes nobody asks for the endpoint, and a loopback address may not be one.
+    // Without nodes the endpoint is unused, and the server refuses a loopback address for it.
     `--advertise-address=${layout.bridgeAddress}`,
     `--endpoint-reconciler-type=${nodes ? "lease" : "none"}`,
     `--service-cluster-ip-range=${layout.serviceCidr}`,

@@ -1,5 +1,5 @@
-// Asks a node's containerd what its kubelet will ask first, and gives up on: it answers other calls
-// before it takes pods.
+// Checks that a node's containerd is ready for the kubelet. containerd answers other calls before
+// it accepts pods, so this makes the kubelet's first call, on whose failure the kubelet gives up.
 import { Client, credentials } from "@grpc/grpc-js";
 
 const METHOD = "/runtime.v1.RuntimeService/Version";

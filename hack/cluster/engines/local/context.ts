@@ -1,11 +1,11 @@
-// What the functions of the local engine pass on.
+// The context that the functions of the local engine share.
 import type { Say } from "../../build/binaries.ts";
 import type { CommandRunner } from "../../run.ts";
 import { clusterLayout } from "./layout.ts";
 import type { ClusterLayout } from "./layout.ts";
 import type { ClusterState } from "./state.ts";
 
-/** Everything that the functions of the engine pass on. */
+/** The command runner, progress output and state folder of the local engine. */
 export interface LocalContext {
   readonly runner: CommandRunner;
   readonly say: Say;

@@ -57,7 +57,7 @@ export async function startApiserver(
     name: "etcd",
     argv: [programs.path("etcd"), ...etcdArgs(layout)],
   });
-  // An API server that meets no etcd backs off for a second; etcd needs a third of that.
+  // Wait for etcd first: an API server that finds none backs off three times as long as etcd needs.
   await waitFor(
     async () => {
       assertAlive(layout, etcd);
@@ -79,7 +79,7 @@ export async function startApiserver(
       assertAlive(layout, apiserver);
       const seen = await answersOk(layout, "/readyz");
       if (!seen.done) return seen;
-      // Ready comes a moment before the namespaces that every client expects.
+      // /readyz succeeds shortly before the namespaces that every client expects exist.
       return await answersOk(layout, "/api/v1/namespaces/default");
     },
     {

@@ -50,11 +50,11 @@ import {
 } from "./state.ts";
 import type { ClusterState } from "./state.ts";
 
-/** Without these there is nothing to keep. */
+/** The processes without which a cluster cannot be reused. */
 const CORE: readonly string[] = ["etcd", "kube-apiserver"];
 const LOCK_DEADLINE_MS = 15 * 60_000;
 
-/** What the engine needs from outside. */
+/** The dependencies of the local engine. */
 export interface LocalEngineOptions {
   readonly runner: CommandRunner;
   readonly say: Say;
@@ -81,7 +81,7 @@ export function localEngine(options: LocalEngineOptions): ClusterEngine {
   };
 }
 
-/** The way down that a handle of a cluster is given. */
+/** The `down` function for a cluster's handle. */
 function downOf(context: LocalContext): (name: string) => Promise<void> {
   return (name) =>
     locked(context, name, async () => {
@@ -131,7 +131,7 @@ async function up(context: LocalContext, spec: ClusterSpec): Promise<Cluster> {
   // The DNS server is needed last; on a first start it is compiled while the rest comes up.
   const dnsProgram =
     nodeCount === 0 ? Promise.resolve() : ensureBinaries(context.runner, say, ["coredns"]);
-  dnsProgram.catch(() => undefined); // `start` awaits it
+  dnsProgram.catch(() => undefined); // `start` awaits the promise.
   const startedAt = performance.now();
   const owner = process.env["OAAS_CLUSTER_OWNER"];
   const state: ClusterState = {
@@ -152,7 +152,7 @@ async function up(context: LocalContext, spec: ClusterSpec): Promise<Cluster> {
       start(context, state, programs, dnsProgram),
     );
   } catch (cause) {
-    // Nobody gets a handle to a cluster that never was up, so nobody could take it down.
+    // The caller gets no handle to a cluster that failed to start, so save its logs and remove it.
     const logs = join(cachesFolder(), "failed", spec.name);
     rmSync(logs, { recursive: true, force: true });
     cpSync(layoutOf(base, state).logsFolder, logs, { recursive: true });
@@ -192,7 +192,7 @@ async function start(
   await bringUpNodes(context, layout, state, programs, dnsProgram);
 }
 
-/** Removes processes, nodes, network and files of a cluster, however much of it is there. */
+/** Removes the processes, nodes, network and files of a cluster, even of an incomplete one. */
 async function clear(context: LocalContext, name: string): Promise<void> {
   const { base } = context;
   const slot = readState(base, name)?.slot ?? slotOf(base, name);
@@ -212,7 +212,7 @@ async function clear(context: LocalContext, name: string): Promise<void> {
   await forget(base, name);
 }
 
-/** Whether the cluster was up once and its API server still answers: then it is worth keeping. */
+/** Whether the cluster was up once and its API server still answers, so that it can be reused. */
 async function isServing(base: string, state: ClusterState): Promise<boolean> {
   const layout = layoutOf(base, state);
   if (state.phase !== "up") return false;
@@ -225,7 +225,7 @@ async function isServing(base: string, state: ClusterState): Promise<boolean> {
   }
 }
 
-/** Starts again what has died of a cluster that serves, and brings back nodes that are away. */
+/** Restarts the dead processes of a serving cluster, and brings back stopped or cut nodes. */
 async function repair(
   context: LocalContext,
   layout: ClusterLayout,

@@ -15,7 +15,7 @@ import { logTail } from "./processes.ts";
 const ADMITTED = "0x10000/0x10000";
 const START_DEADLINE_MS = 120_000;
 
-/** Installs and builds what {@link startFirewall} runs, unless it is there. */
+/** Installs and builds the programs that {@link startFirewall} runs, unless they exist. */
 export async function provideFirewall(runner: CommandRunner, say: Say): Promise<void> {
   await ensureHostPrograms(runner, say, FIREWALL_PROGRAMS, "");
   await ensureBinaries(runner, say, ["firewall"]);

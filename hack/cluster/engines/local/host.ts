@@ -1,4 +1,4 @@
-// What the machine must offer before a local cluster can be made.
+// Checks that this machine meets the requirements of a local cluster.
 import { ensureHostPrograms } from "../../host-packages.ts";
 import { ClusterError } from "../../run.ts";
 import type { LocalContext } from "./context.ts";

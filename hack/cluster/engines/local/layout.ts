@@ -1,6 +1,6 @@
-// Where everything of one local cluster is: addresses, names of kernel objects, files. All of it
-// follows from the name and a small number (the slot) that no two live clusters share, so two
-// clusters cannot meet anywhere. Pure.
+// The layout of one local cluster: its addresses, kernel object names and files. All of them follow
+// from the name and a small number, the slot, which no two live clusters share. Two clusters
+// therefore never collide. Pure.
 import { join } from "node:path/posix";
 import { ClusterError } from "../../run.ts";
 
@@ -16,13 +16,16 @@ export interface NodeLayout {
   readonly name: string;
   /** Network namespace under /run/netns. */
   readonly netns: string;
-  /** The host's end of the node's cable. */
+  /** The host's end of the node's veth pair. */
   readonly hostLink: string;
   readonly address: string;
   readonly podCidr: string;
   /** Cgroup path, with a leading slash, below every controller's root. */
   readonly cgroup: string;
-  /** Folder on the host with what survives a power-off: disks, container store, kubelet state. */
+  /**
+   * The host folder with the state that survives a power-off: disks, container store, kubelet
+   * state.
+   */
   readonly folder: string;
 }
 

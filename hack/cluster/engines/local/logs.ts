@@ -1,4 +1,4 @@
-// Everything that explains a failed test, in one folder.
+// Collects the logs and objects that explain a failed test into one folder.
 import { cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { collectObjects } from "../../collect.ts";

@@ -18,7 +18,7 @@ import { assertAlive, isAlive, logTail, processRecords, startDaemon } from "./pr
 import type { Daemon, ProcessRecord } from "./processes.ts";
 import { readState, stateBase } from "./state.ts";
 
-/** Of Prometheus, on the host's address in the cluster's network. */
+/** The port of Prometheus, on the host's address in the cluster's network. */
 const PROMETHEUS_PORT = 9090;
 const METRICS_SERVER_PORT = 4443;
 const START_DEADLINE_MS = 60_000;
@@ -46,7 +46,9 @@ export async function startPrometheus(
   return url;
 }
 
-/** Starts metrics-server unless it runs, and returns when the API server has metrics of it. */
+/**
+ * Starts metrics-server unless it is running, and returns when the API server serves its metrics.
+ */
 export async function startMetricsServer(
   cluster: Cluster,
   { runner, say }: MonitoringOptions,
@@ -91,7 +93,7 @@ function prometheusOf(layout: ClusterLayout, program: string, rules: string): Da
   };
 }
 
-/** Reads all programs of ours as the PodMonitor does, and what pods use from the kubelets. */
+/** The Prometheus configuration: scrapes our programs as the PodMonitor does, and the kubelets. */
 function prometheusConfig(layout: ClusterLayout): string {
   const discover = (role: "node" | "pod") => [{ role, kubeconfig_file: layout.kubeconfigPath }];
   const take = (source: string, target: string) => ({
@@ -122,7 +124,7 @@ function prometheusConfig(layout: ClusterLayout): string {
         job_name: "cadvisor",
         scheme: "https",
         metrics_path: "/metrics/cadvisor",
-        // Certificates of the kubelets are their own.
+        // The kubelets' certificates are self-signed.
         tls_config: { insecure_skip_verify: true, cert_file: admin.cert, key_file: admin.key },
         honor_labels: true,
         kubernetes_sd_configs: discover("node"),
@@ -152,7 +154,7 @@ function metricsServerOf(layout: ClusterLayout, program: string): Daemon {
   };
 }
 
-/** Has the API server ask metrics-server for metrics.k8s.io. */
+/** Registers metrics-server with the API server as the backend of metrics.k8s.io. */
 async function registerMetrics(cluster: Cluster, layout: ClusterLayout): Promise<void> {
   const place = { name: "metrics-server", namespace: "kube-system" };
   const port = METRICS_SERVER_PORT;

@@ -1,6 +1,6 @@
-// Cables and switches: one Linux bridge per cluster, one network namespace per node, routes so that
-// pods of all nodes, and the host, reach each other without masquerade. The host's own forwarding,
-// firewall and other routes stay as they are.
+// The network of a local cluster: one Linux bridge, one network namespace per node, and routes by
+// which the pods of all nodes and the host reach each other without masquerading. The host's own
+// forwarding, firewall and other routes stay unchanged.
 import { existsSync } from "node:fs";
 import { check } from "../../run.ts";
 import type { CommandRunner } from "../../run.ts";
@@ -20,13 +20,13 @@ export async function createBridge(context: LocalContext, layout: ClusterLayout)
   ]);
 }
 
-/** Makes the namespace of a node, its cable and its routes, and the host's route to its pods. */
+/** Creates a node's network namespace, veth pair and routes, and the host's route to its pods. */
 export async function createNodeNetwork(
   runner: CommandRunner,
   layout: ClusterLayout,
   node: NodeLayout,
 ): Promise<void> {
-  // The same after every power-off, for the same reason.
+  // Keep the MAC address across power-offs, so that the neighbour tables of other nodes stay valid.
   const mac = macAddress(layout.slot, Number(node.address.split(".")[3]));
   await check(runner, ["ip", "netns", "add", node.netns]);
   await ipBatch(runner, [
@@ -48,7 +48,7 @@ export async function createNodeNetwork(
   );
 }
 
-/** Removes the namespace of a node and its cable, if there. */
+/** Removes a node's network namespace and veth pair, if they exist. */
 export async function removeNodeNetwork(
   runner: CommandRunner,
   node: Pick<NodeLayout, "netns" | "hostLink">,
@@ -67,7 +67,7 @@ export async function removeBridge(runner: CommandRunner, layout: ClusterLayout)
   await check(runner, ["ip", "link", "del", layout.bridge]);
 }
 
-/** Plugs or unplugs the cable of a node at the host's end. */
+/** Sets the host's end of a node's veth pair up or down. */
 export async function setCable(
   runner: CommandRunner,
   node: NodeLayout,
@@ -86,7 +86,7 @@ export async function routeServices(
     await check(runner, ["ip", "route", "replace", "unreachable", layout.serviceCidr]);
     return;
   }
-  // A route of another type is another route; replace would leave it beside the new one.
+  // Delete the unreachable route first; `replace` would keep it, since it has another type.
   await runner.run(["ip", "route", "del", "unreachable", layout.serviceCidr]);
   const hops = nodes.flatMap((node) => ["nexthop", "via", node.address, "dev", layout.bridge]);
   await check(runner, ["ip", "route", "replace", layout.serviceCidr, ...hops]);

@@ -13,10 +13,10 @@ export const LOCAL_DISKS = "/var/lib/local-disks";
 /** Where disks for OstTarget are mounted on a node; the allowed prefix of `spec.path`. */
 export const RAW_DISKS = "/var/lib/rawstor/disks";
 
-/** Holds the namespaces of a pod; every node has it before its first pod. */
+/** The image that holds a pod's namespaces. Every node has it before its first pod. */
 export const PAUSE_IMAGE = "oaas-operator.local/pause:1";
 
-/** A shell to look around with; every node has it before its first pod. */
+/** An image with a shell for debugging. Every node has it before its first pod. */
 export const BUSYBOX_IMAGE = "oaas-operator.local/busybox:1";
 
 const LARGE_MIB = 1024;
@@ -169,7 +169,7 @@ export function kubeletConfig(layout: ClusterLayout, node: NodeLayout): string {
     resolvConf: `${NODE_HOME}/resolv.conf`,
     containerRuntimeEndpoint: "unix:///run/containerd/containerd.sock",
     failSwapOn: false,
-    // The host's disk is not the node's to judge; images are loaded once and must not be collected.
+    // Do not evict pods because the host's disk is full, and never collect images, which load once.
     evictionHard: {
       "memory.available": "50Mi",
       "nodefs.available": "1%",

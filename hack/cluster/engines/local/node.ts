@@ -43,7 +43,7 @@ import {
 const BOOT_DEADLINE_MS = 60_000;
 const DAEMONS = ["holder", "containerd", "kubelet", "kube-proxy", "firewall"] as const;
 
-/** What a function of this file works on. */
+/** The node on which this file's functions operate, with its cluster and command runner. */
 export interface NodeContext {
   readonly runner: CommandRunner;
   readonly layout: ClusterLayout;
@@ -83,7 +83,7 @@ export async function prepareNode(
   write("programs", dirname(realpathSync(programs.path("kubelet"))));
 }
 
-/** Switches a prepared node on up to a containerd that answers. Its network must not exist. */
+/** Boots a prepared node and waits until its containerd answers. Its network must not exist yet. */
 export async function bootNode(context: NodeContext): Promise<void> {
   const { runner, layout, node } = context;
   createCgroup(cgroupHost(), node.cgroup);

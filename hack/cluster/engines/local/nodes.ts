@@ -1,4 +1,4 @@
-// All nodes of a cluster together: what happens at `up` and `down`, and the switches in between.
+// Operations on all nodes of a cluster at `up` and `down`, and the controls of single nodes.
 import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -33,11 +33,11 @@ import type { ClusterState } from "./state.ts";
 
 const READY_DEADLINE_MS = 120_000;
 
-/** The switched-on parts of all nodes that need no API server. */
+/** The progress of the node set-up that needs no API server. */
 export interface PreparedNodes {
-  /** The bridge is there; the API server can listen on it. */
+  /** Resolves when the bridge exists, so that the API server can listen on it. */
   readonly network: Promise<void>;
-  /** containerd answers on every node and has the base images. */
+  /** Resolves when containerd answers on every node and has the base images. */
   readonly nodes: Promise<void>;
 }
 
@@ -110,7 +110,7 @@ export async function removeNetwork(context: LocalContext, layout: ClusterLayout
   await removeServiceRoute(context.runner, layout);
 }
 
-/** The switches of one node. */
+/** The controls of one node: stop, start, cut, heal and exec. */
 export function nodeControl(
   context: LocalContext,
   layout: ClusterLayout,
@@ -133,7 +133,7 @@ export function nodeControl(
     },
     start: async () => {
       if (awayOf(context, layout)[name] !== "stopped") return;
-      // A start that died half-way left parts behind; power off first makes it repeatable.
+      // Power off first, because an interrupted start may have left parts behind.
       await haltNode(one);
       const sinceMs = Date.now();
       await bootNode(one);
@@ -229,7 +229,7 @@ export async function startDns(layout: ClusterLayout, programs: Binaries): Promi
   );
 }
 
-/** Starts the caretaker that offers local disks again. */
+/** Starts the supervisor, which wipes released local disks and offers them again. */
 export async function startSupervisor(context: LocalContext, layout: ClusterLayout): Promise<void> {
   const script = fileURLToPath(new URL("supervisor.ts", import.meta.url));
   const env = { NODE_NO_WARNINGS: "1", OAAS_STATE_DIR: context.base };

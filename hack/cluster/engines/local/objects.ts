@@ -6,7 +6,7 @@ import type { Disk } from "./node-config.ts";
 /** The default StorageClass; its PVs are made beforehand and re-offered by the releaser. */
 export const STORAGE_CLASS = "local-disks";
 
-/** Tells the controller manager that somebody else deletes what is behind the PV. */
+/** The provisioner name, which tells the controller manager not to delete a PV's data itself. */
 export const PROVISIONER = "oaas.io/local-disks";
 
 /** Marks PVs that the releaser may wipe and offer again. */
@@ -15,13 +15,13 @@ export const DISK_LABEL = "oaas.io/local-disk";
 /** Which node a PV of ours is on. */
 export const DISK_NODE_LABEL = "oaas.io/local-disk-node";
 
-/** What a PV needs to know of its node. */
+/** The part of a node's layout that a PV needs. */
 type NodeName = Pick<NodeLayout, "name">;
 
 /** A Kubernetes object as JSON. */
 export type KubeObject = Readonly<Record<string, unknown>>;
 
-/** Everything but the PVs. */
+/** The cluster's initial objects, except the PVs. */
 export function baseObjects(): readonly KubeObject[] {
   return [storageClass(), ...corednsAccess()];
 }
@@ -65,7 +65,7 @@ export function localVolume(node: NodeName, disk: Disk): KubeObject {
   };
 }
 
-/** The default class. */
+/** The default StorageClass. */
 export function storageClass(): KubeObject {
   return {
     apiVersion: "storage.k8s.io/v1",
@@ -77,7 +77,7 @@ export function storageClass(): KubeObject {
     provisioner: "kubernetes.io/no-provisioner",
     reclaimPolicy: "Delete",
     volumeBindingMode: "WaitForFirstConsumer",
-    // Claims may ask for what their disk has.
+    // Claims may be expanded up to the size of their disk.
     allowVolumeExpansion: true,
   };
 }

@@ -23,7 +23,7 @@ export function leafFiles(layout: ClusterLayout, name: string): Leaf {
   };
 }
 
-/** One client certificate: who it says its holder is. */
+/** The file name and identity of one client certificate. */
 interface Client {
   readonly file: string;
   readonly user: string;

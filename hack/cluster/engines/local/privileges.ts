@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 /** The bits of the capabilities that namespaces, mounts and bridges need. */
 const CAPABILITIES = { CAP_SYS_ADMIN: 21n, CAP_NET_ADMIN: 12n };
 
-/** The facts about a process and its machine that decide it. */
+/** The facts about a process and its machine that decide whether it may create nodes. */
 export interface HostFacts {
   readonly platform: string;
   readonly uid: number | undefined;

@@ -18,12 +18,13 @@ import { waitFor } from "../../wait.ts";
 
 const MARK = "OAAS_CLUSTER_FOLDER";
 
-/** What is known about a started program. */
+/** The record of a started program. */
 export interface ProcessRecord {
   readonly name: string;
   readonly pid: number;
   /**
-   * Clock ticks after boot, field 22 of /proc/PID/stat: with the pid, a name that is never reused.
+   * The start time in clock ticks after boot (field 22 of /proc/PID/stat). With the pid it is
+   * unique.
    */
   readonly startTime: string;
 }
@@ -107,7 +108,7 @@ export function isAlive(record: ProcessRecord): boolean {
   return startTimeOf(record.pid) === record.startTime;
 }
 
-/** Throws with the program's last words if it has ended; for use inside a wait. */
+/** Throws with the end of the program's log if it has ended. For use inside a wait. */
 export function assertAlive(folders: ProcessFolders, record: ProcessRecord): void {
   if (isAlive(record)) return;
   throw new ClusterError("CLUSTER_STATE", `${record.name} ended\n${logTail(folders, record.name)}`);
@@ -189,9 +190,7 @@ function environOf(pid: number): readonly string[] {
   }
 }
 
-/**
- * What a daemon needs of our environment; npm's and the user's settings are none of its business.
- */
+/** The minimal environment for a daemon, without npm's and the user's settings. */
 function cleanEnv(): Record<string, string> {
   const { PATH, HOME } = process.env;
   return { PATH: PATH ?? "/usr/sbin:/usr/bin:/sbin:/bin", HOME: HOME ?? "/" };

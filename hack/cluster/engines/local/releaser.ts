@@ -16,15 +16,16 @@ export interface OfferedDisk {
   readonly running: boolean;
 }
 
-/** One thing to do. `wipe` empties the disk and deletes the PV, `offer` makes it again. */
+/** One step for a disk. `wipe` empties the disk and deletes its PV; `offer` recreates the PV. */
 export interface ReleaseStep {
   readonly action: "wipe" | "offer";
   readonly volume: string;
 }
 
 /**
- * Steps in order of the disks. A PV is wiped only when it is Released or Failed under reclaimPolicy
- * Delete: Available and Bound ones are in use, and Retain means that somebody wants the data.
+ * Plans the steps, in the order of the disks. A PV is wiped only if it is Released or Failed under
+ * reclaimPolicy Delete: Available and Bound ones are in use, and Retain means that the data must
+ * stay.
  */
 export function planReleases(
   disks: readonly OfferedDisk[],

@@ -1,5 +1,5 @@
-// What is remembered about local clusters on this machine: one folder per cluster with
-// cluster.json, and slots.json, which says whose slot is whose. Both are written by rename.
+// The stored state of the local clusters on this machine: one folder per cluster with cluster.json,
+// and slots.json, which maps slots to clusters. Both files are written atomically by rename.
 import {
   existsSync,
   mkdirSync,
@@ -19,7 +19,7 @@ import { check, ClusterError } from "../../run.ts";
 import type { CommandRunner } from "../../run.ts";
 import { API_PORT, chooseSlot, SLOT_COUNT } from "./layout.ts";
 
-/** What `up` was asked for and how far it came. */
+/** The options with which a cluster was started, and how far the start got. */
 export interface ClusterState {
   readonly name: string;
   readonly slot: number;
@@ -32,7 +32,7 @@ export interface ClusterState {
   readonly phase: "starting" | "up";
   /** Nodes that were switched off or unplugged on purpose. */
   readonly away: Readonly<Record<string, "stopped" | "cut">>;
-  /** Whoever brought it up for itself alone and may end before it could take it down again. */
+  /** The program that started the cluster for its own use, and may end before it can remove it. */
   readonly owner?: string;
 }
 
@@ -43,7 +43,7 @@ export function stateBase(): string {
   return process.getuid?.() === 0 ? "/var/lib/oaas-operator" : join(cachesFolder(), "clusters");
 }
 
-/** The state of cluster `name`, or nothing. A half-written file does not exist by construction. */
+/** The state of cluster `name`, or undefined. Atomic writes rule out a half-written file. */
 export function readState(base: string, name: string): ClusterState | undefined {
   const path = join(base, name, "cluster.json");
   if (!existsSync(path)) return undefined;

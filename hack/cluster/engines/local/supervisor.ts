@@ -1,6 +1,6 @@
-// The cluster's own caretaker, one process per cluster: offers local disks again. A PV of ours that
-// is Released under reclaimPolicy Delete is wiped and made anew; one under Retain is never touched,
-// it belongs to the owner of the data. Started by `up`, ended by `down`.
+// The supervisor, one process per cluster, which offers local disks again. One of our PVs that is
+// Released under reclaimPolicy Delete is wiped and recreated. One under Retain is never touched,
+// because it belongs to the owner of the data. Started by `up` and ended by `down`.
 import { readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -64,7 +64,8 @@ async function releaseOnce(layout: ClusterLayout, state: ClusterState): Promise<
         say(`wiped ${step.volume}`);
         break;
       case "offer":
-        // Without its PV nobody can say whether data may go; an empty disk has none.
+        // Without the PV's policy it is unknown whether data may be deleted, so offer only empty
+        // disks.
         if (readdirSync(folder).length > 0) break;
         await expect(layout, "POST", "", [201, 409], found.object);
         say(`offered ${step.volume}`);
