@@ -1,6 +1,5 @@
-// The layer of one image: its program, and the native packages that it imports. What the program
-// imports lazily stays in files of its own: a client library of 16 MB that a pod never loads costs
-// nothing then.
+// Builds the layer of one image: its program and the native packages that it imports. Lazy imports
+// stay in separate files, so a 16 MB client library costs nothing in a pod that never loads it.
 import { isBuiltin } from "node:module";
 import { basename, join } from "node:path";
 
@@ -13,7 +12,7 @@ import type { LayerEntry } from "./layer.ts";
 import { NATIVE_PACKAGE_NAMES } from "./native-packages.ts";
 import { PROGRAM_OPTIONS } from "./program.ts";
 
-/** A program and what it needs beside it; the same for every platform. */
+/** A bundled program and the names of its native packages; the same for every platform. */
 export interface Program {
   /** `/app/main.mjs` and the chunks that it loads. */
   readonly files: readonly LayerEntry[];

@@ -13,7 +13,7 @@ import { IMAGE_USER, type ImageDeclaration } from "./dockerfile.ts";
 import { digestOf } from "./layer.ts";
 import { DEVELOPMENT_TAG, repositoryOf } from "./model.ts";
 
-/** The bytes of an image config and what follows from them. */
+/** The bytes of an image config, with the digest and tag derived from them. */
 export interface ImageConfig {
   readonly json: Buffer;
   readonly digest: string;

@@ -4,7 +4,7 @@
 // refused. Source of the instruction syntax: the Dockerfile reference, exec forms only.
 import { ImageError } from "./model.ts";
 
-/** What the Dockerfile says about the running image. */
+/** The runtime settings that the Dockerfile declares for the image. */
 export interface ImageDeclaration {
   readonly entrypoint: readonly string[];
   readonly cmd: readonly string[];
@@ -105,7 +105,7 @@ function parsePort(port: string, at: string): string {
   return `${match[1] ?? ""}/${match[2] ?? "tcp"}`;
 }
 
-/** `A=1 B="two words"`. */
+/** Parses pairs such as `A=1 B="two words"`. */
 function parsePairs(rest: string, at: string): readonly (readonly [string, string])[] {
   const pairs: (readonly [string, string])[] = [];
   let left = rest;

@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from "node:fs";
 const STATUS = "/proc/self/status";
 const SIGINT_BIT = 1n << 1n;
 const SIGTERM_BIT = 1n << 14n;
-/** What a shell reports for a process that SIGTERM has ended. */
+/** The exit code that a shell reports for a process that SIGTERM has ended. */
 const EXIT_CODE = 143;
 
 /**

@@ -7,9 +7,9 @@ import type { LayerEntry } from "./layer.ts";
 import { ImageError } from "./model.ts";
 import { findProgram, readFileOf, type System } from "./system.ts";
 
-/** Names, separated by blanks. */
+/** The label that lists an image's host programs, separated by spaces. */
 export const PROGRAMS_LABEL = "io.rawstor.programs";
-/** Debian packages that bring them, separated by blanks. */
+/** The label that lists the Debian packages with those programs, separated by spaces. */
 export const PACKAGES_LABEL = "io.rawstor.packages";
 
 /**

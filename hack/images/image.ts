@@ -13,7 +13,7 @@ import type { ImageSource } from "./model.ts";
 import { nativeEntries, type PackageSource } from "./native-packages.ts";
 import type { System } from "./system.ts";
 
-/** What all images of one platform share. */
+/** The system and base layer that all images of one platform share. */
 export interface Platform {
   readonly system: System;
   readonly base: StoredLayer;
@@ -21,7 +21,7 @@ export interface Platform {
   readonly otherPackage?: PackageSource;
 }
 
-/** What an image's folder gives, the same for every platform. */
+/** The declaration and program read from an image's folder; the same for every platform. */
 export interface ReadImage {
   readonly name: string;
   readonly declaration: ImageDeclaration;
@@ -34,7 +34,7 @@ export async function readProgram(root: string, source: ImageSource): Promise<Re
   return { name: source.name, declaration, program: await bundleProgram(root, source) };
 }
 
-/** What the Dockerfile of the image says. */
+/** Reads the declaration in the image's Dockerfile. */
 export async function readDeclaration(
   root: string,
   source: ImageSource,

@@ -20,7 +20,7 @@ export { referenceOf } from "./push/destination.ts";
 export { pushImages, type PushOptions } from "./push/push.ts";
 export { readPushedImages, type PushedImage, type PushedImages } from "./push/pushed-images.ts";
 
-/** Where to build, and who hears of it. */
+/** The folders of a build, and the receiver of its progress. */
 export interface BuildOptions {
   /** Repository root; default: this repository. */
   readonly root?: string;
@@ -34,7 +34,9 @@ export interface BuildOptions {
 
 const REPOSITORY_ROOT = join(import.meta.dirname, "..", "..");
 
-/** Archives that stay when a new one is written, so that a loader beside us is not cut off. */
+/**
+ * The number of archives kept when a new one is written, since another process may be loading one.
+ */
 const ARCHIVES_KEPT = 4;
 
 /**

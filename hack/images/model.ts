@@ -1,5 +1,5 @@
-// The words of the image builder. An image is a folder with a Dockerfile; a built image is an
-// archive on disk. Nothing here touches the world.
+// The types of the image builder. An image is a folder with a Dockerfile; a built image is an
+// archive on disk. No I/O.
 import { PlatformError } from "#api/base/index.ts";
 
 /** A folder that becomes an image. */
@@ -26,7 +26,7 @@ export interface BuiltImage {
   readonly archive: string;
 }
 
-/** What can go wrong while an image is built. */
+/** The error codes of an image build. */
 export type ImageErrorCode =
   | "IMAGE_UNKNOWN"
   | "IMAGE_DOCKERFILE"

@@ -15,7 +15,7 @@ interface NativePackage {
   readonly files: readonly string[];
   /** Native packages that it loads by a computed name, which tracing cannot see. */
   readonly loads: readonly string[];
-  /** It only makes others faster, and is published without a binary for some platforms. */
+  /** Set if the package only speeds up others and has no binary for some platforms. */
   readonly isOptional?: true;
 }
 
@@ -62,7 +62,7 @@ const REPOSITORY_ROOT = join(import.meta.dirname, "..", "..");
 /** Names that the bundler must leave alone. */
 export const NATIVE_PACKAGE_NAMES: readonly string[] = Object.keys(NATIVE_PACKAGES);
 
-/** Those that load on every platform. */
+/** The native packages that must load on every platform. */
 export const REQUIRED_NATIVE_PACKAGES = NATIVE_PACKAGE_NAMES.filter(
   (name) => NATIVE_PACKAGES[name]?.isOptional !== true,
 );

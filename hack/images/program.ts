@@ -1,4 +1,4 @@
-// How a program is made of its sources, for images and for whatever measures what images run.
+// The bundler options that turn sources into a program, shared by images and by benchmarks of them.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -6,7 +6,7 @@ import type { BuildOptions, Plugin } from "esbuild";
 
 import { NATIVE_PACKAGE_NAMES } from "./native-packages.ts";
 
-/** What CommonJS packages expect and ECMAScript modules do not have. */
+/** Defines the globals that CommonJS packages expect and ECMAScript modules lack. */
 const BANNER = [
   'import { createRequire as __createRequire } from "node:module";',
   "const require = __createRequire(import.meta.url);",
@@ -16,7 +16,9 @@ const BANNER = [
 
 const EARLY_SIGTERM = "early-sigterm.ts";
 
-/** Loads that file under a fixed name: its path would make the digest depend on the folder. */
+/**
+ * Loads early-sigterm.ts under a fixed name, so that the digest does not depend on the checkout.
+ */
 const earlySigterm: Plugin = {
   name: EARLY_SIGTERM,
   setup(build) {

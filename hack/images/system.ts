@@ -9,9 +9,9 @@ import { promisify } from "node:util";
 import type { LayerEntry } from "./layer.ts";
 import { ImageError } from "./model.ts";
 
-/** Paths of a system are absolute, as its own programs see them. */
+/** A Linux system that provides files. Its paths are absolute, as its own programs see them. */
 export interface System {
-  /** Its `/` on this machine. */
+  /** The folder on this machine that is the system's `/`. */
   readonly root: string;
   /** As in `process.arch`. */
   readonly nodeArch: string;
@@ -19,7 +19,7 @@ export interface System {
   readonly nodePath: string;
   /** Whether a program that an image wants but the system lacks is left out, or an error. */
   readonly missingPrograms: "leave-out" | "refuse";
-  /** What `ldd` prints for a program; its path is one of this machine. */
+  /** Returns the output of `ldd` for a program, which is given by its path on this machine. */
   readonly ldd: (program: string) => Promise<string>;
   /** Files that say which packages these files of the system are from; none if that is unknown. */
   readonly packagesOf: (files: readonly string[]) => Promise<readonly LayerEntry[]>;
