@@ -1,17 +1,17 @@
 // The architectures that images are pushed for, under the names that each tool has for them.
 
-/** As in image indexes and Debian packages. */
+/** An architecture, named as in image indexes and Debian packages. */
 export type Architecture = "amd64" | "arm64";
 
 /** Names of one architecture. */
 export interface ArchitectureNames {
-  /** `process.arch`, and npm packages. */
+  /** The name in `process.arch` and in npm packages. */
   readonly node: string;
   /** Folder of its libraries under /lib. */
   readonly libraries: string;
   /** The dynamic linker. */
   readonly linker: string;
-  /** `qemu-NAME` runs its programs elsewhere. */
+  /** The name in `qemu-NAME`, the emulator that runs its programs on other machines. */
   readonly qemu: string;
 }
 

@@ -34,7 +34,7 @@ async function run(destination: string, names: readonly string[], flags: Flags):
   if (flags.digests !== undefined) await writePushedImages(flags.digests, pushed);
 }
 
-/** The subcommand. */
+/** The subcommand `push`. */
 export function pushCommand(): Command {
   return new Command("push")
     .description("build the images for amd64 and arm64 and upload them to a registry")

@@ -34,11 +34,11 @@ import {
 import { ImageError } from "../model.ts";
 import { recordPackage } from "./package-records.ts";
 
-/** What to unpack. */
+/** The Debian packages to unpack, and their architecture and sources. */
 export interface DebianRequest {
   /** Debian's name of the architecture. */
   readonly architecture: string;
-  /** Packages; what they depend on comes along. */
+  /** The package names. Their dependencies are included. */
   readonly packages: readonly string[];
   /** File with apt sources, in place of those of this machine. */
   readonly sources?: string | undefined;
@@ -46,13 +46,15 @@ export interface DebianRequest {
   readonly exclude?: readonly string[];
 }
 
-/** How to run apt, and where progress is told. */
+/** The command runner for apt, and the receiver of progress lines. */
 export interface DebianHost {
   readonly runner: CommandRunner;
   readonly say: Say;
 }
 
-/** Changes with what a root contains besides the packages' files. */
+/**
+ * The format version of a root. Raise it when a root's content besides the packages' files changes.
+ */
 const ROOT_FORMAT = "2";
 const LISTS_AGE_MS = 24 * 3_600_000;
 const LOCK_DEADLINE_MS = 20 * 60_000;
@@ -62,9 +64,9 @@ const ROOTS_KEPT = 4;
 const MERGED = ["bin", "lib", "lib64", "sbin"];
 
 /**
- * The folder that is `/` to the newest versions of the packages that the sources have; they are
- * unpacked unless they already are. The sources are asked again after a day, or if they lack what
- * they promised. Throws IMAGE_BASE with what apt said.
+ * Returns the root folder with the newest versions of the packages, unpacking them if necessary.
+ * The package lists are refreshed after a day, or if a listed package is no longer available.
+ * Throws IMAGE_BASE with apt's output.
  */
 export async function ensureDebianRoot(request: DebianRequest, host: DebianHost): Promise<string> {
   const suffix = request.sources === undefined ? "" : `-${await hashOf(request.sources)}`;
@@ -100,7 +102,7 @@ async function provideRoot(
     );
     await makeRoot(root, folder, request, host);
   }
-  // Its time is that of a package until now.
+  // Touch the root, which still has a package's timestamp, so that it is not removed as old.
   const now = new Date();
   await utimes(root, now, now);
   await removeOldRoots(folder);
@@ -246,7 +248,7 @@ async function unpack(
   });
   const listed = text(target.stdout);
   const codes = Promise.all([exitCodeOf(source), exitCodeOf(target)]);
-  // Why it broke is in the exit codes.
+  // Ignore a broken pipe, because the exit codes report the failure.
   await pipeline(source.stdout, target.stdin).catch(() => undefined);
   if ((await codes).every((code) => code === 0)) return (await listed).trimEnd().split("\n");
   throw new ImageError("IMAGE_BASE", `${archive} could not be unpacked into ${folder}`);

@@ -11,7 +11,7 @@ import { ARCHITECTURES, isOwn, type Architecture } from "./architecture.ts";
 import { ensureDebianProgram, type DebianHost, type DebianProgram } from "./debian.ts";
 import { packageEntries } from "./package-records.ts";
 
-/** Starts programs that lie under a folder which is `/` to them. */
+/** Builds the command lines that run programs from an unpacked root folder. */
 export interface Starter {
   /**
    * The command line of a program of an unpacked image. Its path and its arguments are paths of

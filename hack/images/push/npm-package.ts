@@ -1,5 +1,5 @@
-// npm packages of another platform than this machine's, which `npm ci` leaves out. npm fetches them
-// with the user's own settings; what it brings must be what package-lock.json promises.
+// Fetches npm packages for other platforms, which `npm ci` leaves out. npm fetches them with the
+// user's own settings, and the result must match the hash in package-lock.json.
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, rename, rm } from "node:fs/promises";
@@ -15,7 +15,7 @@ import { ImageError } from "../model.ts";
 export interface NpmPackage {
   readonly name: string;
   readonly version: string;
-  /** As in package-lock.json; without it npm's own check must do. */
+  /** The hash from package-lock.json. Without it, only npm's own check applies. */
   readonly integrity?: string;
 }
 

@@ -31,9 +31,9 @@ export interface LayoutImage {
 /** Digests of an image in the layout. */
 export interface ImageDigests {
   readonly name: string;
-  /** Of the image index: what a tag points to. */
+  /** The digest of the image index, to which a tag points. */
   readonly digest: string;
-  /** Of the manifest of each architecture. */
+  /** The digest of each architecture's manifest. */
   readonly platforms: Readonly<Partial<Record<Architecture, string>>>;
 }
 
@@ -98,7 +98,7 @@ class Layout {
 
   async open(): Promise<void> {
     await mkdir(join(this.#folder, "blobs", "sha256"), { recursive: true });
-    // Which compressed blob a layer became: by the digest of the layer as it is unpacked.
+    // This folder maps the digest of each uncompressed layer to its compressed blob.
     await mkdir(join(this.#folder, "compressed"), { recursive: true });
   }
 

@@ -10,7 +10,7 @@ import type { LayerEntry } from "../layer.ts";
 const STATUS = "var/lib/dpkg/status.d";
 const LISTS = "var/lib/dpkg/info";
 
-/** Keeps what a package says of itself, and its files, beside the unpacked files. */
+/** Stores a package's control record and file list beside the unpacked files. */
 export async function recordPackage(
   root: string,
   control: string,

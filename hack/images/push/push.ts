@@ -26,13 +26,13 @@ import { StartCheck } from "./start-check.ts";
 export interface PushOptions {
   /** `REGISTRY/PREFIX`. */
   readonly destination: string;
-  /** Every image gets it. */
+  /** The tag for all images. */
   readonly tag: string;
   /** Default: all images. */
   readonly names?: readonly string[];
   /** Default: all architectures. */
   readonly architectures?: readonly Architecture[];
-  /** The registry has no TLS, or a certificate that nothing vouches for. */
+  /** Set if the registry has no TLS, or a certificate that cannot be verified. */
   readonly plainHttp?: boolean;
   /** File with apt sources, in place of those of this machine. */
   readonly aptSources?: string;
@@ -107,7 +107,7 @@ async function upload(
   access: RegistryAccess,
   { prefix, tag, images }: PushedImages,
 ): Promise<void> {
-  // One after the other: the base that the first one uploads is there for all the others.
+  // Upload one image at a time, so that the others reuse the base that the first one uploads.
   for (const { name, digest } of images) {
     const reference = referenceOf(prefix, name, tag);
     await copyImage(access, { folder: layoutFolder(workshop), name, reference });
@@ -152,9 +152,9 @@ async function buildImage(
   return { name: source.name, platforms: images };
 }
 
-/** What Node is linked against, and the name of the Debian release. */
+/** The packages with the libraries that Node needs, and with the name of the Debian release. */
 const BASE_PACKAGES = ["base-files", "libc6", "libgcc-s1", "libstdc++6"];
-/** No program of an image reads them; licences are in ./usr/share/doc. */
+/** Files that no program of an image reads. ./usr/share/doc stays, because it has the licences. */
 const UNUSED_FILES = ["./usr/share/[!d]*", "./usr/lib/python3*", "./usr/lib/systemd/*"];
 
 async function preparePlatform(
@@ -163,7 +163,7 @@ async function preparePlatform(
 ): Promise<ReadyPlatform> {
   const { root, output, aptSources, runner } = workshop;
   const packages = new Set(BASE_PACKAGES);
-  // Those of all images, also if one is pushed: then there is one set to unpack, and one base.
+  // Include the packages of all images even if only one is pushed, so that all share one base.
   for (const source of await discoverImages(root)) {
     for (const name of packagesOf(await readDeclaration(root, source))) packages.add(name);
   }
@@ -190,7 +190,7 @@ async function preparePlatform(
   };
 }
 
-/** Debian's updates make a new base now and then, of more than 100 MB. */
+/** Removes outdated base layers. Debian's updates create new ones, each of more than 100 MB. */
 async function removeOtherBases({ path }: StoredLayer): Promise<void> {
   const folder = dirname(path);
   const others = (await readdir(folder)).filter((name) => !name.startsWith(basename(path)));

@@ -1,5 +1,4 @@
-// What a push leaves for others: which digest each image has under the tag, so that a release can
-// pin it.
+// The record of a push: the digest of each image under the tag, so that a release can pin it.
 import { readFile } from "node:fs/promises";
 
 import { errorMessage } from "#api/base/index.ts";

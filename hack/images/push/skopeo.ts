@@ -1,5 +1,6 @@
-// skopeo speaks to the registry, with the credentials that `skopeo login`, `podman login` or
-// `docker login` have stored. Here are its command lines, and its errors in one line each.
+// Runs skopeo, which talks to the registry with the credentials that `skopeo login`, `podman login`
+// or `docker login` have stored. Builds its command lines and reduces each of its errors to one
+// line.
 import type { CommandResult, CommandRunner } from "#hack/cluster/run.ts";
 import { ensureHostPrograms, type HostProgram } from "#hack/cluster/host-packages.ts";
 
@@ -51,7 +52,7 @@ export async function copyImage(
   const result = await access.runner.run(
     [
       "skopeo",
-      // A policy says which images of others to trust; this one is ours, and comes from a folder.
+      // No trust policy is needed, because the image is our own and comes from a local folder.
       "--insecure-policy",
       "copy",
       "--all",

@@ -14,7 +14,7 @@ import { ImageError } from "../model.ts";
 import { REQUIRED_NATIVE_PACKAGES } from "../native-packages.ts";
 import type { Starter } from "./foreign-system.ts";
 
-/** Emulated programs on a busy machine need their time. */
+/** The timeout of a start, long enough for an emulated program on a busy machine. */
 const START_DEADLINE_MS = 180_000;
 
 /** Loads the packages that its arguments name, as the program beside it does. */
@@ -34,7 +34,7 @@ export class StartCheck {
   constructor(options: {
     /** Holds the marks of images that started. */
     readonly folder: string;
-    /** Other checks in the same folder have other names. */
+    /** A name that is unique among the checks that share the folder. */
     readonly name: string;
     readonly base: StoredLayer;
     readonly starter: Starter;
@@ -43,7 +43,7 @@ export class StartCheck {
     this.#options = options;
   }
 
-  /** Throws IMAGE_START with the program's last words if the image does not start. */
+  /** Throws IMAGE_START with the program's last output if the image does not start. */
   async check(image: ArchivedImage, read: ReadImage): Promise<void> {
     const { folder, starter } = this.#options;
     const mark = join(folder, image.config.digest.replace(":", "-"));
@@ -80,7 +80,7 @@ export class StartCheck {
     const { folder, name, base, runner } = this.#options;
     if (this.#root === undefined) {
       this.#root = join(folder, `root-${name}`);
-      // One that was killed may have left its files.
+      // A check that was killed may have left its files behind.
       await rm(this.#root, { recursive: true, force: true });
       await mkdir(this.#root, { recursive: true });
       await this.#tar(["-xf", base.path]);
