@@ -1,5 +1,5 @@
-// `npm run mutants -- LIST`: proves that the tests bite. Each deliberate bug of the list is put
-// into the sources as they are loaded, and the tests that are named for it must turn red.
+// `npm run mutants -- LIST`: proves that the tests detect bugs. Each deliberate bug of the list is
+// put into the sources as they are loaded, and the tests that are named for it must fail.
 import { existsSync, readFileSync } from "node:fs";
 import { constants, setPriority } from "node:os";
 import { join } from "node:path";
@@ -23,7 +23,7 @@ const LISTS: Readonly<Record<string, readonly Mutant[]>> = {
   operators: OPERATOR_MUTANTS,
   volume: VOLUME_MUTANTS,
 };
-/** Processes at a time. */
+/** The number of test processes that run at once. */
 const JOBS = 2;
 const SIMULATION_MS_MAX = 240_000;
 
@@ -65,7 +65,7 @@ async function run(name: string, options: Options): Promise<number> {
   return report(await judgeAll(mutants, simulation));
 }
 
-/** The named tests without any mutant, all in one process; what is not green. */
+/** Runs the named tests without any mutant, all in one process. Returns those that do not pass. */
 async function baseline(mutants: readonly Mutant[]): Promise<readonly string[]> {
   const killers = mutants.flatMap((mutant) => mutant.killers);
   const unique = [
@@ -98,7 +98,7 @@ async function judgeAll(
   return mutants.flatMap((mutant) => results.get(mutant.id) ?? []);
 }
 
-/** What the simulation says of a mutant: the first seed that fails, and how. */
+/** Runs the simulation under a mutant, and describes the first seed that fails. */
 async function simulate(mutant: Mutant, { name, seeds }: Asked): Promise<string> {
   const program = join(ROOT, "test", "mutants", "first-violation.main.ts");
   const hook = join(ROOT, "hack", "mutants", "hook.mjs");
@@ -127,7 +127,7 @@ const command = new Command("mutants")
   .option("--list", "print the list and end")
   .option("--simulate <seeds>", "also say which of so many seeds of the simulation sees each bug")
   .action(async (name: string, options: Options) => {
-    // What else runs may measure time; whatever is started from here inherits it.
+    // Lower the priority, which child processes inherit, so as not to disturb timing in other work.
     setPriority(constants.priority.PRIORITY_LOW);
     process.exitCode = await run(name, options);
   });

@@ -1,4 +1,4 @@
-// A deliberate bug as data, and what became of it.
+// The types for a deliberate bug and for the result of testing it.
 
 /** A test that must fail under the mutant. */
 export interface Killer {
@@ -12,18 +12,18 @@ export interface Killer {
 export interface Mutant {
   /** Lower case with dashes; unique in its list. */
   readonly id: string;
-  /** What goes wrong because of it, in one sentence. */
+  /** The effect of the bug, in one sentence. */
   readonly breaks: string;
   /** Source file, relative to the repository root. */
   readonly file: string;
   /** Text that occurs exactly once in the file. */
   readonly find: string;
   readonly replace: string;
-  /** Cheapest first; one that fails is enough. */
+  /** The tests that must detect the bug, cheapest first. One failure is enough. */
   readonly killers: readonly Killer[];
 }
 
-/** What the tests made of a mutant. */
+/** Whether the tests killed a mutant. */
 export type Verdict =
   | { readonly kind: "killed"; readonly by: readonly Killer[] }
   | { readonly kind: "survived"; readonly why: string };
@@ -33,6 +33,6 @@ export interface MutantResult {
   readonly mutant: Mutant;
   readonly verdict: Verdict;
   readonly elapsedMs: number;
-  /** Answer of the simulation, where it was asked. */
+  /** The simulation's result, if one was requested. */
   readonly simulation?: string;
 }

@@ -12,12 +12,12 @@ import { verdictOf } from "./verdict.ts";
 /** Folder of the repository. */
 export const ROOT = join(import.meta.dirname, "..", "..");
 const REPORTS = join(ROOT, ".build", "mutants");
-/** A process of tests that takes longer hangs; that is no kill. */
+/** The timeout of a test process. A process that hangs does not count as a kill. */
 const PROCESS_MS_MAX = 120_000;
 const TEST_MS_MAX = 30_000;
 const FOLDER_PROJECT = /^test\/(conformance|simulation|integration)\//;
 
-/** How a started program ended and what it said. */
+/** The exit code and output of a finished program. */
 export interface Ended {
   /** Undefined if it had to be killed. */
   readonly code: number | undefined;
@@ -72,14 +72,14 @@ export async function runTests(options: {
     ...["--testNamePattern", `^(${names.join("|")})$`],
     ...["--runTestsByPath", ...files],
   ]).filter((argument) => argument !== "--runInBand" && !argument.startsWith("--testTimeout="));
-  // Without a mutant it is all tests of the list.
+  // A run without a mutant includes all tests of the list, so it gets more time.
   const limitMs = mutant === undefined ? 4 * PROCESS_MS_MAX : PROCESS_MS_MAX;
   const { output } = await runNode([...usual, `--testTimeout=${TEST_MS_MAX}`], mutant, limitMs);
   try {
     return await readFile(path, "utf8");
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== "ENOENT") throw cause;
-    // Jest itself failed, or hung: what it said last is all there is to go by.
+    // Jest itself failed or hung, so its last output is the only clue.
     console.error(`${label}: ${output.trim().split("\n").slice(-5).join("\n")}`);
     return undefined;
   }

@@ -1,4 +1,4 @@
-// Is a list of mutants still about the sources that are there?
+// Checks that a list of mutants still matches the current sources.
 import type { Mutant } from "./model.ts";
 
 /**

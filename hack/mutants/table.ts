@@ -1,4 +1,4 @@
-// What a person reads at the end of a run.
+// Formats the results of a run as a table.
 import type { MutantResult } from "./model.ts";
 
 /** One aligned line per mutant: id, seconds, the test that killed it, or why it lives. */

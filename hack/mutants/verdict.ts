@@ -14,12 +14,12 @@ interface Report {
   }[];
 }
 
-/** A text that no compiler would have let through, or a test that only ran out of time. */
+/** Failures that are not kills: code that would not compile, or a test that only timed out. */
 const NOT_A_KILL = /^(SyntaxError|ReferenceError|.*Exceeded timeout of)/;
 
 /**
- * Killed if one of the named tests failed by an expectation or an exception of its own. A file that
- * does not load, a test that hangs and a text that is no program kill nothing.
+ * A mutant is killed if a named test failed by an expectation or its own exception. A file that
+ * does not load, a test that hangs and a mutant that is not valid code do not count.
  */
 export function verdictOf(report: string | undefined, killers: readonly Killer[]): Verdict {
   if (report === undefined) return { kind: "survived", why: "the tests died without a report" };
@@ -60,7 +60,7 @@ export function notGreen(
   return [...unread, ...missing];
 }
 
-/** The line of Jest's message that says something. */
+/** The first informative line of Jest's message. */
 function firstLine(message: string): string {
   const lines = message.split("\n").map((line) => line.trim());
   const telling = lines.filter((line) => line !== "" && !line.includes("suite failed to run"));
