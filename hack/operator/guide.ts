@@ -3,7 +3,7 @@
 /** One fenced block. */
 export interface Block {
   readonly language: string;
-  /** What stands after the language: a file's name, or how the block is run. */
+  /** The text after the language: a file's name, or how the block is run. */
   readonly info: string;
   readonly text: string;
   /** Heading of the section it stands in. */
@@ -62,7 +62,7 @@ export function filesOf(blocks: readonly Block[]): ReadonlyMap<string, string> {
   return files;
 }
 
-/** What is printed, without what differs each time: widths of columns and ages. */
+/** Normalizes command output by removing the parts that vary: column widths and ages. */
 export function normalized(text: string): string {
   return text
     .trimEnd()

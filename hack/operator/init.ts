@@ -1,21 +1,21 @@
-// A folder for an operator of one's own: the files of docs/guides/first-operator.md, whose kind
-// gets another name. What a test follows line by line is what people start from. Pure.
+// Scaffolds a new operator from the files of docs/guides/first-operator.md, with the kind renamed.
+// Users therefore start from the same files that a test checks line by line. Pure.
 
 import { filesOf, readBlocks } from "./guide.ts";
 
-/** What is to be made. */
+/** The inputs of a scaffold. */
 export interface Scaffold {
   /** Text of the guide. */
   readonly guide: string;
   /** One capitalised word, such as `Site`. */
   readonly kind: string;
-  /** Of the package: the name of the new folder. */
+  /** The package name, which is the name of the new folder. */
   readonly name: string;
-  /** From the new folder to this repository, as npm's `file:` takes it. */
+  /** The path from the new folder to this repository, as npm's `file:` takes it. */
   readonly clone: string;
 }
 
-/** The command was called with something that no folder can be made of. */
+/** The command was called with an invalid kind or folder. */
 export class ScaffoldError extends Error {
   override readonly name = "ScaffoldError";
 }

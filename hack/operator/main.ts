@@ -16,7 +16,7 @@ image, deployment. The group example.com and the fields are yours to change.
   npm run operator -- init Site ../site-operator
 `;
 
-/** What npm was called in; scripts run in the folder of package.json. */
+/** The folder in which npm was called. Scripts themselves run in the folder of package.json. */
 const CALLED_IN = process.env["INIT_CWD"] ?? process.cwd();
 
 async function main(args: readonly string[]): Promise<number> {
