@@ -1,5 +1,5 @@
-// What `gateway.tls.secretName` adds to the gateway's objects. config/optional/gateway-tls does the
-// same for kustomize, and a test compares the two.
+// The additions of `gateway.tls.secretName` to the gateway's objects. config/optional/gateway-tls
+// does the same for kustomize, and a test compares the two.
 import type { Variables, Workload } from "./manifest.ts";
 import type { TemplateText } from "./template-text.ts";
 

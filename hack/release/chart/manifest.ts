@@ -1,6 +1,6 @@
 // Kubernetes objects as config/ has them, as far as a chart looks into them.
 
-/** Any object. */
+/** The common fields of any Kubernetes object. */
 export interface Manifest {
   readonly apiVersion: string;
   readonly kind: string;
@@ -44,7 +44,7 @@ export interface Workload extends Manifest {
   };
 }
 
-/** Whether it runs pods that values say something about. */
+/** Whether the manifest is a Deployment or DaemonSet, whose pods the chart's values configure. */
 export function isWorkload(manifest: Manifest): manifest is Workload {
   return manifest.kind === "Deployment" || manifest.kind === "DaemonSet";
 }

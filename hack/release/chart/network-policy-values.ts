@@ -2,7 +2,7 @@
 import type { Group, Value } from "./schema.ts";
 import { closed, group, listOf, SWITCH, value } from "./schema.ts";
 
-/** The API server checks its fields. */
+/** The schema of a selector. The API server validates its fields. */
 const SELECTOR = { type: "object" };
 const PEER = closed({ podSelector: SELECTOR, namespaceSelector: SELECTOR, ipBlock: SELECTOR });
 const PEERS = { type: ["array", "null"], items: { ...PEER, minProperties: 1 } };

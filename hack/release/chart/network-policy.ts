@@ -50,7 +50,7 @@ const GROUPS: Readonly<Record<string, PortGroup>> = {
   health: "metrics",
 };
 
-/** The policy with marks. */
+/** Adds template marks to a NetworkPolicy. */
 export function markNetworkPolicy(text: TemplateText, manifest: Manifest): Manifest {
   const spec = manifest.spec as Readonly<Partial<Record<"ingress" | "egress", readonly Rule[]>>>;
   if (spec.ingress === undefined) {

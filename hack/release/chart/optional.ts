@@ -1,12 +1,12 @@
-// Service, Ingress, HTTPRoute, PodMonitor, StorageClass and VolumeSnapshotClass as templates. What
-// they say beside their values is in config/ alone.
+// Service, Ingress, HTTPRoute, PodMonitor, StorageClass and VolumeSnapshotClass as templates. All
+// content that values do not set comes from config/.
 import { TLS_PORT, TLS_SECRET } from "./gateway-tls.ts";
 import type { Manifest } from "./manifest.ts";
 import type { TemplateText } from "./template-text.ts";
 
 type Spec = Readonly<Record<string, unknown>>;
 
-/** The object with marks, or as it is where no value says anything about it. */
+/** Adds template marks to the object, or returns it unchanged if no value affects it. */
 export function markOptional(text: TemplateText, manifest: Manifest): Manifest {
   const { kind, metadata } = manifest;
   const spec = (manifest.spec ?? {}) as Spec;

@@ -10,7 +10,7 @@ interface StrictSetting {
   readonly name: string;
   /** A switch is on with this value. A list of peers is on with any list. */
   readonly value: boolean | readonly object[];
-  /** What it enforces, for a comment and for the notes. */
+  /** A sentence on what the setting enforces, for a comment and for the notes. */
   readonly effect: string;
   /** The setting matters only while this switch is true. */
   readonly needs?: string;
@@ -22,7 +22,7 @@ const namespace = (name: string): object => ({
 
 const RAWSTOR = "rawstor.enabled";
 
-/** In the order of the file and of the notes. */
+/** The settings, in the order of the file and of the notes. */
 export const STRICT_SETTINGS: readonly StrictSetting[] = [
   { name: "requireRules", value: true, effect: "Refuses packages without rules." },
   {

@@ -1,4 +1,4 @@
-// The words in which the chart's values are described: each value has a default, a sentence and a
+// Types and builders that describe the chart's values. Each value has a default, a sentence and a
 // JSON schema, from which values.yaml and values.schema.json are written.
 
 /** A JSON schema, draft 7. */

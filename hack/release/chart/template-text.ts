@@ -1,5 +1,6 @@
-// Manifests as templates of Helm: objects carry marks where values go, and marks become template
-// code when the object is written as YAML. What is not marked stays what it was, `{{` included.
+// Turns manifests into Helm templates. Objects carry marks where values go, and the marks become
+// template code when the object is written as YAML. Unmarked text is output unchanged, including
+// `{{`.
 import { assert } from "#api/base/index.ts";
 import { yamlText } from "#hack/gen/yaml-text.ts";
 

@@ -1,5 +1,5 @@
-// The folders of config/ as templates of the chart: which folder becomes which file, when it is
-// installed, and which of its objects say what values ask for.
+// Turns the folders of config/ into the chart's templates: which folder becomes which file, when it
+// is installed, and which of its objects depend on values.
 import { markGatewayTls } from "./gateway-tls.ts";
 import type { Manifest } from "./manifest.ts";
 import { isWorkload } from "./manifest.ts";
@@ -15,9 +15,9 @@ interface Part {
   readonly folders: readonly string[];
   /** Condition of the whole file. */
   readonly when?: string;
-  /** A value without which it cannot work, and what to say where it is empty. */
+  /** A value that the file requires, and the error message if it is empty. */
   readonly needs?: readonly [value: string, message: string];
-  /** Loop around the whole file; `$namespace` is the namespace of what is namespaced. */
+  /** A loop around the whole file, in which `$namespace` is the namespace of namespaced objects. */
   readonly each?: string;
 }
 
@@ -112,7 +112,9 @@ export function templateOf(name: string, objects: readonly Manifest[]): string {
   return when === undefined ? looped : `{{- if ${when} }}\n${guard ?? ""}${looped}{{- end }}\n`;
 }
 
-/** A CRD, which an upgrade changes and an uninstall leaves: with it go all objects of its kind. */
+/**
+ * The template of a CRD. An uninstall keeps it, since deleting it deletes all objects of its kind.
+ */
 export function crdTemplate(crd: Manifest): string {
   const kept = new TemplateText().write(withAnnotation(crd, KEEP));
   return `{{- if $.Values.crds.install }}\n${kept}\n{{- end }}\n`;
@@ -150,7 +152,7 @@ function markObject(text: TemplateText, manifest: Manifest): Manifest {
     return metadata.name === "gateway" ? markGatewayTls(text, marked) : marked;
   }
   if (kind === "NetworkPolicy") return markNetworkPolicy(text, manifest);
-  // With it go the CA, the data of targets and all that an admin has put there.
+  // Keep the namespace: deleting it deletes the CA, the targets' data and an admin's own objects.
   if (kind === "Namespace") return withAnnotation(manifest, KEEP);
   // The maps stay after an uninstall. If one is deleted then, the next mds deletes its data.
   if (PROTECTIONS.includes(metadata.name)) return withAnnotation(manifest, KEEP);

@@ -9,7 +9,7 @@ import type { TemplateText } from "./template-text.ts";
 const TRACING = "($.Values.tracing)";
 const TRACED = ["gateway", "oaas-operator", "rawstor-operator"];
 
-/** The values. */
+/** The group of values under `tracing`. */
 export function tracingValues(): Group {
   return group("Spans for an OpenTelemetry collector.", {
     endpoint: value(

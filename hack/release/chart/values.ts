@@ -84,7 +84,7 @@ export function valuesOf(source: ImageSource, config: readonly Manifest[]): Grou
   });
 }
 
-/** What is about all programs. */
+/** The values that apply to all programs. */
 function common({ registry, version }: ImageSource): Group["values"] {
   return {
     image: group("Images: all have one registry and one tag.", {
@@ -124,7 +124,7 @@ function common({ registry, version }: ImageSource): Group["values"] {
   };
 }
 
-/** What limits the authors of packages. */
+/** The values that restrict the authors of packages. */
 function tenants(): Group["values"] {
   return {
     requireRules: value(
