@@ -52,7 +52,7 @@ function defaultExports(path: string, syntax: SyntaxFacts): readonly Found[] {
 
 function environmentReads(path: string, syntax: SyntaxFacts): readonly Found[] {
   const layer = placeOf(path)?.layer;
-  // The environment of a command or an example is its user's.
+  // Commands and examples run in their user's environment, so they may read it.
   const isUsers = layer === "5 command" || layer === "5 example";
   if (ENVIRONMENT_FILES.test(path) || layer === "6 tools" || isUsers) return [];
   return syntax.accesses

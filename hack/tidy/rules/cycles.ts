@@ -2,7 +2,7 @@
 import type { FileFacts, Finding } from "../model.ts";
 import { resolveImport } from "./layers.ts";
 
-/** Each strongly connected group of files, told as one way round it. */
+/** Reports each strongly connected group of files as one cycle through it. */
 export function checkCycles(files: readonly FileFacts[]): readonly Finding[] {
   const graph = new Map<string, readonly string[]>();
   const known = new Set(files.map((file) => file.path));
@@ -25,7 +25,7 @@ export function checkCycles(files: readonly FileFacts[]): readonly Finding[] {
   });
 }
 
-/** Depth-first search: each back edge whose cycle shares no file with one told before. */
+/** Finds cycles by depth-first search, skipping those that share a file with an earlier one. */
 function cyclesOf(graph: ReadonlyMap<string, readonly string[]>): readonly (readonly string[])[] {
   const done = new Set<string>();
   const told = new Set<string>();

@@ -34,7 +34,7 @@ export type Layer =
 const BELOW_CONTROL: readonly Layer[] = ["0 base", "1 api", "2c objects"];
 const BELOW_DATA: readonly Layer[] = ["0 base", "1 api", "2d core"];
 
-/** What a layer may import besides its own unit. */
+/** The layers that each layer may import besides its own unit. */
 const ALLOWED: Readonly<Record<Layer, readonly Layer[]>> = {
   "0 base": [],
   "1 api": ["0 base"],
@@ -49,8 +49,8 @@ const ALLOWED: Readonly<Record<Layer, readonly Layer[]>> = {
   "4c kind": [...BELOW_CONTROL, "3c runtime"],
   "4d image": [...BELOW_DATA, "3d platform", "3d rawstor", "3d sdk"],
   "5 operator": [...BELOW_CONTROL, "2c pure kind", "3c runtime", "4c kind"],
-  // What is served in `oaas dev` is what the images run, and methods are bound as in a cluster.
-  // Login plugins are run by the operators' client.
+  // `oaas dev` serves the same code as the images, and binds methods as a cluster does. Login
+  // plugins are run by the operators' client.
   "5 command": [...BELOW_DATA, "2c pure kind", "3c runtime", "3d platform", "3d sdk", "4d image"],
   "5 browser": ["0 base", "1 api"],
   // An example is copied out of the repository, so it reaches the product only as "oaas".
@@ -63,7 +63,7 @@ interface FolderOrder {
   readonly unit: string;
   /** From the bottom: a file imports from its own folder and earlier ones only. */
   readonly folders: readonly string[];
-  /** Types may be named everywhere. */
+  /** If true, types may be imported from any folder of the unit. */
   readonly sharesTypes: boolean;
 }
 
@@ -74,7 +74,7 @@ const FOLDER_ORDERS: readonly FolderOrder[] = [
       ...["base", "kinds", "queue", "fields", "client", "cache", "finalizers", "apply"],
       ...["conditions", "controller", "lifecycle", "remote", "plan"],
     ],
-    // What a controller says is a word of all folders.
+    // All folders use the types with which a controller is declared.
     sharesTypes: true,
   },
   {
@@ -182,7 +182,9 @@ export function checkLayers(files: readonly FileFacts[]): readonly Finding[] {
   );
 }
 
-/** Why `from` may not import `to`; undefined if it may. `isTypeOnly`: nothing of it at run time. */
+/**
+ * The reason why `from` may not import `to`, if any. `isTypeOnly` marks an import of types only.
+ */
 export function refusalOf(from: string, to: string, isTypeOnly = false): string | undefined {
   const source = placeOf(from);
   const target = placeOf(to);
@@ -209,7 +211,7 @@ function heightOf(path: string, { unit, folders }: FolderOrder): number {
   return height < 0 ? folders.length : height;
 }
 
-/** Within a unit everything goes, except that the pure files of a kind do not know the others. */
+/** Any import within a unit is allowed, except from a kind's pure files to its other files. */
 function isSameUnit(source: Place, target: Place): boolean {
   if (source.unit !== target.unit) return false;
   return source.layer !== "2c pure kind" || target.layer === "2c pure kind";

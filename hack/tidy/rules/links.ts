@@ -5,7 +5,7 @@ import type { FileFacts, Finding, Located } from "../model.ts";
 /** A target without a scheme. */
 const LINK = /\]\((?![a-z]+:)([^()\s#]*)(?:#([^()\s]+))?\)/g;
 const DOCUMENT = /(?<![\w/.-])(?:\.{1,2}\/)*((?:[\w-]+\/)*[\w-]+\.md)\b/g;
-/** Other files are not read, so that nothing is known of them. */
+/** The link targets that can be checked. Files of other types are not read. */
 const KNOWN = /(\.(md|ts|mjs|json|ya?ml|proto|sh)|\/|(^|\/)[^.]+)$/;
 
 /** Links without a target, and documents that do not exist. Test data may say anything. */

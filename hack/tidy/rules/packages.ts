@@ -11,7 +11,10 @@ export interface PackageManifest {
   readonly devDependencies: Readonly<Record<string, string>>;
 }
 
-/** Neither they nor their types know Node or I/O. Of croner only the calendar is used, no timer. */
+/**
+ * The packages allowed in pure layers. Neither they nor their types use Node or I/O. From croner
+ * only the calendar is used, not the timer.
+ */
 const PURE_PACKAGES = [
   "@bufbuild/protobuf",
   "@marcbachmann/cel-js",

@@ -38,12 +38,12 @@ const TRACES: readonly { readonly pattern: RegExp; readonly message: string }[] 
   },
 ];
 
-/** File names that say nothing or not which one, and traces of one machine. */
+/** Finds meaningless file names, misplaced tests, and traces of one machine. */
 export function checkPlaces(files: readonly FileFacts[]): readonly Finding[] {
   return files.flatMap((file) => [...badNames(file), ...strayTests(file), ...traces(file)]);
 }
 
-/** Jest would ignore such a file without a word. */
+/** Finds test files outside the tested folders, which Jest would silently ignore. */
 function strayTests({ path }: FileFacts): readonly Finding[] {
   const isTest = /\.(test|spec)\.m?tsx?$/.test(path) && !path.includes("/testdata/");
   const isInPlace = TESTED_FOLDERS.some((folder) => path.startsWith(`${folder}/`));

@@ -1,5 +1,5 @@
-// Plain sentences in what users read: the subject is a named thing. Looked at are the texts of
-// production code (errors, logs, conditions, help), the descriptions of fields, and Markdown.
+// Checks that the sentences that users read name their subject. It covers the texts of production
+// code (errors, logs, conditions, help), the descriptions of fields, and Markdown.
 import type { FileFacts, Finding, Located } from "../model.ts";
 import { isTestOnly } from "./layers.ts";
 
