@@ -11,6 +11,7 @@ export type Retry =
 export abstract class PlatformError extends Error {
   abstract override readonly name: string;
   abstract readonly code: string;
+  /** Whether the same call may be tried again: `retry.kind` is "never", "backoff" or "after". */
   readonly retry: Retry;
 
   constructor(message: string, options?: { readonly retry?: Retry; readonly cause?: unknown }) {

@@ -10,6 +10,7 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { filesOf, readBlocks } from "#hack/operator/guide.ts";
+import { freePort } from "#test/support/free-ports.ts";
 import { installPackage } from "#test/support/installed-package.ts";
 
 const run = promisify(execFile);
@@ -24,6 +25,8 @@ beforeAll(async () => {
   await mkdir(join(folder, "files"));
   await writeFile(join(folder, "files/notes.txt"), "mine");
   await installPackage(folder, "oaas-operator");
+  // The compiler checks the declarations of this entry with the guide's files.
+  await writeFile(join(folder, "functions.ts"), 'export * from "oaas-operator/functions";\n');
   const guide = await readFile(join(ROOT, "docs/guides/first-operator.md"), "utf8");
   for (const [name, text] of filesOf(readBlocks(guide))) {
     await writeFile(
@@ -89,6 +92,24 @@ describe("the package", () => {
     expect(crd).toContain("maxLength: 10000");
     expect(crd).toContain("format: int32");
     expect(crd).toContain("jsonPath: .status.words");
+  });
+
+  it("serves a function that imports oaas/functions", async () => {
+    // The program is its own client, and ends through its shutdown handler.
+    const program = `
+      import { ObjectClient, ObjectError, runFunctions } from "oaas-operator/functions";
+      const env = { HTTP_HOST: "127.0.0.1", HTTP_PORT: "${await freePort()}" };
+      await runFunctions("hello", { env, args: [] }, () => ({}));
+      const client = new ObjectClient({ address: env.HTTP_HOST + ":" + env.HTTP_PORT });
+      const error = await client.get({ class: "a.B", partition: 0, object: "c" }).catch((e) => e);
+      console.log("answered", error instanceof ObjectError && error.code);
+      client.close();
+      process.kill(process.pid, "SIGTERM");`;
+    await writeFile(join(folder, "function.mjs"), program);
+    const printed = await node("function.mjs");
+    expect(printed).toContain("functions are served");
+    // FAILED is the server's answer that it has no data service; a dead port gives UNAVAILABLE.
+    expect(printed).toContain("answered FAILED");
   });
 
   it("offers the class surface of @dot-i/k8s-operator", async () => {

@@ -69,8 +69,8 @@ export function runFor<T>(
 }
 
 /**
- * The caller of the running call, for code without `this`, such as a static method. Undefined for
- * an anonymous caller, in a class without rules, and outside a call.
+ * Returns the caller of the running call, for code that has no `this`, such as a static method.
+ * Returns undefined for an anonymous caller, in a class without rules, and outside a call.
  */
 export function currentCaller(): Caller | undefined {
   const given = current.getStore();
@@ -112,8 +112,9 @@ export function heldId(): string | undefined {
 }
 
 /**
- * Headers for calls that the function makes which runs now, of other functions or of objects; none
- * outside of one.
+ * Returns the headers that a running function must forward when it calls other functions or objects
+ * with a client of its own: the trace, its credential, the caller, and the token of an exclusive
+ * call. The SDK forwards them by itself. Outside a call there are none.
  */
 export function handedOn(): Readonly<Record<string, string>> {
   const headers = current.getStore()?.headers ?? {};

@@ -1,7 +1,11 @@
 // The authenticated caller as functions and classes see it.
 import type { Principal } from "#api/workload/oaas/access/principal.ts";
 
-/** On whose behalf a call runs. It is frozen, claims included. */
+/**
+ * The authenticated caller on whose behalf a call runs. The object is frozen, claims included.
+ *
+ * @interface
+ */
 export type Caller = Principal;
 
 /** Freezes a principal that no other code holds. */

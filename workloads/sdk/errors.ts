@@ -5,24 +5,43 @@ import type { Reason } from "#api/workload/reasons.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
-/** Codes of {@link FunctionError}; each is a ResponseStatus of the wire. */
+/**
+ * The outcome that a {@link FunctionError} reports: `INVALID_REQUEST` for a fault of the caller
+ * (400), `APP_ERROR` for a refusal by the function (422), `SYSTEM_ERROR` for its failure (502).
+ */
 export type FunctionErrorCode = "INVALID_REQUEST" | "APP_ERROR" | "SYSTEM_ERROR";
 
-/** How a {@link FunctionError} is answered, where its message as plain text is not enough. */
+/** The answer for a {@link FunctionError}, if its message as plain text is not enough. */
 export interface ErrorAnswer {
+  /** Replaces the message as the body of the answer. */
   readonly payload?: string;
+  /** Headers of the answer, such as `content-type`. */
   readonly headers?: Readonly<Record<string, string>>;
 }
 
 /**
- * Thrown by a handler to answer with that status and `message` as payload: INVALID_REQUEST is the
- * caller's fault (400), APP_ERROR a refusal of the function (422), SYSTEM_ERROR trouble (502).
+ * A handler throws this error to answer with the status of its code, and with its message as the
+ * body. Only `SYSTEM_ERROR` is logged.
+ *
+ * @example
+ * ```ts
+ * import { FunctionError, type Invocation } from "oaas/functions";
+ *
+ * export function objectIdOf(call: Invocation): string {
+ *   if (call.object !== undefined) return call.object;
+ *   throw new FunctionError("INVALID_REQUEST", "call this function on an object");
+ * }
+ * ```
  */
 export class FunctionError extends PlatformError {
+  /** Always "FunctionError". */
   override readonly name = "FunctionError";
+  /** Determines the status of the answer. */
   override readonly code: FunctionErrorCode;
+  /** The body and headers that the constructor was given. */
   readonly answer: ErrorAnswer;
 
+  /** Creates the error. `cause` is not sent to the caller. */
   constructor(code: FunctionErrorCode, message: string, cause?: unknown, answer: ErrorAnswer = {}) {
     super(message, { cause });
     this.code = code;
@@ -37,7 +56,19 @@ export class MethodFailure extends FunctionError {
   }
 }
 
-/** Codes of {@link ObjectError}. */
+/**
+ * The reason of an {@link ObjectError}.
+ *
+ * - `VERSION_MISMATCH`: the object is not at `expectedVersion`. Read it again and repeat the
+ *   change.
+ * - `NOT_FOUND`: the class, the partition or the object does not exist.
+ * - `INVALID_ARGUMENT`: the id, a key or a value is not allowed.
+ * - `DEADLINE_EXCEEDED`, `UNAVAILABLE`: the request timed out, or the data service cannot serve it
+ *   now. A write may have taken effect.
+ * - `RESOURCE_EXHAUSTED`: a limit is reached, or the disk is full.
+ * - `WRONG_PARTITION`: the object belongs to another partition.
+ * - `FAILED`: any other failure, such as denied access.
+ */
 export type ObjectErrorCode =
   | "VERSION_MISMATCH"
   | "NOT_FOUND"
@@ -48,13 +79,14 @@ export type ObjectErrorCode =
   | "WRONG_PARTITION"
   | "FAILED";
 
-/**
- * A call of the data service that failed. `retry` says whether the same call may be tried again.
- */
+/** The failure of a request of an {@link ObjectClient}. */
 export class ObjectError extends PlatformError {
+  /** Always "ObjectError". */
   override readonly name = "ObjectError";
+  /** The reason of the failure. */
   override readonly code: ObjectErrorCode;
 
+  /** @internal */
   constructor(
     code: ObjectErrorCode,
     message: string,

@@ -30,34 +30,39 @@ import type { ObjectErrorCode } from "./errors.ts";
 import { ObjectError } from "./errors.ts";
 import { handedOn } from "./call-context.ts";
 
-/** Which object. */
+/** The address of an object. */
 export interface ObjectRef {
-  /** Wire id "package.Class". */
+  /** The class, as "package.Class". */
   readonly class: string;
-  /** 0 for Hashed classes, or what the invocation says. */
+  /** The partition of the invocation, or 0 for a class with Hashed partitioning. */
   readonly partition: number;
-  /** At most 160 bytes; which characters are allowed depends on `objectIds` of the class. */
+  /** The id, of at most 160 bytes. `objectIds` of the class says which characters are allowed. */
   readonly object: string;
 }
 
-/** An object as read: its entries and the version that they belong to. */
+/** An object as it was read. */
 export interface ObjectState {
+  /** The version that the entries belong to, for `expectedVersion` of a write. */
   readonly version: bigint;
+  /** The bytes of the entries, by key. */
   readonly entries: ReadonlyMap<string, Uint8Array>;
-  /** Type notes of the entries that have one (ValData.type_note). */
+  /** The type notes, by key. A class uses them to restore values such as Date and Map from JSON. */
   readonly notes?: ReadonlyMap<string, string>;
 }
 
-/** An entry as read; `version` is the object's, 0 if there is no object. */
+/** An entry as it was read. */
 export interface EntryState {
+  /** The version of the object; 0 if it has never existed. */
   readonly version: bigint;
+  /** The bytes of the entry; undefined if there is no such entry. */
   readonly value: Uint8Array | undefined;
-  /** Its type note, if it has one. */
+  /** The type note of the entry, if it has one. */
   readonly note?: string;
 }
 
 /** Which entries to list. All conditions apply together. */
 export interface EntryRange {
+  /** Only keys that begin with this. */
   readonly prefix?: string | undefined;
   /** Only keys from this one on. */
   readonly start?: string | undefined;
@@ -65,50 +70,60 @@ export interface EntryRange {
   readonly end?: string | undefined;
   /** From the highest key down. */
   readonly reverse?: boolean | undefined;
-  /** Entries of the page: 100 by default, at most 1,024. */
+  /** The most entries of the page: 100 by default, at most 1,024. */
   readonly limit?: number | undefined;
-  /** From the page before. */
+  /** The `cursor` of the previous page. */
   readonly cursor?: Uint8Array | undefined;
 }
 
 /** One page of entries. */
 export interface EntryPage {
+  /** The entries, in the order of the listing. */
   readonly entries: readonly {
     readonly key: string;
     readonly value: Uint8Array;
     readonly note?: string;
   }[];
-  /** Undefined on the last page. */
+  /** Continues the listing; undefined on the last page. */
   readonly cursor: Uint8Array | undefined;
 }
 
 /** One atomic change: all sets, then all deletes. */
 export interface Batch {
+  /** The entries to write, by key. A string is stored as UTF-8. */
   readonly set?: Readonly<Record<string, Uint8Array | string>>;
   /** Type notes of entries in `set`; an entry that is set without one has none afterwards. */
   readonly notes?: ReadonlyMap<string, string>;
+  /** The keys of the entries to delete. */
   readonly delete?: readonly string[];
-  /** Only if the object is at this version (0 = does not exist), else VERSION_MISMATCH. */
+  /**
+   * The change fails with `VERSION_MISMATCH` unless the object is at this version. 0 means that the
+   * object must not exist.
+   */
   readonly expectedVersion?: bigint;
-  /** Calls that are queued with the change, or not at all. */
+  /** Calls that are queued if, and only if, the change is stored. */
   readonly later?: readonly LaterCall[];
 }
 
-/** A call that is made at least once when its time has come, under one idempotency key. */
+/** A call that a {@link Batch} queues. When it is due, it is made at least once. */
 export interface LaterCall {
-  /** One of the object's calls of this name that waits is replaced. */
+  /** Identifies the call within its object. It replaces a waiting call of the same name. */
   readonly name: string;
-  /** Milliseconds from now; 0: at once. */
+  /** The delay in milliseconds; 0 means at once. */
   readonly afterMs: number;
-  /** Undefined: the call of this name is taken back. */
+  /** The call to make; undefined cancels the waiting call of this name. */
   readonly call: TargetCall | undefined;
 }
 
-/** What is called. */
+/** The target and the argument of a {@link LaterCall}. */
 export interface TargetCall {
+  /** The object to call. */
   readonly ref: ObjectRef;
+  /** The name of the function. */
   readonly fn: string;
+  /** The argument, as JSON in UTF-8. */
   readonly payload: Uint8Array;
+  /** The idempotency key of all deliveries of this call. */
   readonly key: string;
   /** Further options of the call. */
   readonly options?: Readonly<Record<string, string>>;
@@ -116,26 +131,31 @@ export interface TargetCall {
 
 /** One object of a listing. */
 export interface ObjectListing {
+  /** The id of the object. */
   readonly object: string;
+  /** The version of the object. */
   readonly version: bigint;
+  /** The number of its entries. */
   readonly entryCount: bigint;
 }
 
 /** How to reach the data service. */
 export interface ObjectClientOptions {
-  /** host:port, from ODGM_SERVICE. */
+  /** The host and port of the data service, as in `ODGM_SERVICE`. */
   readonly address: string;
-  /** Time of a call that says nothing itself; 10,000 by default. */
+  /** The timeout of requests that set none. Default 10,000. */
   readonly timeoutMs?: number;
-  /** Sent with every call; names in lower case. */
+  /** Headers of every request, with names in lower case. */
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** How long one call may take, and a signal that aborts it earlier. */
+/** Settings of one request of an {@link ObjectClient}. */
 export interface CallOptions {
+  /** The timeout of the request. Default: that of the client. */
   readonly timeoutMs?: number;
+  /** Aborts the request. */
   readonly signal?: AbortSignal;
-  /** Sent with this call only; names in lower case. */
+  /** Further headers of this request, with names in lower case. */
   readonly headers?: Readonly<Record<string, string>>;
 }
 
@@ -182,12 +202,39 @@ function codeOf(failure: GrpcFailure): ObjectErrorCode {
   }
 }
 
-/** A client of one data service. All methods throw {@link ObjectError} and nothing else. */
+/**
+ * Reads and writes the objects of a class at its data service. All methods reject with an
+ * {@link ObjectError} if their request fails.
+ *
+ * Inside a handler, each request carries the trace and the credential of the running call. A class
+ * with rules requires that credential, so code at startup cannot reach its objects, and work that a
+ * handler has started can for about an hour.
+ *
+ * @example
+ * ```ts
+ * import { type ObjectClient, ObjectError, type ObjectRef } from "oaas/functions";
+ *
+ * export async function increment(objects: ObjectClient, ref: ObjectRef): Promise<number> {
+ *   for (;;) {
+ *     const state = await objects.get(ref);
+ *     const count = Number(Buffer.from(state?.entries.get("count") ?? []).toString()) + 1;
+ *     const expectedVersion = state?.version ?? 0n;
+ *     try {
+ *       await objects.set(ref, { count: String(count) }, { expectedVersion });
+ *       return count;
+ *     } catch (error) {
+ *       if (!(error instanceof ObjectError && error.code === "VERSION_MISMATCH")) throw error;
+ *     }
+ *   }
+ * }
+ * ```
+ */
 export class ObjectClient {
   readonly #client: GrpcClient<typeof DataService>;
   readonly #timeoutMs: number;
   readonly #headers: Readonly<Record<string, string>>;
 
+  /** Creates a client. Handlers usually take the shared one from `ProgramContext` instead. */
   constructor(options: ObjectClientOptions) {
     this.#client = createGrpcClient(DataService, { address: options.address });
     this.#timeoutMs = options.timeoutMs ?? TIMEOUT_MS;
@@ -195,8 +242,8 @@ export class ObjectClient {
   }
 
   /**
-   * The object, or undefined if it does not exist. `withoutRows` leaves out the entries whose key
-   * contains "/", unless the data pod is too old for that.
+   * Returns the object; undefined if it does not exist. `withoutRows` leaves out the entries whose
+   * key contains "/", unless the data pod is too old for that.
    */
   async get(
     ref: ObjectRef,
@@ -214,7 +261,10 @@ export class ObjectClient {
     }
   }
 
-  /** Writes these entries; entries that are not named stay. */
+  /**
+   * Writes these entries atomically and leaves the others unchanged. With `expectedVersion`, it
+   * fails with `VERSION_MISMATCH` if the object is at another version.
+   */
   async set(
     ref: ObjectRef,
     entries: Readonly<Record<string, Uint8Array | string>>,
@@ -231,7 +281,7 @@ export class ObjectClient {
     await this.#client.set(request, this.#call(options)).catch(throwAsObjectError);
   }
 
-  /** One entry. */
+  /** Returns one entry with the version of its object. A missing entry is no error. */
   async getValue(ref: ObjectRef, key: string, options?: CallOptions): Promise<EntryState> {
     const request = create(SingleKeyRequestSchema, { ...scope(ref), key });
     const response = await this.#client
@@ -241,7 +291,7 @@ export class ObjectClient {
     return { version: objectVersion, value: value?.data, ...noteOf(value) };
   }
 
-  /** Writes one entry. */
+  /** Writes one entry, and creates the object if necessary. */
   async setValue(
     ref: ObjectRef,
     key: string,
@@ -256,13 +306,13 @@ export class ObjectClient {
     await this.#client.setValue(request, this.#call(options)).catch(throwAsObjectError);
   }
 
-  /** One atomic change of several entries, with compare-and-set if the batch names a version. */
+  /** Writes and deletes entries atomically, by compare-and-set if the batch names a version. */
   async batchSet(ref: ObjectRef, batch: Batch, options?: CallOptions): Promise<void> {
     const request = batchRequestOf(ref, batch);
     await this.#client.batchSetValues(request, this.#call(options)).catch(throwAsObjectError);
   }
 
-  /** Deletes the object; one that does not exist is no error. */
+  /** Deletes the object; a missing object is no error. `expectedVersion` works as in `set`. */
   async delete(
     ref: ObjectRef,
     options?: CallOptions & { readonly expectedVersion?: bigint },
@@ -276,7 +326,7 @@ export class ObjectClient {
     await this.#client.delete(request, this.#call(options)).catch(throwAsObjectError);
   }
 
-  /** All objects of a partition whose id begins with `prefix`, page by page, in byte order. */
+  /** Yields all objects of a partition whose id begins with `prefix`, in byte order. */
   async *list(
     of: { readonly class: string; readonly partition: number; readonly prefix?: string },
     options?: CallOptions,
@@ -302,7 +352,7 @@ export class ObjectClient {
     } while (cursor !== undefined);
   }
 
-  /** All entries of an object whose key begins with `prefix`, page by page, in byte order. */
+  /** Yields all entries of an object whose key begins with `prefix`, in byte order. */
   async *listValues(
     ref: ObjectRef,
     prefix = "",
@@ -317,8 +367,8 @@ export class ObjectClient {
   }
 
   /**
-   * One page of an object's entries, in byte order of their keys. A data pod that is too old for
-   * bounds or `reverse` causes UNAVAILABLE.
+   * Returns one page of an object's entries, in byte order of their keys. Fails with `UNAVAILABLE`
+   * if the data pod is too old for bounds or `reverse`.
    */
   async listEntries(ref: ObjectRef, range: EntryRange, options?: CallOptions): Promise<EntryPage> {
     const { prefix = "", start, end, reverse = false, limit = 0 } = range;
@@ -351,7 +401,7 @@ export class ObjectClient {
     return { entries, cursor: items.at(-1)?.nextCursor };
   }
 
-  /** Ends the connection. */
+  /** Closes the connection. */
   close(): void {
     this.#client.close();
   }

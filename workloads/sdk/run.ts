@@ -11,32 +11,62 @@ import { ObjectClient } from "./object-client.ts";
 import type { FunctionHandlers, ServeOptions } from "./serve.ts";
 import { serveFunctions } from "./serve.ts";
 
-/**
- * Time of calls that are under way when the program ends, where no setting says how long they take.
- */
+/** How long shutdown waits for running calls if the environment sets no call timeout. */
 const GRACE_MS = 30_000;
-/** For closing the rest. */
+/** The time that shutdown has after that, to close the client and flush the traces. */
 const CLOSING_MS = 5_000;
 
-/** What the handlers of a program are made with. */
+/** The argument of the function that creates the handlers of a program. */
 export interface ProgramContext {
+  /** The settings that the program has read from its environment. */
   readonly config: FunctionConfig;
-  /** Data service of the class; throws if the environment names none. */
+  /**
+   * Returns the client of the class's data service, which all handlers share. Throws if
+   * `ODGM_SERVICE` is not set.
+   */
   objects(): ObjectClient;
 }
 
-/** Runs a function program until it is told to end. Call once, from main. */
+/** The environment and the arguments of a function program. */
+export interface ProgramOptions {
+  /** Usually `process.env`. The operator sets the variables that the program reads. */
+  readonly env: Readonly<Record<string, string | undefined>>;
+  /** Usually `process.argv`. With `--help`, the program prints its variables and serves nothing. */
+  readonly args: readonly string[];
+  /**
+   * Milliseconds that shutdown waits for running calls, if they can outlast the function's timeout.
+   */
+  readonly longestCallMs?: number;
+  /** Admits calls if the environment names no authorities. @internal */
+  readonly admit?: Admit | undefined;
+  /** Set if the handlers are the methods of a class. @internal */
+  readonly runner?: ServeOptions["runner"];
+}
+
+/**
+ * Serves functions over gRPC on `HTTP_PORT`, and resolves once the server listens. Call it once,
+ * from the main module. `service` names the program in its log.
+ *
+ * In a class with rules, it refuses calls that come from neither a gateway nor a data pod of the
+ * class. On SIGTERM it lets the running calls finish and ends the process. It ends the process with
+ * code 2 if the environment is invalid, and with code 1 if the server cannot start.
+ *
+ * @example
+ * ```ts
+ * import { jsonAnswer, runFunctions } from "oaas/functions";
+ *
+ * await runFunctions("hello", { env: process.env, args: process.argv }, ({ objects }) => ({
+ *   hello: async (call) => {
+ *     const ref = { class: call.class, partition: call.partition, object: call.object ?? "guest" };
+ *     const { value } = await objects().getValue(ref, "name", { timeoutMs: call.remainingMs });
+ *     return jsonAnswer({ hello: value === undefined ? "you" : Buffer.from(value).toString() });
+ *   },
+ * }));
+ * ```
+ */
 export async function runFunctions(
   service: string,
-  about: {
-    readonly env: Readonly<Record<string, string | undefined>>;
-    readonly args: readonly string[];
-    /** Longest call, if it may exceed what the environment says; shutdown waits for it. */
-    readonly longestCallMs?: number;
-    /** Admits calls if the environment names no authorities. */
-    readonly admit?: Admit | undefined;
-    readonly runner?: ServeOptions["runner"];
-  },
+  about: ProgramOptions,
   handlersOf: (context: ProgramContext) => FunctionHandlers,
 ): Promise<void> {
   const log = createLogger({ service, level: "info", format: "json" });

@@ -50,46 +50,56 @@ import { encodeResponse } from "./wire.ts";
 
 /** One call of a function. */
 export interface Invocation {
-  /** Wire id "package.Class". */
+  /** The class, as "package.Class". */
   readonly class: string;
+  /** The name under which the function was called. */
   readonly function: string;
+  /** The partition of the object. */
   readonly partition: number;
-  /** Id of the object that it was called on; undefined for a call of the class. */
+  /** The id of the object; undefined for a call of the class. */
   readonly object: string | undefined;
-  /** On whose behalf it runs; undefined for an anonymous caller and in a class without rules. */
+  /**
+   * The authenticated {@link Caller}; undefined if it is anonymous and in a class without rules.
+   */
   readonly caller?: Caller | undefined;
-  /** Id of a call that the data service remembers; the same when the call runs again. */
+  /** The id of a call that the data service remembers. It is the same when the call runs again. */
   readonly id?: string | undefined;
-  /** The id that a nested call has under call format 1, if that is another. */
+  /** The id that a nested call has under call format 1, if it differs from `id`. @internal */
   readonly formerId?: string | undefined;
-  /** Given if the data service has stored the call and retries it until it ends. */
+  /** Set if the data service has stored the call and retries it until it ends. @internal */
   readonly durable?: DurableAttempt | undefined;
-  /** How the data service runs this attempt; undefined if it is of an older release. */
+  /** How the data service runs this attempt; undefined if it is of an older release. @internal */
   readonly terms?: AttemptTerms | undefined;
-  /** Options of the call: `accept`, `content-type`, the trace, what the caller added. */
+  /** The options of the call: `accept`, `content-type`, the trace, and those of the caller. */
   readonly options: Readonly<Record<string, string>>;
+  /** The body of the request; {@link jsonPayload} parses it. */
   readonly payload: Uint8Array;
   /** Aborted when the caller no longer waits. */
   readonly signal: AbortSignal;
-  /** Milliseconds until then; at least 1. */
+  /** Milliseconds from the start of the handler to the deadline of the call; at least 1. */
   readonly remainingMs: number;
-  /** Only in the runner of a class: the object, if it came with the call. */
+  /** Only in the runner of a class: the object, if it came with the call. @internal */
   readonly carried?: Carried | undefined;
 }
 
-/** What a function answers; no answer is an empty payload. */
+/** The successful answer of a function. */
 export interface Answer {
+  /** The body; a string is sent as UTF-8. Default: empty. */
   readonly payload?: Uint8Array | string;
-  /** `content-type` is that of the HTTP response, others become `x-oprc-h-*`. */
+  /** `content-type` becomes that of the HTTP response, and any other name `x-oprc-h-NAME`. */
   readonly headers?: Readonly<Record<string, string>>;
 }
 
 /**
- * A function. Throws {@link FunctionError} for a status of its own; anything else is SYSTEM_ERROR.
+ * Handles the calls of a function. Throw {@link FunctionError} to choose the status of a failure.
+ * Any other error is logged and answered as `SYSTEM_ERROR`.
  */
 export type FunctionHandler = (call: Invocation) => Promise<Answer> | Answer;
 
-/** Handlers by function name; `"*"` takes every name that has none. */
+/**
+ * Handlers by function name. `"*"` handles all other names; without it, they are answered with
+ * `INVALID_REQUEST`.
+ */
 export type FunctionHandlers = Readonly<Record<string, FunctionHandler>>;
 
 /** How to serve. */
@@ -126,12 +136,15 @@ export interface FunctionServer {
 /** `timeoutMs` of a call without a deadline. */
 const UNBOUNDED_MS = 300_000;
 
-/** An answer with this value as JSON. */
+/** Returns an answer with this value as JSON. Throws a TypeError for a bigint or a cycle. */
 export function jsonAnswer(value: unknown): Answer {
   return { payload: JSON.stringify(value), headers: { "content-type": "application/json" } };
 }
 
-/** The payload as JSON; throws INVALID_REQUEST. An empty payload is `undefined`. */
+/**
+ * Parses the payload of a call as JSON; an empty payload is undefined. Throws a
+ * {@link FunctionError} with `INVALID_REQUEST` if it is not JSON.
+ */
 export function jsonPayload(call: Pick<Invocation, "payload">): unknown {
   if (call.payload.length === 0) return undefined;
   try {

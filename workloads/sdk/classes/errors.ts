@@ -8,24 +8,57 @@ const revivedClasses = new WeakMap<object, readonly string[]>();
 /** A name as a pattern, because an index signature takes no literal. */
 export type Key<Name extends string> = `${Name}${string}` & `${string}${Name}`;
 
-/** What an {@link OaaSError} carries beside its message. Callers see `code` and `data`. */
+/** The details of an {@link OaaSError} beside its message. */
 export interface OaaSErrorOptions {
+  /** A stable value by which callers tell errors apart, such as "card_declined". */
   readonly code?: string | number;
+  /** Details for the caller. They keep their types, as fields do. */
   readonly data?: unknown;
+  /** The underlying error. Clients do not see it. */
   readonly cause?: unknown;
 }
 
 /**
- * An application error: the caller gets status 422 and `{"error": message}`. Any other error that
- * leaves a method is a system error (502). Its class, fields and causes survive steps and nested
- * calls.
+ * An application error. If a method throws it, nothing is written, the caller gets status 422 with
+ * the message, and a durable call ends without a retry. Any other error that leaves a method is a
+ * system error, with status 502.
+ *
+ * The error keeps its class, fields and causes through steps and nested calls. `instanceof`
+ * recognizes a subclass by its name.
+ *
+ * @example
+ * ```ts
+ * import { method, OaaSError, OaaSObject } from "oaas";
+ *
+ * class OutOfStock extends OaaSError {}
+ *
+ * export default class Stock extends OaaSObject {
+ *   count = 0;
+ *
+ *   @method()
+ *   take(wanted: number) {
+ *     if (wanted > this.count) {
+ *       throw new OutOfStock("too few left", { code: "out_of_stock", data: this.count });
+ *     }
+ *     this.count -= wanted;
+ *   }
+ * }
+ * ```
  */
 export class OaaSError extends Error {
-  /** `code` and `data`. As declared members they would conflict with those of subclasses. */
-  readonly [name: Key<"code"> | Key<"data">]: unknown;
+  // `code` and `data` are index signatures, because declared members would conflict with the
+  // members of subclasses.
+
+  /** The `code` that the constructor was given; undefined without one. */
+  readonly [name: Key<"code">]: unknown;
+  /** The `data` that the constructor was given; undefined without any. */
+  readonly [name: Key<"data">]: unknown;
+  /** "OaaSError", unless a subclass sets another name. */
   override readonly name: string = "OaaSError";
+  /** Lets {@link isOaaSError} recognize the errors of other copies of this module. @internal */
   readonly [MARK] = true;
 
+  /** Creates an error whose message, `code` and `data` reach the caller. */
   constructor(message?: string, options?: OaaSErrorOptions) {
     super(message, options);
     if (options?.code !== undefined) Object.assign(this, { code: options.code });
@@ -33,8 +66,10 @@ export class OaaSError extends Error {
   }
 
   /**
-   * A process that revives an error may never have seen its class, so a subclass is recognised by
+   * A process that revives an error may never have seen its class, so a subclass is recognized by
    * its name. The error then gets that prototype, and with it the methods of the class.
+   *
+   * @internal
    */
   static override [Symbol.hasInstance](value: unknown): boolean {
     if (Function.prototype[Symbol.hasInstance].call(this, value)) return true;
@@ -51,7 +86,28 @@ export class FailedCall extends Error {}
 /** The called method, or one that it has called, is a dead letter. Its key must not change. */
 export class GivenUpCall extends Error {}
 
-/** Whether an error is an {@link OaaSError}, also one of another copy of this module. */
+/**
+ * Returns whether a thrown value is an {@link OaaSError}, also one of a subclass or of another copy
+ * of this module. Use it to tell the refusal of a called method from other failures.
+ *
+ * @example
+ * ```ts
+ * import { isOaaSError, method, OaaSObject } from "oaas";
+ *
+ * export default class Cart extends OaaSObject {
+ *   @method()
+ *   async reserve(sku: string) {
+ *     try {
+ *       await this.object(`shop.Stock/0/${sku}`).invoke("take", 1);
+ *       return true;
+ *     } catch (error) {
+ *       if (isOaaSError(error) && error.code === "out_of_stock") return false;
+ *       throw error;
+ *     }
+ *   }
+ * }
+ * ```
+ */
 export function isOaaSError(error: unknown): error is OaaSError {
   return typeof error === "object" && error !== null && MARK in error;
 }

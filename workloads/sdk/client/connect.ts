@@ -9,15 +9,18 @@ import { follow } from "./stream.ts";
 
 /** Settings of an object's address. */
 export interface ObjectOptions {
-  /** Only for a class with Explicit partitioning. */
+  /** The partition of the object. Give it only for a class with Explicit partitioning. */
   readonly partition?: number;
 }
 
-/** The classes behind one gateway. `cls` is "package.Class". */
+/** The classes behind one gateway. `cls` is "package.Class", and `T` is the type of the class. */
 export interface Client {
-  /** An object, which need not exist yet. Sends nothing. */
+  /**
+   * Returns a proxy whose methods call an object, which need not exist yet. It sends no request by
+   * itself. Throws a TypeError if the class or the id is empty, ".", ".." or not valid Unicode.
+   */
   object<T = Untyped>(cls: string, id: string, options?: ObjectOptions): Remote<T>;
-  /** The class itself, for its stateless methods. */
+  /** Returns a proxy for the stateless methods of a class. Throws like `object`. */
   class<T = Untyped>(cls: string): Remote<T>;
 }
 
@@ -32,7 +35,27 @@ const NO_METHODS: ReadonlySet<string> = new Set(["then", "toJSON"]);
 
 const objects = new WeakMap<object, Address>();
 
-/** A client of a gateway. It opens no connection until the first call. */
+/**
+ * Returns a client of a gateway, which opens no connection until the first call. Throws a TypeError
+ * if the URL is not one of HTTP or HTTPS.
+ *
+ * Each call gets an idempotency key and is retried after temporary failures, so it takes effect
+ * once. A call that fails for good rejects with a {@link CallError}.
+ *
+ * @example
+ * ```ts
+ * import { connect } from "oaas/client";
+ *
+ * // In a project, import the class instead: import type Cart from "./cart.ts";
+ * interface Cart {
+ *   add(item: { sku: string }): number;
+ * }
+ *
+ * const client = connect({ url: "http://localhost:8080" });
+ * const cart = client.object<Cart>("shop.Cart", "anna");
+ * const count: number = await cart.add({ sku: "tea" });
+ * ```
+ */
 export function connect(options: ConnectOptions): Client {
   const gateway = new Gateway(options);
   return {
@@ -50,8 +73,20 @@ export function connect(options: ConnectOptions): Client {
 }
 
 /**
- * The readonly methods of an object as streams: `for await (const rows of watch(room).recent())`.
- * Leaving the loop closes the connection.
+ * Returns the readonly methods of an object as streams, which yield the current result and a new
+ * one after each change. A slow reader skips results. Leaving the loop closes the connection.
+ *
+ * A stream reconnects after temporary failures, and throws a {@link CallError} for a final refusal.
+ * `watch` throws a TypeError if its argument does not come from `Client.object`.
+ *
+ * @example
+ * ```ts
+ * import { connect, watch } from "oaas/client";
+ *
+ * const client = connect({ url: "http://localhost:8080" });
+ * const room = client.object<{ recent(): string[] }>("chat.Room", "lobby");
+ * for await (const messages of watch(room).recent()) console.log(messages.at(-1));
+ * ```
  */
 export function watch<R extends object>(object: R): Watched<R> {
   const address = objects.get(object);
@@ -64,7 +99,19 @@ export function watch<R extends object>(object: R): Watched<R> {
   }) as Watched<R>;
 }
 
-/** The File entries of an object: `await files(profile).put("picture", blob)`. */
+/**
+ * Returns the entries of type File of an object. Throws a TypeError if its argument does not come
+ * from `Client.object`.
+ *
+ * @example
+ * ```ts
+ * import { connect, files } from "oaas/client";
+ *
+ * const profile = connect({ url: "http://localhost:8080" }).object("app.Profile", "anna");
+ * await files(profile).put("notes", new Blob(["hello"], { type: "text/plain" }));
+ * console.log(await files(profile).url("notes"));
+ * ```
+ */
 export function files(object: object): RemoteFiles {
   const address = objects.get(object);
   if (address === undefined)

@@ -3,18 +3,23 @@ import { decodeValue } from "../classes/state/revive.ts";
 
 /** One violation of a method's `input` schema. */
 export interface Issue {
+  /** The keys and indexes that lead to the invalid part of the argument. */
   readonly path: readonly (string | number)[];
+  /** The schema's description of the violation. */
   readonly message: string;
 }
 
-/** What a client learns of an OaaSError beside its message. */
+/** The details of the OaaSError that a method has thrown. */
 export interface Thrown {
+  /** The name of the error's class. */
   readonly name: string;
+  /** The `code` that the method gave the error. */
   readonly code: unknown;
+  /** The `data` that the method gave the error. */
   readonly data: unknown;
 }
 
-/** What is known about a failure. */
+/** The details of a failed request, from which a CallError is made. */
 export interface Fault {
   /** The HTTP status; 0 if no answer arrived. */
   readonly status: number;
@@ -29,20 +34,41 @@ export interface Fault {
 }
 
 /**
- * A call or watch has failed. After status 0, 502, 503 or 504 the method may have run. If a retry
- * of such a call is refused, the code is OUTCOME_UNKNOWN and `cause` is the refusal.
+ * The failure of a call, a watch or an upload. After status 0, 502, 503 or 504 the method may have
+ * run. If a retry of such a call is refused, the code is `OUTCOME_UNKNOWN` and `cause` is the
+ * refusal.
+ *
+ * @example
+ * ```ts
+ * import { CallError, connect } from "oaas/client";
+ *
+ * const client = connect({ url: "http://localhost:8080" });
+ * const stock = client.object<{ take(count: number): void }>("shop.Stock", "tea");
+ * try {
+ *   await stock.take(3);
+ * } catch (error) {
+ *   if (!(error instanceof CallError) || error.code !== "APP_ERROR") throw error;
+ *   console.log(error.message, error.thrown?.code);
+ * }
+ * ```
  */
 export class CallError extends Error {
+  /** Always "CallError". */
   override readonly name = "CallError";
+  /** The HTTP status; 0 if no answer arrived. */
   readonly status: number;
+  /**
+   * A code of the REST API, such as `APP_ERROR` for an OaaSError; `NETWORK` if no answer arrived.
+   */
   readonly code: string;
-  /** Empty unless the argument violates the method's `input`. */
+  /** The violations of the method's `input` schema; empty for any other failure. */
   readonly issues: readonly Issue[];
   /** The method's OaaSError, if that has a code, data or a class of its own. */
   readonly thrown: Thrown | undefined;
   /** Repeat the call with this key to learn its outcome without running it twice. */
   readonly idempotencyKey: string | undefined;
 
+  /** @internal */
   constructor(fault: Fault, idempotencyKey?: string) {
     super(fault.message, fault.cause === undefined ? {} : { cause: fault.cause });
     this.status = fault.status;

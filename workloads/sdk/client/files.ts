@@ -31,8 +31,26 @@ export interface RemoteFiles {
 const ATTEMPTS_MAX = 4;
 
 /**
- * Sends a file to the bucket, and resolves to its name. Passing faults are retried. Rejects with a
- * {@link CallError} whose code is NETWORK or UPLOAD_REFUSED.
+ * Sends a file to the bucket, with the request that a method has made by `this.files.upload`, and
+ * resolves to the name of the blob. Temporary failures are retried. Rejects with a
+ * {@link CallError} whose code is `NETWORK` or `UPLOAD_REFUSED`.
+ *
+ * @example
+ * ```ts
+ * import { connect, upload, type Upload } from "oaas/client";
+ *
+ * interface Profile {
+ *   beginUpload(wish: { size: number; contentType: string }): Upload;
+ *   finishUpload(name: string): void;
+ * }
+ *
+ * const profile = connect({ url: "/" }).object<Profile>("app.Profile", "anna");
+ *
+ * export async function setPicture(file: Blob) {
+ *   const request = await profile.beginUpload({ size: file.size, contentType: file.type });
+ *   await profile.finishUpload(await upload(request, file));
+ * }
+ * ```
  */
 export async function upload(to: Upload, file: Blob, options: UploadOptions = {}): Promise<string> {
   const { signal, fetch: send = fetch } = options;

@@ -4,7 +4,7 @@ import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 import { decodeValue } from "../classes/state/revive.ts";
 import { encodeValue } from "../classes/state/values.ts";
 
-/** Where the gateway is, and who calls. */
+/** The address of the gateway and the credential of the caller. */
 export interface ConnectOptions {
   /** The gateway, such as "https://api.example.com". In a browser it may be relative. */
   readonly url: string | URL;
@@ -12,7 +12,10 @@ export interface ConnectOptions {
   readonly token?: string | (() => string | undefined | Promise<string | undefined>) | undefined;
   /** The namespace of the classes. Without it, their short addresses are used. */
   readonly namespace?: string | undefined;
-  /** How long a call is retried after its first failure. Default 60,000; 0 turns retries off. */
+  /**
+   * Milliseconds for which a call is retried after its first failure. Default 60,000; 0 turns
+   * retries off.
+   */
   readonly retryMs?: number | undefined;
   /** Replaces the global `fetch`. */
   readonly fetch?: typeof fetch | undefined;

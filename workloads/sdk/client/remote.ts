@@ -51,14 +51,21 @@ type ArgumentsOf<F, Options> = F extends (...args: infer A) => unknown
 type ResultOf<F> = F extends (...args: never[]) => infer R ? NullForVoid<Awaited<R>> : never;
 type NullForVoid<R> = R extends ReturnType<() => void> ? null : R;
 
-/** An object of class `T`. Only methods with `@method` can be called; types cannot show that. */
+/**
+ * The methods of class `T` as a client calls them: each takes the method's argument and
+ * {@link CallOptions}, and resolves to its result, or to null if it returns nothing. A failed call
+ * rejects with a `CallError`. The type also lists methods without `@method`, whose calls fail.
+ */
 export type Remote<T> = {
   readonly [K in keyof T as MethodName<T, K>]: (
     ...args: ArgumentsOf<T[K], CallOptions>
   ) => Promise<ResultOf<T[K]>>;
 };
 
-/** The methods of a {@link Remote} as streams of results. Only readonly methods can be watched. */
+/**
+ * The methods of a {@link Remote} as async generators of their results. Each takes the method's
+ * argument and {@link WatchOptions}. The watch of a method that is not readonly fails.
+ */
 export type Watched<R> = {
   readonly [K in keyof R]: R[K] extends (...args: infer A) => Promise<infer Result>
     ? (

@@ -34,17 +34,17 @@ export function functionGraceSeconds(timeoutMs: number): number {
   return FUNCTION_PRE_STOP_SECONDS + Math.ceil(timeoutMs / 1000) + ENDING_SECONDS;
 }
 
-/** What a function is told. */
+/** The settings that a function container reads from its environment. */
 export interface FunctionConfig {
-  /** TCP port. */
+  /** The TCP port to listen on. */
   readonly port: number;
-  /** Address to listen on; all of them if absent, as pods need it. */
+  /** The address to listen on; all addresses if absent, as in a pod. */
   readonly host?: string;
   /** host:port of the data service of the class (gRPC, plaintext inside of the cluster). */
   readonly odgmService?: string;
   /** Wire id "package.Class" of the class that the function was deployed for. */
   readonly class?: string;
-  /** Longest time of one call, in milliseconds: after SIGTERM those under way have as long. */
+  /** The timeout of a call in milliseconds. After SIGTERM, running calls get as long to finish. */
   readonly callTimeoutMs?: number;
   /** Present if the class has rules: the function must then verify the credential of each call. */
   readonly trust?: CallerTrust;

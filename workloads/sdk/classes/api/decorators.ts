@@ -8,13 +8,22 @@ import { ATTEMPTS_MAX, METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/
 const MARK = Symbol.for("oaas.member");
 const SERVICE = Symbol.for("oaas.service");
 
-/** Settings of a method. */
+/** The settings of {@link method}. */
 export interface MethodOptions {
-  /** It needs no object: `this` has the initial state, and nothing is written. Default false. */
+  /**
+   * The method is called on the class and needs no object: `this` has the initial state, and
+   * nothing is written. Default false.
+   */
   readonly stateless?: boolean;
-  /** It changes nothing, so that calls on one object run side by side. Default false. */
+  /**
+   * The method changes nothing, so its calls run concurrently and can be watched. A call that
+   * changes a field fails. Default false.
+   */
   readonly readonly?: boolean;
-  /** Milliseconds that the method may run, at most 15 minutes. Default: about 30 seconds. */
+  /**
+   * Milliseconds that the method may run, at most 15 minutes. A call that takes longer fails with
+   * 502 and writes nothing, but its code is not interrupted. Default: about 30 seconds.
+   */
   readonly timeout?: number;
   /**
    * A Standard Schema, such as one of Zod, Valibot or ArkType. An argument that violates it is
@@ -30,7 +39,10 @@ export interface MethodOptions {
 
 /** Settings of a durable method. */
 export interface DurableOptions {
-  /** A call keeps its object between attempts. Default: `durableCalls` of the package. */
+  /**
+   * Whether a call keeps its object between attempts, so that other writers wait. Default:
+   * `durableCalls` of the package.
+   */
   readonly hold?: boolean;
   /** A call becomes a dead letter when this many attempts have failed. Default: no limit. */
   readonly attempts?: number;
@@ -55,7 +67,36 @@ export type MethodDecorator = (
   descriptor?: PropertyDescriptor,
 ) => void;
 
-/** A method that can be called from outside. Methods without it cannot. */
+/**
+ * The decorator `@method()` makes a method callable from outside; other methods cannot be called.
+ * The method gets the payload of the call as its only argument, and its result is the answer. When
+ * it returns, its changes are stored atomically. If it throws, nothing is stored.
+ *
+ * The class fails to load with a TypeError if `durable` is combined with `readonly` or `stateless`,
+ * if `durable` has an invalid option, or if `input` is not a Standard Schema.
+ *
+ * @example
+ * ```ts
+ * import { method, OaaSObject } from "oaas";
+ * import { z } from "zod";
+ *
+ * const Deposit = z.object({ cents: z.int().positive() });
+ *
+ * export default class Account extends OaaSObject {
+ *   cents = 0;
+ *
+ *   @method({ input: Deposit })
+ *   deposit({ cents }: z.infer<typeof Deposit>) {
+ *     this.cents += cents;
+ *   }
+ *
+ *   @method({ readonly: true })
+ *   balance() {
+ *     return this.cents;
+ *   }
+ * }
+ * ```
+ */
 export function method(options: MethodOptions = {}): MethodDecorator {
   const mark = marking({ kind: "method", options });
   return (target, context, descriptor) => {
@@ -94,17 +135,38 @@ export function durableOf({ durable }: MethodOptions): DurableOptions | undefine
   return typeof durable === "object" && durable !== null ? durable : undefined;
 }
 
-/** An accessor that reads `field`; described in the metadata of the package. */
+/**
+ * The decorator `@getter()` lists a method in {@link extractPackageMetadata} as the reader of
+ * `field`, which defaults to the name of the method. It does not make the method callable. The
+ * class fails to load with a TypeError if the decorated member is a field.
+ */
 export function getter(field?: string): MethodDecorator {
   return marking({ kind: "getter", field });
 }
 
-/** An accessor that writes `field`; described in the metadata of the package. */
+/**
+ * The decorator `@setter()` lists a method in {@link extractPackageMetadata} as the writer of
+ * `field`. In all other respects it works like {@link getter}.
+ */
 export function setter(field?: string): MethodDecorator {
   return marking({ kind: "setter", field });
 }
 
-/** Name and package of a class, for {@link extractPackageMetadata}. */
+/**
+ * The optional decorator `@service` gives a class the name and the package that
+ * {@link extractPackageMetadata} reports. It does not change the address of the class, which comes
+ * from its OPackage.
+ *
+ * @example
+ * ```ts
+ * import { extractPackageMetadata, OaaSObject, service } from "oaas";
+ *
+ * @service("Cart", { package: "shop" })
+ * class ShoppingCart extends OaaSObject {}
+ *
+ * console.log(extractPackageMetadata(ShoppingCart).name); // "shop"
+ * ```
+ */
 export function service(
   name: string,
   options: { readonly package?: string } = {},

@@ -11,7 +11,11 @@ import { encodeArgument } from "../state/payloads.ts";
 import { isPlainObject } from "../state/values.ts";
 import type { World } from "./world.ts";
 
-/** When a call is to be made: so many milliseconds from now, or at a time. */
+/**
+ * The time of an alarm or a delayed send: `after` so many milliseconds, or `at` a Date or at
+ * milliseconds since 1970. A time in the past means now. An invalid time, or one that is more than
+ * ten years away, causes an {@link OaaSError}.
+ */
 export type When = { readonly after: number } | { readonly at: Date | number };
 
 /** A method that a send or an alarm names. */

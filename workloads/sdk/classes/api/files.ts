@@ -7,19 +7,24 @@ import type { ObjectRef } from "./object-ref.ts";
 import type { Upload, UploadWish } from "./upload.ts";
 import type { World } from "./world.ts";
 
-/** The files of the object whose method runs. `key` is the name of a field. */
+/**
+ * The type of `this.files`. In each method, `key` is the name of a field that the package declares
+ * as a key of type File. All methods reject with an Error if the class has no such field.
+ */
 export interface Files {
   /**
-   * The request with which the caller uploads one file, for `upload` of "oaas/client". It changes
-   * nothing. Throws OaaSError for a size or type that the class does not take.
+   * Returns the request with which the caller uploads one file, for `upload` of `oaas/client`. The
+   * field stays unchanged. Rejects with {@link OaaSError} if the class does not accept the size or
+   * the content type.
    */
   upload(key: string, wish: UploadWish): Promise<Upload>;
   /**
-   * Sets the field to the name of an upload. Throws OaaSError if the name is of another field or
-   * object, or older than an hour. Whether the caller has finished its upload is not checked.
+   * Sets the field to the name of an upload. Rejects with {@link OaaSError} if the name belongs to
+   * another field or object, or is older than an hour. It does not check whether the caller has
+   * finished the upload.
    */
   set(key: string, name: string): Promise<void>;
-  /** A URL that reads the file in the field for 15 minutes; undefined if there is none. */
+  /** Returns a URL that reads the field's file for 15 minutes; undefined if there is no file. */
   url(key: string): Promise<string | undefined>;
 }
 

@@ -32,13 +32,23 @@ export interface AccessorMetadata {
   readonly field: string;
 }
 
-/** A package as described by the class in it. */
+/** The result of {@link extractPackageMetadata}. */
 export interface PackageMetadata {
+  /** The package that `@service` names, or else the name of the class. */
   readonly name: string;
+  /**
+   * One item, which describes the class: its `name`, the names of its `stateFields` and `tables`,
+   * the number of its `migrations`, its `functions` with their options, and its `getters` and
+   * `setters`.
+   */
   readonly classes: readonly ClassMetadata[];
 }
 
-/** Name, fields and members of a class. Makes one object to see its fields. */
+/**
+ * Describes the fields and decorated members of a class. It constructs one object to find the
+ * fields, so it throws if the constructor does. It also throws if the tables or migrations of the
+ * class are invalid.
+ */
 export function extractPackageMetadata(target: new () => object): PackageMetadata {
   const { name, package: packageName = name } = serviceOf(target);
   const members = [...membersOf(target)];

@@ -70,43 +70,122 @@ function defineReplaceable(
 }
 
 /**
- * An object whose own fields are its durable state. A field is declared with its initial value and
- * is one entry of the object. It holds JSON, Date, Map, Set, bigint or Uint8Array, at any depth.
+ * The base of every class. The fields of an object are its durable state: they are loaded before a
+ * method runs, and their changes are stored atomically when it returns.
+ *
+ * Declare each field with its initial value. A field holds JSON, Date, Map, Set, bigint or
+ * Uint8Array, at any depth. A call fails and writes nothing if it assigns an undeclared field,
+ * changes the JSON type of a field, or leaves a value that cannot be stored, such as NaN.
+ *
+ * The members below work only in methods. In the constructor, `caller`, `step`, `callId` and
+ * `files` are undefined, and the others throw. A subclass may declare its own member under one of
+ * these four names, which then hides the one described here.
+ *
+ * @example
+ * ```ts
+ * import { method, OaaSObject } from "oaas";
+ *
+ * export default class Cart extends OaaSObject {
+ *   items: Record<string, number> = {};
+ *
+ *   @method()
+ *   add({ sku, count = 1 }: { sku: string; count?: number }) {
+ *     this.items[sku] = (this.items[sku] ?? 0) + count;
+ *     return this.items;
+ *   }
+ * }
+ * ```
  */
 export class OaaSObject {
+  // @NOTE A subclass may have its own `caller`, `step`, `callId` or `files`, of any kind and type.
+  // Declared members would forbid that, so these are index signatures. Their type is `any` where
+  // members are checked against them, and the real type inside methods, where the condition on
+  // `this` stays unresolved.
+
   /**
-   * `this.caller`: on whose behalf the method runs. Undefined for an anonymous caller, in a class
-   * without rules, and in the constructor.
+   * `this.caller` is the caller on whose behalf the method runs. It is undefined for an anonymous
+   * caller and in a class without rules.
    *
-   * @NOTE A subclass may have its own `caller`, of any kind and type. A declared member would
-   * forbid that, so this is an index signature. Its type is `any` where members are checked against
-   * it, and `Caller | undefined` inside methods, where the condition on `this` stays unresolved.
+   * @example
+   * ```ts
+   * import { method, OaaSError, OaaSObject } from "oaas";
+   *
+   * export default class Ticket extends OaaSObject {
+   *   owner = "";
+   *
+   *   @method()
+   *   claim() {
+   *     if (this.caller === undefined) throw new OaaSError("sign in first");
+   *     this.owner = this.caller.id;
+   *   }
+   * }
+   * ```
    */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- see the note
   readonly [name: Key<"caller">]: [this] extends [unknown] ? any : Caller | undefined;
 
   /**
-   * `this.step(name, fn, options)` of a durable method stores the result or OaaSError of `fn`, so
-   * that a retry of the call gets the same without running it. A crash can come between the effect
-   * and its record, so `fn` gets an idempotency key that is the same in every attempt. Each step of
-   * a call needs its own name. A subclass may have its own `step`, as with `caller`.
+   * `this.step(name, run, options)` runs an effect of a durable method and stores its result. A
+   * retry of the call gets that result without running the step again. A pod can fail between the
+   * effect and its record, so `run` gets an idempotency key that is the same in every attempt.
+   *
+   * The step rejects with the error of `run`. An {@link OaaSError} is stored and thrown in every
+   * attempt. If any other error leaves the method, the call is retried and the step runs again. A
+   * step also rejects if the method is not durable, if the call has used its name before, or with a
+   * TimeoutError after its timeout.
    *
    * With the compiler option noUncheckedIndexedAccess or noPropertyAccessFromIndexSignature, put
    * `declare step: Step;` into the class.
+   *
+   * @example
+   * ```ts
+   * import { method, OaaSObject } from "oaas";
+   *
+   * declare function charge(cents: number, idempotencyKey: string): Promise<string>;
+   *
+   * export default class Order extends OaaSObject {
+   *   receipt = "";
+   *
+   *   @method({ durable: true })
+   *   async pay(cents: number) {
+   *     this.receipt = await this.step("charge", (key) => charge(cents, key), { attempts: 3 });
+   *   }
+   * }
+   * ```
    */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- subclasses may redeclare it
   readonly [name: Key<"step">]: [this] extends [unknown] ? any : Step;
 
   /**
-   * `this.callId`: the id of the running call, which is the same in every attempt. A subclass may
-   * have its own `callId`, as with `caller`.
+   * `this.callId` is the id of the running call, which is the same in every attempt. A call that
+   * has neither an idempotency key nor a stored record gets a random id.
    */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- subclasses may redeclare it
   readonly [name: Key<"callId">]: [this] extends [unknown] ? any : string;
 
   /**
-   * `this.files`: uploads and URLs for the fields that are declared as keys of type File. A
-   * subclass may have its own `files`, as with `caller`.
+   * `this.files` signs uploads and download URLs for the fields that the package declares as keys
+   * of type File. Such a field holds the name of a blob or null; the bytes never pass through the
+   * method.
+   *
+   * @example
+   * ```ts
+   * import { method, OaaSObject, type UploadWish } from "oaas";
+   *
+   * export default class Profile extends OaaSObject {
+   *   picture: string | null = null;
+   *
+   *   @method({ readonly: true })
+   *   async beginUpload(wish: UploadWish) {
+   *     return await this.files.upload("picture", wish);
+   *   }
+   *
+   *   @method()
+   *   async finishUpload(name: string) {
+   *     await this.files.set("picture", name);
+   *   }
+   * }
+   * ```
    */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- subclasses may redeclare it
   readonly [name: Key<"files">]: [this] extends [unknown] ? any : Files;
@@ -119,59 +198,127 @@ export class OaaSObject {
     defineReplaceable(prototype, "files", ({ ref, world }, object) => filesOf(object, ref, world));
   }
 
-  /** The name of this object. */
+  /** `this.ref` is the address of this object. */
   get ref(): ObjectRef {
     return bindingOf(this).ref;
   }
 
-  /** Another object, by its name or the text of it. */
+  /**
+   * Returns a proxy that reads, writes and calls another object, which need not exist yet. Throws
+   * {@link OaaSError} if a string is not of the form "class/partition/id".
+   */
   object(ref: ObjectRef | string): ObjectProxy {
     const { world, later } = bindingOf(this);
     return new ObjectProxy(typeof ref === "string" ? ObjectRef.parse(ref) : ref, world, later);
   }
 
   /**
-   * Schedules a call of a method of this object; the alarm survives restarts. It is set with the
-   * state when the running method ends; a new one for the same method replaces it.
+   * Schedules a call of a method of this object. The alarm is stored with the state when the
+   * running method returns, and survives restarts. It replaces an earlier alarm for the same
+   * method.
+   *
+   * Throws {@link OaaSError} for an invalid time. Throws an Error in a stateless method, after
+   * `destroy()`, and after the method has returned. The running call fails if it is readonly or if
+   * the class has no such method.
+   *
+   * @example
+   * ```ts
+   * import { method, OaaSObject } from "oaas";
+   *
+   * export default class Session extends OaaSObject {
+   *   @method()
+   *   touch() {
+   *     this.setAlarm("expire", { after: 30 * 60_000 });
+   *   }
+   *
+   *   @method()
+   *   expire() {
+   *     this.destroy();
+   *   }
+   * }
+   * ```
    */
   setAlarm(method: string, when: When, payload?: unknown): void {
     laterOf(this, "setAlarm").setAlarm(method, payload, when);
   }
 
-  /** Takes the alarm of a method back. */
+  /**
+   * Removes the alarm of a method, if there is one, when the running method returns. Throws in a
+   * stateless method and after the method has returned.
+   */
   cancelAlarm(method: string): void {
     laterOf(this, "cancelAlarm").cancelAlarm(method);
   }
 
   /**
    * Deletes this object and its alarms when the running method returns, unless it throws. Calls
-   * that the method sends are still made.
+   * that the method sends are still made. Throws in a stateless method and after the method has
+   * returned.
    */
   destroy(): void {
     laterOf(this, "destroy").destroy();
   }
 
-  /** Writes a line to the log of the function, with this object's name. */
+  /**
+   * `this.log(level, message)` writes a line with the address of this object to the log of the
+   * class, which `oaas logs` prints. In a test, the line goes to `lines` of the {@link TestWorld}.
+   *
+   * @example
+   * ```ts
+   * import { method, OaaSObject } from "oaas";
+   *
+   * export default class Door extends OaaSObject {
+   *   @method()
+   *   open() {
+   *     this.log("info", `opened by ${this.caller?.id ?? "an anonymous caller"}`);
+   *   }
+   * }
+   * ```
+   */
   log(level: LogLevel, message: string): void {
     const { ref, world } = bindingOf(this);
     world.log(level, message, ref);
   }
 }
 
-/** Reads, writes and calls another object. The raw forms take and return bytes. */
+/**
+ * Reads, writes and calls another object. `this.object(...)` and `TestWorld.object` return one.
+ *
+ * Every method rejects if the class does not exist, if access is denied, or if the object stays
+ * unreachable until the calling method times out. Reads and writes reach the stored entries
+ * directly: they run no method and do not wait for one. A write takes effect at once, and stays if
+ * the calling method fails afterwards.
+ *
+ * @example
+ * ```ts
+ * import { method, OaaSObject } from "oaas";
+ *
+ * export default class Order extends OaaSObject {
+ *   @method()
+ *   async place(sku: string) {
+ *     await this.object(`shop.Stock/0/${sku}`).invoke("take", 1);
+ *     await this.object("shop.Mail/0/anna").send("remind", sku, { after: 86_400_000 });
+ *   }
+ * }
+ * ```
+ */
 export class ObjectProxy {
+  /** The address of the object. */
   readonly ref: ObjectRef;
   readonly #world: World;
   readonly #later: Later | undefined;
 
-  /** With `later` what is sent waits there for the end of the method that sends. */
+  /** With `later`, sends are collected there until the sending method returns. @internal */
   constructor(ref: ObjectRef, world: World, later?: Later) {
     this.ref = ref;
     this.#world = world;
     this.#later = later;
   }
 
-  /** The value of an entry; undefined if there is none. A row is the entry "table/key". */
+  /**
+   * Returns the value of an entry; undefined if the entry or the object does not exist. A row of a
+   * table is the entry "table/key". Rejects if the entry is not JSON.
+   */
   async get(key: string): Promise<unknown> {
     return await this.#read(["get", key], async () => {
       const stored = await readKeys(this.#world, this.ref, [key]);
@@ -179,7 +326,10 @@ export class ObjectProxy {
     });
   }
 
-  /** The object that a reference of this one names; undefined if it is unset, null or hidden. */
+  /**
+   * Returns the object that a reference of this object names; undefined if the reference is unset,
+   * null or hidden. Rejects with {@link OaaSError} if the entry is not an address.
+   */
   async follow(reference: string): Promise<ObjectProxy | undefined> {
     const name = (await this.get(reference)) ?? undefined;
     if (name === undefined) return undefined;
@@ -189,13 +339,17 @@ export class ObjectProxy {
     return new ObjectProxy(ObjectRef.parse(name), this.#world, this.#later);
   }
 
+  /** Returns the bytes of an entry; undefined if the entry or the object does not exist. */
   async getRaw(key: string): Promise<Uint8Array | undefined> {
     return await this.#read(["getRaw", key], async () => {
       return (await readKeys(this.#world, this.ref, [key]))?.entries.get(key);
     });
   }
 
-  /** Entries of one version of the object, by name. */
+  /**
+   * Returns several entries from the same version of the object. A missing entry is undefined.
+   * Rejects if one of them is not JSON.
+   */
   async getMany(...keys: readonly string[]): Promise<Readonly<Record<string, unknown>>> {
     const values = await this.#read(["getMany", ...keys], async () => {
       const stored = await readKeys(this.#world, this.ref, keys);
@@ -207,7 +361,10 @@ export class ObjectProxy {
     return { ...Object.fromEntries(keys.map((key) => [key, undefined])), ...values };
   }
 
-  /** All entries except tables. */
+  /**
+   * Returns all entries except tables; none if the object does not exist. Rejects if one of them is
+   * not JSON.
+   */
   async getAll(): Promise<Readonly<Record<string, unknown>>> {
     return await this.#read(["getAll"], async () => {
       const stored = await readFields(this.#world, this.ref);
@@ -218,15 +375,20 @@ export class ObjectProxy {
     });
   }
 
+  /**
+   * Writes one entry, and creates the object if necessary. Rejects if the value cannot be stored,
+   * such as NaN or a cycle, or violates the declared type of the key.
+   */
   async set(key: string, value: unknown): Promise<void> {
     await this.setMany({ [key]: value });
   }
 
+  /** Like `set`, but stores the bytes as they are instead of encoding a value. */
   async setRaw(key: string, value: Uint8Array): Promise<void> {
     await this.#world.write(this.ref, { set: { [key]: value } });
   }
 
-  /** Writes these entries in one step. */
+  /** Like `set`, but writes several entries atomically. Other entries stay unchanged. */
   async setMany(values: Readonly<Record<string, unknown>>): Promise<void> {
     const warn = (message: string): void => this.#world.warn(message, this.ref);
     const encoded = Object.entries(values).map(
@@ -235,19 +397,33 @@ export class ObjectProxy {
     await this.#world.write(this.ref, setOf(new Map(encoded)));
   }
 
-  /** Deletes the object and its alarms. In the object's own method this is `destroy()`. */
+  /**
+   * Deletes the object and its alarms; a missing object is no error. In a method of the same
+   * object, this has the effect of `this.destroy()`.
+   */
   async delete(): Promise<void> {
     await this.#world.delete(this.ref);
   }
 
-  /** Calls a method and waits for its answer. It happens once, however often it has to be sent. */
+  /**
+   * Calls a method and resolves to its result. The call has an idempotency key, so it takes effect
+   * once even if it has to be sent again.
+   *
+   * Rejects with the method's {@link OaaSError}, or with an Error for any other failure; the called
+   * method has then committed nothing. The error's `code` is `LOCK_CONFLICT` if calls wait for each
+   * other, and `CALL_CYCLE` for a call back into its own chain.
+   */
   async invoke(name: string, payload?: unknown): Promise<unknown> {
     return await this.#world.invoke(this.ref, name, payload);
   }
 
   /**
-   * Has a method called and does not wait for it. From a method with state the call is written with
-   * that state when the method ends, so that both happen or neither does; `when` delays it.
+   * Queues a call of a method and does not wait for its result; `when` delays it. The call is
+   * stored with the state when the running method returns, so both take effect or neither does. If
+   * the called method fails, the call becomes a dead letter.
+   *
+   * The running call fails if it is readonly, or if the target's class or method does not exist. A
+   * stateless method sends at once, and `when` is an error there.
    */
   async send(name: string, payload?: unknown, when?: When): Promise<void> {
     if (this.#later !== undefined) this.#later.send(this.ref, name, payload, when);

@@ -5,12 +5,23 @@ import { OaaSError } from "../errors.ts";
 
 const PARTITION_MAX = 0xffff_ffff;
 
-/** The name of an object; its text is "class/partition/id". */
+/**
+ * The address of an object, written as "class/partition/id". An instance is immutable.
+ *
+ * @example
+ * ```ts
+ * import { ObjectRef } from "oaas";
+ *
+ * const cart = ObjectRef.from("shop.Cart", 0, "anna");
+ * console.log(cart.equals(ObjectRef.parse("shop.Cart/0/anna"))); // true
+ * ```
+ */
 export class ObjectRef {
-  /** Wire id "package.Class". */
+  /** The class, as "package.Class". */
   readonly cls: string;
-  /** 0 where the grid finds the partition by the id. */
+  /** The partition. Use 0 unless the class has Explicit partitioning. */
   readonly partition: number;
+  /** The id of the object within its class. */
   readonly id: string;
 
   private constructor(cls: string, partition: number, id: string) {
@@ -20,7 +31,10 @@ export class ObjectRef {
     Object.freeze(this);
   }
 
-  /** Throws {@link OaaSError} for a part that cannot be one. */
+  /**
+   * Builds an address. Throws {@link OaaSError} if the class is empty or contains "/", if the id is
+   * empty or not valid Unicode, or if the partition is not an unsigned 32-bit integer.
+   */
   static from(cls: string, partition: number, id: string): ObjectRef {
     if (cls === "" || cls.includes("/")) {
       throw new OaaSError(`class ${JSON.stringify(cls)}: must not be empty or contain "/"`);
@@ -37,8 +51,8 @@ export class ObjectRef {
   }
 
   /**
-   * Reads "class/partition/id"; everything after the second slash is the id. Throws
-   * {@link OaaSError} for anything else.
+   * Parses "class/partition/id"; everything after the second slash is the id. Throws
+   * {@link OaaSError} for any other text.
    */
   static parse(text: string): ObjectRef {
     const parts = parseReference(text);
@@ -48,15 +62,17 @@ export class ObjectRef {
     return ObjectRef.from(parts.cls, parts.partition, parts.id);
   }
 
-  /** Whether both name the same object. */
+  /** Returns whether class, partition and id are exactly the same in both addresses. */
   equals(other: ObjectRef): boolean {
     return this.toString() === other.toString();
   }
 
+  /** Returns "class/partition/id". */
   toString(): string {
     return `${this.cls}/${this.partition}/${this.id}`;
   }
 
+  /** Returns the same text as `toString`, so an address becomes a string in JSON. */
   toJSON(): string {
     return this.toString();
   }

@@ -16,13 +16,16 @@ export interface StepOptions {
   readonly delay?: number;
 }
 
-/** What the function of a step gets beside its key. */
+/** The second argument of a step's function. */
 export interface StepContext {
   /** Aborted when the step times out or its call is cancelled. */
   readonly signal: AbortSignal;
 }
 
-/** Runs `run` unless an earlier attempt has; `key` is an idempotency key for a provider. */
+/**
+ * The type of `this.step` in an {@link OaaSObject}. It calls `run` unless an earlier attempt has
+ * stored its result. `key` is an idempotency key to pass to the provider of the effect.
+ */
 export type Step = <T>(
   name: string,
   run: (key: string, context: StepContext) => T,

@@ -5,19 +5,40 @@ import type { ListOptions, Row, Rows } from "../state/rows.ts";
 const opened = new WeakMap<object, Rows>();
 
 /**
- * A field whose rows are stored one by one, sorted by key, and read when a method asks for them.
- * Reads see what the method has written. Writes are stored with the fields when the method returns,
- * and so is a change inside a row that the method has read or written.
+ * A field whose rows are stored one by one, sorted by key, and read on demand. Reads see the writes
+ * of the running method. Writes are stored with the fields when the method returns, and so is a
+ * change inside a row that the method has read or written. Values keep their types, as in fields.
  *
- * A key is a non-empty string; any other throws OaaSError. Values keep their types, as in fields.
+ * A key is a non-empty string; any other key causes an {@link OaaSError}. Every method fails with
+ * an Error in the constructor, after the running method has returned, and if the table is not a
+ * field of its own.
+ *
+ * @example
+ * ```ts
+ * import { method, OaaSObject, Table } from "oaas";
+ *
+ * export default class Room extends OaaSObject {
+ *   messages = new Table<{ text: string; at: Date }>();
+ *
+ *   @method()
+ *   post(text: string) {
+ *     return this.messages.push({ text, at: new Date() });
+ *   }
+ *
+ *   @method({ readonly: true })
+ *   async recent() {
+ *     return await this.messages.list({ reverse: true, limit: 50 });
+ *   }
+ * }
+ * ```
  */
 export class Table<T = unknown> {
-  /** The value of a row; undefined if there is none. */
+  /** Returns the value of a row; undefined if there is no such row. */
   async get(key: string): Promise<T | undefined> {
     return (await rowsOf(this).get(key)) as T | undefined;
   }
 
-  /** Whether there is a row with this key. */
+  /** Returns whether there is a row with this key. */
   async has(key: string): Promise<boolean> {
     return await rowsOf(this).has(key);
   }
@@ -37,17 +58,20 @@ export class Table<T = unknown> {
     rowsOf(this).delete(key);
   }
 
-  /** Rows in the order of their keys' UTF-8 bytes. Without options these are all rows. */
+  /**
+   * Returns rows in the order of their keys' UTF-8 bytes; all rows if there are no options. Rejects
+   * with {@link OaaSError} for an invalid option.
+   */
   async list(options: ListOptions = {}): Promise<Row<T>[]> {
     return (await rowsOf(this).list(options)) as Row<T>[];
   }
 
-  /** The number of rows. It is recorded, so the rows are not read for it. */
+  /** Returns the number of rows, without reading them. */
   async size(): Promise<number> {
     return await rowsOf(this).size();
   }
 
-  /** Throws: a table is not a value. */
+  /** Always throws, because a table cannot be returned or nested in a value. */
   toJSON(): never {
     throw new Error(
       "a Table is not a value: declare it as a field of its own, and return rows from list()",

@@ -2,16 +2,17 @@
 
 /** The file that is going to be uploaded. */
 export interface UploadWish {
-  /** Its exact length in bytes. */
+  /** The exact length of the file in bytes. */
   readonly size: number;
-  /** What downloads answer as Content-Type. Default application/octet-stream. */
+  /** The Content-Type of its downloads. Default application/octet-stream. */
   readonly contentType?: string | undefined;
 }
 
-/** A PUT that creates one blob. It must begin within 15 minutes. */
+/** A signed PUT request that creates one blob. It must begin within 15 minutes. */
 export interface Upload {
-  /** What the entry is set to afterwards. */
+  /** The name of the blob. Set the field to it after the upload. */
   readonly name: string;
+  /** The URL of the request, at the bucket. */
   readonly url: string;
   /** The headers that the request must have. */
   readonly headers: Readonly<Record<string, string>>;

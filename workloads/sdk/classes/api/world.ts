@@ -6,7 +6,7 @@ import type { Batch, EntryPage, EntryRange, EntryState, ObjectState } from "../.
 import type { ObjectRef } from "./object-ref.ts";
 import type { Upload, UploadWish } from "./upload.ts";
 
-/** Levels of a log line. */
+/** The severity of a line that `this.log` writes. */
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
 /** How to read an object. */

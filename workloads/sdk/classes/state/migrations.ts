@@ -14,8 +14,20 @@ import type { Encoded } from "./values.ts";
 import { encodeValue, isPlainObject } from "./values.ts";
 
 /**
- * Gets the stored fields of an object and returns its new ones. A field that it leaves out is
- * removed. It must be synchronous and free of side effects, because it can run many times.
+ * An item of `static migrations`: a function from the stored fields of an object to its new ones. A
+ * field that it leaves out is removed. It must be synchronous and free of side effects, because it
+ * can run many times. If it throws, the call fails and the object stays unchanged.
+ *
+ * @example
+ * ```ts
+ * import { type Migration, OaaSObject } from "oaas";
+ *
+ * export default class Account extends OaaSObject {
+ *   static migrations: Migration[] = [({ euros, ...rest }) => ({ ...rest, cents: euros * 100 })];
+ *
+ *   cents = 0;
+ * }
+ * ```
  */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- the old class's types are gone
 export type Migration = (old: Record<string, any>) => object;

@@ -25,13 +25,15 @@ const PAGE = 1_024;
 /** Reads that run at once to find out which of the written rows are new. */
 const PARALLEL_READS = 32;
 
-/** One row of a listing. */
+/** One row that `list` of a {@link Table} returns. */
 export interface Row<T> {
+  /** The key of the row, without the name of the table. */
   readonly key: string;
+  /** The value. A change inside it is stored when the method returns. */
   readonly value: T;
 }
 
-/** Which rows to list. All conditions apply together. */
+/** Selects the rows that `list` of a {@link Table} returns. All conditions apply together. */
 export interface ListOptions {
   /** Only keys that begin with this. */
   readonly prefix?: string | undefined;

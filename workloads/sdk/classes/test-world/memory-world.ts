@@ -42,18 +42,44 @@ export interface LoggedLine {
 
 /** Settings of a {@link TestWorld}. */
 export interface TestWorldOptions {
-  /** The id rule of all its classes. Default Exact, as for a new class. */
+  /** The id rule of all classes, "Exact" or "Folded". Default "Exact", as for a new class. */
   readonly objectIds?: ObjectIds;
-  /** The namespace of its classes, which shows when a class is the caller. Default "default". */
+  /** The namespace of the classes, which shows when a class is the caller. Default "default". */
   readonly namespace?: string;
-  /** Whether a durable call keeps its object between attempts. Default Interleave. */
+  /** "Hold" if a durable call keeps its object between attempts. Default "Interleave". */
   readonly durableCalls?: DurableCalls;
 }
 
-/** Classes by wire id, with objects that live as long as this. */
+/**
+ * Runs classes in memory, for tests. It applies the same rules for calls, values, ids and limits as
+ * the servers. Each durable call runs twice, so a test notices an effect outside of a step. A
+ * failed call rejects with the error that the method has thrown.
+ *
+ * @example
+ * ```ts
+ * import assert from "node:assert/strict";
+ * import { method, OaaSObject, TestWorld } from "oaas";
+ *
+ * class Counter extends OaaSObject {
+ *   count = 0;
+ *
+ *   @method()
+ *   add() {
+ *     return ++this.count;
+ *   }
+ * }
+ *
+ * const world = new TestWorld({ "demo.Counter": Counter });
+ * const counter = world.object("demo.Counter", "a");
+ * await counter.send("add");
+ * await world.pass();
+ * assert.equal(await counter.invoke("add"), 2);
+ * ```
+ */
 export class TestWorld implements HostWorld {
+  /** The namespace of the classes. */
   readonly namespace: string;
-  /** What methods have logged, and warnings about them. */
+  /** The lines that methods have logged, and warnings. Each has `level`, `message` and `ref`. */
   readonly lines: LoggedLine[] = [];
   readonly #objectIds: ObjectIds;
   readonly #objects = new MemoryObjects();
@@ -63,6 +89,10 @@ export class TestWorld implements HostWorld {
   readonly #sends = new MemorySends(this.#calls, (error) => this.#clock.fail(errorForTest(error)));
   readonly #warnings = new Warnings();
 
+  /**
+   * Creates a world without objects. `classes` maps "package.Class" to the class, and must name
+   * every class that a method calls. Throws if `durableCalls` is neither "Hold" nor "Interleave".
+   */
   constructor(classes: Readonly<Record<string, ObjectClass>>, options: TestWorldOptions = {}) {
     const { durableCalls = "Interleave" } = options;
     if (!["Hold", "Interleave"].includes(durableCalls)) {
@@ -75,12 +105,18 @@ export class TestWorld implements HostWorld {
     this.#methods = new MemoryMethods(classes, { world: this, clock: this.#clock, durableCalls });
   }
 
-  /** An object of one of the classes, to read, write and call it. */
+  /**
+   * Returns a proxy that reads, writes and calls an object. Throws {@link OaaSError} for an empty
+   * class or id. An unknown class fails when a method is called.
+   */
   object(cls: string, id: string): ObjectProxy {
     return new ObjectProxy(ObjectRef.from(cls, 0, id), this);
   }
 
-  /** The same objects, called as this caller; undefined is anonymous. No rules are evaluated. */
+  /**
+   * Returns a view whose calls run as this caller; undefined is anonymous. No rules are evaluated.
+   * Throws if the id is not of the form "ISSUER:SUBJECT".
+   */
   as(who: TestCaller | undefined): Pick<TestWorld, "object"> {
     const actor = { caller: who === undefined ? undefined : parseTestCaller(who) };
     const world: World = {
@@ -99,34 +135,41 @@ export class TestWorld implements HostWorld {
     return { object: (cls, id) => new ObjectProxy(ObjectRef.from(cls, 0, id), world) };
   }
 
+  /** @internal */
   async read(ref: ObjectRef, options?: ReadOptions): Promise<ObjectState | undefined> {
     const withoutRows = options?.withoutRows === true;
     return await Promise.resolve(this.#objects.read(this.#keyOf(ref), withoutRows));
   }
 
+  /** @internal */
   async readEntry(ref: ObjectRef, key: string): Promise<EntryState> {
     return await Promise.resolve(this.#objects.readEntry(this.#keyOf(ref), key));
   }
 
+  /** @internal */
   async listEntries(ref: ObjectRef, range: EntryRange): Promise<EntryPage> {
     return await Promise.resolve(this.#objects.list(this.#keyOf(ref), range));
   }
 
+  /** @internal */
   async write(ref: ObjectRef, batch: Batch): Promise<void> {
     this.#objects.write(this.#keyOf(ref), batch);
     this.#queue(ref, batch.later ?? []);
     await Promise.resolve();
   }
 
+  /** @internal */
   async delete(ref: ObjectRef, expectedVersion?: bigint): Promise<void> {
     this.#objects.delete(this.#keyOf(ref), expectedVersion);
     await Promise.resolve();
   }
 
+  /** @internal */
   listSteps(ref: ObjectRef, callId: string): Promise<ReadonlyMap<string, Uint8Array>> {
     return Promise.resolve(new Map(this.#calls.stepsOf(this.#keyOf(ref), callId)));
   }
 
+  /** @internal */
   recordStep(
     ref: ObjectRef,
     callId: string,
@@ -137,6 +180,7 @@ export class TestWorld implements HostWorld {
     return Promise.resolve({ isCancelled: false });
   }
 
+  /** @internal */
   seal(
     ref: ObjectRef,
     _method: string,
@@ -147,14 +191,17 @@ export class TestWorld implements HostWorld {
     return Promise.resolve(this.#calls.seal(this.#keyOf(ref), key, seal));
   }
 
+  /** @internal */
   signUpload(ref: ObjectRef, key: string, wish: UploadWish): Promise<Upload> {
     return Promise.resolve(memoryUpload(ref, key, wish));
   }
 
+  /** @internal */
   signDownload(ref: ObjectRef, key: string, name: string): Promise<string | undefined> {
     return Promise.resolve(memoryUrl(ref, key, name));
   }
 
+  /** @internal */
   async send(ref: ObjectRef, method: string, payload: unknown): Promise<void> {
     const refusal = await this.refusalOf(ref, method);
     if (refusal !== undefined) throw new Error(refusal);
@@ -163,6 +210,7 @@ export class TestWorld implements HostWorld {
     this.#queue(undefined, later.calls);
   }
 
+  /** @internal */
   refusalOf(ref: ObjectRef, method: string | undefined): Promise<string | undefined> {
     const id = parseId(this.#objectIds, ref.id);
     const missing = method === undefined ? undefined : this.#methods.missing(ref.cls, method);
@@ -170,15 +218,20 @@ export class TestWorld implements HostWorld {
   }
 
   /**
-   * Lets time pass, also for `Date` in methods. Makes the sent calls and alarms that are due by
-   * then, the earliest first, and those that they cause. A failed call throws. Only a durable one
-   * is retried, and it throws when its failure is final.
+   * Advances the time by `ms` milliseconds, also for `Date` in methods. Runs the sends and alarms
+   * that are due by then, the earliest first, and those that they cause. Rejects if one of them
+   * fails. Only a durable call is retried, and it causes a rejection when its failure is final.
    */
   async pass(ms = 0): Promise<void> {
     await this.#clock.pass(ms);
   }
 
-  /** While the call waits for a retry, its own or that of its object's holder, time passes. */
+  /**
+   * Time advances while the call waits for its own retry or for that of the call which holds its
+   * object.
+   *
+   * @internal
+   */
   async invoke(ref: ObjectRef, method: string, payload: unknown, key?: string): Promise<unknown> {
     const argument = encodeArgument(payload, method, (message) => this.warn(message, ref));
     const id = key ?? crypto.randomUUID();
@@ -190,10 +243,12 @@ export class TestWorld implements HostWorld {
     return decodePayload(String(outcome.answer.payload), outcome.answer.headers);
   }
 
+  /** @internal */
   log(level: LogLevel, message: string, ref: ObjectRef): void {
     this.lines.push({ level, message, ref });
   }
 
+  /** @internal */
   warn(message: string, ref: ObjectRef): void {
     if (this.#warnings.isNew(ref.cls, message)) this.log("warn", message, ref);
   }

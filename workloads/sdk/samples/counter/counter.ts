@@ -3,8 +3,14 @@
 // object queue up inside of this process, so that they do not race each other for nothing.
 import { setTimeout as sleep } from "node:timers/promises";
 
-import type { Answer, FunctionHandler, Invocation, ObjectClient, ObjectRef } from "../../index.ts";
-import { FunctionError, jsonAnswer, jsonPayload, ObjectError } from "../../index.ts";
+import type {
+  Answer,
+  FunctionHandler,
+  Invocation,
+  ObjectClient,
+  ObjectRef,
+} from "../../functions.ts";
+import { FunctionError, jsonAnswer, jsonPayload, ObjectError } from "../../functions.ts";
 
 const ENTRY = "count";
 const PAUSE_MAX_MS = 20;

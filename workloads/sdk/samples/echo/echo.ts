@@ -1,5 +1,5 @@
 // The function behind fn-echo; stateless.
-import type { Answer, Invocation } from "../../index.ts";
+import type { Answer, Invocation } from "../../functions.ts";
 
 /** The payload back, with its content type if the caller named one. */
 export function echo(call: Invocation): Answer {

@@ -1,5 +1,5 @@
 // random: fills an object with random JSON.
-import { runFunctions } from "../../index.ts";
+import { runFunctions } from "../../functions.ts";
 import { randomFunction } from "./random.ts";
 
 await runFunctions(

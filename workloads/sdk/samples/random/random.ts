@@ -3,8 +3,8 @@
 // to entry "0" of the object if it was called on one, and answers it if `resp_json` is true.
 import { randomInt } from "node:crypto";
 
-import type { Answer, FunctionHandler, Invocation, ObjectClient } from "../../index.ts";
-import { FunctionError, jsonAnswer, jsonPayload } from "../../index.ts";
+import type { Answer, FunctionHandler, Invocation, ObjectClient } from "../../functions.ts";
+import { FunctionError, jsonAnswer, jsonPayload } from "../../functions.ts";
 
 const ALPHABET = "abcdefghijklmnopqrstuvwxyz0123456789";
 const BYTES_MAX = 1_048_576;
