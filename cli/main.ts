@@ -25,7 +25,7 @@ interface DevFlags {
 export async function runOaas(args: readonly string[], programOf: ProgramOf): Promise<void> {
   onClosedPipe(() => process.exit(CLOSED_PIPE_CODE));
   try {
-    await commands(programOf).parseAsync(args, { from: "user" });
+    await oaasCommands(programOf).parseAsync(args, { from: "user" });
   } catch (cause: unknown) {
     if (!(cause instanceof Problem)) throw cause;
     process.stderr.write(`error: ${cause.message}\n  ${cause.advice}\n`);
@@ -44,7 +44,8 @@ function ownVersion(): string {
   return (JSON.parse(readFileSync(path, "utf8")) as { readonly version: string }).version;
 }
 
-function commands(programOf: ProgramOf): Command {
+/** The program with all its commands. docs/reference/cli.md is generated from it. */
+export function oaasCommands(programOf: ProgramOf): Command {
   const program = new Command("oaas")
     .description("Classes in TypeScript whose fields are durable state.")
     .version(ownVersion(), "--version", "print the version")

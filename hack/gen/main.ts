@@ -8,6 +8,7 @@ import { repositoryRoot } from "./generator.ts";
 import type { Generator } from "./generator.ts";
 import { generateProtos } from "./proto.ts";
 import { rbac } from "./rbac.ts";
+import { cliReference, kindReference, moduleReference } from "./reference/index.ts";
 
 const protos: Generator = {
   name: "proto",
@@ -19,7 +20,15 @@ const protos: Generator = {
 };
 
 /** All generators, in the order in which they run. */
-const GENERATORS: readonly Generator[] = [crds, protos, rbac, dashboards];
+const GENERATORS: readonly Generator[] = [
+  crds,
+  protos,
+  rbac,
+  dashboards,
+  kindReference,
+  cliReference,
+  moduleReference,
+];
 
 const HELP = `npm run gen [-- --check] [NAME...]
 npm run gen -- --release

@@ -12,7 +12,7 @@ export const COMMANDS: Readonly<Record<string, string>> = {
   cluster: "up | down | status | load | logs | kubectl | node stop|start|cut|heal|exec",
   images: "build container images of every folder with a Dockerfile",
   crd: "CRDs from your own types; lint; breaking changes (docs/guides/crd-compiler.md)",
-  gen: "write generated files (CRDs, RBAC, protos); --check: fail if one differs",
+  gen: "write generated files (CRDs, RBAC, protos, reference); --check: fail if one differs",
   docs: "the documentation as a site with search, on loopback; --check: fail on a dead link",
   golden: "rewrite golden files of unit tests; look at the difference before you commit it",
   unit: "tests beside the sources; npm run unit -- PATH",

@@ -1,0 +1,91 @@
+// The generators of docs/reference: the modules that users import, the command and the kinds.
+
+import { readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import { parse } from "yaml";
+
+import { oaasCommands } from "#cli/main.ts";
+
+import { asSchema } from "../crd/schema.ts";
+import type { GeneratedFile, Generator } from "../generator.ts";
+import { repositoryRoot, settle } from "../generator.ts";
+import { renderCliPage } from "./cli.ts";
+import { renderKindPage } from "./kind.ts";
+
+const FOLDER = "docs/reference";
+
+const MODULES = [
+  {
+    path: `${FOLDER}/sdk.md`,
+    name: "oaas",
+    entry: "workloads/sdk/classes/index.ts",
+    introduction:
+      "Classes and their tests import this module. Begin with [`OaaSObject`](#class-oaasobject) " +
+      "and [`@method`](#function-method), or with [the guide](../guides/classes.md). " +
+      "[Limits](../limits.md) lists all sizes and timeouts.",
+  },
+  {
+    path: `${FOLDER}/client.md`,
+    name: "oaas/client",
+    entry: "workloads/sdk/client/index.ts",
+    introduction:
+      "Programs and web pages import this module to call and watch objects. It needs only " +
+      "`fetch`. Begin with [`connect`](#function-connect), or with " +
+      "[the guide](../guides/client.md). [REST](../rest.md) lists the codes of errors.",
+  },
+  {
+    path: `${FOLDER}/functions.md`,
+    name: "oaas/functions",
+    entry: "workloads/sdk/functions.ts",
+    introduction:
+      "A function with its own image imports this module, for example to use a package with " +
+      "native code. It needs Node.js 24. Begin with [`runFunctions`](#function-runfunctions), " +
+      "and name the image in `spec.functions` of the [OPackage](kinds/opackage.md#specfunctions).",
+  },
+] as const;
+
+/** Writes the pages of the modules. Throws if an export has no description. */
+export const moduleReference: Generator = {
+  name: "sdk",
+  describe: `workloads/sdk -> ${FOLDER}/{sdk,client,functions}.md`,
+  async run({ check }) {
+    // TypeDoc is slow to load, and the other generators do not need it.
+    const { renderModulePages } = await import("./modules.ts");
+    const contents = await renderModulePages(MODULES);
+    const files = MODULES.map(({ path }, index) => ({ path, content: contents[index] ?? "" }));
+    return await settle(files, [], check);
+  },
+};
+
+/** Writes the page of the command `oaas`. */
+export const cliReference: Generator = {
+  name: "cli",
+  describe: `cli -> ${FOLDER}/cli.md`,
+  run({ check }) {
+    const content = renderCliPage(oaasCommands((program) => program));
+    return settle([{ path: `${FOLDER}/cli.md`, content }], [], check);
+  },
+};
+
+/** Writes one page per kind. It reads `crds/`, so it runs after the generator of that folder. */
+export const kindReference: Generator = {
+  name: "kinds",
+  describe: `crds/ -> ${FOLDER}/kinds/`,
+  async run({ check }) {
+    const crds = (await pathsIn("crds")).filter((path) => path.endsWith(".yaml"));
+    const files = await Promise.all(crds.map(kindFileOf));
+    return await settle(files, await pathsIn(`${FOLDER}/kinds`), check);
+  },
+};
+
+async function kindFileOf(crd: string): Promise<GeneratedFile> {
+  const text = await readFile(join(repositoryRoot, crd), "utf8");
+  const { kind, content } = renderKindPage(asSchema(parse(text)));
+  return { path: `${FOLDER}/kinds/${kind.toLowerCase()}.md`, content };
+}
+
+async function pathsIn(folder: string): Promise<readonly string[]> {
+  const names = await readdir(join(repositoryRoot, folder));
+  return names.sort().map((name) => `${folder}/${name}`);
+}

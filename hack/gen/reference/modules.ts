@@ -1,0 +1,120 @@
+// Reads the exports of entry points with TypeDoc, and refuses those that lack a description.
+// Members with the tag `@internal` are left out of the reference.
+
+import { join } from "node:path";
+
+import type {
+  Context,
+  DeclarationReflection,
+  ProjectReflection,
+  Reflection,
+  SignatureReflection,
+} from "typedoc";
+import { Application, Comment, Converter, OptionDefaults, ReflectionKind } from "typedoc";
+import { load } from "typedoc-plugin-markdown";
+import type { PluginOptions } from "typedoc-plugin-markdown";
+import ts from "typescript";
+
+import { repositoryRoot } from "../generator.ts";
+import type { ModulePage } from "./module-page.ts";
+import { membersOf, renderModulePage } from "./module-page.ts";
+
+const COMPILER_OPTIONS: ts.CompilerOptions = {
+  target: ts.ScriptTarget.ES2023,
+  module: ts.ModuleKind.NodeNext,
+  lib: ["lib.es2024.d.ts"],
+  strict: true,
+  exactOptionalPropertyTypes: true,
+  allowImportingTsExtensions: true,
+  noEmit: true,
+};
+
+const PLUGIN_OPTIONS: Partial<PluginOptions> = {
+  expandObjects: true,
+  expandParameters: true,
+  useHTMLEncodedBrackets: true,
+};
+
+/**
+ * The Markdown of each page, in the same order. `types` names the global declarations that the
+ * sources need. Throws with every export or member that has no description or a broken link.
+ */
+export async function renderModulePages(
+  pages: readonly ModulePage[],
+  types: readonly string[] = ["node"],
+): Promise<readonly string[]> {
+  const app = await Application.bootstrapWithPlugins(
+    {
+      plugin: [load],
+      logLevel: "Warn",
+      readme: "none",
+      sort: ["source-order"],
+      disableSources: true,
+      excludeExternals: true,
+      excludeInternal: true,
+      // TypeDoc also reads the types of private fields, which lead to generated code.
+      blockTags: [...OptionDefaults.blockTags, "@generated"],
+      ...PLUGIN_OPTIONS,
+    },
+    [],
+  );
+  app.converter.on(Converter.EVENT_CREATE_SIGNATURE, useDeclaredType);
+  const program = ts.createProgram(
+    pages.map(({ entry }) => join(repositoryRoot, entry)),
+    { ...COMPILER_OPTIONS, types: [...types] },
+  );
+  const modules = pages.map((page) => {
+    const sourceFile = program.getSourceFile(join(repositoryRoot, page.entry));
+    if (sourceFile === undefined) throw new Error(`${page.entry} does not exist`);
+    const project = app.converter.convert([{ displayName: page.name, program, sourceFile }]);
+    return { page, project };
+  });
+  const problems = modules.flatMap(({ page, project }) =>
+    problemsOf(project).map((problem) => `${page.entry}: ${problem}`),
+  );
+  if (problems.length > 0) throw new Error(problems.join("\n"));
+  if (app.logger.hasErrors() || app.logger.hasWarnings()) {
+    throw new Error("TypeDoc has reported the problems above");
+  }
+  return modules.map(({ page, project }) => renderModulePage(app, project, page));
+}
+
+/**
+ * Shows the result type of a signature as it is written, because the compiler resolves aliases such
+ * as `Caller`. The members that a subclass may replace, such as `this.step`, have a conditional
+ * type, whose second branch is the one that methods see.
+ */
+function useDeclaredType(context: Context, signature: SignatureReflection, node?: ts.Node): void {
+  if (node === undefined || !ts.isFunctionLike(node) || node.type === undefined) return;
+  const { type } = node;
+  const isReplaceable = ts.isIndexSignatureDeclaration(node) && ts.isConditionalTypeNode(type);
+  const shown = isReplaceable ? type.falseType : type;
+  signature.type = context.converter.convertType(context.withScope(signature), shown);
+}
+
+function problemsOf(project: ProjectReflection): readonly string[] {
+  const declarations = (project.children ?? []).flatMap((one) => [one, ...membersOf(one)]);
+  return declarations.flatMap(commentedPartsOf).flatMap((part) => {
+    const name = part.getFriendlyFullName();
+    const summary = (part.comment ?? commentOfFunction(part))?.summary ?? [];
+    if (Comment.combineDisplayParts(summary).trim() === "") return [`${name} has no description`];
+    return summary
+      .filter((text) => text.kind === "inline-tag" && !isResolved(text.target))
+      .map(({ text }) => `${name} links to ${text}, which is not exported`);
+  });
+}
+
+/** The reflections that carry the comments of a declaration: its signatures, or itself. */
+function commentedPartsOf(declaration: DeclarationReflection): readonly Reflection[] {
+  const signatures = declaration.getNonIndexSignatures();
+  const own = signatures.length > 0 ? signatures : [declaration];
+  return [...own, ...(declaration.indexSignatures ?? [])];
+}
+
+function commentOfFunction(part: Reflection): Comment | undefined {
+  return part.kindOf(ReflectionKind.CallSignature) ? part.parent?.comment : undefined;
+}
+
+function isResolved(target: unknown): boolean {
+  return typeof target === "object" && target !== null && "id" in target;
+}
