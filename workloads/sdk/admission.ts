@@ -28,23 +28,29 @@ import { frozenCaller } from "./caller.ts";
 const RELOAD_MS = 1_000;
 const NO_AUTHORITIES = Buffer.alloc(0);
 
-/** A protected class, and whose credentials its functions accept. */
+/** A class with rules, and the signers whose credentials its functions accept. */
 export interface ClassTrust extends CallerTrust {
   /** Wire id "package.Class". */
   readonly class: string;
 }
 
-/** Finds the caller of a call, or throws to refuse it. Undefined: the class has no rules. */
+/**
+ * Returns the caller of a call, or throws to refuse it. Returns undefined if the class has no
+ * rules.
+ */
 export type Admit = (
   call: Pick<CallContext, "header">,
 ) => { readonly caller: Caller | undefined } | undefined;
 
-/** Checks the headers of calls. */
+/** Verifies the credential and the principal in the headers of each call. */
 export class Admission {
   readonly #trust: ClassTrust;
   readonly #log: Logger;
   readonly #reader: CredentialReader;
-  /** NO_AUTHORITIES while the file is unusable; `#problem` then says why. */
+  /**
+   * The trusted CA certificates. NO_AUTHORITIES while their file is unusable; `#problem` then says
+   * why.
+   */
   #bundle: Buffer = NO_AUTHORITIES;
   #problem: string | undefined;
   #loadedAtMs = Number.NEGATIVE_INFINITY;
@@ -98,7 +104,10 @@ export class Admission {
   }
 }
 
-/** A gateway signs for all namespaces, so it must name one. A member's name has its own. */
+/**
+ * Whether a credential is valid for this class. A gateway signs for all namespaces, so its
+ * credential must name one. The name of a member's certificate already contains its namespace.
+ */
 function isOwnCredential(said: SaidCaller, trust: ClassTrust): boolean {
   const signers = said.signers.filter((name) => trust.signers.includes(name));
   if (said.cls === `${trust.namespace}/${trust.class}`) return signers.length > 0;

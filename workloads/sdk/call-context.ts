@@ -1,8 +1,7 @@
 // The context of a running call, which the SDK passes on with every nested call: the trace, the
-// token of an exclusive call, the credential of the calling function, the principal, and what
-// retries the call.
-// AsyncLocalStorage carries it through all work that the handler starts, so that authors need not
-// pass it themselves.
+// token of an exclusive call, the credential of the calling function, the principal, and the header
+// that says how the call is retried. AsyncLocalStorage carries it through all work that the handler
+// starts, so that authors need not pass it themselves.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createHash } from "node:crypto";
 
@@ -29,19 +28,19 @@ const HANDED_ON = [
 ] as const;
 const HANDED_ON_WITH_RULES = [...HANDED_ON, PRINCIPAL_HEADER] as const;
 
-/** What a running handler was given, and what it has made of it. */
+/** The context of one running handler. */
 interface Given {
   readonly headers: Readonly<Record<string, string>>;
-  /** As of Date.now(); infinite without one. */
+  /** The deadline of the call on the clock of Date.now(); infinite if the call has none. */
   readonly deadlineAtMs: number;
   readonly caller: Caller | undefined;
-  /** Set by `currentCaller`, and never reset. */
+  /** Whether the handler has read its caller. Set by `currentCaller`, and never reset. */
   wasCallerRead: boolean;
-  /** Set by `holdRequests`, and never reset. */
+  /** Delays the handler's outgoing requests. Set by `holdRequests`, and never reset. */
   hold: (() => Promise<void>) | undefined;
 }
 
-/** What is known of a call beside its request. */
+/** The deadline and the headers of an incoming call. */
 export interface CallContext {
   readonly deadlineAtMs: number;
   header(name: string): string | undefined;
@@ -90,18 +89,21 @@ export function holdRequests(hold: () => Promise<void>): void {
   given.hold = hold;
 }
 
-/** What a request of the running call must wait for; see {@link holdRequests}. */
+/** The promise that a request of the running call must await; see {@link holdRequests}. */
 export function requestHold(): Promise<void> | undefined {
   return current.getStore()?.hold?.();
 }
 
-/** Milliseconds until the caller of the running function has its answer; undefined: no end. */
+/** Milliseconds until the deadline of the running call; undefined if it has none. */
 export function timeLeftMs(): number | undefined {
   const { deadlineAtMs = Number.POSITIVE_INFINITY } = current.getStore() ?? {};
   return Number.isFinite(deadlineAtMs) ? deadlineAtMs - Date.now() : undefined;
 }
 
-/** Names a running call that has its object to itself: its chain and object stay in a rerun. */
+/**
+ * An id for a running exclusive call, made of its call chain and its object, which are both the
+ * same in a rerun. Undefined if the call is not exclusive.
+ */
 export function heldId(): string | undefined {
   const headers = current.getStore()?.headers ?? {};
   const [, object] = headers[EXCLUSIVE_HEADER]?.split("@") ?? [];
@@ -122,7 +124,7 @@ export function handedOn(): Readonly<Record<string, string>> {
   return traceparent === undefined ? headers : { ...headers, traceparent };
 }
 
-/** 22 characters that identify a text. */
+/** A SHA-256 digest of a text, cut to 22 characters of base64url. */
 export function shortDigest(text: string): string {
   return createHash("sha256").update(text).digest("base64url").slice(0, 22);
 }

@@ -1,4 +1,4 @@
-// What can go wrong in a function, and how it reaches the caller.
+// The errors of functions, and the statuses with which they reach the caller.
 import { errorMessage, PlatformError } from "#api/base/index.ts";
 import { OTHER_VERSION_MESSAGE, STATE_AWAY_MESSAGE } from "#api/workload/oaas/programs/function.ts";
 import type { Reason } from "#api/workload/reasons.ts";
@@ -98,9 +98,9 @@ export class ObjectError extends PlatformError {
 }
 
 /**
- * Whether a function cannot tell how its call ends, so that it ends with this error instead of an
- * answer: it gives way in a cycle of calls, or a function or its state cannot be
- * reached. With a key the call is run again.
+ * Whether a failure leaves the call without an outcome: the function gives way in a cycle of calls,
+ * or a function or its state cannot be reached. The call then ends with this error instead of an
+ * answer, and runs again if it has an idempotency key.
  */
 export function isUndecided(cause: unknown): cause is GrpcFailure {
   return isLockConflict(cause) || (cause instanceof GrpcFailure && cause.code === AWAY);

@@ -1,4 +1,4 @@
-// What function authors import.
+// The function SDK for the other units of this repository. Authors import functions.ts.
 export { FunctionError, ObjectError } from "./errors.ts";
 export type { ErrorAnswer, FunctionErrorCode, ObjectErrorCode } from "./errors.ts";
 export type { Admit, ClassTrust } from "./admission.ts";

@@ -8,11 +8,11 @@ import { decodeState, encodeBatch } from "./wire.ts";
 
 const NOTHING: Uint8Array = new Uint8Array(0);
 
-/** What travels with one call and its answer. */
+/** The state that arrives with one call, and the write that leaves with its answer. */
 export class Carried {
-  /** The state is not durable yet, so nothing but the answer may depend on it until it is. */
+  /** Whether the state is not durable yet. Until it is, only the answer may depend on it. */
   readonly isUnsynced: boolean;
-  /** Whether the class may run on such state. */
+  /** Whether the class may run on state that is not durable yet. */
   readonly isIsolated: boolean;
   /** The encoded write; empty until `takeWrite` sets it, together with `isRepeatable`. */
   write = NOTHING;

@@ -1,5 +1,5 @@
-// Objects from inside of a function: the data service of its class (ODGM_SERVICE) with typed
-// failures and compare-and-set. State is not passed into functions; they read and write it here.
+// The client with which a function reads and writes objects, at the data service of its class
+// (ODGM_SERVICE). It has typed failures and compare-and-set. Functions get no state with a call.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { create, toBinary } from "@bufbuild/protobuf";
 
@@ -460,7 +460,7 @@ function mapValues(
   );
 }
 
-/** A call as a write queues it. */
+/** Converts a later call into the message that a write carries. */
 export function queued(later: LaterCall): MessageInitShape<typeof LaterCallSchema> {
   const { name, afterMs, call } = later;
   const at = { name, afterMs: BigInt(Math.ceil(afterMs)) };

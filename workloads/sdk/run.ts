@@ -1,4 +1,5 @@
-// The life of a function container: environment, log, serve, end on SIGTERM.
+// The main program of a function container: reads the environment, serves, and shuts down on
+// SIGTERM.
 import { errorReasons } from "#api/base/index.ts";
 import type { FunctionConfig } from "#api/workload/oaas/programs/function.ts";
 import { FUNCTION_ENV, parseFunctionEnv } from "#api/workload/oaas/programs/function.ts";

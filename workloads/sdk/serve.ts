@@ -102,7 +102,7 @@ export type FunctionHandler = (call: Invocation) => Promise<Answer> | Answer;
  */
 export type FunctionHandlers = Readonly<Record<string, FunctionHandler>>;
 
-/** How to serve. */
+/** The settings of a function server. */
 export interface ServeOptions {
   /** 8080 by default; 0 picks a free one. */
   readonly port?: number;
@@ -119,21 +119,21 @@ export interface ServeOptions {
   readonly runner?: RunnerOptions | undefined;
 }
 
-/** What oaas.Runner says about its class. */
+/** The facts that oaas.Runner reports about its class. */
 export interface RunnerOptions {
   readonly isIsolated: boolean;
   /** Returns an encoded oaas.ClassDescription. */
   readonly describe?: () => Uint8Array;
 }
 
-/** Functions that are served. */
+/** A running function server. */
 export interface FunctionServer {
   readonly port: number;
-  /** Takes no new calls, lets those in flight end for `graceMs`. */
+  /** Refuses new calls, and gives running ones `graceMs` to finish. */
   close(graceMs: number): Promise<void>;
 }
 
-/** `timeoutMs` of a call without a deadline. */
+/** `remainingMs` of a call without a deadline. */
 const UNBOUNDED_MS = 300_000;
 
 /** Returns an answer with this value as JSON. Throws a TypeError for a bigint or a cycle. */
@@ -248,7 +248,7 @@ function invocationOf(
   };
 }
 
-/** Admits a call and runs its handler, or `instead` of that. */
+/** Admits a call and runs its handler. If `instead` is given, that runs in place of the handler. */
 type Serve = (
   request: InvocationRequest | ObjectInvocationRequest,
   context: ServerContext,

@@ -1,11 +1,13 @@
-// The error that an author throws on purpose, and the one of a called method that has failed.
+// The application error that authors throw, and the errors for failed nested calls.
 
 const MARK = Symbol.for("oaas.error");
 
 /** The class names of errors that were revived from a record or an answer. */
 const revivedClasses = new WeakMap<object, readonly string[]>();
 
-/** A name as a pattern, because an index signature takes no literal. */
+/**
+ * A template type that stands for one name, because an index signature accepts no string literal.
+ */
 export type Key<Name extends string> = `${Name}${string}` & `${string}${Name}`;
 
 /** The details of an {@link OaaSError} beside its message. */
@@ -83,7 +85,7 @@ export class OaaSError extends Error {
 /** A called method has answered with a failure other than OaaSError, and has written nothing. */
 export class FailedCall extends Error {}
 
-/** The called method, or one that it has called, is a dead letter. Its key must not change. */
+/** A nested call, or a call below it, has become a dead letter. A retry must use the same key. */
 export class GivenUpCall extends Error {}
 
 /**

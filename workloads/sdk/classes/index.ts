@@ -1,4 +1,4 @@
-// What authors of classes import as "oaas".
+// The module "oaas", for authors of classes. docs/reference/sdk.md is generated from it.
 export { currentCaller } from "../call-context.ts";
 export type { Caller } from "../caller.ts";
 export { getter, method, service, setter } from "./api/decorators.ts";

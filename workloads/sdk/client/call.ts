@@ -1,5 +1,5 @@
-// Calls a method: sends it under an idempotency key, retries passing faults with the same key, and
-// follows a 202 to the result of a durable method.
+// Calls a method: sends it under an idempotency key, retries temporary failures with the same key,
+// and follows a 202 to the result of a durable method.
 import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
 import type { Fault } from "./errors.ts";
@@ -10,9 +10,9 @@ import { pause } from "./pause.ts";
 import type { CallOptions } from "./remote.ts";
 
 const KEY_HEADER = "idempotency-key";
-/** The answer was lost or late, or a proxy has answered in place of the gateway. */
+/** Codes that leave the outcome unknown: the answer was lost or late, or came from a proxy. */
 const UNDECIDED = /^(NETWORK|OUTCOME_UNKNOWN|TIMEOUT|HTTP_50[234])$/;
-/** These refuse one request, and say nothing about an earlier one with the same key. */
+/** Statuses that refuse one request, and say nothing about an earlier one with the same key. */
 const REFUSALS: ReadonlySet<number> = new Set([401, 403, 404, 429, 507]);
 
 type Outcome =
@@ -45,7 +45,9 @@ export async function call(
   return resultOf(outcome.response, outcome.body);
 }
 
-/** The body of the answer to any other request, which is retried in the same way. */
+/**
+ * Sends a request that is not a call, with the same retries, and returns the body of its answer.
+ */
 export async function exchange(
   gateway: Gateway,
   request: GatewayRequest,
@@ -81,7 +83,7 @@ async function withRetries(
   }
 }
 
-/** For a call that may have run or may still run: a later refusal must not pass for its outcome. */
+/** Turns a refusal into OUTCOME_UNKNOWN, for a call that may have run or may still run. */
 function inDoubt(outcome: Outcome): Outcome {
   if (outcome.kind === "answer" || !REFUSALS.has(outcome.fault.status)) return outcome;
   const { code, message: why } = outcome.fault;
@@ -108,7 +110,10 @@ async function attempt(
   }
 }
 
-/** Without a key, only a refusal by a limit proves that the method has not run. */
+/**
+ * Whether a retry is safe. A call without a key is retried only after 429, which proves that the
+ * method has not run.
+ */
 function mayRetry({ method, headers }: GatewayRequest, fault: Fault): boolean {
   if (method === "POST" && !(KEY_HEADER in headers)) return fault.status === 429;
   return fault.retryAfterMs !== undefined || UNDECIDED.test(fault.code);
@@ -119,13 +124,13 @@ function withKey(request: GatewayRequest, key: string | undefined): GatewayReque
   return { ...request, headers: { ...request.headers, [KEY_HEADER]: key } };
 }
 
-/** `crypto.randomUUID` is missing in pages that are served without TLS. */
+/** Returns a random key. `crypto.randomUUID` is missing in pages that are served without TLS. */
 function randomKey(): string {
   const bytes = [...crypto.getRandomValues(new Uint8Array(16))];
   return bytes.map((byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-/** A function that is not a TypeScript class may answer plain JSON or text. */
+/** Decodes the result. A function that is not a TypeScript class may answer plain JSON or text. */
 function resultOf({ headers, status }: Response, body: string): unknown {
   if (!headers.has("x-oprc-invocation-id")) {
     const message = "the answer did not come from a gateway: check the url";

@@ -27,7 +27,7 @@ const result = (value: number) => `event: result\ndata: {"value":${value}}\n\n`;
 const failure = (status: number, code: string) =>
   `event: error\ndata: ${JSON.stringify({ status, code, message: "no" })}\n\n`;
 
-/** The last answer is repeated. */
+/** Creates a client whose `fetch` gives these answers in turn, and then repeats the last one. */
 function setUp(answers: (() => Response)[], options: Partial<ConnectOptions> = {}) {
   const sent: { url: string; headers: Record<string, string>; body: unknown }[] = [];
   const fetch = (url: unknown, init?: RequestInit) => {
@@ -141,7 +141,7 @@ it("gives up with the key that the call can be repeated with", async () => {
   expect(error).toMatchObject({ status: 0, code: "NETWORK", idempotencyKey });
 });
 
-it("never repeats a call that a class without keys may have run", async () => {
+it("never retries a call that may have run if its class accepts no idempotency keys", async () => {
   const { account, sent } = setUp([() => refusal(501, "UNSUPPORTED"), lost]);
   expect(await settled(account.recent())).toMatchObject({ code: "NETWORK" });
   expect(sent.map(({ headers }) => "idempotency-key" in headers)).toEqual([true, false]);

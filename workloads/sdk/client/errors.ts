@@ -79,7 +79,7 @@ export class CallError extends Error {
   }
 }
 
-/** Characters of a foreign body, such as a proxy's error page, that go into a message. */
+/** The most characters of a foreign body, such as a proxy's error page, that go into a message. */
 const TEXT_MAX = 500;
 
 /** The fault in an answer of the gateway, of a function, or of a proxy in front of them. */

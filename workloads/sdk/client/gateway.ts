@@ -36,7 +36,7 @@ const RETRY_MS = 60_000;
 export class Gateway {
   readonly url: string;
   readonly retryMs: number;
-  /** Whether a refused token may be followed by a better one. */
+  /** Whether the token comes from a function, so that a refused token can be renewed. */
   readonly canRenew: boolean;
   /** Classes that have refused an idempotency key, because their shards (Mst) store none. */
   readonly keyless = new Set<string>();
@@ -54,7 +54,7 @@ export class Gateway {
     this.#options = options;
   }
 
-  /** What replaces the global `fetch`, if anything. */
+  /** The caller's replacement for the global `fetch`, if there is one. */
   get fetch(): typeof fetch | undefined {
     return this.#options.fetch;
   }

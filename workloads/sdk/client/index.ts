@@ -1,4 +1,5 @@
-// What programs and web pages import as "oaas/client". It needs only `fetch`.
+// The module "oaas/client", for programs and web pages. It needs only `fetch`.
+// docs/reference/client.md is generated from it.
 export { connect, files, watch } from "./connect.ts";
 export type { Client, ObjectOptions } from "./connect.ts";
 export { CallError } from "./errors.ts";

@@ -19,7 +19,7 @@ export interface WatchOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Methods by name, for a class whose type is not at hand. */
+/** The type of a class that the caller has not imported: any name is a method. */
 export type Untyped = Readonly<Record<string, (argument?: unknown) => unknown>>;
 
 type Method = (...args: never[]) => unknown;

@@ -14,7 +14,7 @@ const SILENCE_MS = 45_000;
 
 /**
  * Yields the method's result now and after each change. A slow reader skips results. Throws a
- * {@link CallError} for a refusal that a retry cannot mend; ends quietly when the signal aborts.
+ * {@link CallError} for a final refusal; ends without an error when the signal aborts.
  */
 export async function* follow(
   gateway: Gateway,
@@ -30,7 +30,7 @@ export async function* follow(
     const fault = yield* connection(gateway, request, progress, signal);
     if (isAborted()) return;
     if (fault !== undefined) {
-      // A token that is refused twice in a row will not get better.
+      // A token is renewed once; a second refusal in a row is final.
       const mayRenew = gateway.canRenew && (!wasUnauthenticated || progress.failures === 0);
       // A watch that has never worked may have a wrong address, so it gives up like a call.
       firstFailureMs ??= performance.now();
@@ -45,11 +45,11 @@ export async function* follow(
   }
 }
 
-/** What the connections of one watch share. */
+/** The state that the successive connections of one watch share. */
 interface Progress {
   /** The data of the last result that was yielded. A new connection often repeats it. */
   last: string | undefined;
-  /** Connections since the last result arrived, which determines the backoff. */
+  /** The number of connections since the last result arrived, which determines the backoff. */
   failures: number;
 }
 
@@ -114,7 +114,7 @@ async function* eventsOf(
   }
 }
 
-/** The method's own exception and a feature that is not served do not go away by waiting. */
+/** Whether a fault is temporary. An exception of the method and an unsupported feature are not. */
 function isPassing({ status, code }: Fault): boolean {
   if (status === 501 || code === "SYSTEM_ERROR") return false;
   return status === 0 || status === 429 || status >= 500;

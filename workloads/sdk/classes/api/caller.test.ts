@@ -54,7 +54,7 @@ it.each([
   expect(await first.invoke("relay", `${target}/0/y`)).toBe(want);
   await world.pass(1);
   expect(await world.object(target, "y").get("seen")).toEqual([want, want]);
-  // The alarm.
+  // The alarm runs as the class itself.
   expect(await first.getAll()).toEqual({ seen: ["class:prod/shop.A"] });
 });
 

@@ -1,4 +1,4 @@
-// Classes of objects in memory.
+// Runs sample classes in a TestWorld.
 import { describe, expect, it } from "@jest/globals";
 
 import { ObjectError } from "../../errors.ts";
@@ -61,7 +61,7 @@ expose(Account, {
 const bank = () => new TestWorld({ "bank.Account": Account });
 
 describe("a class of objects", () => {
-  it("keeps its fields from call to call, and a change inside of a list counts", async () => {
+  it("keeps its fields between calls, including a change inside a list", async () => {
     const world = bank();
     const anna = world.object("bank.Account", "anna");
     expect(await anna.invoke("deposit", { amount: 5 })).toBe(5);
@@ -70,7 +70,7 @@ describe("a class of objects", () => {
     expect(await world.object("bank.Account", "ben").invoke("peek")).toBe(0);
   });
 
-  it("loses nothing to calls at the same time, and awaits its methods", async () => {
+  it("loses no update under concurrent calls, and awaits async methods", async () => {
     const world = bank();
     const [anna, ben] = ["anna", "ben"].map((id) => world.object("bank.Account", id));
     await anna?.invoke("deposit", { amount: 100 });
@@ -79,7 +79,7 @@ describe("a class of objects", () => {
     expect([await anna?.get("balance"), await ben?.get("balance")]).toEqual([70, 30]);
   });
 
-  it("ends transfers in both directions, and refuses a call that comes back", async () => {
+  it("completes concurrent transfers in both directions, and refuses a call to itself", async () => {
     const world = bank();
     const anna = world.object("bank.Account", "anna");
     const ben = world.object("bank.Account", "ben");
@@ -114,7 +114,7 @@ describe("a class of objects", () => {
     expect(await anna.getAll()).toEqual({});
   });
 
-  it("runs a method again when another writer was faster, unless it has called others", async () => {
+  it("reruns a method after a version conflict, unless it has called other objects", async () => {
     const world = bank();
     const anna = world.object("bank.Account", "anna");
     await anna.invoke("deposit", { amount: 10 });
@@ -133,7 +133,7 @@ describe("a class of objects", () => {
     expect(await world.object("bank.Account", "ben").get("balance")).toBe(1);
   });
 
-  it("is told once of a field that has become large", async () => {
+  it("warns once about a field that has become large", async () => {
     const world = bank();
     const anna = world.object("bank.Account", "anna");
     await anna.set("history", ["x".repeat(300_000)]);
@@ -143,7 +143,7 @@ describe("a class of objects", () => {
     ]);
   });
 
-  it("describes itself", () => {
+  it("describes its fields and methods in its metadata", () => {
     const [account] = extractPackageMetadata(Account).classes;
     expect(account?.stateFields).toEqual(["balance", "history", "owner"]);
     expect(account?.functions.find(({ name }) => name === "peek")?.readonly).toBe(true);
@@ -187,7 +187,7 @@ expose(Reminder, {
   free: { stateless: true },
 });
 
-describe("calls for later", () => {
+describe("sends and alarms", () => {
   const begin = async () => {
     const world = new TestWorld({ "bank.Account": Account, "bank.Reminder": Reminder });
     const reminder = world.object("bank.Reminder", "r");
@@ -195,7 +195,7 @@ describe("calls for later", () => {
     return { world, reminder, balance: () => world.object("bank.Account", "anna").get("balance") };
   };
 
-  it("are made after the method, in their time, and an alarm may set the next", async () => {
+  it("run after the method when they are due, and an alarm may set the next", async () => {
     const { world, reminder, balance } = await begin();
     expect(await balance()).toBeUndefined();
     await world.pass();
@@ -206,7 +206,7 @@ describe("calls for later", () => {
     expect([await balance(), await reminder.get("rounds")]).toEqual([11, 3]);
   });
 
-  it("can be taken back, and are not made if the method throws", async () => {
+  it("can be cancelled, and do not run if the method throws", async () => {
     const { world, reminder, balance } = await begin();
     await reminder.invoke("stop");
     await expect(reminder.invoke("begin", { fail: true })).rejects.toThrow("not now");
@@ -228,7 +228,7 @@ it.each(["a/b", "a/x/c", "a/1/\ud800", "/1/b", "a/1/", "a/4294967296/b"])(
   (text) => expect(() => ObjectRef.parse(text)).toThrow(OaaSError),
 );
 
-it("names an object by its text", () => {
+it("converts an object's address to and from text", () => {
   const ref = ObjectRef.parse("bank.Account/3/anna");
   expect(ref.equals(ObjectRef.from("bank.Account", 3, "anna"))).toBe(true);
   expect(ObjectRef.parse("bank.Account/3/A@b/é c").id).toBe("A@b/é c");

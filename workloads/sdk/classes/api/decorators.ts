@@ -1,6 +1,6 @@
-// Decorators of a class whose fields are its state. Each works as a standard decorator and as one
-// of TypeScript's older kind, and marks the decorated function itself, so that the copy of this
-// module that a class was built with does not matter.
+// The decorators of classes. Each works both as a standard decorator and as an experimental one of
+// TypeScript. The mark is stored on the decorated function under a global symbol, so it is found
+// even if the class was built with another copy of this module.
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 
 import { ATTEMPTS_MAX, METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/code.ts";
@@ -48,19 +48,19 @@ export interface DurableOptions {
   readonly attempts?: number;
 }
 
-/** What a decorator has noted on a member of a class. */
+/** The mark that a decorator leaves on a member of a class. */
 export type MemberMark =
   | { readonly kind: "method"; readonly options: MethodOptions }
   | { readonly kind: "getter" | "setter"; readonly field: string | undefined };
 
-/** What `service` has noted on a class. */
+/** The mark that `@service` leaves on a class. */
 export interface ServiceMark {
   readonly name: string;
   readonly package: string | undefined;
 }
 
 type AnyFunction = (...args: never[]) => unknown;
-/** A decorator of a method, of both kinds. */
+/** A method decorator that works both as a standard and as an experimental one. */
 export type MethodDecorator = (
   target: object,
   context: string | symbol | object,
@@ -113,7 +113,7 @@ function problemOf(options: MethodOptions): string | undefined {
   if (durable !== undefined && other !== undefined) {
     return `durable cannot be combined with ${other}, because the call is stored with its object`;
   }
-  // The source of a class is compiled without a type check.
+  // The source of a class is compiled without a type check, so the options are checked here.
   const problem = durable && durableProblemOf(durable);
   if (problem !== undefined) return problem;
   const input = options.input as Partial<StandardSchemaV1> | null | undefined;
@@ -177,7 +177,7 @@ export function service(
 
 function marking(mark: MemberMark): MethodDecorator {
   return (target, _context, descriptor) => {
-    // The older kind gets the prototype and a descriptor, the standard one the function.
+    // An experimental decorator gets the prototype and a descriptor, a standard one the function.
     const decorated = (descriptor === undefined ? target : descriptor.value) as AnyFunction;
     if (typeof decorated !== "function") throw new TypeError("decorate a method with this");
     Object.defineProperty(decorated, MARK, { value: mark });
@@ -218,7 +218,7 @@ export function timeoutOf({ timeout }: MethodOptions): number | undefined {
   return Math.min(Math.ceil(timeout), METHOD_TIMEOUT_MS_MAX);
 }
 
-/** What `service` was given; the class's own name without it. */
+/** The arguments of the class's `@service`; without that decorator, the name of the class. */
 export function serviceOf(target: abstract new () => object): ServiceMark {
   const mark = (target as { readonly [SERVICE]?: ServiceMark })[SERVICE];
   return mark ?? { name: target.name, package: undefined };

@@ -1,5 +1,5 @@
-// What a method leaves to be done when it returns: calls, alarms and the deletion of its object.
-// All of it is written with the state or not at all, and each call happens once.
+// The effects that a method defers until it returns: sends, alarms and the deletion of its object.
+// They are written atomically with the state, and each call takes effect once.
 import { LATER_MS_MAX } from "#api/workload/oaas/calls/write-limits.ts";
 
 import type { LaterCall, TargetCall } from "../../object-client.ts";
@@ -25,7 +25,9 @@ export interface Target {
   readonly method: string;
 }
 
-/** What one call of a method has sent, and how it has changed its alarms. */
+/**
+ * Collects the sends, the changes of alarms and the deletion that one call of a method asks for.
+ */
 export class Later {
   readonly #ref: ObjectRef;
   readonly #world: Pick<World, "warn">;
@@ -35,12 +37,17 @@ export class Later {
   readonly #check: ((action: string) => void) | undefined;
   #isDestroyed = false;
   #isClosed = false;
-  /** Read at the first `at`, so that calls for one time get one delay and keep their order. */
+  /**
+   * The clock reading for all `at` times of this call. It is taken once, so that calls for the same
+   * time get the same delay and keep their order.
+   */
   #nowMs: number | undefined;
   /** The calls with `at`. Delays count from the commit, so `close` subtracts the time spent. */
   readonly #timed = new Set<LaterCall>();
 
-  /** `alarms`: those that the object has when the method begins. `check` may refuse an action. */
+  /**
+   * `alarms` are the object's alarms when the method begins. `check` may throw to refuse an action.
+   */
   constructor(
     ref: ObjectRef,
     world: Pick<World, "warn">,
@@ -53,12 +60,12 @@ export class Later {
     this.#alarms = new Map(alarms);
   }
 
-  /** In their order. */
+  /** The queued calls, in the order in which the method has made them. */
   get calls(): readonly LaterCall[] {
     return [...this.#calls.values()];
   }
 
-  /** The alarms that the object has afterwards. */
+  /** The object's alarms after the changes of the method. */
   get alarms(): Alarms {
     return this.#alarms;
   }
@@ -83,7 +90,7 @@ export class Later {
     this.#targets.push({ action: "send", ref, method });
   }
 
-  /** An object has one alarm for each method. */
+  /** Sets the alarm of a method, and replaces an earlier one for the same method. */
   setAlarm(method: string, payload: unknown, when: When): void {
     this.#assertOpen(`setAlarm of ${method}`);
     if (this.#isDestroyed) throw new Error(`setAlarm of ${method}: the object is being destroyed`);
@@ -111,7 +118,7 @@ export class Later {
     this.#isDestroyed = true;
   }
 
-  /** The method has returned: anything further would be lost, so it throws. */
+  /** Called when the method has returned. Later actions throw, because they would be lost. */
   close(): void {
     this.#isClosed = true;
     if (this.#nowMs === undefined) return;
@@ -140,14 +147,17 @@ export class Later {
 
   #put(name: string, when: When | undefined, call: LaterCall["call"]): void {
     const afterMs = when === undefined ? 0 : this.#delayOf(when);
-    // The last one of a name counts, at its place.
+    // A call replaces an earlier one of the same name, and moves to the end of the order.
     this.#calls.delete(name);
     const later = { name, afterMs, call };
     this.#calls.set(name, later);
     if (when !== undefined && !("after" in when)) this.#timed.add(later);
   }
 
-  /** The source of a class is compiled without a type check, and a time often comes from JSON. */
+  /**
+   * Validates a time and converts it to a delay. Classes are compiled without a type check, and a
+   * time often comes from JSON.
+   */
   #delayOf(when: When): number {
     if (typeof when !== "object" || when === null || !("after" in when || "at" in when)) {
       throw new OaaSError(`${shown(when)} is not a time: give { after } or { at }`);

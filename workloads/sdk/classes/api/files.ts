@@ -28,14 +28,14 @@ export interface Files {
   url(key: string): Promise<string | undefined>;
 }
 
-/** The files of `object`, which is named `ref`. */
+/** Creates `this.files` for `object`, whose address is `ref`. */
 export function filesOf(object: object, ref: ObjectRef, world: World): Files {
   const fields = object as Record<string, unknown>;
   const requireField = (key: string): void => {
     if (Object.hasOwn(fields, key)) return;
     throw new Error(`there is no field ${key}: declare it as ${key}: string | null = null`);
   };
-  // An empty name would ask for the stored one.
+  // The name is checked first, because an empty one would request the URL of the stored blob.
   const urlOf = async (key: string, name: unknown): Promise<string | undefined> =>
     typeof name === "string" && parseBlobName(name) !== undefined
       ? await world.signDownload(ref, key, name)

@@ -1,10 +1,10 @@
-// What a class offers, read from the class itself.
+// Reads the metadata of a class from its decorators and fields.
 import { durableOf, membersOf, serviceOf, timeoutOf } from "./decorators.ts";
 import type { DurableOptions, MemberMark } from "./decorators.ts";
 import { migrationsOf } from "../state/migrations.ts";
 import { tablesOf } from "./table.ts";
 
-/** A method as described. */
+/** The name and the options of a callable method. */
 export interface MethodMetadata extends DurableOptions {
   readonly name: string;
   readonly stateless: boolean;
@@ -13,7 +13,7 @@ export interface MethodMetadata extends DurableOptions {
   readonly timeoutMs?: number;
 }
 
-/** A class as described. */
+/** The fields and the decorated members of a class. */
 export interface ClassMetadata {
   readonly name: string;
   readonly stateFields: readonly string[];

@@ -1,4 +1,4 @@
-// Base class of what authors write, and the proxy through which one object reaches another.
+// The base class of all classes, and the proxy through which one object reaches another.
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 
 import type { Caller } from "../../caller.ts";
@@ -14,7 +14,7 @@ import type { Step } from "./step.ts";
 import { encodeValue } from "../state/values.ts";
 import type { LogLevel, World } from "./world.ts";
 
-/** What an object is given for the time of one call. */
+/** The context that the host attaches to an object for the duration of one call. */
 export interface Binding {
   readonly ref: ObjectRef;
   readonly world: World;
@@ -22,13 +22,15 @@ export interface Binding {
   /** Undefined for a call that has no id, until the method reads it and gets a random one. */
   callId: string | undefined;
   readonly step: Step;
-  /** What is written with the state; undefined where there is none. */
+  /**
+   * Collects the sends and alarms that are written with the state; undefined in a stateless method.
+   */
   readonly later: Later | undefined;
 }
 
 const bindings = new WeakMap<object, Binding>();
 
-/** Gives an object its name and what it reaches. */
+/** Attaches the context of a call to an object. */
 export function bind(object: object, binding: Binding): void {
   bindings.set(object, binding);
 }

@@ -1,4 +1,4 @@
-// Names one object: class, partition and id.
+// The address of an object: class, partition and id.
 import { parseReference } from "#api/workload/oaas/classes/object-ids.ts";
 
 import { OaaSError } from "../errors.ts";
@@ -40,7 +40,7 @@ export class ObjectRef {
       throw new OaaSError(`class ${JSON.stringify(cls)}: must not be empty or contain "/"`);
     }
     if (id === "") throw new OaaSError("object id must not be empty");
-    // Encoding would replace half a character, and two ids would name one object.
+    // UTF-8 encoding replaces a lone surrogate, so two different ids would name one object.
     if (/\p{Surrogate}/u.test(id)) {
       throw new OaaSError(`object id ${JSON.stringify(id)}: must be valid Unicode text`);
     }

@@ -1,4 +1,4 @@
-// Reads of other objects that do not load their rows, of which there may be 100,000.
+// Reads other objects without loading their rows, of which there may be 100,000.
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 
 import type { ObjectState } from "../../object-client.ts";
@@ -9,7 +9,7 @@ import type { World } from "./world.ts";
 /** How often separate reads are repeated until they agree on a version. */
 const TRIES = 3;
 
-/** An object at one version, with at least those of these entries that it has. */
+/** Reads one version of an object. The result has every entry of `keys` that exists. */
 export async function readKeys(
   world: World,
   ref: ObjectRef,
@@ -20,7 +20,7 @@ export async function readKeys(
     const stored = await readSeparately(world, ref, keys);
     if (stored !== undefined) return stored;
   }
-  // The object is written all the time, and only a single read gets one version of it.
+  // The version changed during every try, so read the whole object in one request.
   return await world.read(ref);
 }
 
@@ -39,7 +39,7 @@ export async function readFields(world: World, ref: ObjectRef): Promise<ObjectSt
   return { ...stored, entries: new Map(fields) };
 }
 
-/** Undefined if the reads have seen different versions. */
+/** Reads the fields and each row in separate requests; undefined if their versions differ. */
 async function readSeparately(
   world: World,
   ref: ObjectRef,

@@ -1,4 +1,4 @@
-// `this.step` as authors see it.
+// The public types of `this.step`.
 
 /** Settings of one step. */
 export interface StepOptions {

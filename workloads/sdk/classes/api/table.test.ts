@@ -264,7 +264,7 @@ it("refuses a plain field that has the name of a stored table", async () => {
   );
 });
 
-it("a crash between the two writes of a destroy leaves no rows to the next life", async () => {
+it("a crash between the two writes of a destroy leaves no rows in a recreated object", async () => {
   const { world, object, write, read } = open();
   await write(({ rows }) => [rows.push(1), rows.push(2)]);
   const remove = world.delete.bind(world);

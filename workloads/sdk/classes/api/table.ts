@@ -1,4 +1,4 @@
-// The field type for many rows. It only forwards to the rows of the running call (rows.ts).
+// The field type for many rows. It only forwards to the rows of the running call (state/rows.ts).
 import { isRowKey } from "../state/row-keys.ts";
 import type { ListOptions, Row, Rows } from "../state/rows.ts";
 

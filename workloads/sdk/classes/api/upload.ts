@@ -1,4 +1,4 @@
-// What a class and its clients say to each other about the upload of a file.
+// The types that a class and its clients exchange for the upload of a file.
 
 /** The file that is going to be uploaded. */
 export interface UploadWish {

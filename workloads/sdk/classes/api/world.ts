@@ -1,4 +1,5 @@
-// What an object reaches beyond itself. The grid implements it in the cluster, memory in tests.
+// The interface through which a method reaches other objects and the log. GridWorld implements it
+// in the cluster, and TestWorld in tests.
 import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 
@@ -17,7 +18,7 @@ export interface ReadOptions {
   readonly withoutRows?: boolean;
 }
 
-/** Other objects, and the log. */
+/** Access to other objects and to the log. */
 export interface World {
   /** The object at one version; undefined if it does not exist. */
   read(ref: ObjectRef, options?: ReadOptions): Promise<ObjectState | undefined>;
@@ -28,7 +29,9 @@ export interface World {
   ): Promise<EntryState>;
   /** Runs a read that `query` identifies, unless an earlier attempt has recorded its value. */
   remember?<T>(ref: ObjectRef, query: readonly string[], read: () => Promise<T>): Promise<T>;
-  /** One atomic change; throws ObjectError VERSION_MISMATCH if a version is expected and wrong. */
+  /**
+   * Writes one atomic change. Throws ObjectError VERSION_MISMATCH if `expectedVersion` is wrong.
+   */
   write(ref: ObjectRef, batch: Batch): Promise<void>;
   delete(ref: ObjectRef, expectedVersion?: bigint): Promise<void>;
   /**
@@ -44,7 +47,7 @@ export interface World {
     signal?: AbortSignal,
     formerKey?: string,
   ): Promise<unknown>;
-  /** Sees to it that a method is called, and does not wait for it. */
+  /** Queues a call of a method, and does not wait for its result. */
   send(
     ref: ObjectRef,
     method: string,
@@ -58,16 +61,21 @@ export interface World {
    * Without a method only the id is checked.
    */
   refusalOf(ref: ObjectRef, method: string | undefined): Promise<string | undefined>;
-  /** A new blob for a File entry of the own class. Throws OaaSError if the wish is refused. */
+  /**
+   * Signs the upload of a new blob for a File entry of the running class. Throws OaaSError if the
+   * size or the type is refused.
+   */
   signUpload(ref: ObjectRef, key: string, wish: UploadWish): Promise<Upload>;
-  /** The URL of a blob of the own class; undefined if the name is not of this entry. */
+  /**
+   * Signs the URL of a blob of the running class; undefined if the name belongs to another entry.
+   */
   signDownload(ref: ObjectRef, key: string, name: string): Promise<string | undefined>;
   log(level: LogLevel, message: string, ref: ObjectRef): void;
   /** Logs a warning, unless the same one was logged for this class. */
   warn(message: string, ref: ObjectRef): void;
 }
 
-/** What the host needs in addition, for the object whose method it runs. */
+/** The further operations that the host needs for the object whose method it runs. */
 export interface HostWorld extends World {
   /** The namespace of the class. */
   readonly namespace: string;
@@ -90,7 +98,10 @@ export interface HostWorld extends World {
   ): Promise<{ readonly isCancelled: boolean }>;
   /** Resolves when the running call is being cancelled. Absent where no call can be. */
   awaitCancel?(ref: ObjectRef, callId: string, signal: AbortSignal): Promise<void>;
-  /** Tells the member what the running call waits for. Absent where calls cannot be inspected. */
+  /**
+   * Reports the open steps of the running call to the member. Absent where calls cannot be
+   * inspected.
+   */
   reportOpen?(ref: ObjectRef, callId: string, open: readonly OpenStep[]): Promise<void>;
   /** Stores the refusal of a call as the result of its key. */
   seal(

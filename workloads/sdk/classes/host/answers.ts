@@ -13,13 +13,13 @@ import type { MethodCall } from "./method-call.ts";
 
 type Headers = Readonly<Record<string, string>>;
 
-/** The answer of a run with its headers. */
+/** Adds the host's headers to the answer of a successful run. */
 export function completedAnswer(what: MethodCall, attempt: Attempt, answer: Answer): Answer {
   const report = reportHeaders(what, attempt);
   return report === undefined ? answer : { ...answer, headers: { ...answer.headers, ...report } };
 }
 
-/** What a handler throws for the failure of a run. */
+/** Converts the failure of a run into the error that its handler throws. */
 export function completedFailure(what: MethodCall, attempt: Attempt, thrown: unknown): unknown {
   if (isUndecided(thrown) || thrown instanceof StorageFull) return thrown;
   const known = thrown instanceof FunctionError ? thrown : undefined;
@@ -34,7 +34,10 @@ export function completedFailure(what: MethodCall, attempt: Attempt, thrown: unk
   return new FunctionError(known.code, known.message, known.cause, { ...known.answer, headers });
 }
 
-/** An older member would pass the report on to the caller. */
+/**
+ * The header with the attempt's report. An older member gets none: it would forward it to the
+ * caller.
+ */
 function reportHeaders(
   { call }: MethodCall,
   attempt: Attempt,
@@ -45,7 +48,10 @@ function reportHeaders(
   return call.terms && { [REPORT_HEADER]: renderAttemptReport(report) };
 }
 
-/** Causes and other fields can hold secrets, so only a calling method gets them. */
+/**
+ * The header that describes an error. Causes and other fields can hold secrets, so only a calling
+ * method gets them.
+ */
 function errorHeaders({ call, world, ref }: MethodCall, error: unknown): Headers | undefined {
   const warn = (message: string): void => world.warn(message, ref);
   if (call.terms?.isNested === true) return { [ERROR_HEADER]: encodeError(error, warn) };

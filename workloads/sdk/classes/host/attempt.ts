@@ -1,5 +1,6 @@
-// One run of a method with its requests: passes them through its steps or straight to its nested
-// calls, and decides after the method what the outcome of the run is.
+// One run of a method with its requests. The requests of a durable method pass through its steps,
+// and those of an ordinary method go straight to its nested calls. When the method has ended, the
+// attempt decides the outcome of the run.
 import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import { EFFECT_TOO_LARGE } from "#api/workload/oaas/calls/write-limits.ts";
@@ -17,10 +18,10 @@ import { refusingStep } from "./steps/options.ts";
 import { Steps } from "./steps/steps.ts";
 import { readYield, recordYield } from "./steps/yields.ts";
 
-/** Unreached steps that a report names. */
+/** The most unreached steps that a report names. */
 const UNREACHED_MAX = 10;
 
-/** What a method has thrown, which may be any value. */
+/** Wraps a thrown value, which may also be undefined. */
 interface Thrown {
   readonly error: unknown;
 }
@@ -40,7 +41,10 @@ export class Attempt {
     if (!what.reruns.isEmpty) this.#nestedCalls = new NestedCalls(what, this.run);
   }
 
-  /** Before the method: whether an earlier run of this call is known to have had effects. */
+  /**
+   * Whether an earlier run of this call is known to have had effects. Read it before the method
+   * starts.
+   */
   get hasBegun(): boolean {
     return this.#steps?.journal.isEmpty === false || this.#nestedCalls?.isBehind === true;
   }
@@ -61,7 +65,7 @@ export class Attempt {
     this.#nested.resume(readYield(this.#steps.journal));
   }
 
-  /** Loads what earlier runs of an ordinary call have left. */
+  /** Loads the notes that earlier runs of an ordinary call have stored. */
   async openNotes(): Promise<void> {
     const { world, ref, call } = this.#what;
     const nested = new NestedCalls(this.#what, this.run, await world.listSteps(ref, call.id ?? ""));
@@ -69,7 +73,7 @@ export class Attempt {
     this.#nestedCalls = nested;
   }
 
-  /** A request without an effect. */
+  /** Makes a request that has no effect, and tracks it while it is open. */
   read<T>(request: () => Promise<T>): Promise<T> {
     const read = async (): Promise<T> => {
       (this.#steps ?? this.run).assertAlive();
@@ -85,7 +89,10 @@ export class Attempt {
     return steps.reads.valueOf(ref, query, read);
   }
 
-  /** Refuses a send, alarm or deletion inside a step. A call that does not hold gets a warning. */
+  /**
+   * Refuses a send, an alarm or a deletion inside a step. If the call does not hold its object, it
+   * only logs a warning.
+   */
   checkOutsideStep(action: string): void {
     const step = this.#steps?.current;
     if (step === undefined) return;
@@ -100,7 +107,7 @@ export class Attempt {
     throw error;
   }
 
-  /** A direct change of another object. */
+  /** Makes a direct change of another object, such as `set` or `delete`. */
   write<T>(label: string, request: () => Promise<T>): Promise<T> {
     return shielded(this.#steps?.write(label, request) ?? this.#effect(label, request));
   }
@@ -114,7 +121,7 @@ export class Attempt {
     );
   }
 
-  /** The send of a stateless method, which leaves at once. */
+  /** Sends a call at once, for a stateless method. */
   send(target: ObjectRef, method: string, payload: unknown): Promise<void> {
     const callee = this.#nested.calleeOf(target, method, payload);
     const { key, formerKey } = this.#nested.nextKeys(callee);
@@ -125,8 +132,9 @@ export class Attempt {
   }
 
   /**
-   * Runs the method and awaits what it has left running. Returns its result if that stands. An
-   * OaaSError becomes APP_ERROR, and a run that gives way throws LOCK_CONFLICT.
+   * Runs the method and awaits the requests that it has left open. Returns its result unless the
+   * run was abandoned. An OaaSError becomes APP_ERROR, and a run that gives way throws
+   * LOCK_CONFLICT.
    */
   async perform<T>(method: () => Promise<T>): Promise<T> {
     const { run } = this;
@@ -203,7 +211,10 @@ export class Attempt {
     await recordYield(journal, this.#nested.summary);
   }
 
-  /** Without its member the attempt can record nothing, and would overlap with the next one. */
+  /**
+   * Aborts the run when the member ends the request. The attempt could record nothing more, and
+   * would overlap with the next one.
+   */
   #watchMember(): () => void {
     const { signal } = this.#what.call;
     const abort = (): void => this.run.abort(notNow("the data pod has ended the attempt"));
@@ -217,12 +228,15 @@ function isFinalError(error: unknown): boolean {
   return isOaaSError(error) || (error instanceof FunctionError && error.code !== "SYSTEM_ERROR");
 }
 
-/** The limit has no reason of its own. */
+/** Compares the message, because the limit of a write has no reason code of its own. */
 function isWriteTooLarge(error: unknown): boolean {
   return error instanceof ObjectError && error.message === EFFECT_TOO_LARGE;
 }
 
-/** A sealed conflict is an ordinary failure. As LOCK_CONFLICT it would make the call run again. */
+/**
+ * Converts a sealed conflict into an ordinary failure. As LOCK_CONFLICT it would make the call run
+ * again.
+ */
 function standing(error: unknown): unknown {
   if (!isLockConflict(error)) return error;
   const text = "a nested call was refused because objects were waiting for each other";

@@ -20,27 +20,27 @@ import { openTable, tablesOf } from "../api/table.ts";
 import type { Encoded } from "../state/values.ts";
 import { batchBytes, entryBytes } from "../state/write-size.ts";
 
-/** What a backlog leaves free of a write, for `$oaas` and for the error of the estimate. */
+/** Bytes of a write that a backlog leaves free, for `$oaas` and for errors of the size estimate. */
 const RESERVED_BYTES = 64 * 1024;
 const NO_ROWS: TableRecord = { rows: 0, next: 0 };
 
 /** An object as it was read. */
 export interface Loaded {
-  /** Undefined if it does not exist. */
+  /** The stored object; undefined if it does not exist. */
   readonly stored: ObjectState | undefined;
   readonly system: SystemEntry;
 }
 
-/** What a call's state is made from. */
+/** The inputs from which the state of a call is built. */
 export interface StateSource extends Loaded {
   readonly migrations: readonly Migration[];
   readonly entries: EntrySource;
   readonly warn: (message: string) => void;
 }
 
-/** What a method has changed. */
+/** The changes that a method has made to fields and tables. */
 export interface Changes {
-  /** The names of the fields and tables. */
+  /** The names of the changed fields and tables. */
   readonly changed: readonly string[];
   /** The fields to write: the changed ones, and those that are not stored yet. */
   readonly fields: Entries;
@@ -50,12 +50,12 @@ export interface Changes {
 interface OpenTable {
   readonly name: string;
   readonly rows: Rows;
-  /** Undefined if the table has never had a row. */
+  /** The table's record in `$oaas`; undefined if the table has never had a row. */
   readonly record: TableRecord | undefined;
   readonly backlog: Backlog | undefined;
 }
 
-/** A write while it is put together. */
+/** A write that is being assembled. */
 interface Draft {
   readonly sets: Map<string, Encoded>;
   readonly deletes: string[];
@@ -69,7 +69,7 @@ export class CallState {
   readonly #fields: Fields;
   readonly #tables: readonly OpenTable[];
 
-  /** Fills a new object. Throws if what is stored does not fit the class. */
+  /** Fills a new object with the stored state. Throws if that state does not fit the class. */
   constructor(object: object, source: StateSource) {
     const { stored, system, migrations, warn } = source;
     const tables = tablesOf(object);
@@ -87,12 +87,12 @@ export class CallState {
     });
   }
 
-  /** The method has returned, so its tables take no further writes. */
+  /** Called when the method has returned; its tables then refuse further writes. */
   close(): void {
     for (const { rows } of this.#tables) rows.close();
   }
 
-  /** Throws for a value that cannot be stored. */
+  /** Computes the method's changes. Throws for a value that cannot be stored. */
   changes(): Changes {
     const { warn } = this.#source;
     const { changed, entries } = this.#fields.changes(warn);
@@ -155,7 +155,8 @@ export class CallState {
     }
     const bytes = state.entries.get(name);
     if (bytes === undefined || isTableMarker(bytes)) return undefined;
-    // Only the count of migrations keeps older code, which has the plain field, off the object.
+    // A field can become a table only by a migration, because only the count of migrations stops
+    // older code, which still has the plain field, from using the object.
     if (record === undefined && !isMigrated) {
       const fix = "to turn it into rows, add (old) => old to static migrations";
       throw new Error(`field ${name} is a Table, but the object has a plain value there: ${fix}`);
@@ -164,7 +165,7 @@ export class CallState {
   }
 }
 
-/** Gives the tables of an object that is not stored, as in a stateless method, no rows. */
+/** Opens the tables of an object without stored state as empty, as in a stateless method. */
 export function openEmptyTables(object: object): void {
   for (const [name, table] of tablesOf(object)) {
     openTable(
@@ -189,7 +190,8 @@ function addBacklog(draft: Draft, table: OpenTable & RowChanges, later: Later["c
   if (backlog === undefined) return;
   const used = batchBytes({ ...setOf(draft.sets), delete: draft.deletes, later });
   const free = EFFECT_BYTES_MAX - RESERVED_BYTES - used;
-  // A value that a migration has changed need not be written if all of its rows are.
+  // If all rows fit into this write, the migrated value itself is not written, which saves its
+  // bytes.
   const value = draft.sets.get(name);
   const saved = value === undefined ? 0 : entryBytes(name, value.json, value.note);
   const whole = backlog.planMove(table, free + saved);

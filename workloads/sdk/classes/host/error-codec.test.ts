@@ -1,4 +1,4 @@
-// What callers and later attempts learn of an error.
+// Which details of an error reach callers and later attempts.
 import { expect, it } from "@jest/globals";
 
 import { ObjectError } from "../../errors.ts";
@@ -66,12 +66,12 @@ it.each<[unknown, string]>([
   [{ after: "5s" }, 'after must be a number of milliseconds, and is "5s"'],
   [5_000, "5000 is not a time: give { after } or { at }"],
   [{ after: 1e15 }, "is not a time within ten years"],
-])("names the mistake in the time %j", async (when, message) => {
+])("explains why the time %j is invalid", async (when, message) => {
   const job = new ScriptedCall({}, ({ self }) => self.setAlarm("run", when as When));
   expect(String((await job.attempt()).error)).toContain(message);
 });
 
-it("names the mistake of a method that sets an entry of its own object", async () => {
+it("explains the failure of a method that sets an entry of its own object", async () => {
   const job = new ScriptedCall({}, ({ self }) => self.object(self.ref).set("text", "half"));
   job.world.write = (_ref, { expectedVersion }) =>
     expectedVersion === undefined

@@ -21,7 +21,10 @@ import { encodeValue } from "../state/values.ts";
 /** The header of an answer that describes its error. */
 export const ERROR_HEADER = "oaas-error";
 
-/** Characters of an error's fields. A client gets them in an HTTP header, which proxies limit. */
+/**
+ * The most characters of an error's fields. A client gets them in an HTTP header, which proxies
+ * limit.
+ */
 const FIELDS_LENGTH_MAX = { own: 16_384, cause: 1_024, client: 1_536 };
 const MESSAGE_LENGTH_MAX = 2_048;
 const PROTOTYPES_MAX = 1_000;
@@ -35,12 +38,12 @@ const prototypes = new Map<string, object | null>(
 
 type Warn = (message: string) => void;
 
-/** Encodes anything that was thrown. `warn` hears of fields that are left out. */
+/** Encodes any thrown value. `warn` is called for fields that are left out. */
 export function encodeError(thrown: unknown, warn: Warn): string {
   return JSON.stringify(describe(thrown, 0, warn));
 }
 
-/** Cuts the message of an error to what {@link encodeError} keeps of it. */
+/** Shortens the message of an error to the length that {@link encodeError} keeps. */
 export function cutMessage(thrown: unknown): void {
   const [error, message] = [fieldsOf(thrown), messageOf(thrown)];
   if (error === undefined || message.length <= MESSAGE_LENGTH_MAX) return;
@@ -57,7 +60,7 @@ export function encodePublicError(error: OaaSError, warn: Warn): string | undefi
   return asciiOf(JSON.stringify({ name, classes, fields, note }));
 }
 
-/** Revives what {@link encodeError} has encoded. */
+/** Restores an error from the text of {@link encodeError}. */
 export function decodeError(text: string | undefined): Error {
   return revive(parseFields(text) ?? {}, 0);
 }
@@ -87,7 +90,8 @@ function describe(thrown: unknown, depth: number, warn: Warn): JsonFields {
   const isApp = isOaaSError(thrown);
   const classes = classesOf(error);
   const isOriginal = classes.length > 0 && error.constructor.name === classes[0];
-  // The host relies on fields of its own errors that are not kept.
+  // Only the author's errors regain their prototype. The host's own errors rely on fields that the
+  // encoding drops.
   const isAuthors = !isApp && !(thrown instanceof PlatformError);
   if (isAuthors && isOriginal && prototypes.size < PROTOTYPES_MAX) {
     prototypes.set(classes.join(), Reflect.getPrototypeOf(error));

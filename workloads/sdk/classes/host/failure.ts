@@ -11,7 +11,7 @@ import { messageOf } from "./error-codec.ts";
 const FRAME = /^ +at (?=.{1,1024}$)(?:.*? \(|async )?(.+):(\d+):\d+\)?$/gm;
 const LIBRARY = /^node:|node_modules[/\\]/;
 
-/** The failure of what was thrown. `site` gives the source line if the error names none. */
+/** Describes a thrown value. `site` gives the source line if the error names none. */
 export function failureOf(thrown: unknown, site?: Error): Failure {
   const chain = causeChainOf(thrown);
   const [message = "", ...causes] = chain.map((one) =>
@@ -21,7 +21,7 @@ export function failureOf(thrown: unknown, site?: Error): Failure {
   return { name, message, causes, source: sourceOf([...chain, site]) };
 }
 
-/** What was thrown, followed by its causes. */
+/** Lists a thrown value and then its causes. */
 export function causeChainOf(thrown: unknown): readonly unknown[] {
   const chain = [thrown];
   while (chain.length <= CAUSES_MAX) {
@@ -38,7 +38,7 @@ export function isGivenUp(thrown: unknown): boolean {
 }
 
 function sourceOf(errors: readonly unknown[]): string | undefined {
-  // The platform is either a tree of sources or a folder of bundles.
+  // Frames of the platform are skipped. Its folder is either a tree of sources or holds bundles.
   const own = framesOf(new Error("own frame"))[0]?.file ?? "";
   const platform = own.replace(/(?:sdk.classes.host.)?[^/\\]+$/, "");
   const frame = errors

@@ -1,4 +1,4 @@
-// The URLs of files in the cluster, which the data service of the own class signs.
+// Requests signed URLs of files from the data service of the running class.
 import { create } from "@bufbuild/protobuf";
 
 import {
@@ -14,7 +14,7 @@ import { OaaSError } from "../errors.ts";
 import type { ObjectRef } from "../api/object-ref.ts";
 import type { Upload, UploadWish } from "../api/upload.ts";
 
-/** One attempt of each call; see `World` for their meaning. Other failures are ObjectError. */
+/** Makes each request once; `World` describes the methods. Other failures throw ObjectError. */
 export class GridFiles {
   readonly #client: GrpcClient<typeof Files>;
 

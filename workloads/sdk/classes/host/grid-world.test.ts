@@ -1,4 +1,4 @@
-// The objects of a class while its data pods are replaced.
+// Tests GridWorld against data pods and gateways that fail or are being replaced.
 import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
@@ -107,7 +107,7 @@ it.each([
 it.each([
   ["add", "sealed"],
   ["seal of add", "unsupported"],
-])("a seal at a member without the function %j is %s", async (name, want) => {
+])("a seal that is refused for the missing function %j is %s", async (name, want) => {
   const seal = (world: GridWorld) =>
     world.seal(BILL, "add", 1, "k", { reason: "NO_FUNCTION", message: "no" });
   expect((await against(["NO_FUNCTION"], seal, `no function "${name}"`)).outcome).toBe(want);
@@ -118,7 +118,7 @@ it.each([
   { reason: "ACCESS_DENIED", code: status.PERMISSION_DENIED, probes: 2, want: "refused" },
   { reason: "INVALID_OBJECT_ID", code: status.INVALID_ARGUMENT, probes: 1, want: undefined },
   { reason: "NO_ROUTES", code: status.UNAVAILABLE, probes: 1, want: undefined },
-] as const)("the target of two sends, whose probe gets $reason: $want", async (row) => {
+] as const)("two sends whose probe gets $reason make $probes probes, with the result $want", async (row) => {
   let probes = 0;
   const invokeObj = () => {
     probes += 1;
@@ -137,7 +137,7 @@ it.each([
   expect([refusals, probes]).toEqual([[row.want, row.want], row.probes]);
 });
 
-it("refuses, so that it is tried again, a range that an older data pod has ignored", async () => {
+it("fails retryably if an older data pod has ignored the range of a listing", async () => {
   async function* listValues() {
     yield await Promise.resolve(create(ValueEnvelopeSchema, { key: "rows/a" }));
   }
@@ -181,7 +181,7 @@ it("a proxy asks for no Strong read, which Mst shards refuse", async () => {
   expect(demands).toEqual([undefined, undefined]);
 });
 
-it("a nested call says what retries the method that makes it", async () => {
+it("a nested call forwards the header that says how its caller is retried", async () => {
   const invokeObj = (_request: unknown, call: { header(name: string): unknown }) => {
     const payload = Buffer.from(JSON.stringify(call.header(RETRIED_BY_HEADER) ?? null));
     return Promise.resolve(create(InvocationResponseSchema, { payload }));
@@ -201,7 +201,7 @@ it("a nested call says what retries the method that makes it", async () => {
   expect(said).toBe("durable");
 });
 
-it("a result that is not JSON reaches no catch, because its call has committed", async () => {
+it("a method cannot catch a result that is not JSON, because the call has committed", async () => {
   const invokeObj = () =>
     Promise.resolve(create(InvocationResponseSchema, { payload: Buffer.from("credited") }));
   const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>

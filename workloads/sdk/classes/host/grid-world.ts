@@ -1,5 +1,6 @@
-// The objects of the cluster: those of the own class at its data service, all others through the
-// gateway. A call of another method carries an idempotency key, so that it can be sent again.
+// Access to the objects of the cluster. Objects of the running class are reached at its data
+// service, and all others through the gateway. A call of another method carries an idempotency key,
+// so that it can be sent again.
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 
@@ -54,9 +55,12 @@ import type { HostWorld, LogLevel, ReadOptions, Sealed } from "../api/world.ts";
 const CALL_MS = 30_000;
 const PAUSE_MS = 50;
 const PAUSE_MS_MAX = 500;
-/** For what went wrong to reach the caller before its deadline. */
+/**
+ * Requests time out this long before the call's deadline, so that their error still reaches the
+ * caller.
+ */
 const ANSWER_MS = 100;
-/** Read to find out whether a class accepts an id; it need not exist. */
+/** The entry that is read to find out whether a class accepts an id; it need not exist. */
 const PROBED_ENTRY = "$probe";
 const NO_SUCH_VERSION = BigInt(Number.MAX_SAFE_INTEGER);
 const NEWEST = { [CONSISTENCY_HEADER]: "Strong" };
@@ -68,19 +72,22 @@ interface Sending {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** Where the objects are. */
+/** The addresses of the data service and the gateway, and the identity of the running class. */
 export interface GridWorldOptions {
-  /** host:port of the data service of the own class. */
+  /** host:port of the data service of the running class. */
   readonly dataService: string;
-  /** Wire id of the own class. */
+  /** Wire id of the running class. */
   readonly class: string;
-  /** Namespace of the own class, which is part of the keys of steps. Default "default". */
+  /** Namespace of the running class, which is part of the keys of steps. Default "default". */
   readonly namespace?: string;
   /** host:port of the gateway, for other classes. */
   readonly gateway: string;
   /** Headers of calls through the gateway. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** How long a call is tried; by default 30,000, or as long as the calling method has time. */
+  /**
+   * Milliseconds for which a nested call is retried. Default: the time that the calling method has
+   * left, but at least 30,000.
+   */
   readonly callMs?: number;
   readonly log: Logger;
 }
@@ -292,7 +299,8 @@ export class GridWorld implements HostWorld {
         if (!(cause instanceof GrpcFailure) || headers === plain) throw cause;
         if (cause.code === "UNSUPPORTED" && SEAL_HEADER in more) throw cause;
         if (cause.code === "UNSUPPORTED") {
-          // The class remembers no calls and has done nothing: without a key, and only once.
+          // The target's class accepts no idempotency keys and has run nothing. Send the call once
+          // more, without a key and without further retries.
           headers = plain;
           continue;
         }
@@ -331,7 +339,9 @@ export class GridWorld implements HostWorld {
   }
 }
 
-/** Waits, as long as the method has time, for a data pod that is being replaced. */
+/**
+ * Retries temporary failures, as of a data pod that is being replaced, while the method has time.
+ */
 async function withRetries<T>(call: () => Promise<T>): Promise<T> {
   await requestHold();
   const endMs = performance.now() + (timeLeftMs() ?? CALL_MS) - ANSWER_MS;

@@ -1,4 +1,4 @@
-// Calls that only a real caller or data pod can bring about.
+// Cases that TestWorld cannot produce, because they need a real caller or data pod.
 import { expect, it } from "@jest/globals";
 
 import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";

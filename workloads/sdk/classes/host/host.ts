@@ -35,7 +35,10 @@ import type { HostWorld } from "../api/world.ts";
 
 export type { ObjectClass } from "./method-call.ts";
 
-/** Another writer may be faster this often; calls on one object run in turn, so it is rare. */
+/**
+ * The most runs of a method after version conflicts. They are rare, because calls on one object run
+ * in turn.
+ */
 const TRIES = 5;
 /**
  * A method is given up this long before the deadline of its call, or a twentieth of the time if
@@ -140,13 +143,19 @@ async function runMethod(
   return await run.within(() => body?.call(object, parsed));
 }
 
-/** A request that has timed out may have taken effect, except in a readonly method. */
+/**
+ * Whether a failure of the data service allows a retry. A timeout does only in a readonly method,
+ * because the request may have taken effect.
+ */
 function isPassing({ options }: MethodCall, { retry, code, cause }: ObjectError): boolean {
   if (cause instanceof GrpcFailure && cause.code === "OVERLOADED") return true;
   return retry.kind !== "never" || (code === "DEADLINE_EXCEEDED" && options.readonly === true);
 }
 
-/** The data service retries a durable call, and only its next attempt loads the steps. */
+/**
+ * Whether the host may rerun the method after a version conflict. A durable call is retried by the
+ * data service instead, because only a new attempt loads the steps.
+ */
 function isRepeatable({ options }: MethodCall, run: Run): boolean {
   return !run.hasEffects && durableOf(options) === undefined;
 }
@@ -176,7 +185,8 @@ async function callOnObject(
     throw stateAway(new ObjectError("DEADLINE_EXCEEDED", "reading it took all of the time", {}));
   }
   const isCancelled = isCancelledAlarm(what, system.alarms);
-  // An alarm that has had effects finishes, unless that would bring a deleted object back.
+  // A cancelled alarm still finishes if it has had effects, unless that would recreate a deleted
+  // object.
   if (isCancelled && !(attempt.hasBegun && stored !== undefined)) return answerOf(what, null);
   assertKnownMigrations(system, migrations.length);
   const alarms = new Map(system.alarms);
@@ -195,7 +205,8 @@ async function callOnObject(
   const { changes, answer } = await attempt
     .perform(async () => {
       const result = await runMethod(what, run, object, argument);
-      // What happens while the host awaits the losers of a race is not part of the outcome.
+      // The host still awaits open steps, such as the losers of a race. Their changes must not
+      // count.
       close();
       const changes = own.later.isDestroyed ? undefined : state.changes();
       // A result that cannot be sent fails the call before anything is written.
@@ -210,7 +221,9 @@ async function callOnObject(
   return answer;
 }
 
-/** `changes` is undefined if the method has destroyed its object. */
+/**
+ * Commits the outcome of a method. `changes` is undefined if the method has destroyed its object.
+ */
 async function store(
   what: MethodCall,
   { stored, later, isWritten }: Own,
@@ -235,7 +248,9 @@ async function store(
   for (const line of largeFields(changes.fields, what.told)) world.log("warn", line, ref);
 }
 
-/** A new object that takes no further fields: a misspelt one would be lost in silence. */
+/**
+ * Creates an object that refuses new properties, because a misspelt field would be lost silently.
+ */
 function newObject({ target }: MethodCall): object {
   return Object.preventExtensions(new target());
 }

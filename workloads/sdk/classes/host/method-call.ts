@@ -17,17 +17,17 @@ export interface HostedClass {
   readonly migrations: readonly Migration[];
   readonly world: HostWorld;
   readonly commit: Commit;
-  /** Large fields of the class that were warned of. */
+  /** The large fields of the class that have already caused a warning. */
   readonly told: Set<string>;
   readonly reruns: Reruns;
 }
 
-/** One call of one of its methods. */
+/** One call of a method of a hosted class. */
 export interface MethodCall extends HostedClass {
   readonly name: string;
   readonly options: MethodOptions;
   readonly ref: ObjectRef;
   readonly call: Invocation;
-  /** When the method is given up at the latest, as of performance.now(). */
+  /** The latest time at which the method is abandoned, on the clock of performance.now(). */
   readonly endMs: number;
 }

@@ -1,5 +1,5 @@
-// The world as a running method sees it. Its requests go through its attempt, and the deletion of
-// its own object waits for its end.
+// The World that a running method sees. Its requests go through its attempt, and the deletion of
+// its own object is deferred until it returns.
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 
 import type { ObjectState } from "../../object-client.ts";
@@ -9,9 +9,12 @@ import type { ObjectRef } from "../api/object-ref.ts";
 import type { Attempt } from "./attempt.ts";
 import type { World } from "../api/world.ts";
 
-/** The object of a method. */
+/** The object on which a method runs. */
 export interface Own {
-  /** What a deletion at the end expects to find. Unset if the method has deleted it already. */
+  /**
+   * The stored state, whose version a deletion at the end expects. Unset if the method has deleted
+   * the object already.
+   */
   stored: ObjectState | undefined;
   readonly later: Later;
   /** Set when the method writes through a proxy to what may be this object. */
@@ -38,7 +41,8 @@ export function methodWorld(what: MethodCall, attempt: Attempt, own: Own | undef
     delete: (ref) => asCaller(deleteFrom(what, attempt, own, ref)),
     invoke: (ref, name, payload) => {
       const called = asCaller(attempt.invoke(ref, name, payload));
-      // Only a watch may repeat a nested call, which it does with every run anyway.
+      // The nested calls of a watch count as waits, so a stall is retried. That is safe only for a
+      // watch, which repeats them with every run anyway.
       return WATCH_OPTION in what.call.options ? run.waits.track(called) : called;
     },
     send: (ref, name, payload) => asCaller(attempt.send(ref, name, payload)),
@@ -50,7 +54,9 @@ export function methodWorld(what: MethodCall, attempt: Attempt, own: Own | undef
   };
 }
 
-/** Deletes an object; the method's own one when the method returns. */
+/**
+ * Deletes an object. The deletion of the method's own object is deferred until the method returns.
+ */
 async function deleteFrom(
   what: MethodCall,
   attempt: Attempt,
@@ -70,7 +76,10 @@ async function deleteFrom(
   own.later.destroy();
 }
 
-/** Partition 0 of a Hashed class, or another case of a Folded id, can name the same object. */
+/**
+ * Whether two addresses may name one object, as partition 0 of a Hashed class or another case of a
+ * Folded id can.
+ */
 function mayBeSame(one: ObjectRef, other: ObjectRef): boolean {
   return one.cls === other.cls && one.id.toLowerCase() === other.id.toLowerCase();
 }

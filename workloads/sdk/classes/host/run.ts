@@ -1,7 +1,7 @@
-// One run of a method: its time limit, and how the host ends it against the method's will.
+// One run of a method: its time limit, and how the host abandons it.
 //
 // JavaScript cannot stop a running function. So the requests of an abandoned run never settle: its
-// code neither goes on nor compensates for something that may have happened.
+// code neither continues nor compensates for a request that may have taken effect.
 import { setMaxListeners } from "node:events";
 
 import { FunctionError, ObjectError } from "../../errors.ts";
@@ -24,7 +24,7 @@ export interface Abandonment {
   readonly kind: "failed" | "fatal" | "step-retry";
 }
 
-/** A request as the method sees it: it never settles if it is halted. */
+/** Wraps a request for the method: the result never settles if the request is halted. */
 export function shielded<T>(request: Promise<T>): Promise<T> {
   return request.catch((cause: unknown) => {
     if (cause instanceof Halt) return new Promise<never>(() => undefined);
@@ -32,29 +32,31 @@ export function shielded<T>(request: Promise<T>): Promise<T> {
   });
 }
 
-/** One run of a method. Its parts set the public fields, and nothing resets them. */
+/** One run of a method. Other parts of the host set the public fields, which are never reset. */
 export class Run {
   /** The version of the object that the run began with; 0 until it is read. */
   version = 0n;
-  /** It has begun a step, or has changed or called another object. */
+  /** Whether the method has begun a step, or has changed or called another object. */
   hasEffects = false;
-  /** It has read its caller, or used another object with that caller's rights. */
+  /** Whether the method has read its caller, or used another object with that caller's rights. */
   dependsOnCaller = false;
   /** The method has returned or thrown. */
   hasEnded = false;
-  /** Its open reads and, in a watch, its open nested calls. */
+  /** The method's open reads and, in a watch, its open nested calls. */
   readonly waits = new Waits();
   readonly #what: MethodCall;
   #abandonment: Abandonment | undefined;
   /** Made on first use, because most methods make no request. */
   #controller: AbortController | undefined;
   #limitMs = 0;
-  /** When the method's time is over, as of performance.now(). Each pause moves it. */
+  /**
+   * The end of the method's time limit, on the clock of performance.now(). Each pause postpones it.
+   */
   #dueMs = 0;
-  /** The running steps, and since when there has been one. */
+  /** The number of running steps, which pause the timer, and the time when the pause began. */
   #pauses = 0;
   #pausedAtMs = 0;
-  /** Both are set only during `#wait`. */
+  /** The timer of the time limit. It and the next field are set only during `#wait`. */
   #timer: NodeJS.Timeout | undefined;
   #waiter: { readonly isDraining: boolean; readonly reject: (error: Error) => void } | undefined;
 
@@ -62,7 +64,10 @@ export class Run {
     this.#what = what;
   }
 
-  /** Replaces the outcome of the method, even if that has caught every error. */
+  /**
+   * Why the run was abandoned. It replaces the method's outcome, even if that has caught every
+   * error.
+   */
   get abandonment(): Abandonment | undefined {
     return this.#abandonment;
   }
@@ -72,7 +77,10 @@ export class Run {
     return (this.#controller ??= newController()).signal;
   }
 
-  /** Ends the run. Its running steps are still awaited. The first reason counts, or a fatal one. */
+  /**
+   * Ends the run, but still awaits its running steps. The first reason is kept, unless a later one
+   * is fatal.
+   */
   abandon(cause: unknown, kind: Abandonment["kind"] = "failed"): Halt {
     const error = cause instanceof Error ? cause : new Error(messageOf(cause), { cause });
     const before = this.#abandonment?.kind;
@@ -150,7 +158,10 @@ export class Run {
     this.#timer = setTimeout(() => this.abort(this.#timeout()), leftMs);
   }
 
-  /** A readonly method that waits for a stalled request may be tried again. */
+  /**
+   * The error for an exceeded time limit. It is retryable if a readonly method waits for a stalled
+   * request.
+   */
   #timeout(): Error {
     const { name, options, call } = this.#what;
     const text =
@@ -163,7 +174,7 @@ export class Run {
   }
 }
 
-/** Each open request of a run listens to the signal. */
+/** Creates a controller that allows many listeners, because each open request of a run adds one. */
 function newController(): AbortController {
   const controller = new AbortController();
   setMaxListeners(0, controller.signal);

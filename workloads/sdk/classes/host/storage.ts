@@ -13,7 +13,7 @@ import type { EntrySource } from "../state/rows.ts";
 import { encodeSystemEntry, parseSystemEntry } from "../state/system-entry.ts";
 import type { HostWorld, ReadOptions, World } from "../api/world.ts";
 
-/** What a method leaves to be stored. */
+/** The change that a method leaves to be stored: a write, or the deletion of its object. */
 export type Outcome =
   | { readonly kind: "write"; readonly batch: Batch }
   /** A delete cannot queue calls, so they are in a write that comes `first`. */
@@ -25,7 +25,7 @@ export type Commit = (world: World, ref: ObjectRef, outcome: Outcome) => Promise
 /** How to load an object. */
 export interface LoadOptions extends ReadOptions {
   readonly isWriter: boolean;
-  /** What came with the call. It has no rows, and may come from a replica that lags. */
+  /** The state that came with the call. It has no rows, and may come from a replica that lags. */
   readonly carried?: Carried | undefined;
 }
 
@@ -46,7 +46,7 @@ export async function loadObject(
   return { stored: undefined, system: parseSystemEntry(undefined), version };
 }
 
-/** Where the tables of an object read their rows, which are never older than its fields. */
+/** Returns the source from which tables read their rows, which are never older than the fields. */
 export function entrySourceOf(
   world: HostWorld,
   ref: ObjectRef,

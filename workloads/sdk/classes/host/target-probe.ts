@@ -20,14 +20,19 @@ import type { ObjectRef } from "../api/object-ref.ts";
 
 const NO_ID = "\0";
 const MISSING: ReadonlySet<string> = new Set(["NO_CLASS", "NO_FUNCTION", "ACCESS_DENIED"]);
-/** A send does not depend on its target being up: without an answer it is accepted. */
+/**
+ * The timeout of a probe. A send whose probe gets no answer is accepted, so the target may be down.
+ */
 const PROBE_MS = 5_000;
-/** After a probe without a verdict, sends to that target are not delayed again for so long. */
+/** After a probe without a verdict, the target is not probed again for this long. */
 const UNKNOWN_MS = 10_000;
 
 type Read = (ref: ObjectRef, options: CallOptions) => Promise<unknown>;
 
-/** The headers of a probe. It always fails, which a trace must not show as an error. */
+/**
+ * The headers of a probe, with tracing turned off. A probe always fails, which a trace must not
+ * show as an error.
+ */
 function unsampled(): Readonly<Record<string, string>> {
   const headers = handedOn();
   const span = parseTraceParent(headers["traceparent"]);
@@ -39,7 +44,7 @@ function unsampled(): Readonly<Record<string, string>> {
 export class TargetProbe {
   readonly #functions: GrpcClient<typeof OprcFunction>;
   readonly #read: Read;
-  /** Until when a question counts as answered. */
+  /** For each method or id, the time until which it is accepted without another probe. */
   readonly #acceptedUntilMs = new Map<string, number>();
 
   constructor(functions: GrpcClient<typeof OprcFunction>, read: Read) {
@@ -68,7 +73,7 @@ export class TargetProbe {
     return undefined;
   }
 
-  /** An id that only Exact classes accept is tried with a read. */
+  /** Checks an id. One that only Exact classes accept is tested with a read. */
   async #idRefusal(ref: ObjectRef): Promise<string | undefined> {
     const question = `ids ${ref.cls}`;
     if (parseId("Folded", ref.id).kind === "ok" || this.#isAccepted(question)) return undefined;
@@ -94,7 +99,7 @@ export class TargetProbe {
   }
 }
 
-/** Leaves most of the call's time for the write that follows. */
+/** The timeout of a probe, which leaves most of the call's time for the write that follows. */
 function probeMs(): number {
   return Math.max(1, Math.min(PROBE_MS, (timeLeftMs() ?? Number.POSITIVE_INFINITY) / 4));
 }

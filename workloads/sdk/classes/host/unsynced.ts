@@ -7,8 +7,9 @@ import { notNow } from "../../errors.ts";
 import type { MethodCall } from "./method-call.ts";
 
 /**
- * A class that is not isolated waits before its method begins. If the state may be lost, the call
- * fails without a result, even if the method has caught the error.
+ * Runs a call on unsynced state. A class that is not isolated waits for the sync before its method
+ * begins. If the state may be lost, the call fails without a result, even if the method has caught
+ * the error.
  */
 export async function runUnsynced<T>(
   { world, ref, call }: MethodCall,

@@ -1,4 +1,4 @@
-// Whose fault it is when a method reaches its time limit.
+// Tests whether a method that reaches its time limit fails for good or can be retried.
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
@@ -69,7 +69,7 @@ it.each<[string, Body]>([
   expect(await failureOf(given, never)).toBe("FUNCTION_UNAVAILABLE");
 });
 
-it("so can a readonly method whose read times out first", async () => {
+it("a readonly method whose read times out first can be tried again", async () => {
   const late = () => Promise.reject(new ObjectError("DEADLINE_EXCEEDED", "no answer", {}));
   expect(await failureOf(row, late)).toBe("FUNCTION_UNAVAILABLE");
 });
@@ -84,7 +84,7 @@ it("a method that hangs by itself, or makes too many reads, has failed", async (
   expect(await failureOf(looping, soon)).toBe("SYSTEM_ERROR");
 });
 
-it("so has a method that may have had effects", async () => {
+it("a stalled method that may have had effects fails for good", async () => {
   expect(await failureOf(row, never, { name: "write", isWatch: false })).toBe("SYSTEM_ERROR");
   expect(await failureOf(nested, never, { isWatch: false })).toBe("SYSTEM_ERROR");
 });

@@ -1,10 +1,13 @@
-// Warnings for authors: what can be told from a class alone, and a filter against repetition.
+// Warnings for authors: checks that need only the class, and a filter against repeated messages.
 import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/code.ts";
 
 import { callableMethods, timeoutOf } from "../api/decorators.ts";
 import { readsOwnMigrations } from "../state/own-migrations.ts";
 
-/** Paths contain keys of data, so there is no end to distinct messages. */
+/**
+ * The most messages that are remembered. Their paths contain keys of data, so their number is
+ * unbounded.
+ */
 const REMEMBERED_MAX = 1_000;
 
 /** A use of a private field as it is written, and as esbuild compiles it beside decorators. */
@@ -15,7 +18,7 @@ const PRIVATE_FIELD =
 export class Warnings {
   readonly #logged = new Set<string>();
 
-  /** True the first time for a class and message. */
+  /** Returns true the first time that it sees this class and message. */
   isNew(cls: string, message: string): boolean {
     const key = `${cls} ${message}`;
     if (this.#logged.has(key)) return false;
@@ -25,7 +28,7 @@ export class Warnings {
   }
 }
 
-/** What is wrong with a class although it runs. */
+/** Warnings about mistakes in a class that do not prevent it from running. */
 export function classWarnings(target: abstract new () => object): readonly string[] {
   const timeouts = [...callableMethods(target)].flatMap(([name, options]) => {
     const { timeout } = options;

@@ -12,8 +12,8 @@ export { ALARM_OPTION };
 export type Alarms = ReadonlyMap<string, unknown>;
 
 /**
- * The handlers of a protected class. Any caller can set options, so a call counts as an alarm only
- * if it runs as the class itself.
+ * Wraps the handlers of a class with rules. Any caller can set options, so a call counts as an
+ * alarm only if it runs as the class itself.
  */
 export function withOwnAlarmsOnly(
   handlers: FunctionHandlers,

@@ -17,13 +17,13 @@ type BacklogRow = readonly [key: string, value: Encoded];
 
 /** The part of a backlog that one call stores. */
 export interface Move {
-  /** By the keys of the rows. */
+  /** The rows to store, by key. */
   readonly rows: Entries;
-  /** Undefined if no row is left. */
+  /** The progress after this move; undefined if no row is left. */
   readonly record: BacklogRecord | undefined;
 }
 
-/** The value of a field as rows, and which of them are stored. */
+/** The value of a field as rows, with the record of which rows are already stored. */
 export class Backlog {
   readonly #table: string;
   readonly #rows: readonly BacklogRow[];
@@ -60,7 +60,7 @@ export class Backlog {
     const done = new Set([...this.#record.skipped, ...sets.keys(), ...deletes]);
     const rest = this.#rows.slice(this.#record.moved);
     const rows = new Map<string, Encoded>();
-    // The list of skipped keys is written too.
+    // The list of skipped keys is written too, so it counts toward the size.
     let bytes = Buffer.byteLength(JSON.stringify([...done]));
     for (const [at, [key, value]] of rest.entries()) {
       if (done.has(key)) continue;

@@ -5,7 +5,10 @@ const HAS_BUFFER = typeof Buffer === "function";
 const BY_TAG: ReadonlyMap<string, string> = new Map(
   ["Date", "Map", "Set", "Uint8Array", "ArrayBuffer"].map((name) => [`[object ${name}]`, name]),
 );
-/** Holders of bytes that JSON.stringify writes as {}, with the expression that gets their bytes. */
+/**
+ * Classes with bytes that JSON.stringify writes as {}, each with the expression that gets its
+ * bytes.
+ */
 const HIDDEN_BYTES: ReadonlyMap<string, string> = new Map([
   ["[object Blob]", "await blob.arrayBuffer()"],
   ["[object File]", "await file.arrayBuffer()"],
@@ -16,8 +19,8 @@ const HIDDEN_BYTES: ReadonlyMap<string, string> = new Map([
 const CHUNK_BYTES = 8192;
 
 /**
- * The built-in class as which an object returns; undefined if it returns as plain JSON. Tags are
- * compared, because `instanceof` fails for values of another realm.
+ * The built-in class that an object has after decoding; undefined if it becomes plain JSON. Tags
+ * are compared, because `instanceof` fails for values of another realm.
  */
 export function builtInOf(value: object): string | undefined {
   if (Array.isArray(value)) return "Array";

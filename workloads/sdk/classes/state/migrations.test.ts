@@ -96,7 +96,7 @@ it.each<[Migration, string]>([
   expect(await item.getAll()).toEqual({ price: 5 });
 });
 
-it("leaves a class its own list named migrations, and refuses a list with a gap", async () => {
+it("ignores a static `migrations` that the class uses itself, and refuses a list with a gap", async () => {
   const { item } = open(["CREATE TABLE items"]);
   await item.invoke("touch");
   expect(await item.getRaw("$oaas")).toBeUndefined();

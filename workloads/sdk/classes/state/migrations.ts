@@ -32,7 +32,7 @@ import { encodeValue, isPlainObject } from "./values.ts";
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- the old class's types are gone
 export type Migration = (old: Record<string, any>) => object;
 
-/** An object as the class expects it, and how that differs from what is stored. */
+/** An object after its migrations, and the entries that differ from the stored ones. */
 export interface Migrated {
   readonly state: ObjectState | undefined;
   /** At least one migration was applied. */
@@ -42,8 +42,8 @@ export interface Migrated {
 }
 
 /**
- * The migrations of a class. A static member of this name is the class's own if it is no list of
- * functions, or if the class reads it. Throws if only some of its items are functions.
+ * The migrations of a class. A static member of this name is ignored if it is not a list of
+ * functions, or if the class reads it itself. Throws if only some of its items are functions.
  */
 export function migrationsOf(target: abstract new () => object): readonly Migration[] {
   const { migrations } = target as { readonly migrations?: unknown };
@@ -55,7 +55,10 @@ export function migrationsOf(target: abstract new () => object): readonly Migrat
   throw new Error(`migrations[${at}] is not a function; to retire a migration, use (old) => old`);
 }
 
-/** Refuses, so that it can be tried on another pod, an object that newer code has migrated. */
+/**
+ * Throws a retryable error for an object that newer code has migrated, so that another pod can run
+ * the call.
+ */
 export function assertKnownMigrations(system: SystemEntry, known: number): void {
   if (system.migrations <= known) return;
   const counts = `${system.migrations} migrations, and this version of the class has ${known}`;
@@ -79,7 +82,8 @@ export function migrate(
   for (const [at, migration] of migrations.entries()) {
     if (at >= system.migrations) fields = applied(migration, at, fields);
   }
-  // `{ name: old.title }` on an object without a title leaves the field its initial value.
+  // An undefined field is dropped, so `{ name: old.title }` without a title gives the initial
+  // value.
   const kept = Object.entries(fields).filter(([key, value]) => value !== undefined || old.has(key));
   const sets = new Map<string, Encoded>();
   for (const [key, value] of kept) {

@@ -3,9 +3,9 @@
 // tell the two kinds of list apart, so the class's text is searched for a read of the list.
 
 const COMMENT = /(?<!\S)\/\/.*|(?<!\S)\/\*[^]*?\*\//;
-/** A list that continues that of a base class, as it is written and as it is compiled. */
+/** Matches a list that extends that of a base class, in source and in compiled form. */
 const CONTINUED = /(?:static\s+migrations\s*=|"migrations",)\s*(?:\[\s*\.\.\.)?[\w$]+\.migrations/;
-/** Counting the list does not run it. */
+/** Matches a read of the list's length, which does not count as running it. */
 const COUNTED = /\.migrations\??\.length\b/;
 const NO_READ = new RegExp(`${COMMENT.source}|${CONTINUED.source}|${COUNTED.source}`, "g");
 const MEMBER = String.raw`(?:\.migrations\b|\[["']migrations["']\])(?!\s*=[^=])`;
@@ -14,7 +14,10 @@ const READ_IN_CLASS = new RegExp(
 );
 /** The CLI begins every bundle with an import of this name. */
 const BUNDLE_MARK = "__oaasCreateRequire";
-/** A bundle may hold packages, so only a read from a class counts. The group is its name. */
+/**
+ * Matches a read of the list from a class, and captures the class's name. Other reads in a bundle
+ * may belong to its packages.
+ */
 const READ_IN_BUNDLE = new RegExp(String.raw`(?<![\w$])([\w$]+)${MEMBER}`, "g");
 
 const readInModule = new WeakSet<object>();
@@ -27,7 +30,7 @@ export function readsOwnMigrations(target: unknown): boolean {
   return readsOwnMigrations(Object.getPrototypeOf(target));
 }
 
-/** Searches the text of the class's module too, for a function outside of the class. */
+/** Registers the text of the class's module, so that reads outside of the class are found too. */
 export function noteModule(target: abstract new () => object, text: string): void {
   const code = text.replaceAll(NO_READ, "");
   const names = ["constructor", target.name, `_${target.name}`];

@@ -9,7 +9,7 @@ import { encodeValue } from "./values.ts";
 
 type Strings = Readonly<Record<string, string>>;
 
-/** Payload and options of a call of `method`. An undefined argument is an empty payload. */
+/** Encodes the argument of `method` as payload and options. Undefined becomes an empty payload. */
 export function encodeArgument(
   argument: unknown,
   method: string,
@@ -20,7 +20,7 @@ export function encodeArgument(
   return { payload: Buffer.from(json), options: withNote(note) };
 }
 
-/** The answer of `method`. A method that returns nothing answers null. */
+/** Encodes the result of `method` as its answer. A method that returns nothing answers null. */
 export function encodeResult(
   result: unknown,
   method: string,
@@ -30,7 +30,7 @@ export function encodeResult(
   return { payload: json, headers: { "content-type": "application/json", ...withNote(note) } };
 }
 
-/** The value of a payload that came with these options or headers. */
+/** Decodes a payload with the type note in these options or headers. */
 export function decodePayload(text: string, beside: Strings | undefined): unknown {
   return text === "" ? undefined : decodeValue(text, beside?.[TYPE_NOTE] ?? "");
 }
@@ -39,7 +39,8 @@ export function decodePayload(text: string, beside: Strings | undefined): unknow
 export function decodeArgument({ payload, options }: Invocation): unknown {
   try {
     const argument = decodePayload(Buffer.from(payload).toString("utf8"), options);
-    // Any caller can send a note, and a NaN would pass checks such as `amount > balance`.
+    // Encoding again refuses NaN. Any caller can send a note, and NaN would pass checks such as
+    // `amount > balance`.
     if (TYPE_NOTE in options) encodeValue(argument, "argument");
     return argument;
   } catch (cause: unknown) {

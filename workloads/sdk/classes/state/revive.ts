@@ -1,5 +1,6 @@
-// The inverse of values.ts: gives parsed JSON its types, by the note or by a field's initial value.
-// A part that does not have the expected JSON form stays as it is: another client has written it.
+// The inverse of values.ts: restores the types of parsed JSON, from the note or from a field's
+// initial value. A part without the expected JSON form was written by another client, and stays
+// unchanged.
 import { bufferOf, builtInOf, decodeBase64 } from "./built-ins.ts";
 import { isPlainObject } from "./values.ts";
 
@@ -30,7 +31,7 @@ export function decodeValue(json: string, note: string): unknown {
   return note === "" ? value : withNote(value, JSON.parse(note));
 }
 
-/** For JSON without a note: the types that the initial value has, itself or in its properties. */
+/** Gives JSON without a note the types of the initial value and of its properties. */
 export function withTypesOf(initial: unknown, json: unknown): unknown {
   if (!isPlainObject(initial)) {
     const revive = REVIVERS.get(typeNameOf(initial));
@@ -89,13 +90,15 @@ function asMap(json: unknown): unknown {
   return Array.isArray(json) && json.every(isPair) ? new Map(json) : json;
 }
 
-/** JSON.stringify writes every Set as {}. */
+/** Restores a Set. Also accepts {}, which JSON.stringify writes for every Set. */
 function asSet(json: unknown): unknown {
   if (isPlainObject(json) && Object.keys(json).length === 0) return new Set();
   return Array.isArray(json) ? new Set(json) : json;
 }
 
-/** JSON.stringify writes a Uint8Array as an object with the indexes as keys. */
+/**
+ * Restores a Uint8Array. Also accepts the object with indexes as keys that JSON.stringify writes.
+ */
 function asBytes(json: unknown): unknown {
   if (typeof json === "string") return BASE64.test(json) ? decodeBase64(json) : json;
   const bytes = isPlainObject(json) ? Object.values(json) : json;

@@ -33,7 +33,7 @@ export function pushKeyOf(number: number): string {
   return String(number).padStart(PUSH_KEY_DIGITS, "0");
 }
 
-/** The number from which `push` must go on so that it never overwrites the row with this key. */
+/** The lowest next number of `push` with which it never overwrites the row with this key. */
 export function nextPushAfter(key: string): number {
   return isPushKey(key) ? Number(key) + 1 : 0;
 }
@@ -43,7 +43,7 @@ export function isPushKey(key: string): boolean {
   return PUSH_KEY.test(key);
 }
 
-/** Throws {@link OaaSError}, because keys often come from a method's caller. */
+/** Throws {@link OaaSError} for an invalid key, because keys often come from a method's caller. */
 export function assertRowKey(table: string, key: unknown): void {
   assertKeyText(table, "a key", key);
   if (key === "") throw new OaaSError(`table ${table}: a key must not be empty`);
@@ -55,7 +55,7 @@ export function assertKeyText(table: string, what: string, text: unknown): void 
   if (typeof text !== "string") {
     throw new OaaSError(`${subject} must be a string, not ${text === null ? "null" : typeof text}`);
   }
-  // Encoding would replace half a character, and two keys would name one row.
+  // UTF-8 encoding replaces a lone surrogate, so two different keys would name one row.
   if (!text.isWellFormed()) throw new OaaSError(`${subject} must be valid Unicode text`);
   const bytesMax = ENTRY_KEY_BYTES_MAX - Buffer.byteLength(entryKeyOf(table, ""));
   const bytes = Buffer.byteLength(text);

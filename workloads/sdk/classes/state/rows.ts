@@ -1,6 +1,7 @@
-// The rows of one table during one call: what was read, overlaid with what the method has written.
-// A row is decoded once, so the method always gets the same object for it. As with fields, changes
-// are found at the end by comparing texts, so a row that was changed in place is written too.
+// The rows of one table during one call: the rows that were read, overlaid with the method's
+// writes. A row is decoded once, so the method always gets the same object for it. As with fields,
+// changes are found at the end by comparing texts, so a row that was changed in place is written
+// too.
 import { errorMessage } from "#api/base/index.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";
 
@@ -22,7 +23,7 @@ import { encodeValue } from "./values.ts";
 
 /** The most entries that the data service lists at once. */
 const PAGE = 1_024;
-/** Reads that run at once to find out which of the written rows are new. */
+/** The most concurrent reads that check which of the written rows are new. */
 const PARALLEL_READS = 32;
 
 /** One row that `list` of a {@link Table} returns. */
@@ -53,16 +54,16 @@ export interface EntrySource {
   list(range: EntryRange): Promise<EntryPage>;
 }
 
-/** What a table has when a call begins. */
+/** The state of a table when a call begins. */
 export interface RowsStart {
   readonly record: TableRecord;
-  /** Undefined if the object does not exist. */
+  /** Reads the stored rows; undefined if the object does not exist. */
   readonly source: EntrySource | undefined;
   /** Rows that are not stored as entries yet, by key. */
   readonly waiting: Entries;
 }
 
-/** What a method has done to a table, by the keys of the rows. */
+/** The rows that a method has written and deleted, by key. */
 export interface RowChanges {
   readonly sets: Entries;
   readonly deletes: readonly string[];
@@ -72,7 +73,9 @@ export interface RowChanges {
 export class Rows {
   readonly #name: string;
   readonly #start: RowsStart;
-  /** What is known of the rows that the call began with; undefined: there was no such row. */
+  /**
+   * The known rows at the start of the call, by key. Undefined means that the row did not exist.
+   */
   readonly #before: Map<string, Encoded | undefined>;
   /** The values that the method has read or written, and not deleted since. */
   readonly #values = new Map<string, unknown>();
@@ -140,7 +143,9 @@ export class Rows {
       .map((key) => ({ key, value: this.#valueOf(key) }));
   }
 
-  /** Also works after `close`. It reads the rows that were set or deleted without a read. */
+  /**
+   * Counts the rows, also after `close`. Rows that were set or deleted unread are read for that.
+   */
   async size(): Promise<number> {
     const { rows } = this.#start.record;
     const isUnknown = (key: string): boolean => !this.#before.has(key);
@@ -152,16 +157,17 @@ export class Rows {
     for (const key of this.#written) {
       size += Number(this.#values.has(key)) - Number(this.#before.get(key) !== undefined);
     }
-    // A row that was written over REST is not counted, but a method can delete it.
+    // The count can fall below 0: a row written over REST is not counted, but a method can delete
+    // it.
     return Math.max(0, size);
   }
 
-  /** The method has returned: a further write would be lost, so it throws. */
+  /** Called when the method has returned. Later writes throw, because they would be lost. */
   close(): void {
     this.#isClosed = true;
   }
 
-  /** Throws for a value that cannot be stored. */
+  /** Computes the rows to write and delete. Throws for a value that cannot be stored. */
   changes(warn: (message: string) => void): RowChanges {
     const sets = new Map<string, Encoded>();
     // One warning for a table, not one for each of its rows.
@@ -186,7 +192,9 @@ export class Rows {
     return !this.#written.has(key) && isSame(encodeValue(this.#decode(key, before), "row"), now);
   }
 
-  /** The stored keys in the range, at least up to the `limit`th that the method has not deleted. */
+  /**
+   * Lists the stored keys in the range, until it has `limit` keys that the method has not deleted.
+   */
   async #listStored(options: ListOptions, limit: number): Promise<readonly string[]> {
     const { source } = this.#start;
     if (source === undefined) return [];
@@ -219,7 +227,7 @@ export class Rows {
     this.#learn(key, found?.value, found?.note);
   }
 
-  /** The first read of a row counts, so that the method sees one value of it. */
+  /** Remembers a stored row. Only its first read is kept, so that the method sees one value. */
   #learn(key: string, value: Uint8Array | undefined, note = ""): void {
     if (this.#before.has(key)) return;
     this.#before.set(key, value && { json: Buffer.from(value).toString(), note });

@@ -1,4 +1,4 @@
-// Values that JSON would change or lose, and renamed fields, as the author of a class meets them.
+// Tests fields with values that JSON would change or lose, and renamed fields.
 import { expect, it } from "@jest/globals";
 
 import { OaaSObject, Table, TestWorld } from "../index.ts";
@@ -29,7 +29,7 @@ it.each([
   ["URL", "string", () => ({}), () => new URL("http://localhost/")],
   ["Object", "array", () => ({}), () => ({ toJSON: () => [] })],
   ["Number", "number", () => Object(1), undefined],
-])("stores no %s that would return as %s", async (cls, type, initial, change) => {
+])("refuses to store a %s that would be loaded as %s", async (cls, type, initial, change) => {
   const { world, holder } = open(initial, change);
   await expect(holder.invoke("change")).rejects.toThrow(
     `field value is an instance of ${cls}, which would return as ${type}: declare the field as`,
@@ -73,7 +73,7 @@ it("warns that a Response loses its content", async () => {
   expect(warnings()[0]).toMatch(/Response and returns as \{\}, without its content/);
 });
 
-it("warns of an entry without a field only beside a field without an entry", async () => {
+it("warns of a rename only if both an entry lacks its field and a field lacks its entry", async () => {
   const { world, holder, warnings } = open(() => 0);
   await holder.setMany({ value: 1, label: "written over REST" });
   await holder.invoke("change");

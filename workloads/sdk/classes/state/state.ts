@@ -13,7 +13,7 @@ import { builtInOf, classNameOf, encodeValue, isPlainObject, PLAIN_NOTE } from "
 
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
-/** Length of a field's text from which on its author is warned. */
+/** A field whose JSON has at least this length causes a warning. */
 const LARGE_FIELD = 262_144;
 
 /** Encoded values by entry. */
@@ -54,7 +54,7 @@ export class Fields {
   readonly #tables: ReadonlyMap<string, object>;
   readonly #before = new Map<string, Encoded>();
 
-  /** Fills a new object with what is stored; entries without a field are left alone. */
+  /** Fills a new object with the stored values; entries without a field are ignored. */
   constructor(
     object: object,
     stored: ObjectState | undefined,
@@ -102,7 +102,7 @@ export class Fields {
       if (isChanged) changed.push(name);
       else if (this.#stored?.entries.has(name) === true) continue;
       assertLoadable(name, initial, value, { json, note });
-      // With a space, readers do not take this value for a table.
+      // The added space keeps readers from taking this value for the marker of a table.
       const text = json === TABLE_MARKER ? `${json} ` : json;
       entries.set(name, {
         json: text,
@@ -135,7 +135,7 @@ export class Fields {
   }
 }
 
-/** Warnings for the large ones among these entries, each once for `told`. */
+/** Returns warnings for the large entries. `told` has the fields that were already warned of. */
 export function largeFields(entries: Entries, told: Set<string>): readonly string[] {
   const large = [...entries].filter(
     ([name, { json }]) => json.length >= LARGE_FIELD && !told.has(name),

@@ -14,17 +14,17 @@ import { pushKeyOf } from "./row-keys.ts";
 import { parseEntry } from "./state.ts";
 import { isPlainObject } from "./values.ts";
 
-/** How far the rows of a field that has become a table are stored as rows; see backlog.ts. */
+/** The progress of storing a field that has become a table as rows; see backlog.ts. */
 export interface BacklogRecord {
-  /** The rows before this index are done. */
+  /** The rows before this index are stored. */
   readonly moved: number;
-  /** Keys of later rows that are done too, because a method has written or deleted them. */
+  /** Keys of later rows that need no move, because a method has written or deleted them. */
   readonly skipped: readonly string[];
 }
 
-/** What is recorded about a table. */
+/** The counters of a table. */
 export interface TableRecord {
-  /** Its size, including the rows in its backlog. */
+  /** The number of rows, including those in the backlog. */
   readonly rows: number;
   /** The number of the next key of `push`. */
   readonly next: number;

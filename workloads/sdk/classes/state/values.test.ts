@@ -1,4 +1,4 @@
-// Values on their way through JSON and back.
+// Tests that values survive encoding and decoding.
 import { describe, expect, it } from "@jest/globals";
 
 import { decodeValue, withTypesOf } from "./revive.ts";
@@ -26,7 +26,7 @@ const CONTAINERS: readonly ((value: unknown) => unknown)[] = [
 ];
 
 describe("a value", () => {
-  it("returns equal, in any container at any depth", () => {
+  it("is decoded as an equal value, in any container at any depth", () => {
     const leaves = [
       ...LEAVES,
       Uint8Array.of(1, 2, 3).subarray(1),
@@ -76,7 +76,7 @@ describe("a value", () => {
 });
 
 describe("a note", () => {
-  it("leaves alone what does not fit it, and reaches no prototype", () => {
+  it("is ignored where it does not match the JSON, and cannot reach a prototype", () => {
     const note = '{"a":"Date","b":{"length":"bigint"},"__proto__":{"toString":"Date"}}';
     expect(decodeValue('{"a":true,"b":[]}', note)).toEqual({ a: true, b: [] });
   });

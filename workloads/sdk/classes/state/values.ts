@@ -22,9 +22,9 @@ export interface Encoded {
 
 /** How to encode. */
 export interface EncodeOptions {
-  /** Hears of the first part that will not return equal. */
+  /** Called for the first part that will not be decoded as an equal value. */
   readonly warn?: (message: string) => void;
-  /** Asked when a NaN is found; by default it is refused. */
+  /** Called when a NaN is found, to decide whether it is allowed. By default it is refused. */
   readonly allowsNaN?: () => boolean;
 }
 
@@ -80,7 +80,9 @@ class Encoder {
     this.#options = options;
   }
 
-  /** Undefined for plain JSON, so that it is not copied. */
+  /**
+   * Returns the JSON form of a value with its note; undefined for plain JSON, which is not copied.
+   */
   replace(value: unknown): Replaced | undefined {
     switch (typeof value) {
       case "string":
@@ -140,7 +142,10 @@ class Encoder {
     return Array.isArray(value) ? this.#items(value) : this.#properties(value);
   }
 
-  /** Other empty instances are only warned of: steps often return a Response that is never read. */
+  /**
+   * Refuses instances whose bytes would be lost. Other empty instances cause only a warning,
+   * because steps often return a Response that is never read.
+   */
   #checkInstance(value: object, builtIn: string | undefined): void {
     const subject = `is an instance of ${classNameOf(value)}`;
     const bytes = bytesExpressionOf(value);

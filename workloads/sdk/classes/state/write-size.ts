@@ -1,11 +1,13 @@
 // Estimates the bytes that odgm counts toward the limit of one call's write.
 import type { Batch } from "../../object-client.ts";
 
-/** What odgm adds for an entry, and the framing of its value and note. */
+/** The bytes that odgm adds for each entry, including the framing of its value and note. */
 const ENTRY_OVERHEAD = 12;
 const NOTE_OVERHEAD = 5;
 const DELETE_OVERHEAD = 4;
-/** The name, address and key of a queued call, for ids and names of ordinary length. */
+/**
+ * The bytes of the name, address and key of a queued call, for ids and names of ordinary length.
+ */
 const CALL_OVERHEAD = 200;
 
 /** Bytes for setting one entry. */

@@ -113,7 +113,7 @@ describe("a durable call", () => {
     expect(await counts("a", "payer")).toEqual([0, 1]);
   });
 
-  it("is named to a caller that waits until its deadline", async () => {
+  it("is named in the error of a caller that waits for it until its deadline", async () => {
     const { world, item } = open((self) => stepOf(self)("mail", failing(1)));
     await item("a").send("durable");
     await world.pass();
@@ -176,7 +176,7 @@ describe.each(["run", "durable"])("a cycle of calls of %s", (method) => {
     expect(await counts(...RING, "fees", "refunds")).toEqual([0, 1, 1, 3, 1]);
   });
 
-  it("ends if it passes through the branches of one call", async () => {
+  it("is resolved if it passes through the branches of one call", async () => {
     const { item, counts } = open((self, to) =>
       to === "both"
         ? Promise.all([other(self, "a").invoke(method, "b"), other(self, "b").invoke(method, "a")])
@@ -186,7 +186,7 @@ describe.each(["run", "durable"])("a cycle of calls of %s", (method) => {
     expect(await counts("a", "b")).toEqual([1, 1]);
   });
 
-  it("ends if the call to release is above the refused one", async () => {
+  it("is resolved if the call that must give way is above the refused one", async () => {
     const { item, counts } = open((self, to) =>
       RING.includes(self.ref.id)
         ? other(self, `via-${to}`).invoke(method, to)

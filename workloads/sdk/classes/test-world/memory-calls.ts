@@ -36,14 +36,14 @@ export interface CallRequest {
   readonly run: () => Promise<Answer>;
 }
 
-/** The test, a method or a send, while it waits for a call. */
+/** Waits for the outcome of a call, on behalf of the test, a method or a send. */
 export interface Listener {
   readonly onEnd: (outcome: Outcome) => void;
-  /** Hears of each failed attempt of a durable call. */
+  /** Called after each failed attempt of a durable call. */
   readonly onRetry?: () => void;
 }
 
-/** A caller has waited for as long as a call may take. */
+/** The error of a caller that has waited until its deadline. */
 export class WaitTimeout extends GrpcFailure {
   constructor(message: string) {
     super(GrpcCode.unavailable, "FUNCTION_UNAVAILABLE", message);
@@ -53,13 +53,13 @@ export class WaitTimeout extends GrpcFailure {
 /** A running method. `turn` is its own, or that of the nearest method above it that has one. */
 interface Run {
   readonly turn: Parent | undefined;
-  /** Its nested calls that have no outcome yet. */
+  /** The number of its nested calls that have no outcome yet. */
   waits: number;
 }
 
 interface Caller extends Listener {
   readonly id: string;
-  /** Undefined unless a method calls. */
+  /** The calling method; undefined if the test or a send makes the call. */
   readonly from: Run | undefined;
 }
 
@@ -77,7 +77,10 @@ interface Place {
   readonly line: Line<Call>;
   readonly pending: Map<string, Call>;
   readonly results: Map<string, Outcome>;
-  /** Durable calls that keep the object. An admitted call can hold too; the last one counts. */
+  /**
+   * The durable calls that hold the object. A call that was admitted in a cycle can hold it too,
+   * and the last holder decides which call runs.
+   */
   readonly holders: Set<Call>;
   running?: { readonly call: Call; readonly turn: string } | undefined;
 }
@@ -92,7 +95,7 @@ export class MemoryCalls {
   readonly #byTurn = new Map<string, Place>();
   #names = 0;
 
-  /** Whether the code that asks runs inside a method. */
+  /** Whether the calling code runs inside a method. */
   get isInMethod(): boolean {
     return current.getStore() !== undefined;
   }
@@ -102,7 +105,7 @@ export class MemoryCalls {
     return this.#placeOf(object).pending.get(id)?.durable?.steps;
   }
 
-  /** Makes a call for the running method, or for the test, which lets time pass while it waits. */
+  /** Makes a call for the running method or for the test. While the test waits, time advances. */
   async call(request: CallRequest): Promise<Outcome> {
     const from = current.getStore();
     let isOver = false;
@@ -141,7 +144,10 @@ export class MemoryCalls {
     return "sealed";
   }
 
-  /** Returns undefined if the key has a result, which the caller gets at once. */
+  /**
+   * Adds a caller to the call with this key, and starts that call if it is new. Returns undefined
+   * if the key has a result, which the caller gets at once.
+   */
   #join(request: CallRequest, caller: Caller): Call | undefined {
     const at = this.#placeOf(request.object);
     const result = at.results.get(request.id);
@@ -162,7 +168,10 @@ export class MemoryCalls {
     return call;
   }
 
-  /** Only the test's wait for a durable call has no limit, as that of `oaas/client`. */
+  /**
+   * Sets the deadline of a waiting caller. The test waits for a durable call without one, as
+   * `oaas/client` does.
+   */
   #limitWait(call: Call, caller: Caller): void {
     const { at, durable, method, object } = call;
     const isWaiting = (): boolean =>
@@ -241,7 +250,10 @@ export class MemoryCalls {
     for (const { onRetry } of call.callers) onRetry?.();
   }
 
-  /** Passes the conflict on while it names a turn above this one. Otherwise restarts the call. */
+  /**
+   * Passes the conflict to the callers if it names a turn above this one. Otherwise restarts the
+   * call.
+   */
   #giveWay(call: Call, turn: string, conflict: Conflict): void {
     call.hasEffects ||= conflict.hasEffects;
     const above = conflict.releases.filter((release) => release.turn !== turn);
@@ -284,7 +296,7 @@ export class MemoryCalls {
     );
   }
 
-  /** Sends one caller away. Only a durable call that has begun goes on without it. */
+  /** Answers one caller with an error. The call ends too, unless it is durable and has begun. */
   #refuse(call: Call, caller: Caller, error: Error): void {
     if (call.durable?.hasBegun === true) this.#answer(call, caller, { error });
     else this.#end(call, { error });
@@ -318,7 +330,7 @@ export class MemoryCalls {
     return place;
   }
 
-  /** Names sort as text in the order in which they were made. */
+  /** Returns a unique name. Names sort as text in the order in which they were made. */
   #newName(): string {
     return String((this.#names += 1)).padStart(12, "0");
   }

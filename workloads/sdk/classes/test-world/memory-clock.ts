@@ -1,12 +1,14 @@
-// The time of a TestWorld. It passes only while the test waits and no method can go on without it,
-// so a test sees the same order of sends, alarms and retries in every run.
+// The virtual time of a TestWorld. It advances only while the test waits and all methods are
+// blocked, so a test sees the same order of sends, alarms and retries in every run.
 
 interface Timer {
   readonly atMs: number;
   readonly fire: () => void;
 }
 
-/** Timers that fire one at a time, each after the work of the last one has come to rest. */
+/**
+ * Timers that fire one at a time, each once the work of the previous one has ended or is blocked.
+ */
 export class MemoryClock {
   readonly #isIdle: () => boolean;
   readonly #timers = new Map<unknown, Timer>();
@@ -53,7 +55,7 @@ export class MemoryClock {
     this.#passedMs = Math.max(this.#passedMs, untilMs);
   }
 
-  /** Lets as much time pass as `isOver` needs. */
+  /** Advances the time until `isOver` returns true. */
   async until(isOver: () => boolean): Promise<void> {
     while (!isOver()) if (!this.#isIdle() || !this.#fire(Infinity)) await this.#change();
   }

@@ -23,7 +23,7 @@ export interface DurableRun {
   readonly isRehearsal: boolean;
 }
 
-/** What a durable call needs of its world. */
+/** The settings and the clock that a durable call gets from its world. */
 export interface DurableHost {
   readonly method: string;
   readonly holds: boolean;
@@ -51,7 +51,7 @@ export class MemoryDurableCall {
     this.#startMs = host.passedMs();
   }
 
-  /** A call that has begun goes on when its callers leave. */
+  /** Whether the call has begun, so that it continues when its callers stop waiting. */
   get hasBegun(): boolean {
     return this.#runs > 0;
   }

@@ -32,7 +32,7 @@ const NO_HEADERS: CallContext = { deadlineAtMs: Number.POSITIVE_INFINITY, header
 interface TestClass {
   readonly methods: ReadonlyMap<string, MethodOptions>;
   readonly handlers: FunctionHandlers;
-  /** The same handlers, which discard their writes. */
+  /** A second set of handlers, which discard their writes. */
   readonly rehearsals: FunctionHandlers;
   readonly warnings: readonly string[];
 }
@@ -43,7 +43,7 @@ export interface TestCall
   readonly ref: ObjectRef;
   readonly method: string;
   readonly id: string;
-  /** A method waits for it. */
+  /** Whether the caller is a method that waits for the result. */
   readonly isNested: boolean;
 }
 
@@ -57,7 +57,10 @@ interface MethodsHost {
 export class MemoryMethods {
   readonly #host: MethodsHost;
   readonly #classes = new Map<string, TestClass>();
-  /** Added to `Date`. Each rehearsal adds one, because a retry never sees the same time. */
+  /**
+   * Milliseconds added to `Date`. Each rehearsal adds one, because a real retry never sees the same
+   * time.
+   */
   #rehearsedMs = 0;
 
   constructor(classes: Readonly<Record<string, ObjectClass>>, host: MethodsHost) {
@@ -79,7 +82,10 @@ export class MemoryMethods {
     return method in handlers ? undefined : `${cls} has no method ${method}`;
   }
 
-  /** `object` names the call's object as it is stored. */
+  /**
+   * Builds the request for a call. `object` is the address of its object, with the id as it is
+   * stored.
+   */
   requestOf(call: TestCall, object: string): CallRequest {
     const { world, clock, durableCalls } = this.#host;
     const { ref, method, id } = call;

@@ -33,7 +33,7 @@ interface MemoryObject {
 /** Objects by the text of their reference. */
 export class MemoryObjects {
   readonly #objects = new Map<string, MemoryObject>();
-  /** Last version of deleted objects, from which their next life counts on. */
+  /** The last version of each deleted object, from which a recreated object continues. */
   readonly #tombstones = new Map<string, bigint>();
 
   read(name: string, withoutRows: boolean): ObjectState | undefined {
@@ -130,7 +130,10 @@ function countWhile(keys: readonly string[], holds: (key: string) => boolean): n
   return low;
 }
 
-/** A method's own write, which expects a version, is limited as under an idempotency key. */
+/**
+ * Throws for a write beyond the limits. A method's own write, which expects a version, has the
+ * limit of a call with an idempotency key.
+ */
 function assertWithinLimits(batch: Batch): void {
   if ((batch.later?.length ?? 0) > LATER_MAX) {
     throw new ObjectError("INVALID_ARGUMENT", `one write queues at most ${LATER_MAX} calls`, {});

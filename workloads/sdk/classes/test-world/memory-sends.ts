@@ -6,7 +6,7 @@ import { WaitTimeout } from "./memory-calls.ts";
 export class MemorySends {
   readonly #calls: MemoryCalls;
   readonly #onFailure: (error: unknown) => void;
-  /** The sends behind the one in flight. A queue without one in flight has no entry. */
+  /** The sends that wait behind the one in flight, by queue. An idle queue has no entry. */
   readonly #queues = new Map<string, (() => CallRequest)[]>();
 
   constructor(calls: MemoryCalls, onFailure: (error: unknown) => void) {
@@ -24,7 +24,10 @@ export class MemorySends {
     }
   }
 
-  /** A durable target that does not hold its object acknowledges after its first attempt. */
+  /**
+   * Delivers one send. If the target is durable and does not hold its object, the next send
+   * proceeds after the first attempt.
+   */
   #deliver(queue: string, request: CallRequest): void {
     const { clock } = this.#calls;
     let isAcknowledged = false;

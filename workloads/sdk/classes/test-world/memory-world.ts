@@ -264,7 +264,10 @@ export class TestWorld implements HostWorld {
     return this.#stored(ref).toString();
   }
 
-  /** `sender` is undefined for a send of the test or of a stateless method, which has no order. */
+  /**
+   * Schedules sends and alarms. `sender` is undefined for the sends of the test and of stateless
+   * methods, which are unordered.
+   */
   #queue(sender: ObjectRef | undefined, calls: readonly LaterCall[]): void {
     const from = sender === undefined ? crypto.randomUUID() : this.#keyOf(sender);
     for (const { name, afterMs, call } of calls) {

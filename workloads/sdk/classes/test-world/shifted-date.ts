@@ -6,7 +6,7 @@ const shift = new AsyncLocalStorage<() => number>();
 let replaced: { readonly real: DateConstructor; readonly shifted: DateConstructor } | undefined;
 let running = 0;
 
-/** Runs something for which Date.now() and new Date() are `shiftMs()` ahead. */
+/** Runs a function in which Date.now() and new Date() are `shiftMs()` ahead. */
 export async function withShiftedDate<T>(shiftMs: () => number, run: () => Promise<T>): Promise<T> {
   if (running === 0) {
     replaced = { real: Date, shifted: shiftedDate(Date) };

@@ -1,4 +1,4 @@
-// On whose behalf the calls of a TestWorld run.
+// Determines the callers of the calls in a TestWorld.
 import { AsyncLocalStorage } from "node:async_hooks";
 
 import { classPrincipal, principalOf } from "#api/workload/oaas/access/principal.ts";
@@ -10,7 +10,7 @@ import { frozenCaller } from "../../caller.ts";
 /** A caller in a test: an id such as "login:alice", alone or with a namespace and claims. */
 export type TestCaller = string | (Pick<Caller, "id"> & Partial<Caller>);
 
-/** A method of `cls`, or without it the test. */
+/** The origin of a call: a method of `cls`, or the test if `cls` is undefined. */
 interface Actor {
   readonly cls?: string;
   readonly caller: Caller | undefined;
@@ -18,7 +18,7 @@ interface Actor {
 
 const acting = new AsyncLocalStorage<Actor>();
 
-/** Runs code whose calls this actor makes. */
+/** Runs a function whose calls count as those of this actor. */
 export function actAs<T>(actor: Actor, run: () => T): T {
   return acting.run(actor, run);
 }
@@ -30,7 +30,7 @@ export function callerFor(namespace: string, target: string): Caller | undefined
   return isKept ? caller : classCaller(namespace, cls);
 }
 
-/** The caller that a class is to other packages and to its own alarms. */
+/** The identity that a class has toward other packages and in its own alarms. */
 export function classCaller(namespace: string, cls: string): Caller {
   return frozenCaller(classPrincipal(namespace, cls));
 }

@@ -1,4 +1,5 @@
-// Node reads no decorators, so unit tests apply them by hand, as TypeScript's older kind does.
+// Node cannot parse decorators, so unit tests apply them by hand, in TypeScript's experimental
+// form.
 import type { MethodOptions } from "../api/decorators.ts";
 import { method } from "../api/decorators.ts";
 

@@ -1,4 +1,5 @@
-// A call as a data pod makes it, for tests that give a handler what TestWorld never would.
+// Calls a handler as a data pod does, for tests that need an invocation which TestWorld cannot
+// make.
 import type { Answer, FunctionHandlers, Invocation } from "../../serve.ts";
 
 /** Calls a method on the object "a" of the class "p.C". */

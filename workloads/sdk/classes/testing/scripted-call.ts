@@ -14,7 +14,7 @@ import { classHandlers } from "../host/host.ts";
 import { expose } from "./expose.ts";
 import { callHandler } from "./invocation.ts";
 
-/** What the method under test works with. `call` invokes a method of another object. */
+/** The arguments of the method under test. `call` invokes a method of another object. */
 export interface Tools {
   readonly step: Step;
   readonly call: (method: string, payload?: unknown) => Promise<unknown>;
@@ -42,7 +42,7 @@ export class ScriptedCall {
   readonly commits: Batch[] = [];
   readonly lines: string[] = [];
   terms: AttemptTerms | undefined = { holds: true, hasScopedKeys: true };
-  /** The result of a nested call. An error is thrown. */
+  /** Returns the result of a nested call. If it returns an error, the call throws that error. */
   answer: (method: string) => unknown = () => null;
   sealed: Sealed = "sealed";
   readonly world: HostWorld = {
@@ -79,7 +79,7 @@ export class ScriptedCall {
     signDownload: unscripted,
   };
   readonly #class: ObjectClass;
-  /** `replaceRunner` replaces them. */
+  /** The handlers of the current runner; `replaceRunner` creates new ones. */
   #handlers: ReturnType<typeof classHandlers>;
   readonly #isDurable: boolean;
   #attempts = 0;
@@ -101,7 +101,7 @@ export class ScriptedCall {
     this.#isDurable = options.durable !== undefined;
   }
 
-  /** The next attempt comes to a runner that has seen no earlier one. */
+  /** Sends the next attempt to a new runner, which has no memory of earlier attempts. */
   replaceRunner(): void {
     this.#handlers = classHandlers(this.#class, this.world);
   }

@@ -9,7 +9,10 @@ export function after<T>(ms: number, value?: T): Promise<T | undefined> {
   return new Promise((resolve) => setTimeout(resolve, ms, value));
 }
 
-/** Calls `fireNextTimer` whenever the code under test is idle, until the result is called. */
+/**
+ * Calls `fireNextTimer` whenever the code under test is idle, until the returned function is
+ * called.
+ */
 export function driveTimers(fireNextTimer: () => void): () => Promise<void> {
   let isStopped = false;
   const drive = async (): Promise<void> => {

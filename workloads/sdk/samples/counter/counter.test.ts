@@ -19,7 +19,7 @@ function call(more: Partial<Invocation> = {}): Invocation {
   };
 }
 
-/** One object with versions as the grid counts them; `rival` runs between a read and its write. */
+/** One object with versions as in odgm. `rival` runs between a read and its write. */
 class Grid implements CounterObjects {
   count: string | undefined;
   version = 0n;
@@ -64,7 +64,7 @@ describe("counter", () => {
     expect(body(await counter.get(call()))).toEqual({ count: 42 });
   });
 
-  it("loses nothing to a rival that writes between its read and its write", async () => {
+  it("loses no increment when another writer comes between its read and its write", async () => {
     const grid = new Grid();
     let rivals = 3;
     grid.rival = () => {
@@ -74,7 +74,7 @@ describe("counter", () => {
     expect(body(answer)).toEqual({ count: 301 });
   });
 
-  it("goes on after a delete, whose tombstone shows a version but counts as absent", async () => {
+  it("counts again after a delete, whose tombstone has a version but counts as absent", async () => {
     const grid = new Grid();
     grid.version = 7n;
     grid.deleted = true;
@@ -105,7 +105,7 @@ describe("counter", () => {
     await expect(answer).rejects.toThrow(message);
   });
 
-  it("refuses an entry that holds something else, and a count past what is exact", async () => {
+  it("refuses an entry that is not a count, and a count beyond the safe integers", async () => {
     const grid = new Grid();
     grid.count = "many";
     const counter = counterFunctions(() => grid);

@@ -1,6 +1,7 @@
-// The function behind fn-counter: read, add, write with compare-and-set, again if another call was
-// faster. No increment is lost, however many run at once in however many replicas. Calls on one
-// object queue up inside of this process, so that they do not race each other for nothing.
+// The function behind fn-counter. It reads the count, adds, and writes with compare-and-set, and
+// repeats that if another call was faster. So no increment is lost under concurrent calls in any
+// number of replicas. Calls on one object are queued within this process, to avoid needless
+// conflicts.
 import { setTimeout as sleep } from "node:timers/promises";
 
 import type {
@@ -15,7 +16,7 @@ import { FunctionError, jsonAnswer, jsonPayload, ObjectError } from "../../funct
 const ENTRY = "count";
 const PAUSE_MAX_MS = 20;
 
-/** What the counter needs of a client. */
+/** The methods of a client that the counter uses. */
 export type CounterObjects = Pick<ObjectClient, "getValue" | "batchSet">;
 
 /** Runs jobs of one name one after the other. */
@@ -59,7 +60,7 @@ function refOf(call: Invocation): ObjectRef {
   throw new FunctionError("INVALID_REQUEST", "the counter must be called on an object");
 }
 
-/** Adds until the write meets the version that was read, or the caller no longer waits. */
+/** Adds to the count. Retries version conflicts until the deadline of the call. */
 async function add(objects: CounterObjects, call: Invocation, amount: number): Promise<number> {
   const ref = refOf(call);
   const endAtMs = performance.now() + call.remainingMs;
@@ -86,7 +87,8 @@ async function add(objects: CounterObjects, call: Invocation, amount: number): P
 }
 
 /**
- * `increment` (and any other name): adds `amount` (1), answers {"count":n}. `get`: only answers.
+ * The handlers. `get` answers {"count":n}. Any other name, such as `increment`, first adds the
+ * `amount` of the payload, 1 by default.
  */
 export function counterFunctions(objects: () => CounterObjects): {
   readonly get: FunctionHandler;

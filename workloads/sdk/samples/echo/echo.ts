@@ -1,7 +1,7 @@
 // The function behind fn-echo; stateless.
 import type { Answer, Invocation } from "../../functions.ts";
 
-/** The payload back, with its content type if the caller named one. */
+/** Answers with the payload, and with its content type if the caller named one. */
 export function echo(call: Invocation): Answer {
   const type = call.options["content-type"];
   return {

@@ -22,12 +22,12 @@ function grid(): { readonly client: ObjectClient; readonly written: unknown[][] 
     written.push(args);
     return Promise.resolve();
   };
-  // Only what the function uses.
+  // The fake has only the method that the function uses.
   return { client: { setValue } as unknown as ObjectClient, written };
 }
 
 describe("random", () => {
-  it("writes as many keys of that size to entry 0, and answers them", async () => {
+  it("writes the requested number and size of keys to entry 0, and answers them", async () => {
     const { client, written } = grid();
     const payload = '{"entry":3,"key_size":5,"value_size":7,"resp_json":true}';
     const answer = await randomFunction(() => client)(call(payload, "o1"));

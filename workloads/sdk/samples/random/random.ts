@@ -26,13 +26,13 @@ function sizeOf(
   throw new FunctionError("INVALID_REQUEST", `${name} must be an integer of at least 1`);
 }
 
-/** Reads the payload; upstream's defaults of 10 where a number is missing. */
+/** Parses the payload. A missing number defaults to 10, as upstream. */
 function parseWanted(call: Invocation): Wanted {
   const payload = jsonPayload(call) ?? {};
   if (typeof payload !== "object" || payload === null || Array.isArray(payload)) {
     throw new FunctionError("INVALID_REQUEST", "the payload must be a JSON object");
   }
-  // The check above is the proof.
+  // The check above has shown that the payload is an object.
   const fields = payload as Readonly<Record<string, unknown>>;
   const wanted = {
     entries: sizeOf(fields, "entry", 10),
@@ -57,13 +57,13 @@ function randomText(size: number): string {
 
 function randomObject(wanted: Wanted): Record<string, string> {
   const made = new Map<string, string>();
-  // At least every second key is new (see parseWanted), so this ends.
+  // This loop ends: parseWanted ensures that at least half of the possible keys are unused.
   while (made.size < wanted.entries)
     made.set(randomText(wanted.keySize), randomText(wanted.valueSize));
   return Object.fromEntries(made);
 }
 
-/** The handler, over the data service of its class. */
+/** Creates the handler, which writes through the data service of its class. */
 export function randomFunction(objects: () => ObjectClient): FunctionHandler {
   return async (call): Promise<Answer> => {
     const wanted = parseWanted(call);

@@ -14,8 +14,8 @@ export function digestOf(parts: readonly (string | number)[]): Buffer {
 }
 
 /**
- * Names a call across its runs; undefined if it cannot run again. Partitions are left out here and
- * in keys, because that of a Hashed object changes when its slot moves.
+ * An id of a call that is the same in all its runs; undefined if it cannot run again. The partition
+ * is left out here and in keys, because that of a Hashed object changes when its slot moves.
  */
 export function identityOf({ world, ref, name, call }: MethodCall): string | undefined {
   const id = call.id ?? heldId();
@@ -30,7 +30,7 @@ export interface CallKeys {
   readonly formerKey?: string | undefined;
 }
 
-/** Returns the source of the keys of one run. */
+/** Returns a function that gives each nested call of one run its keys. */
 export function keysOf(
   what: MethodCall,
 ): (target: ObjectRef, method: string, json: string) => CallKeys {
@@ -47,7 +47,7 @@ export function keysOf(
   return (target, method, json) => {
     const tail = `${count("")}.${shortDigest(`${target} ${method} ${json}`)}`;
     const formerKey = formerId && unscopedKey(formerId, tail);
-    // An older runner may run the same call, so these are its keys.
+    // An older runner may rerun the same call, so use the keys that it would compute.
     if (terms?.hasScopedKeys !== true) return { key: unscopedKey(id, tail), formerKey };
     const call = digestOf([target.cls, target.id, method, json]).toString("base64url");
     return { key: `${identity}.${call}.${count(call)}`, formerKey };

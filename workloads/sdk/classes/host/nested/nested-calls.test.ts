@@ -1,4 +1,4 @@
-// What a run does when its nested calls are refused or have no known outcome, in virtual time.
+// Tests runs whose nested calls are refused or have an unknown outcome, in virtual time.
 import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
 
 import type { Reason } from "#api/workload/reasons.ts";
@@ -45,7 +45,10 @@ const transfer: Body = async ({ call }) => {
 };
 
 describe.each([{}, { durable: true }])("a method with %j", (options) => {
-  /** Its call of "credit" fails with this error, and all others succeed after a while. */
+  /**
+   * Creates a call whose nested "credit" fails with this error. Other nested calls succeed after a
+   * delay.
+   */
   function open(body: Body, error: () => Error = conflict): ScriptedCall {
     const job = new ScriptedCall(options, body);
     job.answer = (method) => (method === "credit" ? error() : after(10, null));
@@ -79,12 +82,12 @@ describe.each([{}, { durable: true }])("a method with %j", (options) => {
       ({ call, self }) => call("credit").finally(() => self.object("p.C/0/other").set("a", 1)),
       ["credit", "seal credit", "write"],
     ],
-  ])("in a cycle, that %s, %s", async (_what, outcome, body, requests) => {
+  ])("that %s in a cycle: %s", async (_what, outcome, body, requests) => {
     const job = open(body);
     expect([outcomeOf(await job.attempt()), job.requests]).toEqual([outcome, requests]);
   });
 
-  it("counts the effects of a refused call's descendants", async () => {
+  it("seals a refused call whose own nested calls have had effects", async () => {
     const job = open(
       ({ call }) => call("credit").catch(() => 0),
       () => conflict(true),
@@ -219,7 +222,7 @@ describe.each([{}, { durable: true }])("a method with %j", (options) => {
   });
 });
 
-it("a durable method gets a refusal again that no target can seal", async () => {
+it("a durable method replays a refusal that no target can seal", async () => {
   const job = new ScriptedCall({ durable: true }, transfer);
   job.answer = (method) => (method === "credit" ? refusal("ACCESS_DENIED") : null);
   await job.attempt();
@@ -257,7 +260,7 @@ describe.each(["ACCESS_DENIED", "UNAUTHENTICATED", "NO_CLASS"] as const)(
   },
 );
 
-it("a refund that quotes a sealed conflict has the same key after a crash", async () => {
+it("a refund whose argument quotes a sealed conflict has the same key after a crash", async () => {
   const job = new ScriptedCall({}, ({ call }) =>
     call("credit").catch((error: Error) => call("refund", error.message)),
   );
@@ -317,7 +320,7 @@ describe("the keys of an ordinary method's calls", () => {
     },
   );
 
-  it("are those of release 28b0dd5a until the member switches them", async () => {
+  it("match those of release 28b0dd5a until the member enables scoped keys", async () => {
     const job = new ScriptedCall({}, ({ call }) => Promise.all([call("p", 1), call("q")]));
     await job.attempt({ terms: { holds: false, hasScopedKeys: false } });
     expect(job.keys).toEqual(["call.1.aDanxSEjTFQKwFwKeLetr6", "call.2.Wef90HkUFpjhU5XOPQg4YE"]);

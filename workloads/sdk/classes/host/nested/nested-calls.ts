@@ -1,7 +1,8 @@
-// The nested calls of one run, and what follows from their refusals (docs/guides/contract.md, rules
-// 3 and 6). A refusal leaves its key unused, so a rerun could succeed where this run has already
-// compensated. Therefore the run either gives way, or seals the key before its next effect.
-// Where no target can seal it, the caller records the refusal: in its steps, or else in its notes.
+// The nested calls of one run, and the handling of their refusals (docs/guides/contract.md, rules 3
+// and 6). A refusal leaves its key unused, so a rerun could succeed where this run has already
+// compensated. Therefore the run either gives way, or seals the key before its next effect: the
+// target then stores the refusal as the result of the key. Where no target can seal it, the caller
+// records the refusal in its steps, or else in its notes.
 import { GrpcCode } from "#api/workload/reasons.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import { givingWayMessage, parseConflict } from "#workloads/core/grid/turns/index.ts";
@@ -37,13 +38,13 @@ export interface Callee {
 
 /** One nested call. */
 export interface NestedCall extends Callee, CallKeys {
-  /** Its name in every run of the method. */
+  /** The name of the call, which is the same in every run of the method. */
   readonly name: string;
-  /** The top-level step around it. */
+  /** The top-level step that contains the call. */
   readonly within?: string | undefined;
-  /** An earlier attempt may have made it without recording its outcome. */
+  /** Whether an earlier attempt may have made the call without recording its outcome. */
   readonly mayHaveRun?: boolean;
-  /** Called when a seal has used the key up. */
+  /** Called when the key was sealed, so that a further try needs another key. */
   readonly onSealed?: (refusal: GrpcFailure) => Promise<void>;
 }
 
@@ -51,9 +52,9 @@ interface Refusal {
   readonly call: NestedCall;
   readonly error: GrpcFailure;
   readonly seal: Seal | undefined;
-  /** The top-level step whose code can act on it. `lift` unsets it. */
+  /** The top-level step whose code can react to the refusal. `lift` unsets it. */
   within: string | undefined;
-  /** Set by the first effect that follows it. */
+  /** The running request for a seal. Set by the first effect after the refusal. */
   sealing: Promise<void> | undefined;
 }
 
@@ -61,17 +62,19 @@ interface Refusal {
 export class NestedCalls {
   readonly #what: MethodCall;
   readonly #run: Run;
-  /** `resume` replaces it before the method starts. */
+  /** The effects of this run and of earlier ones. `resume` replaces it before the method starts. */
   #log: RunLog;
   readonly #open = new Map<NestedCall, Promise<unknown>>();
   /** The seals that `withdraw` has asked for. They never reject. */
   readonly #withdrawals = new Map<NestedCall, Promise<void>>();
   /** The refusals that are not sealed yet. */
   readonly #refusals = new Set<Refusal>();
-  /** The steps, writes and nested calls that the run has begun, without the refused ones. */
+  /**
+   * The number of steps, writes and nested calls that the run has begun, without the refused ones.
+   */
   #effects = 0;
   #keys: ReturnType<typeof keysOf> | undefined;
-  /** Those of an ordinary method, if its member keeps them. */
+  /** The notes of an ordinary call; undefined if its member keeps none. */
   readonly notes: Notes | undefined;
 
   constructor(what: MethodCall, run: Run, noted: ReadonlyMap<string, Uint8Array> = new Map()) {
@@ -87,17 +90,17 @@ export class NestedCalls {
     return this.#log.missing !== undefined;
   }
 
-  /** What a rerun must repeat. */
+  /** The effects of this run, which a rerun must repeat. */
   get summary(): EarlierRun {
     return this.#log.summary();
   }
 
-  /** Compares this run with a recorded one. */
+  /** Sets the recorded earlier run whose calls this run must repeat. */
   resume(earlier: EarlierRun | undefined): void {
     if (earlier !== undefined) this.#log = new RunLog(earlier);
   }
 
-  /** Throws for an argument that cannot be sent. */
+  /** Copies the argument of a nested call. Throws if the argument cannot be sent. */
   calleeOf(target: ObjectRef, method: string, argument: unknown): Callee {
     const warn = (message: string): void => this.#what.world.warn(message, target);
     const { payload, options } = encodeArgument(argument, method, warn);
@@ -112,7 +115,8 @@ export class NestedCalls {
 
   /** Notes that the method has asked for an effect, also for one that is replayed. */
   begin(name: string, within?: string): void {
-    // The run may still give way, which an effect after the refusal would forbid.
+    // After a conflict the run may still give way, so no new effect may begin once the method has
+    // ended.
     if (this.#run.hasEnded && within === undefined && this.#conflicts().length > 0)
       throw new Halt();
     this.#run.hasEffects = true;
@@ -120,7 +124,10 @@ export class NestedCalls {
     this.#log.begin(name);
   }
 
-  /** What must happen before an effect starts; undefined if nothing. */
+  /**
+   * Prepares a new effect: awaits the calls that a rerun must repeat first, and seals earlier
+   * refusals. Returns undefined if there is nothing to wait for.
+   */
   admit(name: string, within?: string): Promise<void> | undefined {
     if (within !== undefined || !this.#log.isAhead(name)) return this.seal(within);
     return this.#log.catchUp().then(() => {
@@ -135,7 +142,10 @@ export class NestedCalls {
     return seen.length === 0 ? undefined : this.#sealAll(seen);
   }
 
-  /** A top-level step has failed, so the method itself may act on the refusals inside it. */
+  /**
+   * Called when a top-level step has failed. The method itself may then react to the refusals
+   * inside that step.
+   */
   lift(step: string): void {
     for (const one of this.#refusals) if (one.within === step) one.within = undefined;
   }
@@ -160,8 +170,8 @@ export class NestedCalls {
   }
 
   /**
-   * Decides after the method whether its outcome stands. `failure` is what it has thrown.
-   * `isRetried` says that the call runs again anyway.
+   * Decides, after the method has ended, whether its outcome is kept or the run is abandoned.
+   * `failure` holds the error that it has thrown. `isRetried` says that the call runs again anyway.
    */
   async settle(
     failure: { readonly error: unknown } | undefined,
@@ -184,7 +194,10 @@ export class NestedCalls {
     this.#forget();
   }
 
-  /** The failure with which a run that was abandoned for a conflict ends, perhaps after a step. */
+  /**
+   * Returns the LOCK_CONFLICT that ends a run which gives way. `step` names a step that it has
+   * completed, for the warning.
+   */
   giveWay(step: string | undefined): GrpcFailure {
     const { world, ref, name, reruns, call } = this.#what;
     const identity = call.durable === undefined ? identityOf(this.#what) : undefined;
@@ -245,7 +258,7 @@ export class NestedCalls {
     const { reason, message } = WITHDRAWAL;
     try {
       const sealed = await world.seal(target, method, payload, key, WITHDRAWAL, this.#run.signal);
-      // The record gives a manual retry a new key.
+      // `onSealed` records the failure, so that a manual retry uses a new key.
       if (sealed === "sealed") await onSealed?.(new GrpcFailure(GrpcCode.aborted, reason, message));
     } catch (cause: unknown) {
       world.log(
@@ -268,14 +281,18 @@ export class NestedCalls {
     await Promise.all(refusals.map((one) => (one.sealing ??= this.#sealOne(one))));
   }
 
-  /** A conflict that cannot be sealed makes the run give way, since nothing has followed it. */
+  /**
+   * Seals one refusal. If a conflict cannot be sealed, the run gives way, which is safe because no
+   * effect has followed the conflict yet.
+   */
   async #sealOne(refusal: Refusal): Promise<void> {
     const { call, error, seal } = refusal;
     const { target, method, payload, key } = call;
     const run = this.#run;
     const isConflict = error.code === "LOCK_CONFLICT";
     run.assertAlive(true);
-    // An older member refuses without a cycle, and expects the whole chain to restart.
+    // An older member reports a conflict without naming the cycle, and expects the whole chain to
+    // restart.
     if (isConflict && parseConflict(error.message).releases.length === 0) throw run.abandon(error);
     const sealed =
       seal === undefined
@@ -290,7 +307,8 @@ export class NestedCalls {
       throw run.abandon(notNow(text, error));
     }
     if (sealed === "sealed") await call.onSealed?.(error);
-    // Only the commit follows the end of the method, and no run follows a commit.
+    // After the end of the method no note is needed: only the commit follows, and no rerun follows
+    // that.
     else if (!run.hasEnded) await this.notes?.addRefusal(key, error);
     this.#refusals.delete(refusal);
   }

@@ -1,5 +1,5 @@
-// What an ordinary method leaves at its own partition for the next run of the same call, on any
-// runner: the refusals that no target can seal, and what it had done when it gave way.
+// The notes that an ordinary method stores at its own partition for the next run of the same call,
+// on any runner: the refusals that no target can seal, and its effects before it gave way.
 import { cutText } from "#api/base/index.ts";
 import { countOf, parseFields, textOf } from "#api/workload/oaas/calls/json-fields.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
@@ -24,7 +24,7 @@ export class Notes {
     this.journal = new Journal(run, stored, store, call.terms);
   }
 
-  /** The refusal of this key on which an earlier run has acted. */
+  /** The refusal of this key that an earlier run has reacted to, if there is one. */
   refusalOf(key: string): GrpcFailure | undefined {
     const fields = parseFields(this.journal.get(key)?.json);
     if (fields === undefined) return undefined;
@@ -32,7 +32,7 @@ export class Notes {
     return new GrpcFailure(status, textOf(fields["code"]) ?? "", textOf(fields["message"]) ?? "");
   }
 
-  /** Resolves when every later run gets this refusal. */
+  /** Stores a refusal, so that every later run gets it again. Resolves when it is durable. */
   addRefusal(key: string, { status, code, message }: GrpcFailure): Promise<void> {
     const json = JSON.stringify({ status, code, message: cutText(message, MESSAGE_LENGTH_MAX) });
     return this.journal.add(key, "a refused call", { kind: "handled", note: "", json });

@@ -1,5 +1,6 @@
-// What the failure of a nested call says about its target. `invoke` may throw only a failure after
-// which the target has committed nothing, so every reason that is not listed counts as unknown.
+// Classifies the failures of nested calls by their effect on the target. `invoke` may throw only a
+// failure after which the target has committed nothing, so every reason that is not listed counts
+// as unknown.
 import { GrpcCode } from "#api/workload/reasons.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import type { GrpcFailure } from "#workloads/platform/grpc/index.ts";
@@ -24,7 +25,7 @@ const REFUSING_STATUSES: ReadonlySet<number> = new Set([
   GrpcCode.unauthenticated,
   GrpcCode.unimplemented,
 ]);
-/** A gateway gives these without asking the target for the result of the key. */
+/** Refusals that a gateway gives without asking the target for the result of the key. */
 const BARRIERS: ReadonlySet<string> = new Set(["ACCESS_DENIED", "UNAUTHENTICATED", "NO_CLASS"]);
 const PASSING: ReadonlySet<string> = new Set([
   "OUTCOME_UNKNOWN",
@@ -63,8 +64,9 @@ export function isBarrier({ code }: GrpcFailure): boolean {
 }
 
 /**
- * What makes a refusal the result of its key; undefined if the request cannot reach a target. The
- * message stays whole, because the method may pass it to a call whose key must stay in a rerun.
+ * The seal that stores a refusal as the result of its key; undefined if the request cannot reach a
+ * target. The message is not shortened, because the method may pass it to another call, whose key
+ * must be the same in a rerun.
  */
 export function sealFor({ code, message }: GrpcFailure): Seal | undefined {
   const reason = SEALS.get(code);

@@ -4,7 +4,7 @@
 // those of an ordinary call.
 import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/code.ts";
 
-/** Runs that a class remembers. */
+/** The most runs that the process remembers for one class. */
 const RUNS_MAX = 1_000;
 /** Added to the duration of the earlier run when a new effect waits for that run's calls. */
 const GRACE_MS = 1_000;
@@ -13,14 +13,14 @@ const GRACE_MS = 1_000;
 export class RunLog {
   readonly #startMs = performance.now();
   readonly #earlierMs: number;
-  /** What earlier runs have begun, and what this one has. */
+  /** The effects that earlier runs have begun. `#begun` has those of this run. */
   readonly #known: ReadonlySet<string>;
   readonly #begun = new Set<string>();
   /** The titles of the nested calls that have taken effect, in this run or an earlier one. */
   readonly #made: Map<string, string>;
-  /** Those of earlier runs that this one has not begun yet. */
+  /** The nested calls of earlier runs that this run has not begun yet. */
   readonly #missing: Map<string, string>;
-  /** Set by the first new effect that has to wait. */
+  /** Resolves when the missing calls are repeated, or at a timeout. Set by the first `catchUp`. */
   #caughtUp: Promise<void> | undefined;
   #onCaughtUp: (() => void) | undefined;
 
@@ -46,7 +46,7 @@ export class RunLog {
     this.#made.set(name, title);
   }
 
-  /** Whether this effect is new although calls are missing. */
+  /** Whether this effect is new while calls of an earlier run are still to be repeated. */
   isAhead(name: string): boolean {
     return this.#missing.size > 0 && !this.#known.has(name);
   }
@@ -62,7 +62,7 @@ export class RunLog {
     }));
   }
 
-  /** What the next run is compared with. */
+  /** The effects of this run and the earlier ones, with which the next run is compared. */
   summary(): EarlierRun {
     const begun = new Set([...this.#known, ...this.#begun]);
     const durationMs = Math.max(this.#earlierMs, performance.now() - this.#startMs);

@@ -1,4 +1,4 @@
-// What one attempt of a durable call leaves to the next, in virtual time.
+// Tests which records one attempt of a durable call leaves for the next, in virtual time.
 import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
 
 import { ATTEMPT_MS_MAX } from "#api/workload/oaas/calls/attempts.ts";
@@ -32,7 +32,9 @@ const down = (): never => {
 };
 /** A provider that fails once. */
 const flaky = () => jest.fn(() => "done").mockImplementationOnce(down);
-/** Takes the hold from a call, and lets its nested call "credit" fail once. */
+/**
+ * Makes the call one that does not hold its object, and lets its nested call "credit" fail once.
+ */
 function failCredit(job: ScriptedCall) {
   const credit = jest.fn<() => unknown>().mockReturnValueOnce(new FailedCall("down"));
   job.terms = { holds: false, hasScopedKeys: true };
@@ -43,7 +45,7 @@ const aborted = (signal: AbortSignal) =>
   new Promise((resolve) => signal.addEventListener("abort", () => resolve(signal.reason.name)));
 
 describe("concurrent steps", () => {
-  it("a step finishes, with its nested calls, although its neighbour fails", async () => {
+  it("a step finishes with its nested calls although a concurrent step fails", async () => {
     const [mail, model] = [flaky(), jest.fn(() => after(1_000))];
     const job = durable(({ step, call }) =>
       Promise.all([step("model", () => model().then(() => call("show"))), step("mail", mail)]),
@@ -156,7 +158,7 @@ describe("time", () => {
   });
 });
 
-it("an alarm for a time is not put off by the steps after it", async () => {
+it("an alarm with `at` is not delayed by the steps that follow it", async () => {
   const job = durable(async ({ step, self }) => {
     const at = Date.now() + 100_000;
     self.setAlarm("run", { at });
@@ -184,7 +186,7 @@ describe("a failure", () => {
     ["a step", ({ step }) => step("refund", () => 1)],
     ["a call", ({ call }) => call("refund")],
     ["a write", ({ self }) => self.object("p.C/0/other").set("refund", 1)],
-  ])("stays one after the method has reacted with %s", async (_what, react) => {
+  ])("is replayed after the method has reacted with %s", async (_what, react) => {
     const charge = flaky();
     const job = durable((tools) =>
       tools.step("charge", charge).catch((error: Error) => react(tools).then(() => error.message)),
@@ -193,7 +195,7 @@ describe("a failure", () => {
     expect(charge).toHaveBeenCalledTimes(1);
   });
 
-  it("replays as often as the method has tried the step", async () => {
+  it("is replayed as often as the method has tried the step", async () => {
     const charge = flaky().mockImplementationOnce(down);
     const job = durable(({ step }) => {
       const once = () => step("charge", charge);
@@ -210,7 +212,7 @@ describe("a failure", () => {
     { holds: true, wraps: true, isFatal: false, then: undefined },
     { holds: false, wraps: false, isFatal: false, then: "done" },
     { holds: false, wraps: true, isFatal: false, then: "done" },
-  ])("that is thrown again after a step: %j", async ({ holds, wraps, isFatal, then }) => {
+  ])("that is rethrown after a step is final only with a hold: %j", async ({ holds, wraps, isFatal, then }) => {
     const charge = flaky();
     const job = durable(({ step }) =>
       step("charge", charge).catch(async (error: unknown) => {
@@ -235,7 +237,7 @@ describe("a failure", () => {
       "a call that the next attempt does not reach",
       async ({ call, attempt }) => (attempt === 2 ? undefined : await call("refund")),
     ],
-  ])("of a call that %s has compensated stays one without a hold", (_what, refund) => {
+  ])("of a call that %s has compensated is replayed without a hold", (_what, refund) => {
     it.each([true, false])("if the method throws; wrapped: %s", async (wraps) => {
       const job = durable((tools) =>
         tools.call("credit").catch(async (error: unknown) => {
@@ -259,7 +261,7 @@ describe("a failure", () => {
     expect((await job.attempt()).result).toBe("done");
   });
 
-  it("that was compensated inside a step stays one after a crash, without a hold", async () => {
+  it("that was compensated inside a step is replayed after a crash, without a hold", async () => {
     const job = durable(({ step, call }) =>
       step("transfer", () =>
         call("credit").catch(async (error: unknown) => {
@@ -309,7 +311,7 @@ describe("a failure", () => {
     });
   });
 
-  it("before any effect is reported as such, but not to an older member", async () => {
+  it("before any effect is reported with hadEffects false, but not to an older member", async () => {
     expect((await durable(down).attempt()).report?.hadEffects).toBe(false);
     expect((await durable(down).attempt({ terms: undefined })).headers).toEqual({});
   });
@@ -394,7 +396,7 @@ it.each<[string, (tools: Tools) => unknown, string[]]>([
   ["a renamed step", ({ step }) => step("chargeCard", () => 1), ["charge"]],
   ["an early refusal", () => Promise.reject(new OaaSError("sold out")), ["charge"]],
   ["a failure that is retried", down, []],
-])("the unreached steps after %s", async (_what, second, unreached) => {
+])("reports the recorded steps that were not reached after %s", async (_what, second, unreached) => {
   const job = durable((tools) =>
     tools.attempt === 1
       ? tools.step("charge", () => tools.call("inner")).then(down)
@@ -409,7 +411,7 @@ it.each([
   { hasRecord: true, exists: true, result: "done", unreached: [] },
   { hasRecord: false, exists: true, result: null, unreached: [] },
   { hasRecord: true, exists: false, result: null, unreached: ["charge"] },
-])("the retry of a replaced alarm: %j", async ({ hasRecord, exists, result, unreached }) => {
+])("a replaced alarm is retried only if it has a step and its object exists: %j", async ({ hasRecord, exists, result, unreached }) => {
   const mail = flaky();
   const job = durable(async ({ step }) => {
     if (hasRecord) await step("charge", () => 1);
@@ -434,8 +436,8 @@ it.each([
   expect(changed).not.toContain(SYSTEM_ENTRY);
 });
 
-describe("beside release 28b0dd5a", () => {
-  /** What its runner has recorded for `program`. */
+describe("compatibility with release 28b0dd5a", () => {
+  /** The records that the runner of that release has written for `program`. */
   const RELEASED = new Map([
     ["$aYrwkr2InfOg4f7pkmzqnw.1.1", "value\n\nnull"],
     ["charge", 'value\n\n"607a2eea-f4a5-8150-b596-ce7b45495e86"'],
@@ -448,7 +450,7 @@ describe("beside release 28b0dd5a", () => {
     ),
   ];
 
-  it("its records replay", async () => {
+  it("the records of that release are replayed", async () => {
     const job = durable(program);
     for (const [name, text] of RELEASED) job.records.set(name, Buffer.from(text));
     const ended = await job.attempt({ durable: { acceptedAtMs: 1, attempt: 2 } });
@@ -456,7 +458,7 @@ describe("beside release 28b0dd5a", () => {
     expect(job.requests).toEqual(["commit"]);
   });
 
-  it("names, keys and the three lines that it reads are the same", async () => {
+  it("new records have the names, keys and first three lines that the release reads", async () => {
     const job = durable(program);
     await job.attempt();
     const read = (bytes: Uint8Array) => Buffer.from(bytes).toString().split("\n", 3).join("\n");

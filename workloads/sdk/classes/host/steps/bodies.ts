@@ -20,14 +20,17 @@ export type StepBody = (key: string, context: StepContext) => unknown;
 /** One run of a step's function. */
 export interface Scope {
   readonly name: string;
-  /** The top-level step that it is or is part of. */
+  /** The name of the top-level step that contains this one, or its own name at the top level. */
   readonly root: string;
   readonly around: Scope | undefined;
-  /** The steps and nested calls that were asked for inside it, at any depth. */
+  /** The steps and nested calls that were started inside this step, at any depth. */
   readonly inner: string[];
-  /** Those of them that have not settled. */
+  /** The requests inside this step that have not settled. */
   readonly open: Set<Promise<unknown>>;
-  /** "failed" also follows a timeout or a halt. Its code may then start no further effect. */
+  /**
+   * The state is also "failed" after a timeout or a halt. The step's code may then start no further
+   * effect.
+   */
   state: "running" | "returned" | "failed";
   /** Stops waiting for the function, and aborts its signal. Set while it runs. */
   stop?: (reason: Error) => void;
@@ -58,7 +61,10 @@ export class Bodies {
     return store?.bodies === this ? store.scope : undefined;
   }
 
-  /** Settles with the function or its timeout. A failure waits for the requests inside it. */
+  /**
+   * Runs the function of a step until it ends or times out. A failure is thrown only after the
+   * requests inside the step have settled.
+   */
   async run(scope: Scope, body: StepBody, key: string, options: StepOptions): Promise<unknown> {
     try {
       const value = await this.#timed(scope, (context) => body(key, context), options);
@@ -159,7 +165,7 @@ export class Bodies {
   }
 }
 
-/** Runs a step in a span of its own. A step that returns its record does not run, and has none. */
+/** Runs a step in a tracing span of its own. A replayed step does not run, and has no span. */
 function traced(name: string, body: () => unknown): unknown {
   const parent = activeTraceParent();
   if (parent === undefined) return body();

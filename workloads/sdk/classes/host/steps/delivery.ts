@@ -1,12 +1,14 @@
 // Hands the results of steps to the method in the order of their completion numbers, so that a race
 // has the same winner in every attempt. Each result gets a turn of the event loop, in which the
 // method can ask for a step that has completed earlier than the others that wait.
-// The import is not the global, which the fake timers of an author's test replace.
+//
+// The timer function is imported, because the fake timers of an author's test replace the global
+// one.
 import { setImmediate } from "node:timers";
 
 interface Result {
   readonly number: number;
-  /** Set when the result is recorded. Until then it holds back those with higher numbers. */
+  /** Set when the result is recorded. Until then, results with higher numbers wait. */
   deliver: (() => void) | undefined;
 }
 
@@ -18,8 +20,8 @@ export class Delivery {
   #isScheduled = false;
 
   /**
-   * `holdOf` gives what a result must wait for, such as a read after which the method may ask for
-   * an earlier one. It must not reject.
+   * `holdOf` returns a promise that a result must wait for, such as a read after which the method
+   * may ask for an earlier result. That promise must not reject.
    */
   constructor(holdOf: (number: number) => Promise<unknown> | undefined) {
     this.#holdOf = holdOf;

@@ -36,13 +36,18 @@ export interface StepFailure {
   readonly error: unknown;
   readonly name: string;
   readonly record: StepRecord;
-  /** Set when it is being recorded, and for one that is replayed. */
+  /** The write of the failure's record. Set when that write begins, and for a replayed failure. */
   recording?: Promise<void>;
-  /** Set when the method asks for another task after it, and with `isCompensated`. */
+  /**
+   * Set when the method starts another task after the failure, and together with `isCompensated`.
+   */
   isFollowed?: true;
-  /** Of a nested call: set when such a task changes another object, and so may be a refund. */
+  /**
+   * Set on the failure of a nested call when a later task changes another object, and so may be a
+   * refund.
+   */
   isCompensated?: true;
-  /** Set when its "kept" record is being stored. */
+  /** The write of the failure's "kept" record. Set when that write begins. */
   keeping?: Promise<void>;
 }
 
@@ -55,7 +60,7 @@ export class Failures {
   readonly #counts = new Map<string, number>();
   /** The failures that were thrown into the method, the oldest first. */
   readonly #thrown: StepFailure[] = [];
-  /** Where each error has come from. The innermost step stays. */
+  /** The step that each error has come from. For nested steps, the innermost one is kept. */
   readonly #origins = new Map<unknown, Failure>();
   /** The longest `delay` of the steps that the next attempt retries. */
   #retryDelayMs: number | undefined;
@@ -84,7 +89,7 @@ export class Failures {
     }
   }
 
-  /** A task has failed. Throws {@link Halt} if it has attempts left. */
+  /** Registers the failure of a task. Throws {@link Halt} if the task has attempts left. */
   async add(task: Task, error: unknown, facts: StepFacts): Promise<StepFailure> {
     const { attempts } = task.options;
     const name = this.#nextName(task);
@@ -107,12 +112,15 @@ export class Failures {
     return failure;
   }
 
-  /** The method gets this failure now. */
+  /** Notes that this failure is being thrown into the method. */
   deliver(failure: StepFailure): void {
     this.#thrown.push(failure);
   }
 
-  /** The method has asked for a step, a nested call or a write, which may also be replayed. */
+  /**
+   * Marks the thrown failures as followed. Called when the method starts a step, a nested call or a
+   * write, also a replayed one.
+   */
   follow(slot: string, isStep: boolean): void {
     for (const failure of this.#thrown) {
       failure.isFollowed = true;
@@ -121,7 +129,10 @@ export class Failures {
     }
   }
 
-  /** The failures that a new effect may be a reaction to. A retry of the same task is none. */
+  /**
+   * The unrecorded failures that a new effect may react to. A retry of the failed task is no
+   * reaction.
+   */
   before(slot: string, around: Scope | undefined): readonly StepFailure[] {
     return this.#thrown.filter(
       ({ task, name }) =>
@@ -129,12 +140,12 @@ export class Failures {
     );
   }
 
-  /** Records them in their order, so that a crash leaves no gap in the numbers. */
+  /** Records these failures in their order, so that a crash leaves no gap in their numbers. */
   async recordAll(failures: readonly StepFailure[]): Promise<void> {
     for (const failure of failures) await this.#record(failure);
   }
 
-  /** The recorded failures whose compensation a later attempt would not know of. */
+  /** The recorded failures that were compensated, but have no "kept" mark yet. */
   unkept(): readonly StepFailure[] {
     return this.#thrown.filter(
       ({ name, recording, isCompensated }) =>
@@ -142,7 +153,9 @@ export class Failures {
     );
   }
 
-  /** Records their compensation, because a later attempt may skip it or fail before it. */
+  /**
+   * Stores the "kept" marks, because a later attempt may skip the compensation or fail before it.
+   */
   async keepAll(): Promise<void> {
     for (const failure of this.unkept()) {
       await failure.recording;
@@ -150,16 +163,21 @@ export class Failures {
     }
   }
 
-  /** The step around these slots has failed. Its next run meets them as a new attempt would. */
+  /**
+   * Resets the failure counts of the slots inside a failed step, so that its next run finds their
+   * records as a new attempt would.
+   */
   reset(slots: readonly string[]): void {
     for (const slot of slots) this.#counts.delete(slot);
   }
 
   /**
-   * The method threw an error other than OaaSError. Returns whether a retry is useless, because
-   * the error is a recorded failure or a permanent refusal. A call that does not hold its
-   * object withdraws that record, or the last one if the error is the method's own, unless it
-   * is that of a nested call which another one or a write has followed.
+   * Handles an error other than OaaSError that has left the method. Returns whether a retry is
+   * useless, because the error is a recorded failure or a permanent refusal.
+   *
+   * If the call does not hold its object, the record of that failure is withdrawn, so that the task
+   * runs again. For an error of the method itself, the last failure is withdrawn. The failure of a
+   * nested call stays if another nested call or a write has followed it.
    */
   async escape(error: unknown, holds: boolean): Promise<boolean> {
     const chain = causeChainOf(error);
@@ -191,7 +209,7 @@ export class Failures {
     this.#origins.set(error, { ...failure, step, startedAtMs, endedAtMs });
   }
 
-  /** What the member is told about the error that has ended the attempt. */
+  /** The part of the attempt's report that describes the error which has ended it. */
   reportOf(
     error: unknown,
   ): Pick<AttemptReport, "failure" | "forget" | "retryDelayMs" | "whyFinal"> {
@@ -247,7 +265,10 @@ export class Failures {
   }
 }
 
-/** Whether a nested call fails in this way in every attempt. Only a hold keeps a cycle in place. */
+/**
+ * Whether a nested call fails in this way in every attempt. A cycle persists only if the call holds
+ * its object.
+ */
 function isPermanent(error: GrpcFailure, holds: boolean): boolean {
   return outcomeOf(error) === "failed" || (holds && error.code === "CALL_CYCLE");
 }

@@ -1,4 +1,4 @@
-// What differs for a durable call that holds its object.
+// Tests the behaviour that is specific to a durable call that holds its object.
 import { expect, it } from "@jest/globals";
 
 import { GrpcCode } from "#api/workload/reasons.ts";
@@ -43,7 +43,7 @@ it("a read that no effect follows is made again", async () => {
   expect([(await job.attempt()).result, (await job.attempt()).result]).toEqual([1, 2]);
 });
 
-it.each([true, false])("a send inside a step is fatal or logged; holds: %s", async (holds) => {
+it.each([true, false])("a send inside a step is fatal with a hold, and logged without; holds: %s", async (holds) => {
   const job = durable(({ step }, other) => step("a", () => other.send("run")), holds);
   const { report } = await job.attempt();
   expect([report?.isFatal, job.records.size]).toEqual([holds, holds ? 0 : 1]);
@@ -61,7 +61,7 @@ it.each([
   expect((await job.attempt()).report?.isFatal).toBe(isFatal);
 });
 
-it("a failure that a later step has made final says so", async () => {
+it("the report says when a later step has made a failure final", async () => {
   const job = durable(({ step }) =>
     step("a", () => Promise.reject(new Error("down"))).finally(() => step("unlock", () => 1)),
   );

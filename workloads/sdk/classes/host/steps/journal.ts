@@ -32,7 +32,10 @@ export class Journal {
   readonly #names = new Set<string>();
   /** The names that this attempt has asked for. */
   readonly #reached = new Set<string>();
-  /** These three include the records that are being stored. */
+  /**
+   * The number of records. This and the next two counters include the records that are being
+   * stored.
+   */
   #count: number;
   #resultBytes = 0;
   #bytes = 0;
@@ -89,7 +92,7 @@ export class Journal {
     );
   }
 
-  /** The name of a step of the author that has a result. */
+  /** The name of any step of the author that has a result; undefined if there is none. */
   firstStep(): string | undefined {
     return [...this.#records.keys()].find((name) => !name.startsWith(RESERVED_PREFIX));
   }
@@ -120,7 +123,7 @@ export class Journal {
     this.#names.add(name);
   }
 
-  /** Gives back the room of a step that has failed without a record. */
+  /** Releases the room that was reserved for a step which has failed without a record. */
   release(name: string): void {
     if (!this.#records.has(name)) this.#names.delete(name);
   }
@@ -135,13 +138,14 @@ export class Journal {
     try {
       await this.#store(name, bytes);
     } catch (cause: unknown) {
-      // The method could not tell a step that was not recorded from one that did not happen.
+      // The run ends, because the method could not tell an unrecorded step from one that did not
+      // happen.
       throw this.#run.abandon(cause);
     }
     this.#records.set(name, record);
   }
 
-  /** The author's limits count results only, without their details. */
+  /** Counts a result toward the documented limits, which cover results without their details. */
   #countResult(name: string, label: string, record: StepRecord): void {
     this.reserve(name, label);
     const bytes = resultBytesOf(record);
@@ -154,7 +158,10 @@ export class Journal {
     throw this.#exceeded(`${label}: the steps of one call store at most ${STEPS_BYTES_MAX} bytes`);
   }
 
-  /** Close to a limit a record loses the facts that only people read, and a result then all. */
+  /**
+   * Encodes a record within the limits. If it does not fit, its diagnostic details are dropped. If
+   * a result still does not fit, everything but its value is dropped.
+   */
   #encode(name: string, label: string, record: StepRecord): Uint8Array {
     const { records, recordBytes, bytes: bytesMax } = this.#limits;
     const room = Math.min(recordBytes, bytesMax - this.#bytes - Buffer.byteLength(name));

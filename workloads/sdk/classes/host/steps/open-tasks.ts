@@ -7,16 +7,19 @@ import { messageOf } from "../error-codec.ts";
 import type { MethodCall } from "../method-call.ts";
 import type { Task } from "./task.ts";
 
-/** The member is told this long after a change, so a shorter attempt costs no request. */
+/**
+ * Open tasks are reported to the member this long after a change, so a shorter attempt costs no
+ * request.
+ */
 const REPORT_AFTER_MS = 1_000;
 
-/** The open tasks of one attempt. A halted one stays, because it may still take effect. */
+/** The open tasks of one attempt. A halted task stays listed, because it may still take effect. */
 export class OpenTasks {
   readonly #what: MethodCall;
   readonly #callId: string;
-  /** When each has begun. */
+  /** The start time of each open task. */
   readonly #tasks = new Map<Task, number>();
-  /** Set from a change until its report. */
+  /** The timer of the next report. Set by a change, and unset by the report. */
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
@@ -25,7 +28,7 @@ export class OpenTasks {
     this.#callId = callId;
   }
 
-  /** The oldest come first. */
+  /** Lists the open tasks, the oldest first. */
   list(): readonly OpenStep[] {
     return [...this.#tasks]
       .slice(0, OPEN_STEPS_MAX)

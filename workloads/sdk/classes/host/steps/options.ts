@@ -7,14 +7,16 @@ import type { Step, StepOptions } from "../../api/step.ts";
 /** The names of the host's own records begin with this, so the names of steps must not. */
 export const RESERVED_PREFIX = "$";
 
-/** Each failed attempt of a step takes one of the call's records. */
+/**
+ * The allowed range of each option. `attempts` is bounded because each failed one takes a record.
+ */
 const RANGES: ReadonlyMap<string, readonly [min: number, max: number]> = new Map([
   ["timeout", [1, METHOD_TIMEOUT_MS_MAX]],
   ["attempts", [1, 100]],
   ["delay", [0, DURABLE_RETRY_MS]],
 ]);
 
-/** Throws an error that names the mistake. */
+/** Throws an error that explains an invalid name or option. */
 export function assertStep(name: unknown, options: StepOptions): void {
   const isText = typeof name === "string" && name !== "" && name.isWellFormed();
   if (
@@ -41,7 +43,7 @@ function problemOf(option: string, value: unknown): string | undefined {
   return `${option} must be ${isCount ? "a whole number" : "milliseconds"} from ${min} to ${max}`;
 }
 
-/** What `this.step` is in a method that is not durable. */
+/** The `this.step` of a method that is not durable, which always fails. */
 export function refusingStep(method: string): Step {
   return () => {
     throw new Error(`step needs a durable method: put @method({ durable: true }) on ${method}`);

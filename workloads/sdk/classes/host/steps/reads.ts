@@ -1,6 +1,7 @@
-// The reads of other objects by a call that holds its own. They are recorded before the next
-// effect, so that a retry computes the same arguments and does not make a second, different call.
-// A read that no effect follows leaves no record, so a call can retry until a value has changed.
+// Records the reads of other objects by a call that holds its object. They are stored before the
+// next effect, so that a retry computes the same arguments and does not make a second, different
+// call. A read that no effect follows leaves no record, so a call can retry until a value has
+// changed.
 import type { StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 
 import { decodeValue } from "../../state/revive.ts";
@@ -14,14 +15,14 @@ import { RESERVED_PREFIX } from "./options.ts";
 export class Reads {
   readonly #journal: Journal;
   readonly #warn: (message: string) => void;
-  /** Equal reads are numbered. */
+  /** How often each read was made, so that equal reads get different numbers. */
   readonly #counts = new Map<string, number>();
   readonly #unrecorded: {
     readonly name: string;
     readonly label: string;
     readonly record: StepRecord;
   }[] = [];
-  /** Each `record` extends it. */
+  /** The chain of writes of recorded reads. Each `record` appends to it. */
   #recording: Promise<unknown> | undefined;
 
   constructor(journal: Journal, warn: (message: string) => void) {
@@ -29,7 +30,7 @@ export class Reads {
     this.#warn = warn;
   }
 
-  /** The recorded value, or else that of `read`. */
+  /** Returns the value that an earlier attempt has recorded, or else runs `read`. */
   async valueOf<T>(ref: ObjectRef, query: readonly string[], read: () => Promise<T>): Promise<T> {
     const digest = digestOf([ref.cls, ref.id, ...query]).toString("base64url");
     const count = (this.#counts.get(digest) ?? 0) + 1;

@@ -1,6 +1,6 @@
-// The steps and nested calls of one attempt of a durable call. One that an earlier attempt has
-// recorded returns its record and does not run. Steps are found by name, not by position, so an
-// attempt may take another path than the one before it.
+// The steps and nested calls of one attempt of a durable call. If an earlier attempt has recorded
+// one of them, its record is returned and it does not run. Steps are found by name, not by
+// position, so an attempt may take another path than the one before it.
 import type { StepFacts, StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 
 import { isLockConflict, needsRollout } from "../../../errors.ts";
@@ -43,20 +43,25 @@ export class Steps {
   readonly #nested: NestedCalls;
   readonly #bodies: Bodies;
   readonly #delivery: Delivery;
-  /** Callers may reuse an id once its result has expired, so the time of acceptance is a part. */
+  /**
+   * The inputs of the keys of steps. They include the time of acceptance, because callers may reuse
+   * an id once its result has expired.
+   */
   readonly #identity: readonly (string | number)[];
   readonly #warn: (message: string) => void;
   readonly #holds: boolean;
-  /** The slots that this attempt has begun. One that fails without a result is given back. */
+  /**
+   * The slots that this attempt has begun. A slot is released if its task fails without a result.
+   */
   readonly #taken = new Set<string>();
   /** The requests that have not settled. */
   readonly #open = new Set<Promise<unknown>>();
   /**
-   * Whether no earlier attempt can have come this far. `#perform` sets it when the method gets a
-   * new outcome and waits for nothing else.
+   * Whether this attempt has got further than any earlier one. `#perform` sets it when the method
+   * gets a new outcome and waits for nothing else.
    */
   #isAhead: boolean;
-  /** The top-level steps that have begun since then. */
+  /** The top-level steps that have begun since `#isAhead` was set. */
   readonly #newSteps = new Set<string>();
 
   private constructor(what: MethodCall, run: Run, nested: NestedCalls, stored: StoredCall) {
@@ -99,7 +104,7 @@ export class Steps {
     return scopesOf(this.#bodies.scope).find(({ state }) => state === "running")?.name;
   }
 
-  /** A step of the author. Throws for a name that this attempt has used. */
+  /** Runs or replays a step of the author. Throws for a name that this attempt has used. */
   async step(name: string, body: StepBody, options: StepOptions = {}): Promise<unknown> {
     assertStep(name, options);
     const label = `step ${JSON.stringify(name)}`;
@@ -146,7 +151,7 @@ export class Steps {
     return await this.#track(around, this.#perform(task, []));
   }
 
-  /** An effect that leaves no record, such as a write to another object. */
+  /** Runs an effect that leaves no record, such as a write to another object. */
   async write<T>(label: string, effect: () => Promise<T>): Promise<T> {
     const task = { slot: label, label, around: this.#bodies.scope };
     const write = async (): Promise<T> => {
@@ -157,7 +162,7 @@ export class Steps {
     return await this.#track(task.around, write());
   }
 
-  /** Throws {@link Halt} if the calling code may not even read. */
+  /** Throws {@link Halt} if the calling code may start no further request, not even a read. */
   assertAlive(): void {
     const { scope } = this.#bodies;
     try {
@@ -178,7 +183,10 @@ export class Steps {
     this.openTasks.close();
   }
 
-  /** A halted request never settles, so the step around it is halted too. */
+  /**
+   * Tracks a request until it settles. A halted request never settles for the method, so the step
+   * around it is halted too.
+   */
   async #track<T>(around: Scope | undefined, request: Promise<T>): Promise<T> {
     const sets = [this.#open, ...scopesOf(around).map(({ open }) => open)];
     for (const open of sets) open.add(request);
@@ -193,8 +201,8 @@ export class Steps {
   }
 
   /**
-   * A task that fails without a result gives back its slot and the `inner` ones. If the method
-   * tries it again, these find their records, as they would in the next attempt.
+   * Replays or executes a task. If it fails without a result, its slot and the `inner` ones are
+   * released. When the method tries it again, they find their records, as in the next attempt.
    */
   async #perform(task: Task, inner: readonly string[]): Promise<unknown> {
     const { slot, around } = task;
@@ -229,12 +237,15 @@ export class Steps {
     if (scopesOf(around).some(({ state }) => state === "failed")) throw new Halt();
   }
 
-  /** Makes the errors and reads final that a new effect may react to; undefined if none. */
+  /**
+   * Records the failures, refusals and reads that a new effect may react to. Returns undefined if
+   * there are none.
+   */
   #admit({ slot, around }: Pick<Task, "slot" | "around">): Promise<void> | undefined {
     const failures = this.failures.before(slot, around);
     const sealed = this.#nested.admit(slot, around?.root);
     const read = this.reads.record();
-    // A holder withdraws no failure.
+    // A call that holds its object never withdraws a failure, so it needs no "kept" marks.
     const keeps = !this.#holds && this.failures.unkept().length > 0;
     if ((sealed ?? read) === undefined && failures.length === 0 && !keeps) return undefined;
     return Promise.all([sealed, read])
@@ -274,7 +285,7 @@ export class Steps {
     const within = task.around?.root;
     const failure = "error" in settled ? failureOf(settled.error, task.site) : undefined;
     const facts = { ...task.callee, number, startedAtMs, endedAtMs: Date.now(), within, failure };
-    // A finished effect must not lose its record to the method's timer.
+    // The timer pauses, so that the method cannot time out before a finished effect is recorded.
     const recorded = this.#record(task, name, settled, facts).finally(this.#run.pause());
     return await this.#delivery.inOrder(number, recorded);
   }
@@ -306,7 +317,10 @@ export class Steps {
     return await this.failures.add(task, error, facts);
   }
 
-  /** An OaaSError is a result, so that a retry cannot succeed where the method has compensated. */
+  /**
+   * Builds the record of a result. An OaaSError counts as one, so that a retry cannot succeed where
+   * the method has compensated.
+   */
   #recordOf({ label }: Task, settled: Settled, facts: StepFacts): StepRecord {
     const warn = this.#warn;
     if ("error" in settled) {
@@ -321,7 +335,9 @@ export class Steps {
     }
   }
 
-  /** The first attempt also gets the decoded record, so that every attempt sees the same. */
+  /**
+   * Decodes a record. The first attempt also gets the decoded value, so all attempts see the same.
+   */
   #resultOf(task: Task, record: StepRecord): unknown {
     const value = decodeValue(record.json, record.note);
     if (record.kind === "value") return value;
@@ -330,7 +346,10 @@ export class Steps {
     throw error;
   }
 
-  /** The name of a task's result. That of a nested call counts the keys that it has used up. */
+  /**
+   * The name of a task's record. For a nested call it ends with the number of the current try,
+   * because each failure uses up a key.
+   */
   #nameOf({ slot, callee }: Task): string {
     if (callee === undefined) return slot;
     let tries = 1;

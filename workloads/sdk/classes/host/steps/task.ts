@@ -6,26 +6,29 @@ import type { StepOptions } from "../../api/step.ts";
 import { failureOf } from "../failure.ts";
 import type { Scope } from "./bodies.ts";
 
-/** A day of retries leaves hundreds of brief records, which must fit beside the results. */
+/**
+ * The longest message of a brief record. A day of retries leaves hundreds, which must fit beside
+ * the results.
+ */
 const BRIEF_LENGTH_MAX = 200;
 
 /** One request of the method. */
 export interface Task {
-  /** Its name in every attempt: that of a step, or "$DIGEST.COUNT" for a nested call. */
+  /** The task's name in every attempt: the name of a step, or "$DIGEST.COUNT" for a nested call. */
   readonly slot: string;
-  /** What messages call it. */
+  /** The name of the task in messages. */
   readonly label: string;
   readonly around: Scope | undefined;
   readonly options: StepOptions;
-  /** Only of a nested call. */
+  /** The target of a nested call; undefined for a step. */
   readonly callee?: Pick<StepFacts, "target" | "method">;
-  /** Its stack has the line that has asked. */
+  /** An error whose stack has the source line that started the task. */
   readonly site: Error;
   /** Makes the effect whose result is recorded under `name`. */
   readonly effect: (name: string) => Promise<unknown>;
 }
 
-/** What a task gives the method. */
+/** The value or the error of a task. */
 export type Settled = { readonly value: unknown } | { readonly error: unknown };
 
 /** A record that only counts a failure. */

@@ -8,7 +8,7 @@ import { RESERVED_PREFIX } from "./options.ts";
 
 const TITLE = "giving way in a cycle";
 
-/** The runs that have given way after a nested call; undefined if there is none. */
+/** Reads the recorded effects of the runs that have given way; undefined if there is no record. */
 export function readYield(journal: Journal): EarlierRun | undefined {
   const fields = parseFields(journal.get(nameOf(countYields(journal)))?.json);
   if (fields === undefined) return undefined;
@@ -20,7 +20,7 @@ export function readYield(journal: Journal): EarlierRun | undefined {
   };
 }
 
-/** Records a run, unless it has made no call that the last record lacks. */
+/** Records a run that gives way, unless the last record already has all its calls. */
 export async function recordYield(journal: Journal, run: EarlierRun): Promise<void> {
   if (run.made.size === (readYield(journal)?.made.size ?? 0)) return;
   const json = JSON.stringify({
