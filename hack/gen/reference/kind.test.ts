@@ -40,6 +40,11 @@ it.each<[Schema, string]>([
   expect(pageOf({ field })).toContain(`\n| \`field\` | ${cells} |\n`);
 });
 
+it("escapes a pattern, so that no part of it looks like a link", () => {
+  const page = pageOf({ name: { type: "string", pattern: "[a](b)" } });
+  expect(page).toContain("## Patterns\n\n1. <code>\\[a\\]\\(b)</code>\n");
+});
+
 it("describes a repeated object once, and links both fields to its table", () => {
   const port = { type: "object", properties: { number: { type: "integer" } } };
   const page = pageOf({ ports: { type: "array", items: port }, admin: port }, ["admin"]);

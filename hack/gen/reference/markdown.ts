@@ -8,7 +8,7 @@ export function page(title: string, source: string, blocks: readonly string[]): 
 
 /** Plain text on one line, with every character escaped that would be read as markup. */
 export function escaped(text: string): string {
-  return text.replaceAll(/\s+/g, " ").replaceAll(/[\\`*_[\]<>{}~$&]/g, "\\$&");
+  return text.replaceAll(/\s+/g, " ").replaceAll(/[\\`*_[\]<>{}~$&]|(?<=\])\(/g, "\\$&");
 }
 
 /** Like {@link escaped}, but text between backticks stays a code span. */
