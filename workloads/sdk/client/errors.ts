@@ -11,7 +11,7 @@ export interface Issue {
 
 /** The details of the OaaSError that a method has thrown. */
 export interface Thrown {
-  /** The name of the error's class. */
+  /** The `name` of the error: "OaaSError", unless its class sets another one. */
   readonly name: string;
   /** The `code` that the method gave the error. */
   readonly code: unknown;

@@ -118,24 +118,27 @@ it.each([
   { reason: "ACCESS_DENIED", code: status.PERMISSION_DENIED, probes: 2, want: "refused" },
   { reason: "INVALID_OBJECT_ID", code: status.INVALID_ARGUMENT, probes: 1, want: undefined },
   { reason: "NO_ROUTES", code: status.UNAVAILABLE, probes: 1, want: undefined },
-] as const)("two sends whose probe gets $reason make $probes probes, with the result $want", async (row) => {
-  let probes = 0;
-  const invokeObj = () => {
-    probes += 1;
-    return Promise.reject(new GrpcFailure(row.code, row.reason, "refused"));
-  };
-  const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
-    addService(server, OprcFunction, { invokeObj } as never),
-  );
-  const address = `127.0.0.1:${server.port}`;
-  const options = { dataService: address, class: "shop.Cart", gateway: address };
-  const world = new GridWorld({ ...options, log: silentLogger });
-  const probe = () => world.refusalOf(ObjectRef.from("shop.Bill", 0, "anna"), "add");
-  const refusals = [await probe(), await probe()];
-  world.close();
-  await server.close(0);
-  expect([refusals, probes]).toEqual([[row.want, row.want], row.probes]);
-});
+] as const)(
+  "two sends whose probe gets $reason make $probes probes, with the result $want",
+  async (row) => {
+    let probes = 0;
+    const invokeObj = () => {
+      probes += 1;
+      return Promise.reject(new GrpcFailure(row.code, row.reason, "refused"));
+    };
+    const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
+      addService(server, OprcFunction, { invokeObj } as never),
+    );
+    const address = `127.0.0.1:${server.port}`;
+    const options = { dataService: address, class: "shop.Cart", gateway: address };
+    const world = new GridWorld({ ...options, log: silentLogger });
+    const probe = () => world.refusalOf(ObjectRef.from("shop.Bill", 0, "anna"), "add");
+    const refusals = [await probe(), await probe()];
+    world.close();
+    await server.close(0);
+    expect([refusals, probes]).toEqual([[row.want, row.want], row.probes]);
+  },
+);
 
 it("fails retryably if an older data pod has ignored the range of a listing", async () => {
   async function* listValues() {

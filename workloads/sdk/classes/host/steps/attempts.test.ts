@@ -212,18 +212,21 @@ describe("a failure", () => {
     { holds: true, wraps: true, isFatal: false, then: undefined },
     { holds: false, wraps: false, isFatal: false, then: "done" },
     { holds: false, wraps: true, isFatal: false, then: "done" },
-  ])("that is rethrown after a step is final only with a hold: %j", async ({ holds, wraps, isFatal, then }) => {
-    const charge = flaky();
-    const job = durable(({ step }) =>
-      step("charge", charge).catch(async (error: unknown) => {
-        await step("alert", () => 1);
-        throw wraps ? new Error("the charge failed") : error;
-      }),
-    );
-    job.terms = { holds, hasScopedKeys: true };
-    expect((await job.attempt()).report).toMatchObject({ isFatal, forget: [] });
-    expect((await job.attempt()).result).toBe(then);
-  });
+  ])(
+    "that is rethrown after a step is final only with a hold: %j",
+    async ({ holds, wraps, isFatal, then }) => {
+      const charge = flaky();
+      const job = durable(({ step }) =>
+        step("charge", charge).catch(async (error: unknown) => {
+          await step("alert", () => 1);
+          throw wraps ? new Error("the charge failed") : error;
+        }),
+      );
+      job.terms = { holds, hasScopedKeys: true };
+      expect((await job.attempt()).report).toMatchObject({ isFatal, forget: [] });
+      expect((await job.attempt()).result).toBe(then);
+    },
+  );
 
   describe.each<[string, (tools: Tools) => Promise<unknown>]>([
     ["a call", ({ call }) => call("refund")],
@@ -396,45 +399,51 @@ it.each<[string, (tools: Tools) => unknown, string[]]>([
   ["a renamed step", ({ step }) => step("chargeCard", () => 1), ["charge"]],
   ["an early refusal", () => Promise.reject(new OaaSError("sold out")), ["charge"]],
   ["a failure that is retried", down, []],
-])("reports the recorded steps that were not reached after %s", async (_what, second, unreached) => {
-  const job = durable((tools) =>
-    tools.attempt === 1
-      ? tools.step("charge", () => tools.call("inner")).then(down)
-      : second(tools),
-  );
-  await job.attempt();
-  expect((await job.attempt()).report?.unreached).toEqual(unreached);
-  expect(job.lines).toEqual(unreached.map((name) => expect.stringContaining(`steps "${name}"`)));
-});
+])(
+  "reports the recorded steps that were not reached after %s",
+  async (_what, second, unreached) => {
+    const job = durable((tools) =>
+      tools.attempt === 1
+        ? tools.step("charge", () => tools.call("inner")).then(down)
+        : second(tools),
+    );
+    await job.attempt();
+    expect((await job.attempt()).report?.unreached).toEqual(unreached);
+    expect(job.lines).toEqual(unreached.map((name) => expect.stringContaining(`steps "${name}"`)));
+  },
+);
 
 it.each([
   { hasRecord: true, exists: true, result: "done", unreached: [] },
   { hasRecord: false, exists: true, result: null, unreached: [] },
   { hasRecord: true, exists: false, result: null, unreached: ["charge"] },
-])("a replaced alarm is retried only if it has a step and its object exists: %j", async ({ hasRecord, exists, result, unreached }) => {
-  const mail = flaky();
-  const job = durable(async ({ step }) => {
-    if (hasRecord) await step("charge", () => 1);
-    return await step("mail", mail);
-  });
-  const listing = (id: string) => {
-    const entry = encodeSystemEntry({
-      ...parseSystemEntry(undefined),
-      alarms: new Map([["run", id]]),
+])(
+  "a replaced alarm is retried only if it has a step and its object exists: %j",
+  async ({ hasRecord, exists, result, unreached }) => {
+    const mail = flaky();
+    const job = durable(async ({ step }) => {
+      if (hasRecord) await step("charge", () => 1);
+      return await step("mail", mail);
     });
-    return { version: 1n, entries: new Map([[SYSTEM_ENTRY, Buffer.from(entry ?? "")]]) };
-  };
-  const options = { [ALARM_OPTION]: "first" };
-  job.world.read = () => Promise.resolve(listing("first"));
-  await job.attempt({ options });
-  job.world.read = () => Promise.resolve(exists ? listing("second") : undefined);
-  expect(await job.attempt({ options })).toMatchObject({ result, report: { unreached } });
-  const changed = job.commits.flatMap((one) => [
-    ...Object.keys(one.set ?? {}),
-    ...(one.delete ?? []),
-  ]);
-  expect(changed).not.toContain(SYSTEM_ENTRY);
-});
+    const listing = (id: string) => {
+      const entry = encodeSystemEntry({
+        ...parseSystemEntry(undefined),
+        alarms: new Map([["run", id]]),
+      });
+      return { version: 1n, entries: new Map([[SYSTEM_ENTRY, Buffer.from(entry ?? "")]]) };
+    };
+    const options = { [ALARM_OPTION]: "first" };
+    job.world.read = () => Promise.resolve(listing("first"));
+    await job.attempt({ options });
+    job.world.read = () => Promise.resolve(exists ? listing("second") : undefined);
+    expect(await job.attempt({ options })).toMatchObject({ result, report: { unreached } });
+    const changed = job.commits.flatMap((one) => [
+      ...Object.keys(one.set ?? {}),
+      ...(one.delete ?? []),
+    ]);
+    expect(changed).not.toContain(SYSTEM_ENTRY);
+  },
+);
 
 describe("compatibility with release 28b0dd5a", () => {
   /** The records that the runner of that release has written for `program`. */

@@ -43,12 +43,15 @@ it("a read that no effect follows is made again", async () => {
   expect([(await job.attempt()).result, (await job.attempt()).result]).toEqual([1, 2]);
 });
 
-it.each([true, false])("a send inside a step is fatal with a hold, and logged without; holds: %s", async (holds) => {
-  const job = durable(({ step }, other) => step("a", () => other.send("run")), holds);
-  const { report } = await job.attempt();
-  expect([report?.isFatal, job.records.size]).toEqual([holds, holds ? 0 : 1]);
-  expect(report?.failure?.message ?? job.lines[0]).toContain("move it after the step");
-});
+it.each([true, false])(
+  "a send inside a step is fatal with a hold, and logged without; holds: %s",
+  async (holds) => {
+    const job = durable(({ step }, other) => step("a", () => other.send("run")), holds);
+    const { report } = await job.attempt();
+    expect([report?.isFatal, job.records.size]).toEqual([holds, holds ? 0 : 1]);
+    expect(report?.failure?.message ?? job.lines[0]).toContain("move it after the step");
+  },
+);
 
 it.each([
   ["CALL_CYCLE", true, true],
