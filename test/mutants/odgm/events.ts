@@ -110,7 +110,7 @@ export const EVENTS_MUTANTS: readonly Mutant[] = [
     replace: "    if (key.length > 0) return false;",
     killers: [
       testsOf("workloads/odgm/events/dispatcher.test.ts")(
-        "a rotten event is lost and told, and the others are handed out",
+        "a damaged event is dropped and reported, and the others are delivered",
       ),
     ],
   },

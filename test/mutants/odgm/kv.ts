@@ -48,7 +48,9 @@ export const KV_MUTANTS: readonly Mutant[] = [
     file: `${FOLDER}/open.ts`,
     find: "  if (found.tail.hasFrames) await last?.file.truncate(offset);\n",
     replace: "  if (offset < 0) await last?.file.truncate(offset);\n",
-    killers: [inFaults("a torn tail is truncated for good, so frames after the tear never reappear")],
+    killers: [
+      inFaults("a torn tail is truncated for good, so frames after the tear never reappear"),
+    ],
   },
   {
     id: "damage-taken-for-a-torn-tail",

@@ -29,7 +29,9 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     find: "    if (mayBeDone && !isRepeatable) this.#inDoubt = true;\n",
     replace: "",
     killers: [
-      inRun("a call that may have been executed keeps its unknown outcome when the next attempt is refused"),
+      inRun(
+        "a call that may have been executed keeps its unknown outcome when the next attempt is refused",
+      ),
     ],
   },
   {
@@ -39,7 +41,9 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     find: "    if (!needsTurn || this.#turn !== undefined) {",
     replace: "    if (!needsTurn) {",
     killers: [
-      inRun("a call that may have been executed is sent again under the same identity after LINK_LOST"),
+      inRun(
+        "a call that may have been executed is sent again under the same identity after LINK_LOST",
+      ),
     ],
   },
   {
@@ -49,9 +53,7 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     find: "      if (!this.#inDoubt && this.#again(true)) return;",
     replace: "      if (this.#again(true)) return;",
     killers: [
-      inRun(
-        "a call that may have been executed under a session that has expired meanwhile",
-      ),
+      inRun("a call that may have been executed under a session that has expired meanwhile"),
     ],
   },
   {
@@ -68,7 +70,9 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     file: RUN,
     find: "    this.#turn?.end();\n  }",
     replace: "  }",
-    killers: [inRun("a session releases the write's sequence number when the write ends in any way")],
+    killers: [
+      inRun("a session releases the write's sequence number when the write ends in any way"),
+    ],
   },
   {
     id: "settled-too-far",
@@ -76,7 +80,9 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     file: "workloads/gateway/calls/sessions.ts",
     find: "  for (const sequence of session.unanswered) return sequence;\n",
     replace: "",
-    killers: [inSessions("client sessions settle only the numbers below the oldest unanswered write")],
+    killers: [
+      inSessions("client sessions settle only the numbers below the oldest unanswered write"),
+    ],
   },
   {
     id: "fingerprint-without-values",

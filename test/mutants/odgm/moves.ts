@@ -140,7 +140,7 @@ export const MOVES_MUTANTS: readonly Mutant[] = [
     file: "workloads/odgm/shards/raft/raft-records.ts",
     find: "      return slotOfEvent(xxh3, value);\n",
     replace: "      return undefined;\n",
-    killers: [inMover("slots move whoever is killed, and nothing is lost, seed 1")],
+    killers: [inMover("slots move without loss whichever member is killed, seed 1")],
   },
   {
     id: "event-before-those-that-came",

@@ -96,7 +96,9 @@ export const MST_MUTANTS: readonly Mutant[] = [
     file: HLC,
     find: "    if (time > timeOfMs(nowMs + CLOCK_BOUND_MS)) return false;\n",
     replace: "",
-    killers: [inClock("HybridClock stamps after an observed stamp, unless that lies beyond the bound")],
+    killers: [
+      inClock("HybridClock stamps after an observed stamp, unless that lies beyond the bound"),
+    ],
   },
   {
     id: "one-wrong-clock-stops-all",
@@ -141,9 +143,7 @@ export const MST_MUTANTS: readonly Mutant[] = [
     find: "    this.clock.advance(header.ack);\n",
     replace: "",
     killers: [
-      inGroup(
-        "clocks of a new member that runs behind never stamp below the others' acks",
-      ),
+      inGroup("clocks of a new member that runs behind never stamp below the others' acks"),
     ],
   },
   {
@@ -152,7 +152,9 @@ export const MST_MUTANTS: readonly Mutant[] = [
     file: REPLICA,
     find: "    const joined = this.#wanted.joined || this.unpulled.length === 0;",
     replace: "    const joined = true;",
-    killers: [inGroup("members that come and go serve only after they have pulled from every member")],
+    killers: [
+      inGroup("members that come and go serve only after they have pulled from every member"),
+    ],
   },
   {
     id: "missed-purges-unnoticed",
@@ -188,7 +190,9 @@ export const MST_MUTANTS: readonly Mutant[] = [
     file: PULL,
     find: "      if (this.#tree.rangeDigest(child) !== digest) this.#ranges.push(child);",
     replace: "      this.#ranges.push(child);",
-    killers: [inGroup("the cost of a pull grows with the difference and hardly with the size of the data")],
+    killers: [
+      inGroup("the cost of a pull grows with the difference and hardly with the size of the data"),
+    ],
   },
   {
     id: "pieces-begin-again",
@@ -217,11 +221,7 @@ export const MST_MUTANTS: readonly Mutant[] = [
     find: "    const pull = this.#current(from, id);\n    if (pull === undefined || !pull.isMerging) return [];",
     replace:
       "    const pull = this.#pulls.get(from) ?? this.#current(from, id);\n    if (pull === undefined || !pull.isMerging) return [];",
-    killers: [
-      inGroup(
-        "a pull that a new generation has ended does not advance the next pull",
-      ),
-    ],
+    killers: [inGroup("a pull that a new generation has ended does not advance the next pull")],
   },
   {
     id: "mark-beyond-what-others-follow",

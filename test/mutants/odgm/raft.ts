@@ -150,7 +150,9 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     find: "  if (standing.logEpoch > progress.logEpoch) {",
     replace: "  if (standing.logEpoch < progress.logEpoch) {",
     killers: [
-      inGroup("a member that lost part of its log no longer counts with its earlier acknowledgements"),
+      inGroup(
+        "a member that lost part of its log no longer counts with its earlier acknowledgements",
+      ),
     ],
   },
   {
@@ -160,9 +162,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     find: "  if (Math.min(core.matchedTo, core.log.stable) < core.refetch.target) return;\n",
     replace: "",
     killers: [
-      inGroup(
-        "a member that lost part of its log heals when it holds the leader's former log",
-      ),
+      inGroup("a member that lost part of its log heals when it holds the leader's former log"),
     ],
   },
   {
@@ -243,7 +243,11 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     file: SESSIONS,
     find: '    if (sequence < session.settledBelow) return { kind: "settled" };\n',
     replace: "",
-    killers: [inSessions("a session forgets results that the client has confirmed, and reports them as settled")],
+    killers: [
+      inSessions(
+        "a session forgets results that the client has confirmed, and reports them as settled",
+      ),
+    ],
   },
   {
     id: "late-snapshot-over-a-newer-log",

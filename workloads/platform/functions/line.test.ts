@@ -23,7 +23,7 @@ it("lets in as many as may run, in the order in which they came", () => {
   expect(begun).toEqual([1, 2, 4, 5]);
 });
 
-it("refuses who comes when too many wait", () => {
+it("refuses a call when too many are waiting", () => {
   const line = new Line(1);
   const ends: (() => void)[] = [];
   const take = () => line.take(1, (end) => ends.push(end));
@@ -36,7 +36,7 @@ it("refuses who comes when too many wait", () => {
   expect(take()).toBeDefined();
 });
 
-it("is never over its limit and leaves nobody behind, whatever happens", () => {
+it("never exceeds its limit and strands no call, in any sequence of events", () => {
   const steps = fc.array(fc.tuple(fc.constantFrom("take", "end", "leave"), fc.nat(20)));
   fc.assert(
     fc.property(steps, fc.integer({ min: 1, max: 3 }), (all, max) => {
