@@ -48,7 +48,7 @@ describe("GroupSync", () => {
     await second;
   });
 
-  it("fails exactly those who waited for the failed sync", async () => {
+  it("fails exactly the callers that waited for the failed sync", async () => {
     const { steps, group } = recorded();
     const first = group.wait();
     await turn();
