@@ -89,7 +89,7 @@ describe("deadlines", () => {
     expect(ended).toEqual(["next try"]);
   });
 
-  it("keep no timer when nobody waits", () => {
+  it("keep no timer while no deadline is pending", () => {
     deadlines.delete(within(50, "call"));
     jest.advanceTimersByTime(10);
     expect(jest.getTimerCount()).toBe(0);
