@@ -17,7 +17,7 @@ const textOf = (result: BodyResult): string =>
   result.kind === "body" ? `body ${result.bytes.toString()}` : result.kind;
 
 describe("RequestBody", () => {
-  it("is told whole, and once", () => {
+  it("is delivered whole, and once", () => {
     expect(read(["ab", "", "c"], 3)).toEqual(["body abc"]);
     expect(read([], 0)).toEqual(["body "]);
   });
@@ -27,7 +27,7 @@ describe("RequestBody", () => {
     expect(read([], 3, 4)).toEqual(["too-large"]);
   });
 
-  it("is told to who asks after its end; what came before is dropped", () => {
+  it("is delivered to a reader that asks after its end, without the earlier pieces", () => {
     const body = new RequestBody(undefined);
     body.take(Buffer.from("early"));
     body.end();
@@ -36,7 +36,7 @@ describe("RequestBody", () => {
     expect(told).toEqual(["body "]);
   });
 
-  it("is gone when the rest does not come, unless nobody waits", () => {
+  it("is reported as gone when the rest does not come, if a reader waits", () => {
     const told: string[] = [];
     const body = new RequestBody(undefined);
     body.read(10, (result) => told.push(textOf(result)));
