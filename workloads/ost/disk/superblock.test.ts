@@ -24,7 +24,7 @@ describe("superblock", () => {
   });
 });
 
-it("a folder that is not there is said to be missing, with what makes it", async () => {
+it("a missing folder is reported, with advice on creating it", async () => {
   await expect(openDisk({ dataDir: "/no/such/folder", format: "Never" })).rejects.toThrow(
     "DiskUnavailable: there is no folder /no/such/folder: mount the disk there, or give --format",
   );
