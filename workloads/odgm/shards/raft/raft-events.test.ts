@@ -352,7 +352,7 @@ describe("rules of events", () => {
     expect(next).toEqual([applied]);
   });
 
-  it("of which nobody knows what became leave no doubt about the writes behind them", () => {
+  it("whose proposal has an unknown outcome leave no doubt about later writes", () => {
     const log = new ScriptedLog();
     const told = log.write();
     log.proposed[0]?.({ kind: "unknown" });
