@@ -23,7 +23,7 @@ it("every member is asked at least every 250 ms, and one that is down every 500 
   expect(asked).toEqual([0, 250, 500, 750, 1_250, 1_750, 2_250, 2_750]);
 });
 
-it("one of whom nothing is heard for a second is down, until something is", () => {
+it("a peer that is silent for a second is down until it is heard again", () => {
   const seen = detector();
   expect(seen.check(999, 0).down).toEqual([]);
   expect(seen.check(1_000, 0).down).toEqual([PEER]);
@@ -36,13 +36,13 @@ it("one of whom nothing is heard for a second is down, until something is", () =
   expect(seen.isDown(PEER)).toBe(false);
 });
 
-it("a loop that stood still has heard nobody, which says nothing", () => {
+it("silence during a stall of our own event loop does not count", () => {
   const seen = detector();
   expect(seen.check(5_000, 4_950).down).toEqual([]);
   expect(seen.check(6_000, 0).down).toEqual([PEER]);
 });
 
-it("one who does not answer twice in a row is down at once; once is a reason to ask", () => {
+it("a peer is pinged after one lost message, and is down after two in a row", () => {
   const seen = detector();
   seen.recordReceived(PEER, NOTE, 100);
   expect(seen.recordLost(PEER, 120, 130)).toBe(true);
@@ -54,7 +54,7 @@ it("one who does not answer twice in a row is down at once; once is a reason to 
   expect(seen.check(160, 0).down).toEqual([PEER]);
 });
 
-it("what was said before a member was heard last says nothing", () => {
+it("the loss of a message sent before the peer was last heard is ignored", () => {
   const seen = detector();
   seen.recordReceived(PEER, NOTE, 1_000);
   expect(seen.recordLost(PEER, 999, 1_100)).toBe(false);

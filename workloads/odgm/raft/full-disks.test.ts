@@ -62,7 +62,7 @@ async function ledByA(seed = 1): Promise<Disks> {
 }
 
 describe("a leader whose disk fills", () => {
-  it("hands on its groups to who has room, and has them back when it has room itself", async () => {
+  it("hands its groups to a member with room, and gets them back with room", async () => {
     const disks = await ledByA();
     await disks.grid.time.pass(4_000);
     disks.setFull(A, true);
@@ -81,7 +81,7 @@ describe("a leader whose disk fills", () => {
     await disks.ledBy(B);
   });
 
-  it("goes on where nobody has room, and hands on as soon as somebody has", async () => {
+  it("keeps leading while no member has room, and hands over once one has", async () => {
     const disks = await ledByA(3);
     for (const id of ABC) disks.setFull(id, true);
     await disks.grid.time.pass(10_000);
@@ -105,7 +105,7 @@ describe("a leader whose disk fills", () => {
 });
 
 describe("data may grow", () => {
-  it("while a majority has room, whoever leads", async () => {
+  it("while a majority has room, whichever member leads", async () => {
     const disks = await ledByA(5);
     disks.setFull(C, true);
     await disks.grid.time.pass(1_000);
@@ -125,7 +125,7 @@ describe("data may grow", () => {
     await disks.room(A, true);
   });
 
-  it("not while one is overfull that takes everything in; of who is away it is not the disk", async () => {
+  it("not while a reachable member is overfull; an absent one does not count", async () => {
     const disks = await ledByA(8);
     disks.setDisk(C, "overfull");
     await disks.room(A, false);

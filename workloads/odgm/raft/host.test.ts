@@ -148,7 +148,7 @@ describe("a group of three", () => {
     await town.everywhere("a", "2");
   });
 
-  it("shows a command's own state to who proposed it, and nothing later", async () => {
+  it("shows a command's proposer the state after it, and no later one", async () => {
     const town = await threeOf();
     const group = town.group(await town.led());
     const seen: (string | undefined)[] = [];
@@ -159,7 +159,7 @@ describe("a group of three", () => {
     expect(seen).toEqual(["x", "y"]);
   });
 
-  it("refuses at a member that follows, and says who leads", async () => {
+  it("refuses at a follower, and names the leader", async () => {
     const town = await threeOf();
     const leader = await town.led(A);
     const [follower] = followers(town);
@@ -298,7 +298,7 @@ describe("the members of a group", () => {
     await town.everywhere("with", "d", [A, B, D]);
   });
 
-  it("that have left are told so, or ask; what they hold is deleted, what they promised is not", async () => {
+  it("that have left learn of it, delete their data and keep their promises", async () => {
     for (const isAway of [false, true]) {
       const town = await threeOf(18);
       await town.led(A);
@@ -438,7 +438,7 @@ describe("damage", () => {
     if (standing === "ready") expect(wordOf(group.state, "k")).toBe("v");
   });
 
-  it("of a log that nobody else has is not touched, and the group fails", async () => {
+  it("of a log without another copy is not touched, and the group fails", async () => {
     const town = new Town(21);
     const alone = { founders: [A], wanted: { generation: 1n, members: [A] } };
     town.open(A, alone);
@@ -456,7 +456,7 @@ describe("damage", () => {
     expect(disk.values).toEqual(before);
   });
 
-  it("that is met while an entry is applied leaves nobody without an answer", async () => {
+  it("that is met while an entry is applied leaves no request unanswered", async () => {
     const town = await threeOf(22);
     const leader = await town.led(A);
     await town.set("k=v");

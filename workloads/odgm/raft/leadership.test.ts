@@ -84,7 +84,7 @@ function leading(wanted: readonly MemberId[] = ALL) {
 }
 
 describe("steering", () => {
-  it("goes on for who was elected and has committed nothing of its term yet", () => {
+  it("continues for a new leader that has not yet committed in its term", () => {
     const { replica, leading: steered } = leading([SELF, ...OTHERS, "d" as MemberId]);
     replica.leader = SELF;
     expect(steered.reconfigure()).toBe(true);
@@ -94,7 +94,7 @@ describe("steering", () => {
     expect(replica.steps).toMatchObject([{ kind: "change" }]);
   });
 
-  it("ends for who follows", () => {
+  it("ends on a follower", () => {
     const { replica, leading: steered } = leading();
     replica.leader = "b" as MemberId;
     expect(steered.reconfigure()).toBe(false);
@@ -153,7 +153,7 @@ describe("belonging", () => {
     expect(member.mayBeRemoved).toBe(false);
   });
 
-  it("is told by who still leads alone", () => {
+  it("is confirmed only by a member that still leads", () => {
     const { replica, leading: leader } = leading();
     const told: boolean[] = [];
     const tell = (isSo: boolean): void => void told.push(isSo);
@@ -181,7 +181,7 @@ describe("a replica that hears of no leader", () => {
     expect(member.isStuckWithoutLeader).toBe(false);
   });
 
-  it("is not the leader: who has believed that elects another one", () => {
+  it("is not the leader, so a member that followed it starts an election", () => {
     const { replica, leading: member } = leading();
     const [leader, other] = OTHERS as [MemberId, MemberId];
     replica.leader = leader;

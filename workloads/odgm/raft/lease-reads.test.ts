@@ -40,7 +40,7 @@ function readBy(group: Group): readonly (readonly [ReadReady["kind"], boolean | 
 }
 
 describe("a read by lease", () => {
-  it("asks nobody", async () => {
+  it("sends no message", async () => {
     const { grid, group } = await leaderWithLease();
     for (const id of ABC) grid.isolate(id, true);
     const told = readBy(group);
@@ -59,7 +59,7 @@ describe("a read by lease", () => {
     expect(told).toEqual([["ready", undefined]]);
   });
 
-  it("is answered by nobody who was deposed while it stood still", async () => {
+  it("is not answered by a leader that was deposed during its stall", async () => {
     const { grid, group } = await leaderWithLease();
     const told = readBy(group);
     grid.time.nowMs += 900;

@@ -127,7 +127,7 @@ describe("leadership", () => {
     expect(next({ config, wanted: [B, A, C], resigned: [B] }).kind).toBe("settled");
   });
 
-  it("goes from who resigns to the next that can take it", () => {
+  it("goes from a resigning leader to the next member that can take it", () => {
     const wanted = [A, B, C];
     expect(next({ config, wanted, resigned: [A], behind: [B] })).toEqual({
       kind: "transfer",
@@ -136,7 +136,7 @@ describe("leadership", () => {
     expect(next({ config, wanted, resigned: [A, B, C] }).kind).toBe("wait");
   });
 
-  it("goes from who is full to the next that is not, and stays if there is none", () => {
+  it("goes from a full member to the next with room, and stays if there is none", () => {
     const wanted = [A, B, C];
     expect(next({ config, wanted, full: [A] })).toEqual({ kind: "transfer", target: B });
     expect(next({ config, wanted, full: [A, B] })).toEqual({ kind: "transfer", target: C });
@@ -148,7 +148,7 @@ describe("leadership", () => {
     expect(next({ config, wanted: [B, A, C], full: [B] }).kind).toBe("settled");
   });
 
-  it("goes from who resigns to who has room, and to who is full rather than to nobody", () => {
+  it("goes from a resigning leader to a member with room, or else to a full one", () => {
     const resigned = [A];
     const wanted = [A, B, C];
     expect(next({ config, wanted, resigned, full: [B] })).toEqual({ kind: "transfer", target: C });
@@ -157,7 +157,7 @@ describe("leadership", () => {
   });
 });
 
-it("the goal is reached by exactly the wanted voters and nobody else", () => {
+it("the goal is reached by exactly the wanted voters", () => {
   expect(isReached(makeConfiguration([A, B]), [B, A])).toBe(true);
   expect(isReached(makeConfiguration([A, B]), [A])).toBe(false);
   expect(isReached(makeConfiguration([A]), [A, B])).toBe(false);

@@ -60,7 +60,7 @@ describe("a replica that was removed just now", () => {
 });
 
 describe("a leader that meets damage while it sends a snapshot", () => {
-  it("has its state learned anew, and the new member gets it from who leads then", async () => {
+  it("refetches its state, and the new member gets it from the next leader", async () => {
     const { grid, groups } = await three(22);
     grid.members.get(A)?.disk.damage(objectKey(GROUP, "k"));
     const wanted = { generation: 2n, members: [A, B, C, D] };
