@@ -362,7 +362,7 @@ async function led(town: Town): Promise<void> {
 }
 
 describe("slots", () => {
-  it.each([1, 2])("move whoever is killed, and nothing is lost, seed %d", async (seed) => {
+  it.each([1, 2])("move without loss whichever member is killed, seed %d", async (seed) => {
     // Seed 2 mirrors calls, so its moves can be reopened.
     const town = new Town(seed, undefined, seed === 2);
     await led(town);
