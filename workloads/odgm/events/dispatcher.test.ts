@@ -135,7 +135,7 @@ class Lone {
   }
 }
 
-it("a rotten event is lost and told, and the others are handed out", async () => {
+it("a damaged event is dropped and reported, and the others are delivered", async () => {
   const lone = new Lone();
   lone.happen("a", "b", "c");
   lone.damage(EVENT_RECORD.waiting, 1);
