@@ -47,7 +47,7 @@ const STORED: Readonly<Record<string, unknown>> = {
   },
 };
 
-it("a claim is told once which failure domain is short of what, or which parameter is bad", async () => {
+it("a claim gets one event that names the shortage or the bad parameter", async () => {
   const events = new Map<string, Record<string, unknown>>();
   const kube: KubeClient = ({ method, path, body }) => {
     if (method === "POST") {
