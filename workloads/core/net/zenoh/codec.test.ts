@@ -313,7 +313,7 @@ describe("reading and writing", () => {
     );
   });
 
-  it("bytes of anybody are read to their end or refused", () => {
+  it("arbitrary bytes are read to their end or refused", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         decodeBatch(bytes);
