@@ -79,7 +79,7 @@ describe("an object as JSON", () => {
     expect(sent(text)).toContain(want);
   });
 
-  it("may have names that nobody knows, and null for what is absent", () => {
+  it("may have unknown fields, and null for absent ones", () => {
     const text = '{"entries":{},"more":1,"metadata":null,"event":null}';
     expect(sent(text)).toEqual(objectOf({}));
   });
@@ -97,7 +97,7 @@ describe("readObjectResponse", () => {
     expect(readObjectResponse(new Uint8Array(0))).toBeUndefined();
   });
 
-  it("throws if it is none, and so do those who read the object", () => {
+  it("throws on malformed bytes, as do the readers of the object", () => {
     const broken = Uint8Array.of(10, 200);
     expect(() => readObjectResponse(broken)).toThrow("malformed");
     expect(() => renderObject(broken, place, base64)).toThrow("malformed");
