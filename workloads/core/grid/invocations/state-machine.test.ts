@@ -64,7 +64,7 @@ describe("an invocation that comes again", () => {
     expect(partition.find()).toMatchObject({ state: "ended", result: paid, atMs: 10_000 });
   });
 
-  it("begins again if nobody ended it, and the earlier attempt cannot end it any more", () => {
+  it("begins again if it never ended, and the earlier attempt can no longer end it", () => {
     const partition = new Partition();
     partition.run(open);
     expect(partition.run(open)).toEqual({ kind: "begun", attempt: 2 });
@@ -75,7 +75,7 @@ describe("an invocation that comes again", () => {
     expect(partition.end(2)).toEqual({ kind: "superseded" });
   });
 
-  it("under the id of another one is told so", () => {
+  it("is refused as reused if another request has its id", () => {
     const partition = new Partition();
     partition.run(open);
     expect(partition.run({ ...open, fingerprint: "g" })).toEqual({ kind: "reused" });
@@ -111,7 +111,7 @@ describe("an invocation that comes again", () => {
     expect(partition.run({ kind: "drop", id: "a", attempt: 1 })).toEqual({ kind: "superseded" });
   });
 
-  it("is told that the answer was too large to be kept", () => {
+  it("learns that its answer was too large to be stored", () => {
     const partition = new Partition();
     partition.run(open);
     const bytes = RESULT_BYTES_MAX + 1;
@@ -120,7 +120,7 @@ describe("an invocation that comes again", () => {
   });
 });
 
-describe("an invocation that nobody waits for", () => {
+describe("an asynchronous invocation", () => {
   it("is queued, begins, and is listed until it has ended", () => {
     const partition = new Partition();
     expect(partition.run(queue)).toEqual({ kind: "queued" });
