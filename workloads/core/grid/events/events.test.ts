@@ -280,7 +280,7 @@ describe("commands", () => {
   });
 });
 
-it("an event is told of in the same words wherever its slot is", () => {
+it("an event keeps its source partition after its slot has moved", () => {
   const records = new Records();
   const outbox = outboxOf({ triggers: [trigger("any", { key: "*", events: ALL })] });
   const write = mutation(["a"]);
