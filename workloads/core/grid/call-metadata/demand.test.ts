@@ -58,7 +58,7 @@ describe("a session token", () => {
     );
   });
 
-  it("of somebody else is rejected, never thrown at", () => {
+  it("from a foreign source is rejected without throwing", () => {
     fc.assert(
       fc.property(fc.string(), (text) => {
         const decoded = decodeSessionToken(`1.${text}`);
