@@ -1,6 +1,8 @@
 // Bugs, as opposed to outcomes and failures: an assertion that does not hold ends the process.
 
-/** Thrown when the program itself is wrong. Never caught to go on; stays on in production. */
+/**
+ * Thrown for a bug in the program. Never catch it to continue. Assertions stay on in production.
+ */
 export class AssertionError extends Error {
   override readonly name = "AssertionError";
 }

@@ -1,12 +1,12 @@
-// What both planes' loggers make of the fields of a line, so that nothing in it is lost.
+// Merges the fields of a log line without losing any. The loggers of both planes use it.
 import type { LogFields } from "./ports.ts";
 
 /** Keys that the line has already. */
 const OWN_KEYS: ReadonlySet<string> = new Set(["time", "level", "service", "message"]);
 
 /**
- * The fields of a line with those of its logger: each key once, the line's own value wins. A field
- * with the name of what every line has is called `field.NAME`.
+ * Merges a line's fields with those of its logger; the line's own value wins. A field that has the
+ * name of a standard key, such as `time`, is renamed to `field.NAME`.
  */
 export function lineFields(bound: LogFields, fields: LogFields = {}): LogFields {
   const all = { ...bound, ...fields };
@@ -21,7 +21,7 @@ export function fieldText(value: unknown): string {
   return typeof value === "string" && !/\p{Cc}/u.test(value) ? value : JSON.stringify(value);
 }
 
-/** Causes that are told; one may be its own. */
+/** The maximum number of causes that are reported, since a chain of causes may be circular. */
 const CAUSES_MAX = 8;
 
 /** The message of what was thrown, followed by those of its causes that it does not repeat. */

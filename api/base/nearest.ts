@@ -1,4 +1,4 @@
-// Which of the known names a misspelt one may have meant.
+// Suggests the known name that is closest to a misspelt one.
 
 /** Shared pairs of letters that make two names alike, of all pairs (Dice's coefficient). */
 const ALIKE_MIN = 0.35;
@@ -30,7 +30,7 @@ function likeness(one: string, other: string): number {
   return (2 * shared) / total;
 }
 
-/** With its ends, so that short names have pairs too. */
+/** The letter pairs of a name, including its start and end, so that short names have pairs too. */
 function pairsOf(name: string): string[] {
   const text = `^${name}$`;
   return Array.from({ length: text.length - 1 }, (_, at) => text.slice(at, at + 2));

@@ -1,5 +1,5 @@
-// What pure code asks of the world, as arguments. Real implementations live in
-// controllers/runtime and workloads/platform, simulated ones in test.
+// The ports through which pure code reaches time, randomness and logging. The real implementations
+// are in controllers/runtime and workloads/platform, and the simulated ones in test.
 
 /** Wall clock and monotonic clock, both in milliseconds. */
 export interface Clock {

@@ -1,7 +1,7 @@
 // Bytes that lie in several arrays, one behind the other. A large value between small fields is
 // referred to instead of copied; a socket takes such a list as it is.
 
-/** In order; none of the arrays may change any more. */
+/** A byte sequence made of several arrays, in order. None of the arrays may be mutated. */
 export type Rope = readonly Uint8Array[];
 
 /** Values from here on are referred to: to copy a smaller one costs less than another array. */
@@ -25,7 +25,7 @@ export function joined(bytes: Uint8Array | Rope): Uint8Array {
   return whole;
 }
 
-/** Copies all of it to `at`; answers where it ends there. */
+/** Copies `bytes` into `target` at offset `at`, and returns the offset after them. */
 export function copyTo(target: Uint8Array, at: number, bytes: Uint8Array | Rope): number {
   if (bytes instanceof Uint8Array) {
     target.set(bytes, at);
@@ -65,7 +65,7 @@ export class References {
     for (const item of this.#items) if (item.at >= from) item.at += by;
   }
 
-  /** Everything in order, as views. */
+  /** Interleaves views of `written` with the referenced values, in order. */
   among(written: Uint8Array): Rope {
     const rope: Uint8Array[] = [];
     let from = 0;

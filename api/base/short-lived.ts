@@ -1,7 +1,7 @@
-// Arrays for bytes that are soon somewhere else: keys, records and answers on their way to a log or
-// a socket. V8 gives an array of more than 64 bytes memory of its own, and a smaller one as soon as
-// a view of it is taken. That costs a microsecond, and the collector another one. These lie side by
-// side in memory that is shared.
+// Allocates arrays for short-lived bytes, such as keys, records and responses on their way to a log
+// or a socket. V8 gives an array its own buffer if it has more than 64 bytes, or as soon as a view
+// of it is taken. That costs a microsecond, and collecting it costs another. These arrays are
+// instead slices of one shared buffer.
 
 /** Bytes that are shared out before there are new ones. */
 const SHARED_BYTES = 16 * 1024;
@@ -26,14 +26,14 @@ class SharedMemory {
 const MEMORY = new SharedMemory();
 
 /**
- * As many zeros. A short array that is kept for long keeps 16 KiB with it: make it with `new
- * Uint8Array` instead.
+ * Allocates `length` zero bytes. A short array keeps its 16 KiB buffer alive, so use `new
+ * Uint8Array` for one that is kept for long.
  */
 export function shortLivedBytes(length: number): Uint8Array<ArrayBuffer> {
   return length > SHORT_BYTES_MAX ? new Uint8Array(length) : MEMORY.take(length);
 }
 
-/** The same bytes, which no other code changes. As short-lived as {@link shortLivedBytes}. */
+/** A private copy of `bytes`, allocated by {@link shortLivedBytes}. */
 export function shortLivedCopy(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   const copy = shortLivedBytes(bytes.byteLength);
   copy.set(bytes);
