@@ -2,7 +2,7 @@
 // draws from here (mulberry32).
 import type { Rng } from "../ports.ts";
 
-/** The same numbers for the same seed, everywhere. Not for secrets. */
+/** A random source that gives the same numbers for the same seed. Not for secrets. */
 export function seededRng(seed: number): Rng {
   let state = seed >>> 0;
   const next = (): number => {
