@@ -1,11 +1,12 @@
-// Names of children. A name is a readable prefix and a hash of what the child is for, never of a
-// uid or of content, so that the same desired set gets the same names after a loss of everything.
+// Computes the names of children. A name is a readable prefix and a hash of the child's purpose,
+// never of a uid or of content, so that the same children get the same names even after the whole
+// cluster is lost.
 
 import { utf8Encode } from "#api/base/index.ts";
 
 import { sha256Hex } from "./sha256.ts";
 
-/** What makes a child the child that it is. */
+/** The facts that identify a child, from which its name is derived. */
 export interface ChildIdentity {
   /** Kind of the child, such as `StatefulSet`. */
   readonly childKind: string;

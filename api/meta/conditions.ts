@@ -4,7 +4,7 @@
 
 /** The summary that every object carries. */
 export const READY = "Ready";
-/** True while work goes on; absent otherwise. */
+/** True while the controller is still working on the object; absent otherwise. */
 export const RECONCILING = "Reconciling";
 /** True if nothing will happen until an object is changed; absent otherwise. */
 export const STALLED = "Stalled";
@@ -43,12 +43,12 @@ export const UPGRADE_PENDING = "UpgradePending";
 export const FUNCTIONS_READY = "FunctionsReady";
 /** ClassRuntime, OdgmCollection: every partition serves. */
 export const DATA_READY = "DataReady";
-/** ClassRuntime: measurements are there and recent. */
+/** ClassRuntime: recent measurements are available. */
 export const NFR_OBSERVED = "NfrObserved";
-/** ClassRuntime: what was measured meets what was required. */
+/** ClassRuntime: the measurements meet the requirements. */
 export const NFR_MET = "NfrMet";
 
-/** Only with `telemetry` in the spec: the pods are told a collector. */
+/** Present only with `telemetry` in the spec: the pods are configured with a collector. */
 export const TELEMETRY_CONFIGURED = "TelemetryConfigured";
 
 /** OdgmCollection, OdgmGroup, ClassRuntime, OPackage: every partition has all its replicas. */

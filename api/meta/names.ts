@@ -19,7 +19,7 @@ export const LABELS = {
   component: "app.kubernetes.io/component",
   partOf: "app.kubernetes.io/part-of",
   managedBy: "app.kubernetes.io/managed-by",
-  /** What an object belongs to. Values go through {@link labelValue}. */
+  /** The owners of an object. Values go through {@link labelValue}. */
   package: "oaas.io/package",
   class: "oaas.io/class",
   runtime: "oaas.io/runtime",
@@ -58,7 +58,7 @@ export const LABELS = {
   closedAt: "oaas.io/closed-at",
   /** On the Deployment and the Service of a function that scales by calls: calls per pod. */
   concurrency: "oaas.io/concurrency",
-  /** On what a hub has written into another cluster: the name of its OPackage. */
+  /** On objects that a hub has written into another cluster: the name of their OPackage. */
   remotePackage: "oaas.io/remote-package",
   /** On a hub's account and rights at a site: a digest of that hub and its namespaces. */
   join: "oaas.io/join",
@@ -73,7 +73,7 @@ export function ownerUidLabel(group: string): string {
 export const ANNOTATIONS = {
   /** Copied to children's metadata (never into pod templates), Events and logs. */
   correlationId: "oaas.io/correlation-id",
-  /** Lets a deletion go on although what a finalizer waits for cannot be undone. */
+  /** Lets a deletion proceed although the finalizer's cleanup cannot be completed. */
   abandonOaas: "oaas.io/abandon",
   abandonRawstor: "rawstor.io/abandon",
   /** On the pods of targets: the pods that have the label `vacated`, separated by commas. */
@@ -116,7 +116,7 @@ export const ANNOTATIONS = {
    * "false": the user has written them, which ends such a record.
    */
   plannedPartitions: "oaas.io/planned-partitions",
-  /** On an object that a hub has written to another cluster: digest of what it wanted there. */
+  /** On an object that a hub has written to another cluster: the digest of its desired content. */
   remoteDigest: "oaas.io/remote-digest",
   /** Source of a class, in the template of its pods: each revision keeps its own. */
   classSource: "oaas.io/class-source",
@@ -135,7 +135,7 @@ export const FINALIZERS = {
   odgmCollection: "oaas.io/odgm-collection",
   ostTarget: "rawstor.io/ost-target",
   rawstorVolume: "rawstor.io/rawstor-volume",
-  /** Only with deletionPolicy Delete. */
+  /** Set on a bucket only with deletionPolicy Delete. */
   s3Bucket: "rawstor.io/s3-bucket",
   s3Key: "rawstor.io/s3-key",
 } as const;
@@ -162,13 +162,13 @@ export const FIELD_MANAGERS = {
   s3Key: "rawstor-s3-key",
 } as const;
 
-/** Value of `app.kubernetes.io/managed-by` on what each operator makes. */
+/** The value of `app.kubernetes.io/managed-by` on the objects that each operator creates. */
 export const MANAGED_BY = { oaas: "oaas-operator", rawstor: "rawstor-operator" } as const;
 
 /** Annotations of TLS Secrets: their CA bundle, the CA that has signed, and when to renew. */
 export const CERTIFICATE_ANNOTATIONS = {
   bundle: "oaas.io/tls-bundle",
   issuer: "oaas.io/tls-issuer",
-  /** RFC 3339. */
+  /** The time at which the certificate is renewed, in RFC 3339. */
   renewAt: "oaas.io/tls-renew-at",
 } as const;

@@ -51,7 +51,9 @@ export function canonicalQuantity(given: string | number): string {
   return parsed === undefined ? String(given) : formatQuantity(parsed);
 }
 
-/** Canonical sum; what is no quantity counts as nothing. The first one's suffix family is kept. */
+/**
+ * The canonical sum of quantities, in the suffix family of the first. Invalid ones count as zero.
+ */
 export function sumQuantities(given: readonly (string | number)[]): string {
   const parsed = given.map(parseQuantity).filter((q) => q !== undefined);
   const nano = parsed.reduce((sum, q) => sum + q.nano, 0n);

@@ -1,15 +1,15 @@
 // Reasons of conditions and Events. One word, one meaning, for every kind; tools may rely on them.
 
-/** All reasons. */
+/** The reasons of all conditions and Events. */
 export const REASONS = {
-  // Well.
+  // Healthy states.
   Available: "Available",
   Succeeded: "Succeeded",
   Asleep: "Asleep",
   Disabled: "Disabled",
   Suspended: "Suspended",
   NothingDeployed: "NothingDeployed",
-  // Under way.
+  // Work in progress.
   Progressing: "Progressing",
   Pending: "Pending",
   WaitingForDependency: "WaitingForDependency",
@@ -71,7 +71,7 @@ export const REASONS = {
   WritesLost: "WritesLost",
   Paused: "Paused",
   DeviceNotMounted: "DeviceNotMounted",
-  // Elsewhere.
+  // Problems outside the object.
   Unreachable: "Unreachable",
   ConnectionFailed: "ConnectionFailed",
   ClockSkew: "ClockSkew",
@@ -105,7 +105,7 @@ export const REASONS = {
   Observed: "Observed",
   Met: "Met",
   NotMet: "NotMet",
-  // Of Events only.
+  // Reasons that only Events use.
   Applied: "Applied",
   Reverted: "Reverted",
   Pruned: "Pruned",
@@ -120,5 +120,5 @@ export const REASONS = {
   NotForceDeleted: "NotForceDeleted",
 } as const;
 
-/** Any reason. */
+/** One of {@link REASONS}. */
 export type Reason = (typeof REASONS)[keyof typeof REASONS];

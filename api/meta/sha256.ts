@@ -91,7 +91,9 @@ function rotr(word: number, bits: number): number {
   return (word >>> bits) | (word << (32 - bits));
 }
 
-/** Indices here are always in range; the type of an array element cannot say so. */
+/**
+ * Reads a word. Indices are always in range here, but the array's element type cannot express that.
+ */
 function at(words: Uint32Array, index: number): number {
   return words[index] ?? 0;
 }
