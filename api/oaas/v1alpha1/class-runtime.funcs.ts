@@ -1,4 +1,4 @@
-// ClassRuntime: its identity as a kind, and what unset fields mean.
+// The identity of the kind ClassRuntime, and the defaults of its fields.
 
 import type { KindId } from "../../meta/index.ts";
 import { childName, OAAS_GROUP } from "../../meta/index.ts";

@@ -1,4 +1,4 @@
-// What unset fields of a class mean.
+// The defaults of a class's fields.
 
 import type { Quantity } from "../../meta/index.ts";
 

@@ -1,4 +1,4 @@
-// What unset fields of a collection's shape mean.
+// The defaults of the fields of a collection's shape.
 
 import type { Partitioning } from "./class-spec.ts";
 import { effectiveStorage } from "./class-spec.funcs.ts";

@@ -1,4 +1,4 @@
-// Environment: its identity as a kind, and what unset fields mean.
+// The identity of the kind Environment, and the defaults of its fields.
 
 import type { KindId } from "../../meta/index.ts";
 import { OAAS_GROUP } from "../../meta/index.ts";
@@ -15,13 +15,15 @@ export const ENVIRONMENT = {
   namespaced: false,
 } as const satisfies KindId;
 
-/** Environment of what names none; assumed to be this whole cluster where no such object exists. */
+/**
+ * The environment of objects that name none. Without such an object, it means this whole cluster.
+ */
 export const DEFAULT_ENVIRONMENT = "default";
 
 /** Availability of an environment that declares none and has not been observed for long enough. */
 export const ASSUMED_AVAILABILITY = "0.99";
 
-/** What an environment is with its defaults filled in. */
+/** An environment with its defaults filled in. */
 export interface EffectiveEnvironment {
   readonly tier: EnvironmentTier;
   readonly defaultTemplate: Template;

@@ -1,4 +1,4 @@
-// What unset fields of a function mean, and how references to classes and functions are read.
+// The defaults of a function's fields, and the parsing of references to classes and functions.
 
 import type { FunctionProtocol } from "./pod-parts.ts";
 import type {
@@ -35,7 +35,7 @@ export function effectiveFunction(spec: FunctionSpec): EffectiveFunction {
   };
 }
 
-/** What a Builtin function of this name does; undefined: nothing that is served. */
+/** The operation of the Builtin function with this name; undefined if none is served. */
 export function builtinOf(name: string): BuiltinFunction | undefined {
   return BUILTINS[name.slice(name.lastIndexOf(".") + 1)];
 }
@@ -50,7 +50,7 @@ const BUILTINS: Readonly<Partial<Record<string, BuiltinFunction>>> = {
   list: "List",
 };
 
-/** What a function speaks, wherever it runs. */
+/** The protocol of a function, for any kind of provision. */
 export function provisionProtocol(provision: Provision | undefined): FunctionProtocol {
   const { deployment, knative, staticProtocol } = provision ?? {};
   return (deployment ?? knative)?.protocol ?? staticProtocol ?? "Grpc";

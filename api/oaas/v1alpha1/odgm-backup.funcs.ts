@@ -1,4 +1,4 @@
-// OdgmBackup and OdgmRestore: their identities as kinds, and what unset fields mean.
+// The identities of the kinds OdgmBackup and OdgmRestore, and the defaults of their fields.
 
 import type { KindId } from "../../meta/index.ts";
 import { OAAS_GROUP } from "../../meta/index.ts";

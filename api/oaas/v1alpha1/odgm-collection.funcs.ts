@@ -1,4 +1,4 @@
-// OdgmCollection: its identity as a kind, and what unset fields mean.
+// The identity of the kind OdgmCollection, and the defaults of its fields.
 
 import type { KindId } from "../../meta/index.ts";
 import { OAAS_GROUP } from "../../meta/index.ts";
@@ -23,7 +23,7 @@ export const ODGM_COLLECTION = {
 /** A collection with its defaults filled in. */
 export interface EffectiveOdgmCollection extends EffectiveCollection {
   readonly persistent: boolean;
-  /** The data of a pod goes with it. */
+  /** True if the data is kept in memory, and so is lost with its pod. */
   readonly inMemory: boolean;
   readonly deletionPolicy: DeletionPolicy;
   readonly suspend: boolean;
@@ -37,7 +37,7 @@ export function effectiveOdgmCollection(spec: OdgmCollectionSpec): EffectiveOdgm
     ...collection,
     persistent: spec.resolvedClass?.persistent ?? true,
     inMemory,
-    // What goes with the pods cannot be retained.
+    // Data in memory is lost with the pods, so it cannot be retained.
     deletionPolicy: inMemory ? "Delete" : (spec.deletionPolicy ?? DEFAULT_DELETION_POLICY),
     suspend: spec.suspend ?? false,
   };
@@ -53,7 +53,7 @@ export interface EffectiveRoute {
   readonly standby: boolean;
   readonly disabled: boolean;
   readonly timeoutMs: number;
-  /** 0: no limit. */
+  /** The limit of concurrent calls; 0 for no limit. */
   readonly maxConcurrency: number;
   readonly asyncResultTtlSeconds: number;
 }

@@ -1,4 +1,4 @@
-// OdgmGroup: its identity as a kind, what unset fields mean, and what it tells each site.
+// The identity of the kind OdgmGroup, the defaults of its fields, and its orders to each site.
 
 import type { KindId } from "../../meta/index.ts";
 import { OAAS_GROUP } from "../../meta/index.ts";
@@ -44,8 +44,8 @@ export interface SiteOrders {
 }
 
 /**
- * What the site in `environment` is told. Undefined while it has no number: its ClassRuntime must
- * then be neither created nor changed.
+ * The group's orders for the site in `environment`. Undefined while the site has no number; its
+ * ClassRuntime must then be neither created nor changed.
  */
 export function siteOrdersOf(
   spec: OdgmGroupSpec,

@@ -1,4 +1,4 @@
-// OPackage: its identity as a kind, and what unset fields mean.
+// The identity of the kind OPackage, and the defaults of its fields.
 
 import type { KindId } from "../../meta/index.ts";
 import { OAAS_GROUP } from "../../meta/index.ts";
@@ -20,7 +20,7 @@ export const OPACKAGE = {
 export interface EffectiveMember {
   readonly id: number;
   readonly environment: string;
-  /** Undefined: no limit. */
+  /** The most shards that the member may hold; undefined for no limit. */
   readonly maxShards: number | undefined;
   readonly allPartitions: boolean;
   readonly disabledFunctions: readonly string[];
@@ -48,7 +48,7 @@ export function effectiveMembers(deployment: OPackageDeployment): readonly Effec
   }));
 }
 
-/** What becomes of a deployment's data when it goes. */
+/** The policy that applies to a deployment's data when the deployment is removed. */
 export function effectiveDeploymentDeletionPolicy(deployment: OPackageDeployment): DeletionPolicy {
   return deployment.deletionPolicy ?? DEFAULT_DELETION_POLICY;
 }

@@ -1,4 +1,4 @@
-// What unset fields of enforcement and telemetry mean.
+// The defaults of the enforcement and telemetry fields.
 
 import type { Ratio } from "../../meta/index.ts";
 
@@ -11,7 +11,7 @@ import type {
   Telemetry,
 } from "./requirements.ts";
 
-/** What becomes of data where nothing is said: it stays. */
+/** The default deletion policy, which keeps the data. */
 export const DEFAULT_DELETION_POLICY: DeletionPolicy = "Retain";
 
 /** Enforcement with its defaults filled in. */
