@@ -1,4 +1,4 @@
-// OstTarget: its identity as a kind, and what unset fields mean.
+// The identity of the kind OstTarget, and the defaults of its fields.
 
 import type { KindId, Quantity } from "../../meta/index.ts";
 import { RAWSTOR_GROUP } from "../../meta/index.ts";
@@ -14,12 +14,12 @@ export const OST_TARGET = {
   namespaced: false,
 } as const satisfies KindId;
 
-/** Labels of a Node that say where its targets stand. */
+/** The label of a Node that names its rack. */
 export const RACK_LABEL = "topology.rawstor.io/rack";
 /** Label of a Node that names its zone. */
 export const ZONE_LABEL = "topology.kubernetes.io/zone";
 
-/** Where the data of a target is. */
+/** The storage that holds a target's data. */
 export type TargetMedium =
   | { readonly kind: "path"; readonly path: string }
   | { readonly kind: "device"; readonly device: string }
@@ -35,7 +35,7 @@ export interface EffectiveOstTarget {
   readonly medium: TargetMedium | undefined;
   readonly weight: number;
   readonly maintenance: Maintenance;
-  /** Undefined: all that is there when it is formatted. */
+  /** The target's capacity; undefined for all space that is available when it is formatted. */
   readonly capacity: Quantity | undefined;
 }
 
@@ -49,7 +49,7 @@ export function effectiveOstTarget(spec: OstTargetSpec): EffectiveOstTarget {
   };
 }
 
-/** Where the target stands: its spec, else the labels of its node. */
+/** The target's rack and zone, from its spec or else from the labels of its node. */
 export function effectiveTopology(
   spec: OstTargetSpec,
   nodeLabels: { readonly [label: string]: string },

@@ -1,4 +1,4 @@
-// RawstorVolume: its identity as a kind, and what unset fields mean.
+// The identity of the kind RawstorVolume, and the defaults of its fields.
 
 import type { KindId } from "../../meta/index.ts";
 import { RAWSTOR_GROUP } from "../../meta/index.ts";

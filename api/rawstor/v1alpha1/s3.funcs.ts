@@ -1,4 +1,4 @@
-// S3Store, S3Bucket and S3Key: their identities as kinds, and what unset fields mean.
+// The identities of the kinds S3Store, S3Bucket and S3Key, and the defaults of their fields.
 
 import type { KindId } from "../../meta/index.ts";
 import { RAWSTOR_GROUP } from "../../meta/index.ts";
@@ -30,7 +30,7 @@ export const S3_KEY = {
   namespaced: true,
 } as const satisfies KindId;
 
-/** What unset fields of an S3Store mean. */
+/** The defaults of an S3Store's fields. */
 export const S3_STORE_DEFAULTS = {
   replicas: 2,
   resources: { limits: { memory: "1Gi" }, requests: { cpu: "100m", memory: "256Mi" } },
