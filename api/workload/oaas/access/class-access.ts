@@ -24,7 +24,7 @@ export interface ClassAccess extends Pick<ClsRouting, "protection" | "origins" |
   readonly functions: readonly { readonly name: string; readonly allow: string }[];
 }
 
-/** What the route of this class must carry. */
+/** The rules and caller settings that the route of this class must carry. */
 export function accessOf({ allow, callers = {}, functions = [] }: ResolvedClass = {}): ClassAccess {
   const { origins = [], apiKeys = [], rateLimit, audit } = callers;
   const protection = { ...allow, apiKeys: [...apiKeys], auditAll: audit === "All" };

@@ -6,7 +6,7 @@ import { calledName, operandsOf } from "../expression/syntax.ts";
 
 const LOOPS: ReadonlySet<string> = new Set(["all", "exists", "exists_one"]);
 
-/** Each takes time linear in its arguments, and no result is much larger than they are. */
+/** Functions that take time linear in their arguments and whose results are not much larger. */
 const LINEAR: ReadonlySet<string> = new Set([
   ...["has", "size", "type", "dyn", "string", "int", "uint", "double", "bool"],
   ...["startsWith", "endsWith", "contains", "indexOf", "substring", "split", "trim"],

@@ -7,7 +7,7 @@ import { compileExpression } from "../expression/evaluate.ts";
 import type { Principal } from "./principal.ts";
 import { costProblem } from "./rule-cost.ts";
 
-/** What a rule can ask about. */
+/** The variables that a rule can use. */
 export interface RuleFacts {
   /** undefined: the call has no credential. */
   readonly caller: Principal | undefined;
@@ -39,7 +39,7 @@ export function isPublicRule(text: string): boolean {
   return text.trim() === "true";
 }
 
-/** What is wrong with the text as a rule; undefined if it is valid. A claim may be the result. */
+/** Validates a rule, and returns its problem or undefined. A rule may evaluate to a claim. */
 export function ruleProblem(text: string): string | undefined {
   const checked = checkExpression(ENVIRONMENT, text);
   if (checked.kind === "invalid") return checked.problem;
