@@ -1,6 +1,6 @@
-// How classes are told apart that have one name in several namespaces. Each is reached by its full
-// address; the short one, without a namespace, belongs to the namespace that had the class first,
-// for good: a record says so, which outlives class and operator.
+// Distinguishes classes that have the same name in several namespaces. Each is reached by its full
+// address. The short address, without a namespace, belongs permanently to the namespace that had
+// the class first. A record stores that owner, and outlives both the class and the operator.
 import { childName, LABELS } from "../../../meta/index.ts";
 
 /** Path of a class at the gateway; without a namespace the short one. */

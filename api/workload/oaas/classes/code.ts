@@ -1,6 +1,6 @@
-// What the program that runs a class tells the operator: the methods of the class, in the
-// termination message of a pod's init container, which holds 4,096 bytes. Also the names and limits
-// that this program shares with the gateway, the data pods and the command line.
+// The report in which the runner lists a class's methods for the operator. It is the termination
+// message of a pod's init container, which holds 4,096 bytes. This file also has the names and
+// limits that the runner shares with the gateway, the data pods and the command line.
 
 /** Most bytes of a termination message. */
 export const REPORT_BYTES_MAX = 4096;
@@ -34,12 +34,12 @@ export function callTimeoutOf(methodMs: number | undefined, functionMs: number):
 /** The highest limit of attempts that a durable method can set. */
 export const ATTEMPTS_MAX = 1_000_000;
 
-/** One method. */
+/** One method of a class, as the runner reports it. */
 export interface CodeMethod {
   readonly name: string;
   readonly stateless: boolean;
   readonly readonly: boolean;
-  /** Its calls are stored before they start, and retried until they end. */
+  /** If true, the method's calls are stored before they start, and retried until they end. */
   readonly durable?: boolean;
   /** A durable call keeps its object between attempts. Absent: the package's setting decides. */
   readonly hold?: boolean;
@@ -49,7 +49,7 @@ export interface CodeMethod {
   readonly timeoutMs?: number;
 }
 
-/** What a class offers. */
+/** The runner's report of a class's methods and features. */
 export interface CodeReport {
   readonly methods: readonly CodeMethod[];
   /** The class has a `Table` field. */
@@ -141,7 +141,9 @@ export function mstProblemOf({
   return `Mst shards do not support ${used.join(", ")}: ${fix}`;
 }
 
-/** What is wrong with code that has fewer migrations than an earlier version, without a subject. */
+/**
+ * Describes code that has fewer migrations than an earlier version. The caller adds the subject.
+ */
 export function removedMigrationsText(current: number, highest: number): string {
   const counts = `has ${current} of the ${highest} migrations that have already served`;
   return `${counts}, so calls on migrated objects fail`;

@@ -5,7 +5,7 @@ import { Environment } from "@marcbachmann/cel-js";
 import { checkExpression, PARSER_LIMITS } from "../expression/check.ts";
 import { compileExpression } from "../expression/evaluate.ts";
 
-/** What a condition can ask about. */
+/** The variables that a condition can use. */
 export interface CallFacts {
   readonly request: {
     /** Name of the binding. */
@@ -30,7 +30,7 @@ const ENVIRONMENT = new Environment({ limits: PARSER_LIMITS })
   })
   .registerVariable({ name: "object", schema: { id: "string" } });
 
-/** What is wrong with the text as a condition; undefined if it is valid. */
+/** Validates a condition, and returns its problem or undefined. */
 export function conditionProblem(text: string): string | undefined {
   const checked = checkExpression(ENVIRONMENT, text);
   if (checked.kind === "invalid") return checked.problem;

@@ -12,7 +12,7 @@ import type { KeyType } from "#api/oaas/v1alpha1/index.ts";
 
 import { blobNameIn } from "./files.ts";
 
-/** What a value of the type looks like, in words. */
+/** A description of the valid values of each type, for messages. */
 export const ENTRY_WANTED: Readonly<Record<KeyType, string>> = {
   String: "text in UTF-8",
   Integer: "a whole number of at most 64 bits, such as 42",
@@ -31,7 +31,9 @@ const DOUBLE = /^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?$/;
 const INT64_MIN = -(2n ** 63n);
 const INT64_MAX = 2n ** 63n - 1n;
 
-/** Whether these bytes are a value of the type. Of a CrdtMap only its library can tell. */
+/**
+ * Whether these bytes are a value of the type. A CrdtMap is not checked, as only its library can.
+ */
 export function isEntryValue(type: KeyType, data: Uint8Array): boolean {
   if (type === "Bytes" || type === "CrdtMap") return true;
   const text = utf8Decode(data);
@@ -81,7 +83,7 @@ function isText(type: KeyType, text: string): boolean {
   }
 }
 
-/** JSON has no undefined: it says that the text is none. */
+/** Parses JSON. Returns undefined, which JSON cannot express, for invalid text. */
 function parsed(text: string): unknown {
   try {
     return JSON.parse(text) as unknown;

@@ -7,7 +7,7 @@ const LONG_INTEGER = /^-?\d{16,20}$/;
 
 type Container = Record<string, unknown>;
 
-/** As JSON.parse, but an integer of at most 20 digits that is not safe is a bigint. */
+/** Like JSON.parse, but returns a bigint for an unsafe integer of at most 20 digits. */
 export function parseExactJson(text: string): unknown {
   const root = { value: JSON.parse(text) as unknown };
   if (!LONG_DIGITS.test(text)) return root.value;

@@ -53,12 +53,12 @@ export function blobNameIn(json: string): string | undefined {
   return json === `"${name}"` && BLOB_NAME.test(name) ? name : undefined;
 }
 
-/** All names that occur anywhere in the text. */
+/** All blob names that occur anywhere in the text. */
 export function blobNamesIn(text: string): readonly string[] {
   return text.match(new RegExp(BLOB_NAME.source.slice(1, -1), "g")) ?? [];
 }
 
-/** What the keys of a class's blobs begin with in the bucket. */
+/** The prefix of the keys of a class's blobs in the bucket. */
 export function blobPrefixOf({ folder }: Pick<FileStore, "folder">, cls: string): string {
   return folder === undefined ? `${cls}/` : `${folder}/${cls}/`;
 }

@@ -42,7 +42,7 @@ export function parseId(rule: ObjectIds, given: string, bytesMax = OBJECT_ID_BYT
   return parseIdPrefix(rule, given, bytesMax);
 }
 
-/** As {@link parseId} for the beginning of an id, which may be empty. */
+/** Like {@link parseId}, but for a prefix of an id, which may be empty. */
 export function parseIdPrefix(
   rule: ObjectIds,
   given: string,
