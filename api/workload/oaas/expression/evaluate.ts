@@ -28,14 +28,14 @@ interface EvaluatedNode {
   evaluate: Evaluate;
   readonly meta: {
     readonly evaluate: Evaluate;
-    /** What a loop or a constant was expanded to. */
+    /** The expansion of a loop or a constant. */
     readonly alternate?: ASTNode;
     /** Set for `has` and `cel.bind`. */
     readonly macro?: { readonly evaluate: Evaluate };
   };
 }
 
-/** What the nodes of one expression share. */
+/** The budget and compiled patterns that the nodes of one expression share. */
 interface Run {
   readonly budget: Budget;
   readonly patterns: Patterns;

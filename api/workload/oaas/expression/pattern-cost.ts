@@ -120,7 +120,7 @@ function programSize(term: Term): number {
   }
 }
 
-/** What it takes to try a term at one position. */
+/** The cost of trying a term at one position. */
 interface Search {
   /** The number of matches, after each of which the rest of the pattern is tried. */
   readonly ways: number;

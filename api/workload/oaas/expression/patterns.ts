@@ -13,7 +13,7 @@ const COMPILE_STEPS = 100;
 const KEPT_SIZE_MAX = 1_000;
 
 interface Pattern {
-  /** Its length plus the bound on the size of its program. */
+  /** The pattern's length plus the bound on the size of its program. */
   readonly size: number;
   readonly steps: (textLength: number) => number;
   readonly test: (text: string) => boolean;

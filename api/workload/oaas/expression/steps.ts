@@ -1,5 +1,5 @@
-// What the evaluation of a CEL expression costs. A step is about the work of reading one character,
-// and the whole budget takes some tens of milliseconds at worst.
+// The cost model of CEL evaluation. A step is about the work of reading one character, and the
+// whole budget takes some tens of milliseconds at worst.
 
 /** The budget of one evaluation. */
 export const STEPS_MAX = 1_000_000;
@@ -9,7 +9,7 @@ export const NODE_STEPS = 10;
 
 /** Creating an error records a stack trace, and loops go on after one. */
 const ERROR_STEPS = 1_000;
-/** A time zone is loaded anew for each call. */
+/** The cost of loading a time zone, which happens again for each call. */
 const TIME_ZONE_STEPS = 20_000;
 /** Texts inside a list or map are only compared or copied, which is faster than reading them. */
 const CHARACTERS_PER_COPY_STEP = 16;
