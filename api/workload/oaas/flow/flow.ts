@@ -1,11 +1,11 @@
-// The flow of a Macro, read once: which step waits for which, and what is wrong with it. The
-// operator tells the faults, a data pod carries the flow out.
+// Parses the flow of a Macro: the dependencies between its steps, and its problems. The operator
+// reports the problems, and a data pod runs the flow.
 import type { Macro, MacroStep } from "../../../oaas/v1alpha1/index.ts";
 
 import type { JsonPath, Template } from "./template.ts";
 import { parseTemplate, pathsOf, pathText } from "./template.ts";
 
-/** One step, read. */
+/** One parsed step of a flow. */
 export interface FlowStep {
   readonly name: string;
   /** Binding of the target's class. */
@@ -45,7 +45,7 @@ export const MACRO_LENGTH_MAX = 65_536;
 const BACKOFF_MS = 100;
 const ROOTS = ["input", "self", "object", "steps"] as const;
 
-/** Reads a flow. */
+/** Parses and validates the flow of a macro. */
 export function readFlow(macro: Macro): FlowResult {
   const reader = new FlowReader(macro);
   const steps = macro.steps.map((step, index) => reader.step(step, `steps[${index}]`));

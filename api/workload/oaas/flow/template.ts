@@ -12,7 +12,7 @@ export type Template =
   | { readonly kind: "path"; readonly path: JsonPath }
   | { readonly kind: "text"; readonly parts: readonly (string | JsonPath)[] };
 
-/** The template, or what is wrong with it in one sentence. */
+/** The parsed template, or a sentence that describes its problem. */
 export type TemplateResult =
   | { readonly kind: "ok"; readonly template: Template }
   | { readonly kind: "invalid"; readonly message: string };
@@ -20,7 +20,7 @@ export type TemplateResult =
 const STEP = /\.([A-Za-z_][\w-]*)|\[(\d{1,6})\]|\['([^']*)'\]|\["([^"]*)"\]/y;
 const HOLE = /\{(\$[^{}]*)\}/g;
 
-/** Reads a template. */
+/** Parses a template. */
 export function parseTemplate(text: string): TemplateResult {
   const whole = /^\{(\$[^{}]*)\}$/.exec(text)?.[1] ?? (text.startsWith("$") ? text : undefined);
   if (whole !== undefined) {
@@ -50,7 +50,7 @@ export function pathsOf(template: Template): readonly JsonPath[] {
   return template.parts.filter((part) => typeof part !== "string");
 }
 
-/** As it is written. */
+/** Formats a path as it is written in a template. */
 export function pathText(path: JsonPath): string {
   const steps = path.map((step) => (typeof step === "number" ? `[${step}]` : `.${step}`));
   return `$${steps.join("")}`;
