@@ -1,5 +1,5 @@
-// What a backup or restore program, an entry of the odgm image, is told by the operator, and what
-// it tells when it ends: one text of JSON each way.
+// The job that the operator gives to the backup and restore program of the odgm image, and the
+// report that the program writes when it ends. Each is one JSON text.
 import { errorMessage } from "../../../base/index.ts";
 
 /** Name of the variable with a {@link BackupJob}. */
@@ -13,7 +13,7 @@ export const BACKUP_REPORT_PATH = "/dev/termination-log";
 
 /** Paths in the container. */
 export const BACKUP_PATHS = {
-  /** The claim. */
+  /** The mount point of the target's claim. */
   target: "/backup",
   /** A folder per collection, by its name. */
   tls: "/tls",
@@ -48,19 +48,19 @@ export interface BackupOwner {
 
 /** A collection and how its members are reached. */
 export interface JobCollection {
-  /** Of the OdgmCollection. */
+  /** The name of the OdgmCollection. */
   readonly name: string;
   /** Wire name, "package.Class". */
   readonly collection: string;
   /** Tells several collections of one class apart. */
   readonly environment?: string;
-  /** host:port of links of members; one that answers names all others. */
+  /** The link addresses (host:port) of seed members. Any that answers lists all the others. */
   readonly members: readonly string[];
   /** Certificates; absent: plaintext, for tests on loopback. */
   readonly tls?: { readonly folder: string; readonly identity: string };
 }
 
-/** Where backups lie. */
+/** The location where backups are stored. */
 export type JobTarget =
   | { readonly kind: "folder"; readonly path: string }
   | {
@@ -68,7 +68,7 @@ export type JobTarget =
       readonly bucket: string;
       /** Without slashes at its ends; may be empty. */
       readonly prefix: string;
-      /** Absent: AWS. */
+      /** The URL of the S3 server; AWS if absent. */
       readonly endpoint?: string;
       readonly region: string;
       /** The bucket is part of the host name, not of the path. */
@@ -77,7 +77,7 @@ export type JobTarget =
       readonly caFile?: string;
     };
 
-/** One run. */
+/** The description of one backup or restore run. */
 export type BackupJob =
   | {
       readonly kind: "backup";
@@ -139,7 +139,9 @@ export function renderReport(report: JobReport): string {
   return JSON.stringify({ ...report, message });
 }
 
-/** The inverse; undefined if the text is none: the program ended before it could tell. */
+/**
+ * Parses a report. Returns undefined for other text, as when the program ended before writing one.
+ */
 export function parseReport(text: string): JobReport | undefined {
   const value = parseObject(text);
   if (value?.["kind"] === "failed" && typeof value["message"] === "string") {

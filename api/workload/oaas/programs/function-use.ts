@@ -6,7 +6,7 @@ export const USE_PATH = "/function-use";
 /** Longest time for which a request is held. */
 export const USE_HOLD_MS = 2_000;
 
-/** One report. */
+/** One report of a gateway or data pod on its calls of functions. */
 export interface UseReport {
   /** Age of the process; earlier calls are unknown. */
   readonly uptimeMs: number;

@@ -106,13 +106,13 @@ export interface GatewayConfig {
   /** undefined = no health server (standalone without an address for it). */
   readonly healthListen: HostPort | undefined;
   readonly targets: GatewayTargets;
-  /** Its own site, for classes that have several in this cluster. Absent: the first of them. */
+  /** The gateway's own site, for classes with several in this cluster; by default their first. */
   readonly environment?: string;
   /** Folder with ca.crt, tls.crt, tls.key for links and routing; absent only if `insecure`. */
   readonly tlsDir?: string;
   /** Plaintext links; refused unless every listener is on loopback. */
   readonly insecure: boolean;
-  /** Time that a call may take if the caller says nothing. Upstream's default, 30000. */
+  /** The timeout of a call whose caller sets none; 30000 by default, as upstream. */
   readonly requestTimeoutMs: number;
   /** Largest request body and largest gRPC message. Upstream's default, 4 MiB. */
   readonly maxPayloadBytes: number;
@@ -219,7 +219,7 @@ export class GatewayEnvReader {
   }
 }
 
-/** As browsers write one: in lower case, without a path or the port that its scheme has anyway. */
+/** Whether the text is an origin as browsers send it: lower case, without path or default port. */
 function isOrigin(text: string): boolean {
   const isUsualPort = /^(http:.*:80|https:.*:443)$/.test(text);
   return !isUsualPort && /^https?:\/\/([a-z0-9._-]+|\[[0-9a-f:.]+\])(:\d{1,5})?$/.test(text);

@@ -1,4 +1,4 @@
-// What data pods request and serve, for the controllers that plan their number.
+// The resource requests and capacity of data pods, for the controllers that plan their number.
 
 /** Most replicas of one partition. */
 export const DATA_REPLICAS_MAX = 9;

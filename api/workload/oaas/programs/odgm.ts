@@ -1,7 +1,8 @@
 // The interface between the odgm image and its pod: ports, probes, mounted paths, environment names
 // and their schema. The controller renders a pod's environment, the program parses it. Command line
 // flags are turned into the same names (flags win), so there is one schema. Upstream's names are
-// honoured under their own spelling; what is not is in ODGM_ENV_NOT_SERVED with a reason.
+// honoured under their own spelling; those that are not served are listed in ODGM_ENV_NOT_SERVED
+// with a reason.
 import { ANY_HOST } from "#api/base/index.ts";
 import type { HostPort } from "../../host-port.ts";
 import { isLoopbackHost, parseHostPort } from "../../host-port.ts";
@@ -111,7 +112,9 @@ export const ODGM_ENV_NOT_SERVED: Readonly<Record<string, string>> = {
   OTEL_LOGS_ENABLED: "logs go to standard error",
 };
 
-/** What the controller says about one StatefulSet; {@link renderOdgmEnv} turns it into env. */
+/**
+ * The controller's settings for one StatefulSet, which {@link renderOdgmEnv} turns into variables.
+ */
 export interface OdgmPodConfig {
   /** Wire name, "package.Class". */
   readonly collection: string;
@@ -127,7 +130,7 @@ export interface OdgmPodConfig {
   readonly gateway: string;
   /** host:port of the Zenoh routers in whose network it serves, too. */
   readonly zenohRouters?: readonly string[];
-  /** One of its classes has File keys. */
+  /** True if one of the collection's classes has File keys. */
   readonly hasFiles?: boolean;
   readonly reflection?: boolean;
   readonly logLevel?: string;
@@ -166,14 +169,16 @@ export function renderOdgmEnv(config: OdgmPodConfig): readonly OdgmEnvVar[] {
   ];
 }
 
-/** What the environment says about fixed members; the program checks it if it is one of them. */
+/**
+ * The fixed members that the environment lists. The program validates them if it is one of them.
+ */
 export interface OdgmMembersConfig {
   /** `ID,...` or `ID=HOST:PORT,...`. */
   readonly list: string;
   readonly nodeId: string | undefined;
   /** Members without addresses listen on loopback, on consecutive ports from this one. */
   readonly basePort: number;
-  /** undefined = as its own entry says. */
+  /** The link's listen address; if undefined, the one in the member's own entry of the list. */
   readonly linkListen: HostPort | undefined;
   readonly tlsDir: string | undefined;
   /** The URI SAN of every member. */
@@ -207,7 +212,9 @@ export type OdgmRole =
       readonly kind: "standalone";
       /** Present if ODGM_MEMBERS is set. */
       readonly members?: OdgmMembersConfig;
-      /** The JSON text. For a program that runs alone it counts only if the store is empty. */
+      /**
+       * The collections as JSON text. A program that runs alone uses it only if the store is empty.
+       */
       readonly collections: string | undefined;
       /** Format an empty folder even if no collections are given. */
       readonly format: boolean;
@@ -228,17 +235,17 @@ export interface OdgmConfig {
   /** Has a folder for the Secret of each class with File keys. */
   readonly fileSecretsDir: string | undefined;
   readonly reflection: boolean;
-  /** At most 160, which the key layout of the store allows. */
+  /** The maximum length of an object id; at most 160, the limit of the store's key layout. */
   readonly idLengthMax: number;
   /** false: rpcs that name entries answer UNIMPLEMENTED, as upstream does. */
   readonly entryKeys: boolean;
-  /** Longest time of an invocation if neither the caller nor the function says less. */
+  /** The timeout of an invocation, unless the caller or the function sets a shorter one. */
   readonly invokeTimeoutMs: number;
   /** Through which functions of classes that are not here are called; undefined: they are not. */
   readonly gateway: HostPort | undefined;
   /** Whether the program runs in a pod, where it checks its connections for the status. */
   readonly isInPod?: boolean;
-  /** What counts for classes that say nothing about their events; `enabled` counts for all. */
+  /** The defaults for classes without event settings. `enabled` applies to all classes. */
   readonly events: {
     readonly enabled: boolean;
     readonly maxDepth: number;
@@ -248,7 +255,7 @@ export interface OdgmConfig {
   readonly storageLimit: number;
   /** Capacity if it is less than that of the file system. */
   readonly storageCapacityBytes: number | undefined;
-  /** Zenoh routers, the first that answers is used; none: nothing is served over Zenoh. */
+  /** The Zenoh routers, of which the first that answers is used. If empty, Zenoh is not served. */
   readonly zenohRouters: readonly HostPort[];
   readonly serviceName: string;
   readonly logLevel: "debug" | "info" | "warn" | "error";

@@ -15,7 +15,7 @@ interface KnownOption {
   readonly values: Values;
   /** Undefined: it acts on every shard type. */
   readonly shardTypes?: readonly ShardType[];
-  /** Only very large collections need it, so the warning for an unknown name does not list it. */
+  /** Hides an option that only very large collections need from the warning about unknown names. */
   readonly isUnlisted?: true;
 }
 

@@ -14,7 +14,7 @@ export const PEERS_FILE = "peers.json";
 
 const PEERS_VERSION = 1;
 
-/** Another cluster. */
+/** Another cluster that this one knows as a peer. */
 export interface Peer {
   /** UID of the cluster, as in the URI names of its programs. */
   readonly cluster: string;
@@ -26,7 +26,7 @@ export interface Peer {
   readonly relay: string;
   /** This cluster's administrator has named it as the hub. At most one peer is. */
   readonly isHub: boolean;
-  /** Its certificates are refused, and its open connections are closed. */
+  /** If true, the peer's certificates are refused and its open connections are closed. */
   readonly isRevoked: boolean;
 }
 
@@ -71,7 +71,7 @@ export function parsePeers(text: string): PeersResult {
   return { kind: "ok", peers };
 }
 
-/** The peer, or its faulty field and what that must be. */
+/** Parses a peer, or describes its invalid field. */
 function parsePeer(entry: unknown): Peer | string {
   const fields = isRecord(entry) ? entry : {};
   const { cluster, namespace, caBundle, relay = "", isHub = false, isRevoked = false } = fields;
@@ -103,9 +103,11 @@ export function trustedPeerOf(peers: readonly Peer[], identity: string): Peer | 
 
 /** How a member is reached. */
 export type MemberWay =
-  /** At its address, and verified by this cluster's CA. */
+  /** The server is dialled at its own address, and verified by this cluster's CA. */
   | { readonly kind: "local" }
-  /** At `relay` with this TLS server name, and verified by `caBundle` alone. */
+  /**
+   * The server is dialled at `relay` with this TLS server name, and verified by `caBundle` alone.
+   */
   | {
       readonly kind: "relayed";
       readonly relay: string;
@@ -133,7 +135,9 @@ export function wayToMember(
 
 /** Methods of oaas.OdgmAdmin that the operator of any peer may call. */
 const READING_METHODS: readonly string[] = ["GetStatus", "WatchStatus", "GetServed"];
-/** Those that the operator of the hub may call, too. Format and Resign stay with the site. */
+/**
+ * The admin methods that the hub's operator may call too. Only the site may call Format and Resign.
+ */
 const HUB_METHODS: readonly string[] = ["Propose", "Apply", "Adopt"];
 
 /** Whether a program of another cluster may call this method of oaas.OdgmAdmin, such as "Apply". */

@@ -28,7 +28,7 @@ const SERVER_NAME_LENGTH_MAX = 253;
 export function relayServerName(address: string): string | undefined {
   const parsed = parseHostPort(address);
   if (parsed === undefined || !/^[a-z0-9-]+(\.[a-z0-9-]+)*$/.test(parsed.host)) return undefined;
-  // To `dial` such an address is the path of a Unix socket.
+  // `dial` would treat such an address as the path of a Unix socket.
   if (parsed.host === "unix") return undefined;
   const name = `p${parsed.port}.${parsed.host}`;
   return name.length <= SERVER_NAME_LENGTH_MAX ? name : undefined;
@@ -46,7 +46,7 @@ export function encodeRelayTargets(addresses: readonly string[]): string {
 export interface RelayTargets {
   /** host:port by server name. */
   readonly addresses: ReadonlyMap<string, string>;
-  /** One for each line that was left out. */
+  /** One message for each line that was left out. */
   readonly problems: readonly string[];
 }
 

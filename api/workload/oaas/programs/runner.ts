@@ -1,6 +1,7 @@
-// What the ClassRuntime controller promises the runner image, which runs a class from its source:
-// places in the pod and the environment. `check` is an init container: it compiles the source and
-// ends with the report of code.ts, or with code 1 and the fault as termination message.
+// The contract between the ClassRuntime controller and the runner image, which runs a class from
+// its source: paths in the pod and environment variables. `check` is an init container: it compiles
+// the source and ends with the report of code.ts, or with code 1 and the fault as termination
+// message.
 
 import type { CodeBundle } from "../../../oaas/v1alpha1/index.ts";
 
