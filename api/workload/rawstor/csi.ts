@@ -1,5 +1,5 @@
-// What the manifests in config/csi promise the csi-driver image and what the image promises back:
-// names, paths, parameters and the keys of a volume's context.
+// The contract between the manifests in config/csi and the csi-driver image: names, paths,
+// parameters and the keys of a volume's context.
 
 /** Name of the driver: in CSIDriver, StorageClass, and of its folder below the kubelet's. */
 export const CSI_DRIVER_NAME = "csi.rawstor.io";
@@ -8,9 +8,9 @@ export const CSI_DRIVER_NAME = "csi.rawstor.io";
 export const csiPaths = {
   /** The kubelet's default folder. The driver's folder is `plugins/DRIVER-NAME` below it. */
   kubelet: "/var/lib/kubelet",
-  /** Below the folder: where the driver answers CSI. */
+  /** The socket, within the driver's folder, on which the driver serves CSI. */
   socket: "csi.sock",
-  /** Below the folder: where the keeper answers the driver. */
+  /** The socket, within the driver's folder, on which the keeper serves the driver. */
   keeperSocket: "keeper.sock",
 } as const;
 
@@ -18,7 +18,7 @@ export const csiPaths = {
 export const csiParameters = {
   /** Copies of each volume, 1 to 8. */
   copies: "copies",
-  /** What no two copies share: Target, Host, Rack or Zone. */
+  /** The failure domain that no two copies share: Target, Host, Rack or Zone. */
   failureDomain: "failureDomain",
   /** The OstTargets that may be used, as a label selector such as `disk=ssd`. All by default. */
   selector: "selector",
@@ -44,8 +44,8 @@ export const csiParameters = {
 } as const;
 
 /**
- * The topology that every node reports: all of them reach every volume. csi-provisioner wants one
- * to tell the scheduler of free storage; without a key it deletes its own objects again and again.
+ * The topology that every node reports, since all nodes reach every volume. csi-provisioner needs
+ * one to report free capacity to the scheduler; without a key it keeps deleting its own objects.
  */
 export const CSI_TOPOLOGY = { "topology.rawstor.io/volumes": "reachable" } as const;
 

@@ -1,4 +1,4 @@
-// What the manifests, clients and the mds image agree on.
+// The ports, addresses and Secrets that the manifests, the clients and the mds image share.
 
 /** gRPC `rawstor.v1.Mds`, and HTTP for health and metrics. */
 export const mdsPorts = { grpc: 7778, health: 9090 } as const;

@@ -1,5 +1,5 @@
-// What the operator and the pod of an NBD export agree on. The pod runs the ost image with the
-// first argument `nbd`.
+// The contract between the operator and the pod of an NBD export. The pod runs the ost image with
+// the first argument `nbd`.
 
 /** The first argument, which selects the program. */
 export const NBD_COMMAND = "nbd";

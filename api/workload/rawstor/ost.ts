@@ -1,6 +1,6 @@
-// What the OstTarget controller promises the ost image and what the image promises back: ports,
-// paths, environment, probes, exit codes, the status document. The controller renders it, the
-// program parses it; the flags of the program are made from the same table.
+// The contract between the OstTarget controller and the ost image: ports, paths, environment,
+// probes, exit codes and the status document. The controller renders the settings and the program
+// parses them. The program's flags come from the same table.
 import { ANY_HOST, assertNever } from "#api/base/index.ts";
 
 import { parseQuantity } from "../../meta/quantity.ts";
@@ -37,12 +37,15 @@ export const ostDataDir = "/data";
 export const ostKeyDir = "/key";
 
 /**
- * `/healthz`: the process turns its loop. `/readyz`: it accepts connections and writes; 503 with
- * the reason while recovering, after a failed sync, and at the end. A full disk is told with 200:
- * objects can still be read and released. `/status`: {@link OstStatus}.
- * `/closed`: `PUT ?for=X` refuses new objects durably, `DELETE ?for=X` takes them again unless they
- * are refused for another X (409); 204 once it is so. A program with `tlsDir` serves it only on
- * its admin port, and answers 403 on the health port.
+ * The HTTP paths of a target.
+ * - `/healthz`: the event loop is running.
+ * - `/readyz`: the target accepts connections and writes. It returns 503 with the reason while
+ *   recovering, after a failed sync, and during shutdown. A full disk returns 200, because objects
+ *   can still be read and released.
+ * - `/status`: {@link OstStatus}.
+ * - `/closed`: `PUT ?for=X` durably refuses new objects. `DELETE ?for=X` accepts them again, unless
+ *   they are refused for another X (409). Both return 204 when done. A program with `tlsDir` serves
+ *   this path only on its admin port, and returns 403 on the health port.
  */
 export const ostHealthPaths = {
   live: "/healthz",
@@ -89,7 +92,7 @@ export type OstRefusal =
   | "DiskInUse"
   | "DiskUnavailable";
 
-/** Process exit codes; each refusal has its own, so that the pod's status tells it. */
+/** The process exit codes. Each refusal has its own, so that the pod's status shows it. */
 export const ostExitCodes = {
   Ok: 0,
   Crash: 1,
@@ -103,7 +106,7 @@ export const ostExitCodes = {
   DiskUnavailable: 86,
 } as const satisfies Record<OstRefusal | "Ok" | "Crash" | "Usage", number>;
 
-/** The refusal that a terminated container's exit code tells, if it tells one. */
+/** The refusal that a terminated container's exit code stands for, if any. */
 export function refusalOfExitCode(exitCode: number): OstRefusal | undefined {
   return refusals.find((name) => ostExitCodes[name] === exitCode);
 }
@@ -130,10 +133,10 @@ export interface OstEndpoint {
   readonly port: number;
 }
 
-/** Everything that the program can be told. */
+/** All settings of the ost program. */
 export interface OstConfig {
   readonly listen: OstEndpoint;
-  /** Absent: no HTTP. */
+  /** The address of the health server; if absent, no HTTP is served. */
   readonly healthListen?: OstEndpoint;
   /** Folder with the files of {@link ostTls}. Absent: `/closed` is open on the health port. */
   readonly tlsDir?: string;
@@ -165,7 +168,7 @@ export interface OstConfig {
   readonly logLevel: OstLogLevel;
 }
 
-/** From the most to the least talkative. */
+/** The log levels, from the most to the least verbose. */
 export const ostLogLevels = ["debug", "info", "warn", "error"] as const;
 /** Least severe level that is logged. */
 export type OstLogLevel = (typeof ostLogLevels)[number];
@@ -179,7 +182,7 @@ export interface OstOption {
   readonly flag: string;
   readonly kind: Kind;
   readonly description: string;
-  /** As text, the way a user would write it. Absent: the setting is optional and unset. */
+  /** The default, as a user would write it. If absent, the setting is optional and unset. */
   readonly fallback?: string;
   /** Smallest and largest number that make sense. */
   readonly range?: readonly [number, number];
@@ -449,7 +452,7 @@ function parseBytes(text: string): number | undefined {
   return Number.isSafeInteger(bytes) ? bytes : undefined;
 }
 
-/** `GET /status`, JSON. What the operator reads to register and to judge the disk. */
+/** The JSON of `GET /status`, from which the operator registers the disk and checks its health. */
 export interface OstStatus {
   readonly cluster: string;
   readonly target: string;
@@ -472,14 +475,17 @@ export interface OstStatus {
     /** The disk space that is set aside for their growth. */
     readonly reservedBytes: number;
   };
-  /** What the file system has left; on an overcommitted disk, what writes may still take of it. */
+  /**
+   * The free space of the file system. On an overcommitted disk, the part that writes may still
+   * use.
+   */
   readonly availableBytes: number;
   /** The size of the largest copy of a volume that it takes now. Absent in older programs. */
   readonly freeBytes?: number;
   readonly objects: number;
   /**
-   * For whose end no new objects are taken (ALLOCATE is answered -EROFS), durably: `objects` only
-   * falls. Absent: they are taken.
+   * The id of the deletion for which the disk is durably closed. ALLOCATE then returns -EROFS, so
+   * `objects` only falls. Absent while new objects are accepted.
    */
   readonly closedFor?: string;
   /** Port that serves `/closed` over mutual TLS. Absent: the health port serves it. */
@@ -504,7 +510,7 @@ export interface OstDamage {
   readonly blocks: number;
   /** The layers that are refused, because their journal was damaged. Absent if there are none. */
   readonly snapshots?: number;
-  /** RFC 3339. */
+  /** The time since which the damage is known, in RFC 3339. */
   readonly since: string;
   /**
    * The first {@link OST_DAMAGED_RANGES_MAX} damaged ranges of the object itself, ascending. Absent
@@ -513,9 +519,9 @@ export interface OstDamage {
   readonly ranges?: readonly { readonly offset: number; readonly lengthBytes: number }[];
 }
 
-/** Something that the disk did, as `/status` tells it. */
+/** A disk error, as `/status` reports it. */
 export interface OstDiskError {
-  /** RFC 3339. */
+  /** The time of the error, in RFC 3339. */
   readonly time: string;
   readonly code: "Checksum" | "Io" | "Sync" | "NoSpace";
   readonly message: string;

@@ -15,7 +15,7 @@ const EXISTENCE = new RegExp(`^(!?)\\s*(${KEY})$`);
 const EQUALITY = new RegExp(`^(${KEY})\\s*(==?|!=)\\s*(${NAME})?$`);
 const SET = new RegExp(`^(${KEY})\\s+(in|notin)\\s*\\(\\s*(${NAME}(?:\\s*,\\s*${NAME})*)\\s*\\)$`);
 
-/** A selector, or what is wrong with its text. */
+/** A parsed selector, or the problem with its text. */
 export type ParsedSelector =
   | { readonly kind: "ok"; readonly selector: LabelSelector }
   | { readonly kind: "invalid"; readonly message: string };
