@@ -11,7 +11,9 @@ import type { MapOutcome } from "./map-outcome.ts";
 import type { VolumeFeature } from "./volume-features.ts";
 import { usesFeature } from "./volume-features.ts";
 
-/** By anyone: ends the writer's lease, and no client gets another one. Harmless to repeat. */
+/**
+ * Ends the writer's lease, and no client gets another one. Any party may request it. Idempotent.
+ */
 export interface SealChange {
   readonly kind: "seal";
 }
@@ -77,7 +79,7 @@ export function refuseWriter(
   return { kind: "refused", reason: "InUse", message: "an immutable volume has only one writer" };
 }
 
-/** What {@link SealChange} makes of a map. The targets fence the writer at the next takeover. */
+/** Applies {@link SealChange} to a map. The targets fence the writer at the next takeover. */
 export function seal(spec: RawstorMapSpec): MapOutcome {
   if (!isImmutable(spec)) {
     return { kind: "refused", reason: "Unsupported", message: "the volume has mode Mutable" };

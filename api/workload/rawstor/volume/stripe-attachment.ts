@@ -6,7 +6,7 @@
 import type { RawstorMapSpec } from "../../../rawstor/v1alpha1/index.ts";
 import type { AttachmentId, AttachRefusal, AttachRequest } from "./attach-request.ts";
 
-/** By mds: applies a revocation of stripe 0 to a later stripe. */
+/** A change by mds that applies a revocation of stripe 0 to a later stripe. */
 export type RevokeStripe = { readonly kind: "revoke-stripe" } & AttachmentId;
 
 /** Why this client may not use a later stripe; undefined if it may. */

@@ -17,14 +17,19 @@ export const DEFAULT_SECRET_ENTRY = "key";
 /** The lowest healing rate. At this rate, a rebuild still copies a piece each second. */
 export const HEALING_BYTES_PER_SECOND_MIN = 1 << 20;
 
-/** By the operator. An absent value removes the field; the same account keeps its Secret. */
+/**
+ * The operator's changes of access. An absent value removes the field. An export that keeps its
+ * account keeps its Secret.
+ */
 export type AccessChange =
   | { readonly kind: "secret"; readonly secretRef?: EncryptionSecretRef }
   | { readonly kind: "qos"; readonly qos?: MapQos }
   | { readonly kind: "healing"; readonly bytesPerSecond?: number }
   | { readonly kind: "export"; readonly export?: Pick<MapExport, "account" | "secret"> };
 
-/** By the holder of the lease, before its first write. */
+/**
+ * Stores the wrapped data key. The holder of the lease makes this change before its first write.
+ */
 export interface KeyChange {
   readonly kind: "key";
   readonly holder: string;
@@ -62,7 +67,7 @@ function withSecretRef(
   secretRef: EncryptionSecretRef | undefined,
 ): RawstorMapSpec | undefined {
   if (spec.encryption === undefined) return undefined;
-  // The namespace belongs to the name: the operator records that of another Secret anew.
+  // Drop the old Secret's namespace. The operator records that of the new Secret separately.
   const { secretRef: before, secretNamespace: _, ...rest } = spec.encryption;
   if (before?.name === secretRef?.name && before?.key === secretRef?.key) return undefined;
   return { ...spec, encryption: secretRef === undefined ? rest : { ...rest, secretRef } };

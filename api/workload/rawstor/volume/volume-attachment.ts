@@ -13,20 +13,22 @@ export type { AttachmentId, AttachRefusal, AttachRequest };
 /** Longest text of a failure that a map stores. */
 export const FAILURE_LENGTH_MAX = 1024;
 
-/** By the driver of the attached node. */
+/** The changes that the driver of the attached node makes. */
 export type NodeChange =
   /** The node has stopped using the volume. Ends its lease too. */
   | ({ readonly kind: "detach" } & AttachmentId)
   /** A mount on the node has failed; with an empty message, no failed mount is left. */
   | ({ readonly kind: "fail"; readonly message: string } & AttachmentId);
 
-/** Each does nothing if the attachment or revocation that it names has gone. */
+/**
+ * The changes of an attachment. Each is ignored if the attachment or revocation it names is gone.
+ */
 export type AttachmentChange =
   | NodeChange
   | RevokeStripe
-  /** By the operator: takes the volume from its node, raises the epoch and ends the lease. */
+  /** The operator takes the volume from its node, which raises the epoch and ends the lease. */
   | ({ readonly kind: "revoke" } & AttachmentId)
-  /** By mds: every current copy has the epoch of the revocation, or a newer one. */
+  /** mds records that every current copy has the epoch of the revocation, or a newer one. */
   | { readonly kind: "fenced"; readonly epoch: number };
 
 /**

@@ -1,6 +1,6 @@
-// What the maps of a volume remember for its NBD export, so that it outlives the export's pod: the
-// clients that may return with cached data, and losses of writes. `changeMap` of volume-map.ts
-// applies these changes.
+// The state that the maps of a volume keep for its NBD export, so that it outlives the export's
+// pod: the clients that may return with cached data, and losses of writes. `changeMap` of
+// volume-map.ts applies these changes.
 //
 // Each stripe records the epoch of its last loss. The sum over all stripes rises with every loss,
 // so it serves as the number by which a user acknowledges that loss and no later one.
@@ -20,11 +20,11 @@ export interface ExportClientsChange {
   readonly clients: readonly ExportClient[];
 }
 
-/** By the holder of the lease. Both do nothing to a map without an export. */
+/** The export changes that the lease holder makes. Both are ignored for a map without an export. */
 export type ExportHolderChange =
   ExportClientsChange | { readonly kind: "lost-writes"; readonly holder: string };
 
-/** By the operator, on stripe 0. */
+/** The operator's change of stripe 0 that acknowledges a loss of writes. */
 export interface AcknowledgeLoss {
   readonly kind: "acknowledge-loss";
   readonly loss: number;
@@ -48,7 +48,7 @@ export function changeExport(
     }
     case "acknowledge-loss": {
       if (change.loss === acknowledgedLoss) return undefined;
-      // Every client has cached what was lost. A restarted client may have its old address.
+      // Every client may have cached the lost writes. A restarted client may reuse its old address.
       const named = clients.filter(({ id }) => !id.startsWith(ADDRESS_PREFIX));
       const next = {
         ...before,

@@ -40,7 +40,7 @@ export function featuresOf({
   ];
 }
 
-/** Those of the `needed` features that are not `present`. */
+/** The `needed` features that are not `present`. */
 export function missingFeatures(
   needed: readonly string[] = [],
   present: readonly string[] = [],

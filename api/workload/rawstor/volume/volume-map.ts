@@ -1,6 +1,6 @@
-// Every change of a RawstorMap, as a pure function. The operator says where copies shall be; the
-// client that holds the lease says which of them are current. Each change is stored by
-// compare-and-swap and touches one copy at most, so that two writers never undo each other.
+// Every change of a RawstorMap, as a pure function. The operator decides where the copies should
+// be; the client that holds the lease records which of them are current. Each change is stored by
+// compare-and-swap and touches at most one copy, so that two writers never undo each other.
 import type {
   CopyState,
   MapCopy,
@@ -44,20 +44,20 @@ export const IO_WAITS = "I/O waits: ";
 export type CopyPlace = Pick<MapCopy, "target" | "address">;
 
 /**
- * By anyone, while no client has had the volume: `made` says that its objects exist, `place` that
- * they shall be elsewhere.
+ * The changes that any party may make until a client has used the volume. `made` records that its
+ * objects exist, and `place` moves its copies to other targets.
  */
 export type MakingChange =
   | { readonly kind: "made"; readonly sizeBytes?: number }
   | { readonly kind: "place"; readonly copies: readonly CopyPlace[] };
 
-/** By the operator and by mds: what shall be, and what has gone. */
+/** The changes by the operator and by mds, which set the desired state or record a removal. */
 export type WantedChange =
   | AccessChange
   | AcknowledgeLoss
   | PassphraseRequest
   | { readonly kind: "own"; readonly volume: MapVolume }
-  /** The RawstorVolume goes; the data stays, on targets that match its selector. */
+  /** The RawstorVolume is deleted. Its data stays, on targets that match its selector. */
   | {
       readonly kind: "disown";
       readonly uid: string;
@@ -67,7 +67,7 @@ export type WantedChange =
   | { readonly kind: "grow"; readonly toBytes: number }
   /** Another copy, which the client fills. */
   | { readonly kind: "add"; readonly copy: CopyPlace }
-  /** The copy goes once there are enough others, or (`isWanted`) it stays after all. */
+  /** Removes the copy once there are enough others or, with `isWanted`, keeps it after all. */
   | { readonly kind: "retire"; readonly target: string; readonly isWanted?: boolean }
   /** The target listens elsewhere. */
   | { readonly kind: "move"; readonly copy: CopyPlace }
@@ -75,12 +75,12 @@ export type WantedChange =
   | { readonly kind: "disk"; readonly target: string; readonly disk: string }
   /** The object of a copy that is out and retiring is released, or its disk is gone. */
   | { readonly kind: "forget"; readonly target: string }
-  /** Of a volume that has lost the copies with its last writes: this one counts from now on. */
+  /** Makes this copy current, in a volume that has lost the copies with its last writes. */
   | { readonly kind: "promote"; readonly target: string }
   /** The targets know a newer epoch, and a person has the map follow them. */
   | ({ readonly kind: "restore" } & NewerMap & Pick<RawstorMapSpec, "attachment" | "source">);
 
-/** By a client that wants to write, and by the one that does. */
+/** The changes by a client that requests the lease or holds it. */
 export type HolderChange = (LeaseChange | SnapshotHolderChange) & {
   /**
    * The epoch at which the client decided. `open` and `synced` are refused if the map has a newer
@@ -116,19 +116,19 @@ type LeaseChange =
   | { readonly kind: "synced"; readonly holder: string; readonly target: string }
   /** Every copy that takes writes has this size. Begins another epoch. */
   | { readonly kind: "grown"; readonly holder: string; readonly sizeBytes: number }
-  /** Begins another epoch, with which the targets store anew what they know of the copies. */
+  /** Begins a new epoch, with which the targets store their record of the copies again. */
   | { readonly kind: "renew"; readonly holder: string }
   /** A target has a newer epoch than the map, which was restored from a backup. */
   | ({ readonly kind: "correct"; readonly holder: string } & NewerMap);
 
-/** What a target stored with an epoch. */
+/** The state of the map that a target stored with an epoch. */
 export interface NewerMap extends Pick<RawstorMapSpec, "features" | "snapshots" | "encryption"> {
   readonly epoch: number;
   readonly sizeBytes: number;
   readonly copies: readonly (Pick<MapCopy, "target" | "state"> & { readonly address?: string })[];
 }
 
-/** Any change. */
+/** Any change of a map. */
 export type MapChange =
   | MakingChange
   | WantedChange
@@ -170,7 +170,7 @@ export function lastCopyTargets(spec: RawstorMapSpec): readonly string[] {
   return current.length < copies && current.length <= minCopies ? current : [];
 }
 
-/** What `change` makes of a map. */
+/** Applies `change` to a map. */
 export function changeMap(spec: RawstorMapSpec, change: MapChange): MapOutcome {
   return sealedAfterWriter(spec, outcomeOf(spec, change));
 }
@@ -343,7 +343,7 @@ function stale({ epoch }: RawstorMapSpec): MapOutcome {
   return refused("Stale", `the map has moved on to epoch ${String(epoch)}`);
 }
 
-/** Of a map without writes: they will all be equal. */
+/** A copy of a volume without writes. It starts as current, because all copies are equal. */
 function fresh({ target, address }: CopyPlace): MapCopy {
   return { target, address, state: "Current" };
 }
@@ -514,7 +514,7 @@ function forget(spec: RawstorMapSpec, target: string): MapOutcome {
   return changed({ ...spec, copies: spec.copies.filter((one) => one !== copy) });
 }
 
-/** What else had been current is out: it is lost, or the promoted copy would not be needed. */
+/** Makes one copy current and marks the formerly current ones as out, since they must be lost. */
 function promote(spec: RawstorMapSpec, target: string): MapOutcome {
   const copy = find(spec, target);
   if (copy === undefined) return refused("NoCopy", `no copy is on ${target}`);

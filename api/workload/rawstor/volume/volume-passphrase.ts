@@ -18,7 +18,7 @@ const MESSAGE_LENGTH_MAX = 1024;
 /** One wrapping of a data key. */
 export type Wrapping = Pick<MapEncryption, "wrappedKey" | "keyGeneration">;
 
-/** By the operator. Without `id`, the request is withdrawn. */
+/** The operator's requests about the passphrase. Without `id`, the request is withdrawn. */
 export type PassphraseRequest =
   | { readonly kind: "request-passphrase"; readonly id?: string }
   | { readonly kind: "secret-namespace"; readonly namespace: string };
@@ -31,7 +31,7 @@ export type PassphraseChange =
   /** Does nothing once the request is done, or has been replaced. */
   | ({ readonly kind: "report-passphrase" } & Required<MapPassphraseChange>);
 
-/** What `change` makes of a map. */
+/** Applies a passphrase change to a map. */
 export function changePassphrase(spec: RawstorMapSpec, change: PassphraseChange): MapOutcome {
   const { passphraseChange: request, ...rest } = spec;
   const { encryption } = spec;

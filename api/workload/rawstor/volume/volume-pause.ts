@@ -13,7 +13,7 @@ export function isPaused({ metadata }: AnnotatedMap): boolean {
   return (metadata.annotations?.[ANNOTATIONS.paused] ?? "false") !== "false";
 }
 
-/** Says what a pause holds up, and how it ends. */
+/** The message that explains what a pause blocks, and how to end it. */
 export const PAUSED_MESSAGE =
   "its RawstorMap is paused, so it is not opened, repaired, changed or deleted: run " +
   `"mds reconstruct --write", then remove the annotation ${ANNOTATIONS.paused} from the map`;

@@ -23,10 +23,10 @@ const NAME = /^[ -~]{1,128}$/;
 const OWNER = /^[ -~]{0,400}$/;
 const NAMESPACE = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 
-/** What the requester of a snapshot says about it. */
+/** The fields of a snapshot that its requester sets. */
 export type SnapshotRequest = Pick<MapSnapshot, "id" | "name" | "owner" | "namespaces">;
 
-/** By anyone; no lease is needed. Both are harmless to repeat. */
+/** The snapshot changes that any party may make without a lease. Both are idempotent. */
 export type SnapshotChange =
   /** Lists a Pending snapshot. A repeated request adds its namespaces to those of the entry. */
   | { readonly kind: "request-snapshot"; readonly snapshot: SnapshotRequest }
@@ -36,13 +36,13 @@ export type SnapshotChange =
    */
   | { readonly kind: "delete-snapshot"; readonly id: string };
 
-/** By mds: it cannot open an unused volume, so none of the Pending snapshots can be taken. */
+/** mds fails all Pending snapshots, because it cannot open the unused volume to take them. */
 export interface PendingFailure {
   readonly kind: "fail-pending";
   readonly message: string;
 }
 
-/** By the client that holds the lease. */
+/** The snapshot changes that the holder of the lease makes. */
 export type SnapshotHolderChange = { readonly holder: string; readonly id: string } & (
   | TakenSnapshot
   /** An attempt failed and the snapshot stays Pending, or (`isLost`) its data no longer exists. */
@@ -88,7 +88,7 @@ export function hasSnapshotWork({ snapshots = [] }: Pick<RawstorMapSpec, "snapsh
   return snapshots.some(({ state }) => state === "Pending" || state === "Deleting");
 }
 
-/** What a request or a deletion makes of a map. */
+/** Applies the request or deletion of a snapshot to a map. */
 export function changeSnapshots(spec: RawstorMapSpec, change: SnapshotChange): MapOutcome {
   if (change.kind === "request-snapshot") return request(spec, change.snapshot);
   const entry = snapshotOf(spec, change.id);
@@ -111,7 +111,7 @@ export function failPending(spec: RawstorMapSpec, { message }: PendingFailure): 
   return { kind: "changed", spec: withSnapshots(spec, failed) };
 }
 
-/** What a change by the lease holder makes of a map. The caller has checked the lease. */
+/** Applies the lease holder's snapshot change to a map. The caller has checked the lease. */
 export function changeHeldSnapshots(
   spec: RawstorMapSpec,
   change: SnapshotHolderChange & { readonly seenEpoch?: number },

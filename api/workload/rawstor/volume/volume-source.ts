@@ -9,20 +9,22 @@ import { changeSnapshots, snapshotOf } from "./volume-snapshots.ts";
 /** The most clones that read one snapshot at the same time. */
 export const READERS_MAX = 64;
 
-/** By the operator, on the map that lists the snapshot. Both are harmless to repeat. */
+/** The operator's changes of readers, on the map that lists the snapshot. Both are idempotent. */
 export type ReaderChange =
   | {
       readonly kind: "add-reader";
       readonly id: string;
       /** The id of the clone. */
       readonly reader: string;
-      /** Requests the snapshot for this reader alone, with this owner. It goes with the reader. */
+      /**
+       * Requests a snapshot with this owner for this reader alone. It is deleted with the reader.
+       */
       readonly temporaryFor?: string;
     }
   /** Also begins the deletion of a snapshot that waited for its last reader. */
   | { readonly kind: "remove-reader"; readonly id: string; readonly reader: string };
 
-/** By mds, on the map of the clone. */
+/** The changes that mds makes to the map of a clone while it fills the clone. */
 export type FillChange =
   /** Records progress. The holder has flushed everything below `filledBytes`. */
   | {
@@ -37,7 +39,7 @@ export type FillChange =
    */
   | { readonly kind: "filled"; readonly holder?: string };
 
-/** What a change of a snapshot's readers makes of a map. */
+/** Applies a change of a snapshot's readers to a map. */
 export function changeReaders(spec: RawstorMapSpec, change: ReaderChange): MapOutcome {
   if (change.kind === "add-reader") return addReader(spec, change);
   const entry = snapshotOf(spec, change.id);
@@ -51,7 +53,7 @@ export function changeReaders(spec: RawstorMapSpec, change: ReaderChange): MapOu
   return deleted.kind === "changed" ? deleted : unread;
 }
 
-/** What a step of filling makes of a clone's map. */
+/** Applies a step of filling to a clone's map. */
 export function changeFill(spec: RawstorMapSpec, change: FillChange): MapOutcome {
   const { source, ...filled } = spec;
   // Also for a complete clone: a former holder may have opened the later stripes after their user.
