@@ -1,6 +1,6 @@
-// Machine reasons of the data plane: why a call was not answered, in one list for the programs that
-// give them (odgm, links, gateway) and those that decide by them (odgm when it hands calls on, the
-// gateway when it tries again or turns a failure into HTTP). They travel in `Reply.reason` of
+// The machine-readable reasons why a data plane call failed. One list serves the programs that
+// return them (odgm, links, gateway) and those that act on them (odgm when it forwards calls, the
+// gateway when it retries or maps a failure to HTTP). They travel in `Reply.reason` of
 // oaas-stream.proto and in the gRPC trailer `oaas-reason`.
 
 /** gRPC status codes. */
@@ -24,20 +24,20 @@ export const GrpcCode = {
   unauthenticated: 16,
 } as const;
 
-/** What a reason means to callers. */
+/** The status codes and retry behaviour of a reason. */
 export interface ReasonRow {
   /** gRPC status code. */
   readonly code: (typeof GrpcCode)[keyof typeof GrpcCode];
-  /** Status over REST. */
+  /** The HTTP status of a REST response. */
   readonly http: number;
   /** Code in the body over REST, where it is another word than the reason. */
   readonly rest?: string;
-  /** REST answers with Retry-After: the same request may well be taken a little later. */
+  /** Set if REST responds with Retry-After, because the same request may succeed a little later. */
   readonly later?: true;
   /**
-   * Nothing of the call was done, and another member, or the same one soon, may take it: any call,
-   * a write too, may be sent again. Not set where nothing was done but asking again changes nothing
-   * or adds to an overload.
+   * Set if the call had no effect and another member, or the same one soon, may accept it. Any
+   * call, even a write, may then be sent again. Not set where a retry would change nothing or add
+   * to an overload.
    */
   readonly notDone?: true;
   /**
@@ -50,9 +50,9 @@ export interface ReasonRow {
 const { invalidArgument, notFound, failedPrecondition, aborted, permissionDenied } = GrpcCode;
 const { unavailable, unimplemented, resourceExhausted, internal, dataLoss, unknown } = GrpcCode;
 
-/** Every reason. */
+/** All reasons, each with its status codes and retry behaviour. */
 export const REASON_ROWS = {
-  // The request itself.
+  // The request is invalid.
   INVALID_REQUEST: { code: invalidArgument, http: 400 },
   INVALID_OBJECT_ID: { code: invalidArgument, http: 400 },
   INVALID_KEY: { code: invalidArgument, http: 400, rest: "KEY_ERROR" },
@@ -63,7 +63,7 @@ export const REASON_ROWS = {
   INVALID_SESSION_TOKEN: { code: invalidArgument, http: 400 },
   INVALID_CONSISTENCY: { code: invalidArgument, http: 400 },
   INVALID_IDEMPOTENCY_KEY: { code: invalidArgument, http: 400 },
-  /** No name of a namespace, or two different ones in path and header. */
+  /** The namespace is not a valid name, or the path and the header name different ones. */
   INVALID_NAMESPACE: { code: invalidArgument, http: 400 },
   MALFORMED_REQUEST: { code: invalidArgument, http: 400 },
   MALFORMED_BATCH: { code: invalidArgument, http: 400 },
@@ -80,7 +80,7 @@ export const REASON_ROWS = {
   /** A gateway or member has not yet received the rules of a protected class. */
   RULES_PENDING: { code: unavailable, http: 503, later: true, notDone: true },
 
-  // What it asks for is not there, or not served.
+  // The target of the request does not exist or is not served.
   NO_CLASS: { code: notFound, http: 404 },
   NO_PARTITION: { code: notFound, http: 404 },
   NO_OBJECT: { code: notFound, http: 404 },
@@ -96,7 +96,7 @@ export const REASON_ROWS = {
   FUNCTION_DISABLED: { code: failedPrecondition, http: 503, later: true },
   FUNCTION_URL: { code: internal, http: 502 },
 
-  // Its condition does not hold.
+  // A precondition of the request does not hold.
   /** The `condition` of the function's binding is not true of this call. */
   CONDITION_FALSE: { code: failedPrecondition, http: 409 },
   VERSION_MISMATCH: { code: aborted, http: 412 },
@@ -115,7 +115,7 @@ export const REASON_ROWS = {
   NOT_RETRYABLE: { code: failedPrecondition, http: 409 },
   /** The idempotency key came with another request before. */
   KEY_REUSED: { code: failedPrecondition, http: 422 },
-  /** The client session is not known (any more): whether the write ran before cannot be told. */
+  /** The client session is unknown or expired, so it is unknown whether the write already ran. */
   SESSION_EXPIRED: { code: failedPrecondition, http: 409 },
   /** The write ran before, and the client has confirmed the answer already. */
   REQUEST_SETTLED: { code: failedPrecondition, http: 409 },
@@ -123,13 +123,14 @@ export const REASON_ROWS = {
   RESULT_NOT_KEPT: { code: failedPrecondition, http: 409 },
   /** The object has too many rows to be read whole. */
   TOO_MANY_ROWS: { code: failedPrecondition, http: 409 },
-  /** What the session token speaks of is gone: another history of the partition is served. */
+  /** The state that the session token refers to is lost: the partition now has another history. */
   SESSION_LOST: { code: failedPrecondition, http: 409 },
 
-  // It came to the wrong place. With WRONG_PARTITION and NOT_LEADER the reply names the right one.
+  // The request was misrouted. With WRONG_PARTITION and NOT_LEADER, the reply names the right
+  // place.
   WRONG_PARTITION: { code: failedPrecondition, http: 409 },
   WRONG_MEMBER: { code: failedPrecondition, http: 409 },
-  /** Only to callers that asked for hints; others are handed on to the leader. */
+  /** Returned only to callers that asked for hints. Other calls are forwarded to the leader. */
   NOT_LEADER: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
   /** The group has no leader that is known here: nothing was proposed. */
   NO_LEADER: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
@@ -153,9 +154,9 @@ export const REASON_ROWS = {
   SHUTTING_DOWN: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
   /** A replica of a bounded class has not heard of another one for longer than the bound. */
   STALE: { code: unavailable, http: 503, later: true, notDone: true },
-  /** A replica has not got as far as the session token of the read says, and did not in time. */
+  /** The replica did not catch up with the read's session token in time. */
   REPLICA_BEHIND: { code: unavailable, http: 503, later: true, notDone: true },
-  /** A replica whose state is not that of its group; it is being made anew. */
+  /** The replica's state has diverged from its group's, and is being rebuilt. */
   REPLICA_QUARANTINED: { code: unavailable, http: 503, later: true, notDone: true },
   CLOCK_SKEW: { code: unavailable, http: 503, later: true, notDone: true },
   MEMBER_UNREACHABLE: { code: unavailable, http: 503, later: true },
@@ -165,7 +166,7 @@ export const REASON_ROWS = {
   /** The Secret with the keys of the class's bucket is not mounted, or lacks a key. */
   FILES_UNAVAILABLE: { code: failedPrecondition, http: 503, later: true },
   STORAGE_FULL: { code: resourceExhausted, http: 507 },
-  /** A commit has failed: what was on its way to the disk may be there or not. */
+  /** A commit failed, so writes that were in flight may or may not be on the disk. */
   STORE_SUSPECT: { code: unavailable, http: 503, later: true },
   STORE_DAMAGED: { code: dataLoss, http: 502 },
   INTERNAL: { code: internal, http: 502, rest: "GRPC_ERROR" },
@@ -183,14 +184,14 @@ export const REASON_ROWS = {
   LINK_LOST: { code: unavailable, http: 502, rest: "UNAVAILABLE", later: true },
   INVALID_LINK: { code: unavailable, http: 502, rest: "UNAVAILABLE", later: true },
   /**
-   * A write was handed over and may have been carried out. Not UNAVAILABLE, which
-   * clients take as leave to send again, and without Retry-After for the same reason.
+   * A write was sent and may have been carried out. The code is not UNAVAILABLE and there is no
+   * Retry-After, because clients take both as permission to retry.
    */
   OUTCOME_UNKNOWN: { code: unknown, http: 502 },
 
-  // Functions.
+  // Failures of functions.
   FUNCTION_UNAVAILABLE: { code: unavailable, http: 502, later: true },
-  /** As many calls of it run as may, and its turn did not come in time. */
+  /** The function is at its concurrency limit, and the call's turn did not come in time. */
   FUNCTION_BUSY: { code: resourceExhausted, http: 429, later: true },
   /** The function's own gRPC status; upstream's contract takes it for an application error. */
   FUNCTION_STATUS: { code: unknown, http: 422, rest: "APP_ERROR" },
@@ -204,12 +205,12 @@ export function reasonRow(reason: string): ReasonRow | undefined {
   return Object.hasOwn(REASON_ROWS, reason) ? REASON_ROWS[reason as Reason] : undefined;
 }
 
-/** Whether a failure with this reason says that nothing was done and that asking again may help. */
+/** Whether a failure with this reason had no effect, and a retry may help. */
 export function isNotDone(reason: string): boolean {
   return reasonRow(reason)?.notDone === true;
 }
 
-/** Whether nothing was done, and what stands in the way ends by itself in a moment. */
+/** Whether a failure with this reason had no effect, and its cause ends by itself in a moment. */
 export function isPassing(reason: string): boolean {
   return reasonRow(reason)?.passes === true;
 }

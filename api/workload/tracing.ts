@@ -15,7 +15,7 @@ export const OTEL_ENV = {
   tracesExporter: "OTEL_TRACES_EXPORTER",
   metricsExporter: "OTEL_METRICS_EXPORTER",
   logsExporter: "OTEL_LOGS_EXPORTER",
-  /** Upstream's switch. */
+  /** Upstream's variable that switches tracing on or off. */
   tracesEnabled: "OTEL_TRACES_ENABLED",
   sampler: "OTEL_TRACES_SAMPLER",
   samplerArg: "OTEL_TRACES_SAMPLER_ARG",
@@ -29,7 +29,7 @@ export const OTEL_ENV = {
 /** The transports of OTLP. */
 export const OTLP_PROTOCOLS = ["grpc", "http/protobuf", "http/json"] as const;
 
-/** One of them. */
+/** One of the supported OTLP protocols. */
 export type OtlpProtocol = (typeof OTLP_PROTOCOLS)[number];
 
 /** How a program exports its spans. */
@@ -41,7 +41,7 @@ export interface TracingConfig {
   readonly ratio: number;
   /** Whether a span with a parent follows the parent's decision instead of `ratio`. */
   readonly isParentBased: boolean;
-  /** Includes `service.name`. */
+  /** The resource attributes, including `service.name`. */
   readonly resource: Readonly<Record<string, string>>;
   /** Options of the SDK's BatchSpanProcessor, which drops spans while its queue is full. */
   readonly batching: {
