@@ -37,13 +37,13 @@ export interface S3StoreReport {
   readonly message?: string;
   /** Why some gateway cannot store data now, such as no room for a segment; absent if all can. */
   readonly writeProblem?: string;
-  /** What was last recorded; absent if nothing was. */
+  /** The last recorded state of the index's backups; absent if none was recorded. */
   readonly backups?: S3BackupRecord;
   /** The sweeper's last complete scan; absent before the first. */
   readonly scan?: S3ScanReport;
 }
 
-/** What a scan of the whole index found. */
+/** The result of a scan of the whole index. */
 export interface S3ScanReport extends S3Usage {
   readonly finishedMs: number;
   /** Segments that the index records, and the sum of their sizes. */
@@ -61,7 +61,7 @@ export interface S3Usage {
   readonly bytes: number;
 }
 
-/** What the sweeper must know about backups of the index before it deletes a segment. */
+/** The facts about backups of the index that the sweeper needs before it deletes a segment. */
 export interface S3BackupRecord {
   /** Whether the index has backups. */
   readonly required: boolean;
@@ -78,7 +78,7 @@ export interface S3CorsSettings {
   readonly maxAgeSeconds?: number;
 }
 
-/** What the operator decides about a bucket. */
+/** The settings of a bucket, which the operator writes. */
 export interface S3BucketSettings {
   /** The namespace that owns the name. */
   readonly owner: string;
@@ -93,20 +93,20 @@ export interface S3BucketReport {
   readonly id: string;
   /** Exactly as they were last put. */
   readonly settings: S3BucketSettings;
-  /** As of the last scan; absent before the first. */
+  /** The bucket's usage at the last scan; absent before the first. */
   readonly usage?: S3Usage;
   /** When the scan that counted `usage` began. */
   readonly scannedMs?: number;
 }
 
-/** What a key may do with one bucket. It does not hold for a later bucket of the same name. */
+/** A key's access to one bucket. It does not apply to a later bucket of the same name. */
 export interface S3Grant {
   readonly bucket: string;
   readonly bucketId: string;
   readonly access: "Read" | "ReadWrite";
 }
 
-/** What the operator decides about a key. */
+/** The settings of a key, which the operator writes. */
 export interface S3KeySettings {
   /** The namespace of the S3Key. */
   readonly owner: string;

@@ -1,5 +1,5 @@
-// What the rawstor operator and the S3 gateway agree on: ports, the configuration of a gateway, its
-// mounted files, and how secret keys are derived. The admin API is in s3-admin.ts.
+// The contract between the rawstor operator and the S3 gateway: ports, the configuration of a
+// gateway, its mounted files, and how secret keys are derived. The admin API is in s3-admin.ts.
 import type { StoragePolicy } from "../../rawstor/v1alpha1/index.ts";
 
 /** Namespace of all gateways, indexes and segments. mds admits its account to every volume. */
