@@ -38,7 +38,7 @@ const OPTIONS = {
   sourcemap: "external",
   sourcesContent: false,
   logLevel: "silent",
-  // What CommonJS packages expect, and ES modules lack.
+  // Defines `require`, which CommonJS packages expect and ES modules lack.
   banner: {
     js:
       'import { createRequire as __oaasCreateRequire } from "node:module";\n' +
@@ -47,7 +47,7 @@ const OPTIONS = {
   define: { __dirname: "import.meta.dirname", __filename: "import.meta.filename" },
 } as const satisfies BuildOptions;
 
-/** The module that a pod would load and the form in which the class is sent, or what is wrong. */
+/** The built module and the form in which the class is sent, or the problem with the build. */
 export type BuiltClass =
   | { readonly kind: "source" | "bundle"; readonly module: string }
   | { readonly kind: "refused"; readonly problem: string };

@@ -1,4 +1,4 @@
-// Decides what becomes of each import of a class, and records the files that the build depends on.
+// Resolves each import of a class, and records the files that the build depends on.
 import { isBuiltin } from "node:module";
 import { dirname, resolve } from "node:path";
 
@@ -11,7 +11,7 @@ import { findOwner, findPackage, isNative, packageNameIn, worksWithout } from ".
 
 /** The module that the runner provides. */
 export const SDK_MODULE = "oaas";
-/** What to do with a package that cannot be bundled. */
+/** The advice for a package that cannot be bundled. */
 export const IMAGE_ADVICE = "move this work to a function with its own image";
 
 /** The plugin for one build. `entry` is the absolute path of the class and `source` its text. */

@@ -1,4 +1,4 @@
-// What the manifests of npm packages say: where a package is, and whether it has native code.
+// Reads the manifests of npm packages, to locate a package and to detect native code.
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 
