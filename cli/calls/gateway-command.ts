@@ -1,4 +1,4 @@
-// What every command that calls a gateway has: its options, its connection and its output.
+// The options, connection and output that all commands that call a gateway share.
 import type { Command } from "commander";
 import { Option } from "commander";
 
@@ -65,7 +65,7 @@ export function reading(options: TargetOptions, run: GatewayUse["run"]): Promise
   return withGateway(process.cwd(), options, { isWrite: false, run });
 }
 
-/** Runs a command that may change something, and says in which cluster. */
+/** Runs a command that may change objects, and prints which cluster it uses. */
 export function writing(options: TargetOptions, run: GatewayUse["run"]): Promise<void> {
   return withGateway(process.cwd(), options, { isWrite: true, run });
 }

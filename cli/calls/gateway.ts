@@ -31,21 +31,21 @@ const RATE_LIMITED = 429;
 const NOT_SERVED = 501;
 const TIMED_OUT = 504;
 
-/** What is asked of the gateway. */
+/** A request to the gateway. */
 export interface GatewayRequest {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
   readonly path: string;
   readonly body?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** It may be sent again. */
+  /** True if the request may safely be sent again. */
   readonly isRepeatable: boolean;
-  /** It runs a method, which may still be running after a timeout. */
+  /** True if the request runs a method, which may still be running after a timeout. */
   readonly isInvocation?: boolean;
   /** How often a repeatable request is sent at most. */
   readonly tries?: number;
 }
 
-/** An answer, whatever its status. */
+/** A response of the gateway, of any status. */
 export interface GatewayAnswer {
   /** The class that the request has named. */
   readonly cls: string | undefined;
@@ -136,8 +136,9 @@ export class GatewayClient {
   }
 
   /**
-   * Calls a method, once however often it has to be sent; answers its JSON. For a durable method
-   * that outlasts the request, it calls `onWaiting` with the call's key and polls for the result.
+   * Calls a method and returns its JSON result. The method runs once even if the request is
+   * repeated. For a durable method that outlasts the request, it calls `onWaiting` with the call's
+   * key and polls for the result.
    */
   async invoke(
     object: ObjectName,

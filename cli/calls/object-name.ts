@@ -7,9 +7,9 @@ import { Problem } from "../problem.ts";
 export interface ObjectName {
   /** Wire id "package.Class". */
   readonly cls: string;
-  /** Only of classes whose callers choose the partition. */
+  /** The partition; set only for classes whose callers choose it. */
   readonly partition?: string;
-  /** undefined: the class itself is meant. */
+  /** The object's id; undefined if the name refers to the class itself. */
   readonly id?: string;
 }
 

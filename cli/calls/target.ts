@@ -1,5 +1,5 @@
-// Which gateway a command speaks to: the one that is named, that of `oaas dev` if it serves this
-// folder, else that of the cluster of the kubeconfig.
+// Chooses the gateway of a command: the one named by an option, else that of `oaas dev` if it
+// serves this folder, else that of the kubeconfig's cluster.
 import { command } from "../command.ts";
 import { runningDev } from "../dev/state.ts";
 import { Problem } from "../problem.ts";
@@ -17,9 +17,9 @@ export interface TargetOptions extends CredentialOptions {
   readonly namespace?: string;
 }
 
-/** What a command does with a gateway. */
+/** A command's use of a gateway. */
 export interface GatewayUse {
-  /** It may change objects, so it prints where they are. */
+  /** True if the command may change objects, in which case their cluster is printed. */
   readonly isWrite: boolean;
   readonly run: (gateway: GatewayClient) => Promise<void>;
 }
@@ -102,7 +102,7 @@ async function inCluster(
     await runIn(named ?? "default").catch(async (cause: unknown) => {
       const owners = cause instanceof NoClass ? cause.namespaces : [];
       if (named !== undefined || owners.length === 0) throw cause;
-      // No namespace was chosen and `default` lacks the class: the short address is meant.
+      // No namespace was chosen and `default` lacks the class, so use the short address.
       const owner = owners.length === 1 ? owners[0] : undefined;
       const where = owner === undefined ? "its short address" : `namespace ${owner}`;
       tell(`the class is not in namespace default; using ${where}`);

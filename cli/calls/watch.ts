@@ -12,7 +12,7 @@ import type { ObjectName } from "./object-name.ts";
 /** How long the first connection is retried. A watch that has worked reconnects without limit. */
 const FIRST_RETRY_MS = 3000;
 
-/** What to watch. */
+/** The object, method and argument to watch. */
 export interface WatchRequest {
   readonly name: ObjectName & { readonly id: string };
   readonly method: string;
