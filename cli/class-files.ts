@@ -1,6 +1,6 @@
 // Finds the classes of a project: default exports of the TypeScript files in its folder, and of
-// those below src/ that import "oaas". What looks like a class but is not served gets a warning,
-// unless another file imports it.
+// those below src/ that import "oaas". A file that looks like a class but is not served gets a
+// warning, unless another file imports it.
 import { readdir, readFile } from "node:fs/promises";
 import { join, posix } from "node:path";
 
@@ -15,7 +15,7 @@ const ABSTRACT_EXPORT = /^\s*export\s+default\s+abstract\b/m;
 const IMPORTS_SDK = /\bfrom\s*["']oaas["']/;
 const DECORATED = /^[^/*\n]*@(\w+\.)?method\b/m;
 
-/** What a project has. */
+/** The class files and folders found in a project, with warnings. */
 export interface FoundClasses {
   /** Sorted by path. */
   readonly files: readonly ClassFile[];

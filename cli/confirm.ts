@@ -1,7 +1,7 @@
 // A question before a step that cannot be undone.
 import { createInterface } from "node:readline";
 
-/** Whether a person is there to see a question and to answer it. */
+/** Whether stdin and stderr are terminals, so that a user can see and answer a question. */
 export function isInteractive(): boolean {
   return process.stdin.isTTY && process.stderr.isTTY;
 }

@@ -1,4 +1,4 @@
-// `oaas init`: a class to begin with, and what npm, git and editors need to know of the folder.
+// `oaas init`: writes a first class, and the configuration files for npm, git and editors.
 import { access, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 

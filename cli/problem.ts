@@ -1,9 +1,9 @@
-// What a command cannot do, said to its user: the fault, and what to do next.
+// The error with which a command reports a failure to its user: the fault, and the next step.
 
 /** Ends a command with code 1; nothing but its text is printed. */
 export class Problem extends Error {
   override readonly name = "Problem";
-  /** What to do next. */
+  /** The next step that the user should take. */
   readonly advice: string;
 
   constructor(message: string, advice: string, options?: ErrorOptions) {

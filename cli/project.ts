@@ -10,7 +10,7 @@ import { Problem } from "./problem.ts";
 
 const PACKAGE_NAME = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 
-/** What the files of a folder say. */
+/** A project: its folder and its package name. */
 export interface Project {
   readonly folder: string;
   /** First part of every class's address. */
