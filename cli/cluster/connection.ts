@@ -70,7 +70,7 @@ export async function forwardToPod(config: KubeConfig, pod: string, stream: Dupl
     .catch((cause: unknown) => {
       throw forwardProblem(config, cause);
     });
-  // Never a function, which is for links that are opened again.
+  // The library returns a function only for links that reconnect, which this one does not.
   if (typeof link === "function") return;
   // The client library ignores backpressure.
   link.on("message", () => {
@@ -122,7 +122,7 @@ export async function gatewayPod(config: KubeConfig): Promise<string> {
   );
 }
 
-/** What the API server refused, or why it did not answer. */
+/** Turns a refusal by the API server, or a failure to reach it, into a Problem with advice. */
 export function clusterProblem(config: KubeConfig, cause: unknown): Problem {
   if (cause instanceof Problem) return cause;
   const context = config.getCurrentContext();

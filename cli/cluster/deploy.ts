@@ -1,5 +1,5 @@
-// `oaas deploy`: the classes of a folder as one OPackage. The API server merges it with what others
-// say about the package, so that environment, triggers and the like may be written elsewhere.
+// `oaas deploy`: applies the classes of a folder as one OPackage. The API server merges it with the
+// fields of other managers, so that environment, triggers and the like may be written elsewhere.
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { KubeConfig, KubernetesObject, V1Pod } from "@kubernetes/client-node";
@@ -59,7 +59,7 @@ export interface PackagedClass {
   readonly migrations?: number;
 }
 
-/** The package as it is applied; without `rules` it says nothing about callers. */
+/** The package as it is applied. Without `rules`, it has no caller settings. */
 export function packageOf(
   name: string,
   namespace: string | undefined,
@@ -275,8 +275,8 @@ async function applyPackage(
 }
 
 /**
- * Applies the package, waits until it is served, and returns it with what others have written.
- * Throws Problem with what prevents that.
+ * Applies the package, waits until it is served, and returns it with the fields of other managers.
+ * Throws a Problem that names the obstacle otherwise.
  */
 export async function deploy(
   config: KubeConfig,

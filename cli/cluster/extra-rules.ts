@@ -9,17 +9,17 @@ type ClassSpec = NonNullable<OPackageSpec["classes"]>[number];
 
 /** A field of the live package, in three notations. */
 export interface FieldPath {
-  /** For messages. */
+  /** The field's path for messages. */
   readonly name: string;
-  /** For a JSON patch. */
+  /** The field's JSON pointer, for a JSON patch. */
   readonly pointer: string;
-  /** Its keys in `managedFields`. */
+  /** The keys that lead to the field in `managedFields`. */
   readonly keys: readonly string[];
 }
 
 const SPEC: FieldPath = { name: "spec", pointer: "/spec", keys: ["f:spec"] };
 
-/** The extra fields of `live`. Those of one list are in the order of the list. */
+/** The rule fields that `live` has and `wanted` lacks. Fields of one list keep the list's order. */
 export function extraRules(live: OPackageSpec, wanted: OPackageSpec): readonly FieldPath[] {
   const isProtected = wanted.classes?.some(({ allow }) => allow !== undefined) ?? false;
   return [

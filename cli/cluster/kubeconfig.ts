@@ -23,7 +23,7 @@ export interface Cluster {
   readonly context: string;
   /** Undefined if the context names none. */
   readonly namespace: string | undefined;
-  /** There is no kubeconfig, and the service account of the pod is used. */
+  /** True if there is no kubeconfig, so that the pod's service account is used. */
   readonly isInPod: boolean;
 }
 

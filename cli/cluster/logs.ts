@@ -1,6 +1,6 @@
-// `oaas logs`: what the pods of a class have printed, in the order of its times. This includes the
-// process before a crash, a failed check of the source, and the error of a version that was rolled
-// back. Pods that are starting or gone do not fail the command.
+// `oaas logs`: prints the output of a class's pods in the order of its timestamps. This includes
+// the process before a crash, a failed check of the source, and the error of a version that was
+// rolled back. Pods that are starting or gone do not fail the command.
 import type { IncomingMessage } from "node:http";
 import { get as httpGet } from "node:http";
 import type { RequestOptions } from "node:https";
@@ -27,7 +27,7 @@ import { inTimeOrder, nsOf, parseLogLine, timeText } from "./log-lines.ts";
 /** How often new pods and restarts are looked for while following. */
 const POLL_MS = 2000;
 
-/** Which lines. */
+/** Selects the log lines to print. */
 export interface LogQuery {
   readonly namespace: string;
   /** Wire id "package.Class". */
@@ -91,7 +91,7 @@ export async function printLogs(
   }
 }
 
-/** What has been printed before following begins. */
+/** The pods, rollbacks and log positions that were printed before following began. */
 interface Past {
   readonly pods: readonly V1Pod[];
   readonly rollbacks: readonly LogLine[];
@@ -133,7 +133,7 @@ function rollbackIdOf({ atNs, text }: LogLine): string {
 
 /**
  * A line for each version that is rolled back. Its pods are gone with their logs, but the
- * ClassRuntime keeps its last words. A user who may read only pods gets the other lines.
+ * ClassRuntime keeps its last error. A user who may read only pods gets the other lines.
  */
 async function rollbacksOf(
   config: KubeConfig,

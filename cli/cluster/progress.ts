@@ -1,4 +1,4 @@
-// What `oaas deploy` says about a package's status: a few stages, notices about its data, and the
+// Describes a package's status for `oaas deploy`: a few stages, notices about its data, and the
 // advice for a failure.
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { ConditionDraft } from "#api/meta/index.ts";

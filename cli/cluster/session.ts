@@ -18,7 +18,7 @@ export class ClusterSession {
   readonly #pinned: string | undefined;
   #reloadedAtMs = Number.NEGATIVE_INFINITY;
 
-  /** Throws Problem. */
+  /** Opens the context. Throws Problem if it leads to no cluster. */
   constructor(context: string | undefined) {
     const cluster = openCluster(context);
     this.context = cluster.context;
