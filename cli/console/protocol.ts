@@ -1,5 +1,5 @@
-// What the console's server and its web application share. This file imports nothing, because it is
-// compiled for both Node and the browser.
+// The protocol between the console's server and its web application. This file imports nothing,
+// because it is compiled for both Node and the browser.
 
 /** Carries the token of the printed address, `http://127.0.0.1:PORT/#token=TOKEN`. */
 export const TOKEN_HEADER = "x-oaas-console-token";
@@ -14,7 +14,7 @@ export const CONSOLE_PATHS = {
   gateway: "/console/gateway",
 } as const;
 
-/** What the console is connected to. */
+/** The cluster or project to which the console is connected. */
 export interface ConsoleInfo {
   readonly mode: "cluster" | "dev";
   /** The context of the kubeconfig, or the name of the project. */
