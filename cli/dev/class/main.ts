@@ -1,6 +1,6 @@
 // The process of one version of one class. The author's code runs here and nowhere else, so that a
 // loop without end, or a process.exit, ends this version and nothing more. It is started before
-// there is something to serve, so that a save need not wait for it.
+// there is a class to serve, so that a save need not wait for it.
 import { close, open } from "node:inspector";
 
 import { FUNCTION_ENV } from "#api/workload/oaas/programs/function.ts";

@@ -1,7 +1,7 @@
-// What `oaas dev` and the process of a class say to each other.
+// The messages between `oaas dev` and the process of a class.
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 
-/** From the process of a class: how loading went; the name is the wire id "package.Class". */
+/** A message from a class's process about its loading. `name` is the wire id "package.Class". */
 export type ClassReport =
   /** The author's code is loaded from now on. */
   | { readonly kind: "loading" }
@@ -13,7 +13,7 @@ export type ClassReport =
     }
   | { readonly kind: "refused"; readonly problem: string };
 
-/** To the process of a class. */
+/** A message from `oaas dev` to the process of a class. */
 export type ClassOrder =
   /** Once: serve the class of this compiled module; its source is `file` in `folder`. */
   | {
