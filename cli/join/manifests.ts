@@ -23,7 +23,7 @@ export interface Join {
   readonly site: string;
   /** UID of the hub's cluster. */
   readonly hub: string;
-  /** Where the hub may deploy. */
+  /** The namespaces into which the hub may deploy. */
   readonly namespaces: readonly string[];
   readonly addresses: Pick<EnvironmentSpec, "peerAddress" | "gatewayAddress">;
 }
@@ -47,9 +47,9 @@ const PACKAGE_RULES = [
 ];
 
 /**
- * What the site's administrator applies. Each hub has its own account while the RoleBindings keep
- * their name, so that applying the objects for a new hub takes these rights from the old one.
- * {@link pruneCommand} removes those in the namespaces that are no longer listed.
+ * The objects that the site's administrator applies. Each hub has its own account while the
+ * RoleBindings keep their name, so that applying the objects for a new hub takes these rights from
+ * the old one. {@link pruneCommand} removes those in the namespaces that are no longer listed.
  */
 export function siteObjects(join: Join): readonly object[] {
   const { name, hub, namespaces, addresses } = join;
@@ -93,13 +93,13 @@ function digestOf({ hub, namespaces }: Join): string {
   return createHash("sha256").update(text).digest("hex").slice(0, 16);
 }
 
-/** What the hub's administrator applies. */
+/** The objects that the hub's administrator applies. */
 export function hubObjects({ name, site, addresses }: Join): readonly object[] {
   const metadata = { name, annotations: { [CLUSTER_UID_ANNOTATION]: site } };
   return [environment(metadata, { kubeconfigSecretRef: { name: secretOf(name) }, ...addresses })];
 }
 
-/** The file for one of the two clusters, with what its reader must know. */
+/** The manifest for one of the two clusters, with notes for its administrator. */
 export function manifestText(join: Join, part: "site" | "hub"): string {
   const token = `${OAAS_SYSTEM_NAMESPACE}/${accountOf(join.hub)}`;
   const notes = {
