@@ -16,7 +16,7 @@ import { KEY_NAME } from "./parse.ts";
 
 const KEY_BYTES = 32;
 
-/** A key, and what its owner has to do next. */
+/** A new key, and instructions for its owner. */
 export interface CreatedKey {
   readonly key: string;
   readonly notes: readonly string[];

@@ -16,7 +16,7 @@ export interface RuledClass {
   readonly functions?: readonly { readonly name: string; readonly allow: string }[];
 }
 
-/** What the rules file says. */
+/** The content of the rules file. */
 export interface ProjectRules extends CallerSettings {
   readonly classes: readonly RuledClass[];
 }
