@@ -77,7 +77,7 @@ export async function writtenSpec(project: Project): Promise<OPackageSpec | unde
   }
 }
 
-/** What `oaas dev` says about the file. */
+/** The notes and warnings that `oaas dev` prints about the settings file. */
 export async function settingsNotes(
   project: Project,
   classes: readonly string[] | undefined,

@@ -13,7 +13,7 @@ const TEXT: Schema = { type: "string" };
 const TEXTS: Schema = { type: "object", additionalProperties: TEXT };
 const IN_RULES = `belongs in ${RULES_FILE}, where "oaas dev" enforces it too`;
 
-/** What the file says. */
+/** The content of the settings file. */
 export interface Settings {
   readonly metadata?: {
     readonly name?: string;
@@ -24,7 +24,7 @@ export interface Settings {
   readonly spec?: OPackageSpec;
 }
 
-/** What the rest of the project says. */
+/** The facts from the rest of the project against which the settings are checked. */
 export interface SettingsContext {
   readonly packageName: string;
   /** Names of all classes of the folder; undefined if they are not all known. */
@@ -79,7 +79,7 @@ function documentSchema(spec: Schema): Schema {
   };
 }
 
-/** Refuses what another file of the project, or the command line, decides. */
+/** Refuses fields that another file of the project, or the command line, already sets. */
 function refuseConflicts(
   { metadata = {}, spec = {} }: Settings,
   { packageName, classes }: SettingsContext,

@@ -27,7 +27,7 @@ export interface Schema {
   readonly "x-kubernetes-list-map-keys"?: readonly string[];
 }
 
-/** Hears what is wrong with the field at a path such as `spec.classes[0].name`. */
+/** Reports a problem with the field at a path such as `spec.classes[0].name`. */
 export type Refuse = (path: string, message: string) => void;
 
 interface Crd {
