@@ -1,6 +1,6 @@
-// What this controller serves of ClassRuntime.spec. A field that is set but not listed is refused
-// as Unsupported by the framework; values that are legal but not served yet are refused by
-// `unsupportedValues`.
+// The fields of ClassRuntime.spec that this controller serves. A field that is set but not listed
+// is refused as Unsupported by the framework; values that are legal but not served yet are refused
+// by `unsupportedValues`.
 
 import type { ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";

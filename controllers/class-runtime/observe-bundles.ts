@@ -1,4 +1,4 @@
-// What a pass reads about bundles. The caches hold only the metadata of parts and copies; the
+// Observes the bundles of a runtime. The caches hold only the metadata of parts and copies; the
 // content is fetched when it is copied (bundle-port.ts).
 
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
@@ -30,7 +30,10 @@ export function partKeys(runtime: ClassRuntime): readonly string[] {
   return [...names].map((name) => `${runtime.metadata.namespace ?? ""}/${name}`);
 }
 
-/** What is cached of a part. `kubectl apply` repeats the whole content in an annotation. */
+/**
+ * Keeps only a part's digest annotation for the cache, as `kubectl apply` copies all content into
+ * one.
+ */
 export function withDigestOnly(part: Live): Live {
   const sha256 = part.metadata.annotations?.[ANNOTATIONS.bundleSha256];
   const annotations = sha256 === undefined ? {} : { [ANNOTATIONS.bundleSha256]: sha256 };

@@ -38,13 +38,13 @@ import { goalsRecordName } from "./render/goals-record.ts";
 import { FUNCTION_COMPONENT } from "./render/names.ts";
 import { CA_KEY } from "./render/trust.ts";
 
-/** ClassRuntimes. */
+/** The kind ClassRuntime. */
 export const RUNTIMES = defineKind<ClassRuntime>(CLASS_RUNTIME);
-/** Environments. */
+/** The kind Environment. */
 export const ENVIRONMENTS = defineKind<Environment>(ENVIRONMENT);
-/** OdgmCollections. */
+/** The kind OdgmCollection. */
 export const COLLECTIONS = defineKind<OdgmCollection>(ODGM_COLLECTION);
-/** Knative Services. */
+/** The kind of Knative Services. */
 export const KNATIVE_SERVICES = defineKind<KnativeService>(KNATIVE_SERVICE);
 
 /** Selects the pods of functions, and no others. */
@@ -56,7 +56,7 @@ export const FUNCTION_PODS = [
 /** Index over runtimes: the claim to a class of a namespace in an environment. */
 export const CLAIM_INDEX = "claim";
 
-/** What a runtime claims: `namespace/environment/class`. */
+/** The key that a runtime claims: `namespace/environment/class`. */
 export function claimOf({ metadata, spec }: ClassRuntime): string {
   return `${metadata.namespace ?? ""}/${spec.environment ?? DEFAULT_ENVIRONMENT}/${spec.class}`;
 }

@@ -1,7 +1,7 @@
-// What a ClassRuntime needs next, decided from what was observed: whether it may be served at all
-// (class name, environment, unsupported values), with which template, how many pods per function,
-// how many data pods. A plan is whole even when it is refused, so that status can still tell about
-// the children that are there.
+// Plans the next step of a ClassRuntime from its observation: whether it may be served at all
+// (class name, environment, unsupported values), its template, and its numbers of function pods and
+// data pods. A plan is complete even when it is refused, so that the status can still report the
+// existing children.
 
 import { REASONS } from "#api/meta/index.ts";
 import type {
@@ -67,7 +67,7 @@ export interface ClassRuntimeDefaults extends FunctionUrlSettings {
   readonly runnerImage?: string | undefined;
   /** Names of Secrets for that image, in the runtime's namespace. */
   readonly imagePullSecrets?: readonly string[] | undefined;
-  /** Where pods export their spans; undefined: nowhere. */
+  /** The collector to which pods export their spans; undefined disables the export. */
   readonly collector?: Collector | undefined;
   /** Classes keep the format of stored calls that the former release can read. */
   readonly deferNewFormats?: boolean | undefined;
@@ -77,14 +77,14 @@ export interface ClassRuntimeDefaults extends FunctionUrlSettings {
   readonly systemNamespace: string;
 }
 
-/** The shape of the data, with what goals have raised. */
+/** The shape of the data, including the counts that goals have raised. */
 export interface CollectionPlan extends DataShape {
   /** 0: the runtime is disabled, the data rests in its claims. */
   readonly nodes: number;
   readonly spread: "Hard" | "Soft";
 }
 
-/** What happens next. `halt` says why nothing may be touched. */
+/** The decisions of one pass over a runtime. `halt` is the reason to touch nothing, if any. */
 export interface RuntimePlan {
   readonly halt: Halt | undefined;
   /** Template of Deployments and data pods. */
@@ -99,7 +99,7 @@ export interface RuntimePlan {
   readonly collection: CollectionPlan | undefined;
   /** Labels of the nodes on which everything runs. */
   readonly nodeSelector: Readonly<Record<string, string>>;
-  /** In whose network the objects are served, too. */
+  /** The Zenoh routers in whose network the objects are served as well. */
   readonly zenohRouters: readonly string[];
   readonly goals: ClassGoals;
   /** Requests, data replicas and partitions under goals. */
@@ -177,7 +177,7 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
   };
 }
 
-/** What the code in ConfigMaps lacks, and the next step for its bundles. */
+/** Finds problems with the code in ConfigMaps, and plans the next step for its bundles. */
 function planCode(observed: ObservedRuntime, wanted: readonly FunctionPlan[]): BundlePlan {
   const { runtime, sources } = observed;
   const { functions = [] } = runtime.spec;
@@ -370,8 +370,8 @@ export function latencyGoalOf(
 }
 
 /**
- * The data pods. The collection that is there is the memory: a plan of our own only raises the
- * count, lowering it (which moves data) takes an explicit `collection.nodes`.
+ * Plans the data pods. The existing collection is the planner's memory: the planner only raises the
+ * count, and lowering it, which moves data, takes an explicit `collection.nodes`.
  */
 function planCollection(
   observed: Pick<ObservedRuntime, "runtime" | "collection">,

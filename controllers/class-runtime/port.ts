@@ -1,5 +1,6 @@
-// What the controller needs from outside Kubernetes: figures for goals, the CA, and the rules that
-// gateways hold. Reads are from memory; the implementations poll and wake the runtimes with news.
+// The controller's ports to the world outside Kubernetes: figures for goals, the CA, and the rules
+// that gateways hold. Reads come from memory; the implementations poll, and wake the runtimes on a
+// change.
 
 import type { EnvironmentSpec } from "#api/oaas/v1alpha1/index.ts";
 import type { ObjectKey } from "#controllers/runtime/index.ts";
@@ -10,7 +11,7 @@ import type { SeenGateway } from "./plan/observed.ts";
 /** Whose figures are wanted. */
 export interface MeasuredClass {
   readonly namespace: string;
-  /** Its wire id. */
+  /** The class's wire id. */
   readonly class: string;
   /** Names its Prometheus; undefined if there is no Environment object. */
   readonly environment: EnvironmentSpec | undefined;
@@ -18,7 +19,7 @@ export interface MeasuredClass {
 
 /** Figures of classes, and whether autoscalers have any. */
 export interface GoalsPort {
-  /** What was measured last. */
+  /** The latest measurements of a class. */
   measured(of: MeasuredClass): Measured;
   /** False if the cluster has no metrics API; true until that is known. */
   hasMetricsApi(): boolean;
@@ -33,7 +34,7 @@ export const NOTHING_MEASURED: GoalsPort = {
   start: () => () => undefined,
 };
 
-/** What classes with rules need. */
+/** The port that supplies the CA and the gateways' reports for classes with rules. */
 export interface RulesPort {
   /** Trust domain of the certificates that sign credentials. */
   readonly clusterUid: string;

@@ -189,8 +189,8 @@ function watchesOf(defaults: ClassRuntimeDefaults): readonly WatchedKind<never>[
     ...(defaults.restrictFunctionUrls === true ? [endpoints] : []),
     watch({ kind: ENVIRONMENTS, wakes: runtimesInEnvironment }),
     watch({ kind: KINDS.Pod, labelSelector: FUNCTION_PODS, wakes: runtimeOfPod }),
-    // They hold the template of the last good version. Their Deployment reports their changes, but
-    // one that comes or goes decides which copies of bundles are still needed.
+    // ReplicaSets hold the template of the last good version. Their Deployment reports their
+    // updates, but a creation or deletion decides which copies of bundles are still needed.
     watch({
       kind: KINDS.ReplicaSet,
       labelSelector: FUNCTION_PODS,
@@ -202,7 +202,7 @@ function watchesOf(defaults: ClassRuntimeDefaults): readonly WatchedKind<never>[
       wakes: (one, reader) => [...rivals(one, reader), ...runtimesOfPackage(one, reader)],
     }),
     watch({ kind: COLLECTIONS, wakes: runtimesOfPackage }),
-    // Of children only those with our label are watched, and users bring their own autoscalers.
+    // Users bring their own autoscalers, which lack our label and so are not watched as children.
     watch({ kind: KINDS.HorizontalPodAutoscaler, wakes: runtimeOfAutoscaler }),
     watch({
       kind: KINDS.ConfigMap,

@@ -1,5 +1,5 @@
-// Everything that shall exist for a ClassRuntime: per served function what its template says, and
-// one OdgmCollection. Complete, sorted, repeatable byte for byte.
+// Renders all children of a ClassRuntime: the objects of each served function's template, and one
+// OdgmCollection. The result is complete, sorted and repeatable byte for byte.
 
 import type {
   ClassRuntime,
@@ -103,9 +103,10 @@ export interface BasedChild {
 }
 
 /**
- * The plan as it is applied. Counts that others set, too, are read back: those of a Deployment from
- * its autoscaler, those of a collection from the user. So is the pod template while new code is
- * awaited. They hold for the state in which they were seen and are never written over a newer one.
+ * The children as they are applied. Counts that others also set are copied from the live objects: a
+ * Deployment's from its autoscaler, a collection's from the user. So is the pod template while new
+ * code is awaited. Copied values are valid only for the observed version, and never overwrite a
+ * newer one.
  */
 export function renderChildren(
   observed: ObservedRuntime,
@@ -138,7 +139,7 @@ function readBackFrom(
   return kind === "Deployment" && isReadBack ? deployments.get(name) : undefined;
 }
 
-/** What a function's objects have in common, whichever workload runs it. */
+/** The parts that all objects of a function share, for either kind of workload. */
 function commonParts(
   { runtime }: ObservedRuntime,
   plan: RuntimePlan,
@@ -282,7 +283,9 @@ function renderCollection(
   };
 }
 
-/** The class with what its bindings leave to their functions: the grid knows bindings only. */
+/**
+ * The class with its functions' settings filled into its bindings, since the grid knows only those.
+ */
 function classWithFunctions(
   runtime: ClassRuntime,
   plan: RuntimePlan,
@@ -368,7 +371,10 @@ function methodRouteOf(
   return present({ method: true, durable: method.durable, hold, attempts: method.attempts });
 }
 
-/** An address, or what the data pods do by themselves; undefined: it cannot be called. */
+/**
+ * A function's address, or the macro or builtin that data pods run; undefined if it is not
+ * callable.
+ */
 function wayOf({
   spec,
   url,

@@ -1,5 +1,6 @@
-// Status of a ClassRuntime, from what was seen and never from what was just asked for. The reason
-// of whatever is wrong below (a pod, a Deployment, the collection) becomes the reason of Ready.
+// Computes the status of a ClassRuntime from the observed state, never from what was only
+// requested. The reason of a problem in a child (a pod, a Deployment, the collection) becomes the
+// reason of Ready.
 
 import type { Pod } from "kubernetes-types/core/v1.js";
 
@@ -49,7 +50,7 @@ import type { WorkloadHealth } from "./status/workload.ts";
 /** Status fields besides conditions and observedGeneration. */
 export type ClassRuntimeFields = Omit<ClassRuntimeStatus, "observedGeneration" | "conditions">;
 
-/** The whole status. */
+/** The fields, conditions and Events of a ClassRuntime's status. */
 export interface ClassRuntimeStatusDraft {
   readonly fields: ClassRuntimeFields;
   readonly conditions: readonly ConditionDraft[];
@@ -60,9 +61,12 @@ export interface ClassRuntimeStatusDraft {
 export interface PassOutcome {
   readonly kind: "applied" | "refused" | "held" | "failed" | "finalizing";
   readonly refusal?: FieldRefusal;
-  /** Of `failed`: the error. */
+  /** The error message of a `failed` pass. */
   readonly message?: string;
-  /** Of `failed`: `complete` if the children were applied, and only a bundle's call failed. */
+  /**
+   * For a `failed` pass, `complete` means that the children were applied and a bundle's call
+   * failed.
+   */
   readonly changeSet?: { readonly complete: boolean };
 }
 
@@ -204,7 +208,7 @@ function frozenMessage({ isFrozen, knative }: FunctionPlan): string | undefined 
   return isFrozen === true ? "frozen: its pods keep their version and their number" : undefined;
 }
 
-/** A rollout that waits on purpose says so. */
+/** Explains in the health message that a canary holds the rollout on purpose. */
 function withCanary(health: WorkloadHealth, { canary }: FunctionPlan): WorkloadHealth {
   const isServing = health.ready > health.replicas && health.trouble?.failing === false;
   if (canary?.isHeld !== true || !isServing) return health;
@@ -265,7 +269,7 @@ function functionsCondition(
       message: `${served} of ${counted(plan.functions.length, "function")} served`,
     };
   }
-  // What fails comes before what is only starting.
+  // Report a failing function before one that is only starting.
   const worst = troubled.find((fn) => fn.health?.trouble?.failing === true) ?? troubled[0];
   const others = troubled.length - 1;
   const more = others === 0 ? "" : `; ${others} more not ready`;
@@ -323,8 +327,8 @@ function collectionSummary(collection: OdgmCollection | undefined): CollectionSu
 }
 
 /**
- * What is not as wanted, what weighs most first: objects that cannot be had, whatever functions do.
- * Only data that is being made, and has never served, comes after them.
+ * The problems, most serious first. Unavailable data comes before problems of functions, unless it
+ * is still being created and has never served.
  */
 function troublesOf(
   { collection }: ObservedRuntime,
@@ -401,12 +405,12 @@ const passing: ReadonlySet<string> = new Set([
   REASONS.Resyncing,
 ]);
 
-/** Something is wrong, as opposed to merely not there yet. */
+/** True if the condition reports a failure, as opposed to work in progress. */
 function isFailing(condition: ConditionDraft): boolean {
   return !passing.has(condition.reason);
 }
 
-/** The collection's Stalled, told as this object's own. */
+/** The collection's Stalled condition, reported as the runtime's own. */
 function stalledBelow(
   collection: OdgmCollection | undefined,
 ): { readonly status: "True"; readonly reason: string; readonly message: string } | undefined {
