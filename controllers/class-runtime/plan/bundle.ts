@@ -22,7 +22,7 @@ export interface CopyBundle {
   readonly owner: { readonly namespace: string; readonly name: string; readonly uid: string };
   readonly labels: Readonly<Record<string, string>>;
   readonly sha256: string;
-  /** In order. `version` is the resourceVersion that was observed, `copy` the copy's name. */
+  /** The parts in order, each with its observed resourceVersion and the name of its copy. */
   readonly parts: readonly {
     readonly name: string;
     readonly version: string;
@@ -40,7 +40,7 @@ export interface DeleteCopy {
   readonly uid: string;
 }
 
-/** What the controller asks of its `BundlePort`. */
+/** A call that the controller makes to its `BundlePort`. */
 export type BundleCall = CopyBundle | DeleteCopy;
 
 /** The next step for the bundles of a runtime. */

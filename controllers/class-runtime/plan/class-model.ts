@@ -1,5 +1,5 @@
-// What is wrong with the references, output classes and collection functions of a ClassRuntime.
-// Data pods serve all three.
+// Validates the references, output classes and collection functions of a ClassRuntime. All three
+// need data pods.
 import type { ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
 import { builtinOf, effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import { isMemberBuiltin } from "#api/workload/oaas/classes/collections.ts";
@@ -14,7 +14,7 @@ import {
 
 const RESOLVED = "spec.resolvedClass";
 
-/** All such problems of a spec. */
+/** The problems with a spec's references, output classes and collection functions. */
 export function classModelProblems(spec: ClassRuntimeSpec): readonly Problem[] {
   const { class: own, resolvedClass: cls, functions = [] } = spec;
   if (effectiveClassRuntime(spec).collection === undefined) {

@@ -1,5 +1,5 @@
-// What the URL of a function means for its plan: whether it gets the credential of the class, and
-// whether the gateway refuses to call it (`--restrict-function-urls`).
+// Decides from a function's URL whether the function gets the credential of the class, and whether
+// the gateway refuses to call it (`--restrict-function-urls`).
 
 import type { FunctionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";

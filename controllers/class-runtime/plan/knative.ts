@@ -24,7 +24,7 @@ import type { KnativeService } from "./knative-service.ts";
 import { QUEUE_PROXY_PORTS } from "./knative-service.ts";
 import type { FunctionPlan, KnativePlan, ObservedRuntime } from "./observed.ts";
 
-/** What the runtime's plan has decided for all its functions. */
+/** The runtime's template and node selector, which apply to all its functions. */
 export interface KnativeSetting {
   /** The chosen template. */
   readonly template: string;
@@ -97,7 +97,7 @@ export function workloadFields(
   return present({ workload: serving, workloadReason: until + reason, drainStartTime });
 }
 
-/** When to look again: no event tells that a former workload has drained. */
+/** The requeue delay during a switch, since no event reports that a former workload has drained. */
 export function drainRecheckMs(functions: readonly FunctionPlan[]): number | undefined {
   const isSwitching = ({ knative, scale }: FunctionPlan): boolean =>
     knative?.hasService === true && scale !== undefined && knative.serving === knative.wanted;

@@ -1,4 +1,4 @@
-// What a pass over a ClassRuntime reads, and what it decides for each function.
+// The observation of a pass over a ClassRuntime, and the plan for each function.
 
 import type { Deployment, ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, PodTemplateSpec, Service } from "kubernetes-types/core/v1.js";
@@ -20,13 +20,13 @@ import type { KnativeService } from "./knative-service.ts";
 import type { RollbackPlan } from "./rollback.ts";
 import type { ScaleBounds, ScalePlan } from "./scale.ts";
 
-/** Where the runtime is placed, as seen. Implied: `default` without an object of that name. */
+/** The runtime's environment. `implied` is `default` when no object of that name exists. */
 export type ObservedEnvironment =
   | { readonly kind: "found"; readonly environment: Environment }
   | { readonly kind: "implied" }
   | { readonly kind: "missing" };
 
-/** A gateway pod. */
+/** A gateway pod and the rules that it reports. */
 export interface SeenGateway {
   readonly name: string;
   /** Digests of the rules in its last report; undefined if it has not reported. */
@@ -35,14 +35,14 @@ export interface SeenGateway {
 
 /** Another runtime or collection of the same package and namespace. Its calls skip the rules. */
 export interface Sibling {
-  /** Kind and name. */
+  /** The sibling's kind and name, for messages. */
   readonly name: string;
   readonly hasRules: boolean;
   /** A runtime that is not updated together with this one: of another OPackage, or hand-written. */
   readonly isIndependent: boolean;
 }
 
-/** What is read only for a class with rules. */
+/** The observations that are made only for a class with rules. */
 export interface ObservedRules {
   readonly clusterUid: string;
   /** PEM of the trusted authorities; undefined before the first CA exists. */
@@ -53,7 +53,7 @@ export interface ObservedRules {
 /** The metadata of a ConfigMap with a part of a bundle. */
 export interface SeenPart {
   readonly uid: string;
-  /** Its resourceVersion. */
+  /** The ConfigMap's resourceVersion. */
   readonly version: string;
   /** Digest of the bundle that it claims to belong to. */
   readonly sha256: string | undefined;
@@ -68,7 +68,7 @@ export interface SeenCopy {
   readonly isTerminating: boolean;
 }
 
-/** What is known about the bundles of a runtime. */
+/** The observed parts, copies and verification results of a runtime's bundles. */
 export interface ObservedBundles {
   /** The parts that the spec names and that exist, by name. */
   readonly parts: ReadonlyMap<string, SeenPart>;
@@ -78,7 +78,7 @@ export interface ObservedBundles {
   readonly rejections: ReadonlyMap<string, string>;
 }
 
-/** What is read only under `--restrict-function-urls`. */
+/** The observations that are made only under `--restrict-function-urls`. */
 export interface ObservedRestriction {
   /** The entries of `--function-hosts`. */
   readonly hosts: readonly string[];
@@ -111,12 +111,12 @@ export interface ObservedRuntime {
   readonly collection: OdgmCollection | undefined;
   /** The OdgmCollection whose pods it shares. */
   readonly grid?: OdgmCollection | undefined;
-  /** Data of the ConfigMap that records what goals have raised; undefined if there is none. */
+  /** The data of the ConfigMap that records values raised by goals; undefined if there is none. */
   readonly goalsRecord?: Readonly<Record<string, string>> | undefined;
   /** Sources of its code that lie in ConfigMaps, as {@link sourceKey} names them. */
   readonly sources?: ReadonlyMap<string, string>;
   readonly bundles?: ObservedBundles;
-  /** Those of `autoscaled` with an autoscaler that is not ours. */
+  /** The members of `autoscaled` whose autoscaler the operator does not own. */
   readonly foreignAutoscaled?: ReadonlySet<string>;
   /** Figures of its calls and pods; undefined: nothing is measured here. */
   readonly measured?: Measured | undefined;
@@ -148,7 +148,7 @@ export interface KnativePlan {
   readonly reason: string;
   /** The workload that the routes name. It differs from `wanted` until that one is ready. */
   readonly serving: FunctionWorkloadKind;
-  /** The Knative Service shall exist. The Deployment shall if the function's plan has a `scale`. */
+  /** True if the Knative Service should exist. The Deployment should if the plan has a `scale`. */
   readonly hasService: boolean;
   /** The Knative Service as it was seen. */
   readonly live: KnativeService | undefined;
@@ -156,12 +156,12 @@ export interface KnativePlan {
   readonly drainStartTime: string | undefined;
 }
 
-/** One function: where it is called, and what runs it. */
+/** The plan of one function: its address and its workload. */
 export interface FunctionPlan {
   readonly spec: FunctionSpec;
   /** False: no pods, and its routes are disabled. */
   readonly served: boolean;
-  /** Only one replica of a partition calls it at a time. */
+  /** If true, only one replica of a partition calls the function at a time. */
   readonly standby: boolean;
   /** Undefined for a function without a workload and without an address. */
   readonly url: string | undefined;
@@ -181,9 +181,9 @@ export interface FunctionPlan {
   readonly rollback?: RollbackPlan | undefined;
   /** How the present version failed, if its migrations forbid a rollback. */
   readonly blockedRollback?: string | undefined;
-  /** Its source or bundle cannot be used yet, so its Deployment keeps the pods that it has. */
+  /** True if the source or bundle cannot be used yet, so the Deployment keeps its current pods. */
   readonly awaitsCode?: boolean;
-  /** Its state is Frozen, so its Deployment keeps the template and the count that it has. */
+  /** True if the function's state is Frozen, so its Deployment keeps its template and count. */
   readonly isFrozen?: boolean;
   /** Set if it was frozen while a canary was held: the template of the version before that. */
   readonly frozenTemplate?: PodTemplateSpec | undefined;

@@ -16,7 +16,7 @@ export function revisionOf({ metadata }: Pick<ReplicaSet, "metadata">): number {
   return Number(metadata?.annotations?.[REVISION] ?? 0);
 }
 
-/** The newest first. */
+/** Sorts ReplicaSets by revision, newest first. */
 export function byRevision(replicaSets: readonly ReplicaSet[]): readonly ReplicaSet[] {
   return replicaSets.toSorted((a, b) => revisionOf(b) - revisionOf(a));
 }
@@ -54,7 +54,7 @@ export interface Endpoint {
   readonly timeoutMs: number | undefined;
 }
 
-/** Reads back what `functionContainer` has rendered. */
+/** Reads a function's endpoint back from the template that `functionContainer` rendered. */
 export function endpointOf({ spec }: PodTemplateSpec): Endpoint {
   const { ports, env } = spec?.containers[0] ?? {};
   const timeout = env?.find(({ name }) => name === FUNCTION_ENV.callTimeoutMs)?.value;

@@ -1,4 +1,4 @@
-// What the pods of a class report about their code, in an init container's termination message.
+// Reads the reports on a class's code from the termination messages of its pods' init containers.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import type { CodeReport } from "#api/workload/oaas/classes/code.ts";

@@ -8,7 +8,7 @@ import { invalid } from "#controllers/objects/index.ts";
 
 import type { ServedTemplate } from "./template.ts";
 
-/** Share of requested cpu at which an autoscaler adds pods, if nothing is said. */
+/** The default share of the requested cpu at which an autoscaler adds pods. */
 export const DEFAULT_CPU_PERCENT = 80;
 /** Most pods of an autoscaled function that names no limit. */
 export const DEFAULT_PODS_MAX = 10;
@@ -82,8 +82,8 @@ export function boundsOfScale(
 }
 
 /**
- * The plan with the pods that goals ask for: the autoscaler's lower bound, so that cpu may still
- * ask for more; or the count itself, without an autoscaler or where nothing measures cpu for it.
+ * Applies the pod count that goals ask for. It becomes the autoscaler's lower bound, so that cpu
+ * load can still add pods. Without an autoscaler or cpu metrics, it becomes the fixed count.
  */
 export function enforceScale(
   scale: ScalePlan,
@@ -97,7 +97,7 @@ export function enforceScale(
   return { kind: "fixed", replicas: pods };
 }
 
-/** A user's minimum above the user's limit contradicts itself; neither is overwritten. */
+/** Refuses a user's minimum that exceeds the user's limit, instead of overriding either. */
 export function scaleProblems(
   fn: FunctionSpec,
   constraints: Constraints | undefined,

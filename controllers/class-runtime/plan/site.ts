@@ -1,4 +1,4 @@
-// What a ClassRuntime cannot have as one site of a group.
+// Refuses the settings that a ClassRuntime cannot have as one site of a group.
 import type { ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveEnforcement } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";

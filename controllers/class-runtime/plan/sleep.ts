@@ -87,7 +87,7 @@ function closedState({ deployment, recordedState }: SleepFacts, now: Date): Slee
   return available?.status === "False" && waitedMs > WAKING_MS_MAX ? "Awake" : "Waking";
 }
 
-/** When to look again: no event tells that a first pod is late. */
+/** The requeue delay while a function wakes, since no event reports that its first pod is late. */
 export function wakingRecheckMs(functions: readonly FunctionPlan[]): number | undefined {
   return functions.some(({ sleep }) => sleep?.state === "Waking") ? RECHECK_MS : undefined;
 }

@@ -5,7 +5,9 @@ import type { ClassCode, FunctionSpec, SourceSelector } from "#api/oaas/v1alpha1
 import type { Problem } from "#controllers/objects/index.ts";
 import { invalid } from "#controllers/objects/index.ts";
 
-/** As inline: it goes into an annotation of the pods, which have room for twice as much. */
+/**
+ * The same limit as for inline source. It goes into a pod annotation, which holds twice as much.
+ */
 const SOURCE_LENGTH_MAX = 131_072;
 
 /** Sources in ConfigMaps, as {@link sourceKey} names them. */
@@ -37,7 +39,7 @@ export function missingSource(
   return { reason: REASONS.NotFound, path, message: `there is no ${where}` };
 }
 
-/** What is wrong with the source in a ConfigMap. */
+/** The problems with a source in a ConfigMap. */
 export function sourceProblems(
   { provision }: FunctionSpec,
   sources: Sources,

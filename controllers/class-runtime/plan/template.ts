@@ -1,5 +1,6 @@
-// Which template a runtime gets: what it says, else what its requirements ask for, else what its
-// environment suggests. Requirements never choose less than the environment would have given.
+// Chooses a runtime's template: the one in its spec, else the one that its requirements call for,
+// else its environment's default. Requirements never choose a smaller one than the environment
+// would.
 
 import { assert, assertNever } from "#api/base/index.ts";
 import type {
@@ -19,7 +20,7 @@ export interface TemplateChoice {
   readonly reason: string;
 }
 
-/** The strictest of what runtime and functions require, as numbers. */
+/** The strictest requirements of the runtime and its functions, as numbers. */
 export interface StrictestRequirements {
   readonly throughputRps: number | undefined;
   readonly latencyMs: number | undefined;
