@@ -20,7 +20,7 @@ export type Amounts = Readonly<Record<Resource, number>>;
 /** The pods of a class. */
 export interface Pods {
   readonly functions: readonly FunctionPlan[];
-  /** Data pods. */
+  /** The number of data pods. */
   readonly nodes: number;
 }
 
@@ -30,7 +30,7 @@ function amounts(of: (resource: Resource) => number): Amounts {
   return { cpu: of("cpu"), memory: of("memory"), storage: of("storage") };
 }
 
-/** What one data pod requests. A store in memory counts as memory. */
+/** The resource requests of one data pod. A store in memory counts as memory. */
 export function dataPodRequests(spec: ClassRuntimeSpec): Amounts {
   const storage = effectiveClassRuntime(spec).collection?.storage;
   if (storage === undefined || spec.collection?.grid !== undefined) return amounts(() => 0);
@@ -83,7 +83,7 @@ function limitsOf({ constraints }: ClassRuntimeSpec): Amounts {
   });
 }
 
-/** What the budget has left: infinite without one, negative if it was lowered below the usage. */
+/** The remaining budget: infinite if there is none, negative if it was lowered below the usage. */
 export function roomOf(observed: ObservedRuntime, pods: Pods): Amounts {
   const { spec } = observed.runtime;
   if (spec.constraints?.budget === undefined) return amounts(() => Infinity);

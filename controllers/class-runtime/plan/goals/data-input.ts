@@ -94,7 +94,7 @@ function missedGoal({ functions, data }: ClassGoals): string | undefined {
   return missed && `${missed.name}: ${missed.verdicts[0]?.summary ?? ""}`;
 }
 
-/** What bounds the number of data pods, of which there are `nodes` now. */
+/** The upper bounds on the number of data pods, of which there are `nodes` now. */
 function podBounds(
   { runtime: { spec } }: ObservedRuntime,
   nodes: number,

@@ -1,5 +1,6 @@
-// What the data of a class needs to meet its goals: more replicas for availability, more partitions
-// for load. Neither is ever lowered, so a step is proposed only if the figures show that it helps.
+// Proposes changes to a class's data that meet its goals: more replicas for availability, more
+// partitions for load. Neither is ever lowered, so a step is proposed only if the figures show that
+// it helps.
 
 import { DATA_REPLICAS_MAX, PARTITION_RPS } from "#api/workload/oaas/programs/odgm-sizing.ts";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
@@ -21,7 +22,7 @@ export interface Bound {
 export interface DataShape {
   readonly replicas: number;
   readonly partitions: number;
-  /** Data pods. */
+  /** The number of data pods. */
   readonly nodes: number;
 }
 

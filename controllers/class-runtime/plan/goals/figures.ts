@@ -31,7 +31,7 @@ export interface PodFigures {
 export interface PartitionFigures {
   /** Calls per second. */
   readonly rps?: number;
-  /** Of these, the calls whose object was also that of the previous sample. */
+  /** The calls per second whose object was also that of the previous sample. */
   readonly sameObjectRps?: number;
 }
 

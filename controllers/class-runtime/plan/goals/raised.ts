@@ -45,7 +45,7 @@ export function newestEntries(entries: readonly NfrDecision[]): readonly NfrDeci
   return [...newest].toSorted(([a], [b]) => compareText(a, b)).map(([, one]) => one);
 }
 
-/** What is raised, by the record and by status. Written partitions replace planned ones. */
+/** The raised values, from the record and the status. Written partitions replace planned ones. */
 export function raisedOf({
   runtime,
   goalsRecord,

@@ -1,6 +1,6 @@
-// The CPU and memory requests of a function's pods: what they are, and what their usage calls for.
-// A request rises when the pods use more than it, and falls when half of it would do. The gap
-// between both keeps it from oscillating. It stays between the spec's request and the limit.
+// Sizes the CPU and memory requests of a function's pods by their usage. A request rises when the
+// pods use more than it, and falls when half of it would do. The gap between both keeps it from
+// oscillating. It stays between the spec's request and the limit.
 
 import type { Quantity } from "#api/meta/index.ts";
 import { parseQuantity } from "#api/meta/index.ts";
@@ -21,7 +21,9 @@ export const REQUEST_DIMENSIONS = { cpu: "FunctionCpu", memory: "FunctionMemory"
 /** The keys of {@link REQUEST_DIMENSIONS}. */
 export const POD_RESOURCES: readonly PodResource[] = ["cpu", "memory"];
 
-/** CPU that an autoscaled function requests if it says nothing: without one nothing is measured. */
+/**
+ * The default CPU request of an autoscaled function. Utilization cannot be measured without one.
+ */
 export const AUTOSCALED_CPU = "100m";
 /** Default requests of a pod that runs a class's code. Pods without requests are evicted first. */
 export const CODE_REQUESTS = { cpu: "25m", memory: "96Mi" } as const;
@@ -105,7 +107,7 @@ export interface RequestInput {
   /** The request of the spec. */
   readonly min: number;
   readonly limit: number;
-  /** What the budget has left for each pod. */
+  /** The remaining budget for each pod. */
   readonly room: number;
   /** Largest step in each direction, in percent of the current request. */
   readonly deltaPercent: { readonly up: number; readonly down: number };

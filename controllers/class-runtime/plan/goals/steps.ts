@@ -11,7 +11,7 @@ import { entryOf } from "./raised.ts";
 import type { Pace } from "./replicas.ts";
 import { SETTLE_MS } from "./replicas.ts";
 
-/** What the measurements call for in one dimension. */
+/** The change that the measurements suggest in one dimension. */
 export interface Proposal {
   readonly name: string;
   readonly dimension: RaisedDimension;
@@ -47,7 +47,9 @@ export interface StepChoice {
 
 const BASIS_LENGTH_MAX = 512;
 
-/** Chooses at most one step. A revert is made at once. After a step, all others wait anew. */
+/**
+ * Chooses at most one step. A revert is made at once. After a step, all others restart their wait.
+ */
 export function chooseStep(input: StepInput): StepChoice {
   const { nowMs, lagMs, pace, steadySinceMs } = input;
   const time = formatTime(nowMs);
