@@ -51,7 +51,7 @@ export function codeParts(
   };
 }
 
-/** What the runner is told beside the environment of every function. */
+/** The runner's environment variables, in addition to those of every function. */
 export function runnerEnv(
   namespace: string,
   systemNamespace: string,

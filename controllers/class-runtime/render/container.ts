@@ -1,6 +1,5 @@
-// The pod of a function: what the user may say about it (api/oaas/v1alpha1/pod-parts.ts) on top of
-// what the platform insists on. Nothing that the user says can weaken the restricted profile; there
-// is no field for it.
+// Renders the pod of a function: the user's settings (api/oaas/v1alpha1/pod-parts.ts) on top of the
+// platform's fixed ones. Users have no field with which they could weaken the restricted profile.
 
 import type {
   Container,
@@ -44,7 +43,9 @@ export function functionPort(parts: ContainerParts): number {
   return parts.port ?? FUNCTION_PORTS.container;
 }
 
-/** The function's container. `platformEnv` is what the platform tells it; the user's names win. */
+/**
+ * The function's container. The user's variables override those of the same name in `platformEnv`.
+ */
 export function functionContainer(
   parts: ContainerParts,
   platformEnv: Readonly<Record<string, string>>,
@@ -63,7 +64,7 @@ export function functionContainer(
     ports: [{ containerPort: port, name: portName(parts), protocol: "TCP" }],
     resources: resources(parts),
     volumeMounts: mounts(parts),
-    // Until every caller has heard that this pod is going, it takes calls as before.
+    // The pod keeps taking calls until every caller has learnt that it is terminating.
     preStopSeconds: FUNCTION_PRE_STOP_SECONDS,
     startupProbe:
       userProbe(parts.probes?.startup, port) ??

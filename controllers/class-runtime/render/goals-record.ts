@@ -1,4 +1,4 @@
-// The ConfigMap that records what goals have raised (plan/goals/raised.ts).
+// The ConfigMap that records the values raised by goals (plan/goals/raised.ts).
 
 import { childName, LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";

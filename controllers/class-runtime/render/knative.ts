@@ -21,7 +21,7 @@ import { KNATIVE_SERVICE, QUEUE_PROXY_PORTS } from "../plan/knative-service.ts";
 import { functionContainer, functionPort, functionVolumes, portName } from "./container.ts";
 import type { FunctionWorkload } from "./templates.ts";
 
-/** What the objects of a Knative function are made from. */
+/** The inputs from which the objects of a Knative function are rendered. */
 export interface KnativeWorkload extends Pick<
   FunctionWorkload,
   "namespace" | "nameOf" | "labels" | "annotations" | "env" | "timeoutMs"

@@ -52,7 +52,7 @@ export interface FunctionWorkload {
   readonly liveReplicas: number | undefined;
   /** An autoscaler, ours or not, is pointed at the Deployment. */
   readonly hasAutoscaler: boolean;
-  /** That autoscaler is the user's. */
+  /** True if the function's autoscaler belongs to the user. */
   readonly hasForeignAutoscaler: boolean;
   readonly nodeSelector: Readonly<Record<string, string>>;
   readonly systemNamespace: string;
@@ -85,7 +85,7 @@ function resilient(workload: FunctionWorkload): readonly Rendered[] {
   ];
 }
 
-/** What every function has: an address, a policy, an account, and an autoscaler if planned. */
+/** The objects of every function: a Service, a policy, an account, and an autoscaler if planned. */
 function basics(workload: FunctionWorkload): readonly Rendered[] {
   const { parts, scale } = workload;
   const objects: Rendered[] = [

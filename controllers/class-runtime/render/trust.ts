@@ -1,6 +1,6 @@
-// What the function pods of a class with rules need to verify their callers: the CA bundle as a
-// file, and the identities that may sign credentials. Neither depends on the text of the rules, so
-// editing a rule or a key restarts no pod. The kubelet updates the file when the CA is renewed.
+// Gives the function pods of a class with rules the means to verify their callers: the CA bundle as
+// a file, and the identities that may sign credentials. Neither depends on the text of the rules,
+// so editing a rule or a key restarts no pod. The kubelet updates the file when the CA is renewed.
 
 import type { Deployment, DeploymentSpec } from "kubernetes-types/apps/v1.js";
 import type { Container, PodSpec } from "kubernetes-types/core/v1.js";
@@ -23,7 +23,7 @@ const VOLUME = "oaas-caller-ca";
 const FOLDER = "/var/run/oaas/caller-ca";
 const { namespace: NAMESPACE, callerCaFile: CA_FILE, callerSigners: SIGNERS } = FUNCTION_ENV;
 
-/** Whether pods of this spec are told to verify their callers. */
+/** Whether pods of this spec are configured to verify their callers. */
 export function hasTrust(pod: PodSpec | undefined): boolean {
   return pod?.volumes?.some(({ name }) => name === VOLUME) ?? false;
 }
