@@ -19,7 +19,7 @@ import { readySinceMs } from "./workload.ts";
 const REPORTED_MS = CONNECTION_CHECKS.pauseMs + 15_000;
 const RECHECK_MS = 5_000;
 
-/** What the connections to one function are judged by. */
+/** The inputs for checking the connections to one function. */
 export interface ConnectionInput {
   readonly observed: Pick<ObservedRuntime, "runtime" | "collection">;
   readonly fn: Pick<FunctionPlan, "url" | "sleep">;

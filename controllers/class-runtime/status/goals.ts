@@ -1,6 +1,6 @@
-// Goals in status: what was seen beside what is wanted, what follows, and what enforcement has to
-// remember. Figures change with every measurement, so they are written anew only from time to
-// time, or when they change what is said of a goal.
+// The status of goals: measured and wanted values, the resulting decisions, and the state that
+// enforcement must remember. Figures change with every measurement, so they are rewritten only from
+// time to time, or when they change a goal's verdict.
 
 import { conditions as types, REASONS } from "#api/meta/index.ts";
 import type { Condition, ConditionDraft } from "#api/meta/index.ts";
@@ -29,7 +29,7 @@ export interface GoalsEvent {
   readonly message: string;
 }
 
-/** What status says of goals. */
+/** The status fields and conditions of goals. */
 export interface GoalsStatus {
   readonly nfr: NfrStatus | undefined;
   readonly conditions: readonly ConditionDraft[];
@@ -37,7 +37,7 @@ export interface GoalsStatus {
 
 /** Figures of a class with goals are at most so old in status. */
 const REFRESH_MS = 60_000;
-/** Those of a class without. */
+/** The refresh interval of the figures of a class without goals. */
 const REFRESH_IDLE_MS = 300_000;
 const SUMMARY_MAX = 256;
 const MESSAGE_MAX = 2_000;
@@ -202,7 +202,7 @@ function recommendationsOf(
   });
 }
 
-/** What is in force keeps its reason until it changes. */
+/** The decisions in force for a function. Each keeps its reason until its value changes. */
 function appliedOf(
   { name, decision }: Measurement,
   before: NfrStatus | undefined,
@@ -263,7 +263,7 @@ function conditionsOf(observed: ObservedRuntime, goals: ClassGoals): readonly Co
   return met("True", REASONS.Met, `${worst.name}: ${worst.summary}`);
 }
 
-/** What is missed, and what is done about it. */
+/** Describes a missed goal, or the action that is taken about it. */
 function wordsOf({ name, verdicts, decision, isEnforced }: Measurement): string {
   const [worst] = verdicts;
   const reason = isEnforced ? decision?.why : undefined;

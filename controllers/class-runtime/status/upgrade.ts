@@ -6,7 +6,9 @@ import { FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import type { ObservedRuntime } from "../plan/observed.ts";
 import { hasOlderRunner } from "../plan/reports.ts";
 
-/** The condition, if the class's data has the first call format, with what it waits for. */
+/**
+ * The condition for a class whose data still has the first call format. It names what is awaited.
+ */
 export function upgradeConditions(
   { runtime, collection, pods }: ObservedRuntime,
   isDeferred: boolean,

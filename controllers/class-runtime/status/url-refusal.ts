@@ -11,7 +11,7 @@ interface Judged {
   readonly health: WorkloadHealth | undefined;
 }
 
-/** The function as Down if its URL is refused. It keeps the URL, so that callers are told why. */
+/** Reports a function as Down if its URL is refused. The URL stays, so callers learn the reason. */
 export function withUrlRefusal(judged: Judged, { urlRefusal: message }: FunctionPlan): Judged {
   if (message === undefined) return judged;
   const reason = REASONS.FunctionUrlRefused;

@@ -12,13 +12,13 @@ import { compareText, oneLine, podTrouble, refusedPods } from "#controllers/obje
 
 /** Why a workload is not as wanted. */
 export interface Trouble extends PodTrouble {
-  /** False: it may still pass by itself without anything being wrong (pods are just starting). */
+  /** False if the pods are only starting, so that the trouble may end without intervention. */
   readonly failing: boolean;
   /** Waiting does not help: the image cannot be had, or the time for the rollout is over. */
   readonly stalled?: true;
 }
 
-/** What was seen of one workload. */
+/** The observed health of one workload. */
 export interface WorkloadHealth {
   readonly ready: number;
   /** The wanted count, as the Deployment has it now (an autoscaler may have changed it). */
@@ -54,7 +54,7 @@ export function judgeWorkload(
   const present = newestFirst(pods);
   const why = troubleOf(present) ?? rolloutTrouble(deployment);
   if (why === undefined) return { ready, replicas, settled, trouble: waiting(ready, replicas) };
-  // After an edit the old pods and the old deadline say nothing about what is wanted now.
+  // After an edit, the old pods and the old deadline do not apply to the new version.
   const late = lateness(deployment) !== undefined;
   const stalled = seen && (late || isWithoutImage(deployment, present[0]));
   const trouble = { ...why, failing: true, ...(stalled ? { stalled } : {}) };
@@ -77,7 +77,7 @@ function isWithoutImage({ spec, status }: Deployment, newest: Pod | undefined): 
 }
 
 function waiting(ready: number, replicas: number): Trouble {
-  // During a rollout the old pods count as ready, so the numbers alone would say that all is well.
+  // During a rollout the old pods count as ready, so the numbers alone would look healthy.
   const message =
     ready >= replicas ? "a rollout is in progress" : `${ready} of ${replicas} pods are ready`;
   return { reason: REASONS.WaitingForPods, message, failing: false };
@@ -103,7 +103,7 @@ function troubleOf(pods: readonly Pod[]): PodTrouble | undefined {
   return undefined;
 }
 
-/** What the Deployment itself says: pods refused at creation, or no progress in time. */
+/** The problem that the Deployment reports: pods refused at creation, or no progress in time. */
 function rolloutTrouble(deployment: Deployment): PodTrouble | undefined {
   const conditions = deployment.status?.conditions ?? [];
   const refused = conditions.find((c) => c.type === "ReplicaFailure" && c.status === "True");
