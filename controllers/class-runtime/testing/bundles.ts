@@ -18,7 +18,7 @@ import { byRevision, revisionOf } from "../plan/replica-sets.ts";
 
 const REVISION = "deployment.kubernetes.io/revision";
 
-/** What `oaas deploy --print` would write for a module. */
+/** A bundle and its parts, as `oaas deploy --print` would write them for a module. */
 export interface TestBundle {
   readonly bundle: CodeBundle;
   readonly parts: readonly KubeObject[];
