@@ -1,5 +1,5 @@
-// What this controller serves of Environment.spec. A field that is set but not listed is refused as
-// Unsupported by the framework.
+// The fields of Environment.spec that this controller serves. A field that is set but not listed is
+// refused as Unsupported by the framework.
 
 /** Served fields, relative to spec, alphabetical; an entry serves everything below it. */
 export const ENVIRONMENT_SERVED: readonly string[] = [

@@ -19,12 +19,12 @@ import type { ObservedEnvironment } from "./plan.ts";
 import { rivalOf } from "./plan/site.ts";
 import type { SitesPort } from "./port.ts";
 
-/** Environments. */
+/** The kind Environment. */
 export const ENVIRONMENTS = defineKind<Environment>(ENVIRONMENT);
-/** ClassRuntimes. */
+/** The kind ClassRuntime. */
 export const RUNTIMES = defineKind<ClassRuntime>(CLASS_RUNTIME);
 
-/** Reads an environment, its nodes and what is placed there; undefined if it is gone. */
+/** Reads an environment, its nodes and the runtimes placed there; undefined if it is gone. */
 export function observe(
   key: ObjectKey,
   reader: Reader,
@@ -77,7 +77,9 @@ export function environmentOf(runtime: Live<ClassRuntime>): readonly ObjectKey[]
   return [{ namespace: "", name: runtime.spec.environment ?? DEFAULT_ENVIRONMENT }];
 }
 
-/** Of a rollout only the pods that are ready matter here. */
+/**
+ * True if a Deployment's count of ready or desired pods changed. Other changes do not matter here.
+ */
 export function isCountChanged(now: Live<Deployment>, before: Live<Deployment>): boolean {
   const countOf = ({ spec, status }: Live<Deployment>): string =>
     `${status?.readyReplicas ?? 0}/${spec?.replicas ?? 1}`;

@@ -10,11 +10,11 @@ export interface ObservedEnvironment {
   readonly environment: Environment;
   /** Nodes with all labels of the environment's nodeSelector. */
   readonly nodes: readonly Node[];
-  /** ClassRuntimes placed here. */
+  /** The number of ClassRuntimes placed in this environment. */
   readonly runtimes: number;
   /** The programs of the platform itself: operators and gateways. */
   readonly platform: readonly PlatformProgram[];
-  /** Only for another cluster, which is then described by nothing else here. */
+  /** Set only for another cluster, in which case no other field here describes that cluster. */
   readonly site?: ObservedSite | undefined;
   /** An older Environment of the same cluster that names another peerAddress. */
   readonly rival?: Environment | undefined;
@@ -34,12 +34,12 @@ export interface EnvironmentDefaults {
   readonly operatorVersion: string;
 }
 
-/** What status needs besides the observations. */
+/** The inputs of the status besides the observation. */
 export interface EnvironmentPlan {
   readonly operatorVersion: string;
 }
 
-/** Decides. */
+/** Builds the plan, which only passes the operator's version on to the status. */
 export function plan(
   _observed: ObservedEnvironment,
   _now: Date,

@@ -4,7 +4,7 @@ import type { Source } from "#controllers/runtime/index.ts";
 
 import type { ObservedSite } from "./plan/site.ts";
 
-/** What the operator knows of other clusters. As a source it wakes their Environments. */
+/** The operator's knowledge of other clusters. As a source, it wakes their Environments. */
 export interface SitesPort extends Source {
   /** The result of the last probe of an Environment with a kubeconfig; never waits. */
   observe(environment: Environment): ObservedSite;

@@ -15,7 +15,7 @@ import type { EnvironmentPlan, ObservedEnvironment, PlatformProgram } from "./pl
 /** Status fields besides conditions and observedGeneration. */
 export type EnvironmentFields = Omit<EnvironmentStatus, "observedGeneration" | "conditions">;
 
-/** The whole status. */
+/** The fields and conditions of an Environment's status. */
 export interface EnvironmentStatusDraft {
   readonly fields: EnvironmentFields;
   readonly conditions: readonly ConditionDraft[];
@@ -90,7 +90,9 @@ function platformTrouble(platform: readonly PlatformProgram[]): string | undefin
     .join(", ");
 }
 
-/** The operator that writes this works; False if others that shall be there are not. */
+/**
+ * The condition OperatorReady. This operator is running, so it is False only if others lack pods.
+ */
 function operatorCondition(observed: ObservedEnvironment, plan: EnvironmentPlan): ConditionDraft {
   const operators = observed.platform.filter(({ isOperator }) => isOperator);
   const trouble = platformTrouble(operators);
