@@ -1,4 +1,4 @@
-// What is observed of an environment in another cluster, and which environments share a cluster.
+// The observation of an environment in another cluster, and which environments share a cluster.
 
 import type { RemoteProblem } from "#api/meta/index.ts";
 import type { Environment } from "#api/oaas/v1alpha1/index.ts";
@@ -28,11 +28,14 @@ export interface ObservedSite {
   readonly operator: { readonly version: string; readonly isSilent: boolean } | undefined;
   /** The Environment of the same name there, or else `default`. */
   readonly report: EnvironmentReport | undefined;
-  /** Only if it is given up: the environments whose clusters may still trust its CA. */
+  /**
+   * Set only for a cluster that is given up: the environments whose clusters may still trust its
+   * CA.
+   */
   readonly trustedBy: readonly string[] | undefined;
 }
 
-/** Oldest first. Of the Environments of one cluster, the oldest speaks for it. */
+/** Sorts Environments oldest first. The oldest Environment of a cluster represents it. */
 export function byAge({ metadata: a }: Environment, { metadata: b }: Environment): number {
   const order = compareText(a.creationTimestamp ?? "", b.creationTimestamp ?? "");
   return order === 0 ? compareText(a.name ?? "", b.name ?? "") : order;
