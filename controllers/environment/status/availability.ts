@@ -7,18 +7,18 @@ import type { Node } from "kubernetes-types/core/v1.js";
 import type { NodeUptime } from "#api/oaas/v1alpha1/index.ts";
 
 const HOUR_SECONDS = 3_600;
-/** A shorter observation says too little. */
+/** The minimum observation time for a meaningful availability figure. */
 const OBSERVED_SECONDS_MIN = 24 * HOUR_SECONDS;
 /** Older observations fade out. */
 const WINDOW_SECONDS = 30 * 24 * HOUR_SECONDS;
-/** Of a time without an operator, only this much is assumed to be as last seen. */
+/** After a time without an operator, at most this much of it is assumed to be in the last state. */
 const GAP_SECONDS_MAX = 2 * HOUR_SECONDS;
 /** A node that is younger and not ready is still joining the cluster. */
 const JOINING_MS = 10 * 60_000;
 /** One outage of this length is added, so that a time without any does not promise certainty. */
 const UNSEEN_OUTAGE_SECONDS = 300;
 
-/** The sums up to `now`; `before` itself if they need no update yet. */
+/** Updates the uptime sums to `now`. Returns `before` itself if no update is due yet. */
 export function computeUptime(
   before: NodeUptime | undefined,
   all: readonly Node[],
