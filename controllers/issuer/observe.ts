@@ -10,7 +10,7 @@ import type { Fetched, ObservedIssuer } from "./plan.ts";
 import { conflictOf, keysUrlOf } from "./plan.ts";
 import type { IssuerPort } from "./port.ts";
 
-/** Issuers. */
+/** The kind Issuer. */
 export const ISSUERS = defineKind<Issuer>(ISSUER);
 
 /** Reads an Issuer and asks its provider; undefined if the object is gone. */

@@ -12,7 +12,7 @@ export type Fetched =
   | { readonly kind: "fetched"; readonly document: unknown }
   | { readonly kind: "failed"; readonly message: string };
 
-/** Why an Issuer is not ready, as its condition says it. */
+/** The reason and message with which an Issuer's condition reports that it is not ready. */
 export interface IssuerProblem {
   readonly kind: "problem";
   readonly reason: string;

@@ -1,4 +1,4 @@
-// What the Issuer controller needs from outside Kubernetes objects.
+// The Issuer controller's port for reading the documents of providers.
 
 import type { ProviderAddress } from "#api/workload/oaas/access/issuer-provider.ts";
 

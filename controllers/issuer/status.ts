@@ -9,7 +9,7 @@ import type { IssuerPlan, ObservedIssuer } from "./plan.ts";
 /** Status fields besides conditions and observedGeneration. */
 export type IssuerFields = Omit<IssuerStatus, "observedGeneration" | "conditions">;
 
-/** The whole status. */
+/** Computes the fields and conditions of an Issuer's status. */
 export function computeStatus(
   { issuer }: ObservedIssuer,
   plan: IssuerPlan,
