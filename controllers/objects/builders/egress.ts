@@ -22,7 +22,7 @@ const OPENSHIFT_DNS: NetworkPolicyEgressRule = {
 export const RELAY_EGRESS: NetworkPolicyEgressRule = { ports: tcp(8444) };
 
 /**
- * What function, data and backup pods connect to: DNS, each other within the namespace, the
+ * The egress rules of function, data and backup pods: DNS, each other within the namespace, the
  * gateway, the Zenoh router, and S3Stores. The ingress rules of each target narrow this further.
  */
 export function classEgress(systemNamespace: string): readonly NetworkPolicyEgressRule[] {

@@ -67,7 +67,7 @@ export interface PeerInput {
 export interface NetworkPolicyInput extends MetadataInput {
   readonly podSelector: Readonly<Record<string, string>>;
   readonly ingress?: readonly {
-    /** Empty: from anywhere. */
+    /** The admitted peers; if empty, traffic from anywhere is admitted. */
     readonly from: readonly PeerInput[];
     readonly ports: readonly (number | string)[];
   }[];

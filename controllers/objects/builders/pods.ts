@@ -26,7 +26,7 @@ export interface ContainerInput {
   readonly imagePullPolicy?: string | undefined;
   readonly command?: readonly string[] | undefined;
   readonly args?: readonly string[] | undefined;
-  /** In this order: a value may refer to the variables before it. */
+  /** The variables in order, since a value may refer to the variables before it. */
   readonly env?: readonly EnvVar[] | undefined;
   readonly envFrom?: readonly EnvFromSource[] | undefined;
   readonly ports?: readonly ContainerPort[] | undefined;
@@ -49,8 +49,8 @@ export interface PodInput {
   readonly volumes?: readonly Volume[] | undefined;
   readonly serviceAccountName?: string | undefined;
   /**
-   * Default false: no pod of ours talks to the API server unless it says so. ServiceAccount: the
-   * account's own setting decides (for an account that the user brought).
+   * False by default, so that our pods get no token unless they ask for one. `ServiceAccount`
+   * leaves the decision to the account's own setting, for an account that the user brought.
    */
   readonly automountServiceAccountToken?: boolean | "ServiceAccount" | undefined;
   readonly imagePullSecrets?: readonly LocalObjectReference[] | undefined;
@@ -88,7 +88,8 @@ export function container(input: ContainerInput): Container {
     startupProbe: input.startupProbe,
     livenessProbe: input.livenessProbe,
     readinessProbe: input.readinessProbe,
-    // What a program says last is why it ended; status tells it.
+    // Use the end of the log as termination message, so that the status can show why a program
+    // ended.
     terminationMessagePolicy: "FallbackToLogsOnError",
   });
 }

@@ -1,4 +1,5 @@
-// What surrounds a workload: its account, its disruption budget, its autoscaler, its configuration.
+// Builds the objects around a workload: its account, disruption budget, autoscaler and
+// configuration.
 import type { HorizontalPodAutoscaler } from "kubernetes-types/autoscaling/v2.js";
 import type { ConfigMap, ServiceAccount } from "kubernetes-types/core/v1.js";
 import type { PodDisruptionBudget } from "kubernetes-types/policy/v1.js";
@@ -38,8 +39,9 @@ export interface DisruptionInput extends MetadataInput {
   /** How many pods may be evicted at once; 0 forbids it. */
   readonly maxUnavailable: number;
   /**
-   * Pods that run but are not ready. AlwaysAllow (default): they hold up no drain. IfHealthyBudget:
-   * they go only while the budget is whole, because of what they may still hold.
+   * The eviction policy for running pods that are not ready. AlwaysAllow (default): they never
+   * block a drain. IfHealthyBudget: they are evicted only while the budget is met, as they may
+   * still hold data.
    */
   readonly unready?: "AlwaysAllow" | "IfHealthyBudget";
 }

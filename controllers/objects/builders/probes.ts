@@ -9,7 +9,7 @@ export type ProbeTarget =
   | { readonly kind: "grpc"; readonly port: number; readonly service?: string | undefined }
   | { readonly kind: "tcp"; readonly port: number | string };
 
-/** Pace of a probe; what is not said is Kubernetes' own default. */
+/** The timing of a probe. Absent fields take Kubernetes' own defaults. */
 export interface ProbePace {
   readonly initialDelaySeconds?: number | undefined;
   readonly periodSeconds?: number | undefined;

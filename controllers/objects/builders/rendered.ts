@@ -1,5 +1,5 @@
-// What every builder of this unit returns: a complete object as server-side apply wants it, and the
-// order in which a rendered set is written.
+// The type that every builder of this unit returns, a complete object for server-side apply, and
+// the order in which a rendered set is written.
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 
 import type { FieldProblem } from "#api/meta/index.ts";
@@ -32,7 +32,7 @@ export function haltAt(kind: Halt["kind"], problem: FieldProblem): Halt {
 /** The desired set, or why nothing may be touched. */
 export type RenderResult = readonly Rendered[] | RenderedHalt;
 
-/** A {@link Halt} as `render` answers it. */
+/** A {@link Halt} in the form that `render` returns. */
 export type RenderedHalt =
   { readonly refused: Omit<Halt, "kind"> } | { readonly held: Omit<Halt, "kind"> };
 
@@ -41,7 +41,7 @@ export function renderHalt({ kind, ...why }: Halt): RenderedHalt {
   return kind === "refused" ? { refused: why } : { held: why };
 }
 
-/** What the builders need to know to write `metadata`. Cluster-scoped objects have no namespace. */
+/** The inputs from which builders write `metadata`. Cluster-scoped objects have no namespace. */
 export interface MetadataInput {
   readonly name: string;
   readonly namespace?: string | undefined;

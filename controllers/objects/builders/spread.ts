@@ -9,7 +9,7 @@ export interface SpreadInput {
   readonly selector: Readonly<Record<string, string>>;
   /** Hard: a pod that would unbalance the nodes stays Pending. Soft: it is placed all the same. */
   readonly mode: "Hard" | "Soft";
-  /** Of a Deployment: a rollout's new pods spread among themselves; otherwise it may jam. */
+  /** For a Deployment: spread each revision's pods separately, or a rollout may get stuck. */
   readonly perRevision?: boolean | undefined;
   /** Label of nodes by which places differ; default `kubernetes.io/hostname`. */
   readonly by?: string | undefined;

@@ -6,7 +6,7 @@ import { nonEmpty, nonEmptyMap, present } from "../present.ts";
 import { metadataOf } from "./rendered.ts";
 import type { MetadataInput, Rendered } from "./rendered.ts";
 
-/** After so long without progress waiting is over: status says that it needs a person. */
+/** After this long without progress, the status reports that manual intervention is needed. */
 export const PROGRESS_DEADLINE_SECONDS = 120;
 
 /** Input of {@link deployment}. */
@@ -51,7 +51,7 @@ export interface StatefulSetInput extends MetadataInput {
   readonly podManagementPolicy: "Parallel" | "OrderedReady";
   /** OnDelete: the operator restarts the pods, one when the rest has caught up. */
   readonly updateStrategy: "OnDelete" | "RollingUpdate";
-  /** What becomes of the claims when the set is deleted; scaling down always keeps them. */
+  /** The policy for the claims when the set is deleted. Scaling down always keeps them. */
   readonly whenDeleted: "Retain" | "Delete";
 }
 
