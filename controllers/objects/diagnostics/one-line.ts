@@ -1,5 +1,5 @@
-// What programs, registries and kubelets say, as one line of a status: text of bounded length that
-// a terminal prints as it is.
+// Turns the messages of programs, registries and kubelets into one line for a status: text of
+// bounded length without terminal control characters.
 
 /** Longest text that is passed on. */
 export const TOLD_MAX = 512;
@@ -15,7 +15,7 @@ function plain(text: string): string {
   return text.replace(SEQUENCE, "").replace(NO_TEXT, " ").trim();
 }
 
-/** `text` in one line; what is too long loses its end. */
+/** Formats `text` as one line, cutting off its end if it is too long. */
 export function oneLine(text: string, max = TOLD_MAX): string {
   const line = plain(text);
   if (line.length <= max) return line;
@@ -23,8 +23,8 @@ export function oneLine(text: string, max = TOLD_MAX): string {
 }
 
 /**
- * The last words of a program in one line; what is too long loses its beginning. Frames of a stack
- * trace are left out: they would push out why it was printed.
+ * Formats the end of a program's log as one line, cutting off its start if it is too long. Stack
+ * frames are left out, because they would push out the error message.
  */
 export function lastWords(log: string, max: number): string {
   const told = log.split("\n").filter((line) => !/^\s+at /.test(line));

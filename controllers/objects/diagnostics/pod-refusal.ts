@@ -5,15 +5,15 @@ import type { Event } from "kubernetes-types/events/v1.js";
 export interface PodRefusal {
   /** The API server's words. */
   readonly message: string;
-  /** Since when it says so. */
+  /** The time since which the pods have been refused. */
   readonly sinceMs: number;
 }
 
-/** What stands between the controller's words and the API server's. */
+/** The prefix that the controller puts before the API server's message in an Event. */
 const HEAD =
   /^(create (Pod|Claim) \S+ (for Pod \S+ )?in StatefulSet \S+ failed error|Error creating): /;
 
-/** From all Events of one workload: why it lacks pods, unless one was made since it was told. */
+/** The last refusal in a workload's Events, unless a pod was created after it. */
 export function lastRefusal(events: readonly Event[]): PodRefusal | undefined {
   const refused = events.filter(({ reason }) => reason === "FailedCreate");
   const made = events.filter(({ reason }) => reason === "SuccessfulCreate").map(lastMs);

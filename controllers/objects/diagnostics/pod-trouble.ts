@@ -7,7 +7,7 @@ import type { Reason } from "#api/meta/index.ts";
 import { lastWords, oneLine, TOLD_MAX } from "./one-line.ts";
 import { PROGRESS_DEADLINE_SECONDS } from "../builders/workloads.ts";
 
-/** One reason and one sentence for people. */
+/** A pod's problem: a reason, and one sentence for people. */
 export interface PodTrouble {
   readonly reason: Reason;
   readonly message: string;
@@ -35,8 +35,8 @@ const REASONS_OF_WAITING: ReadonlyMap<string, Reason> = new Map([
 ]);
 
 /**
- * What is wrong with a pod; undefined if it runs or is merely starting. A container that has died
- * and is not ready again is in trouble, unless `matters` says no to it.
+ * The problem of a pod; undefined if it runs or is merely starting. A container that has crashed
+ * and is not ready again counts, unless `matters` returns false for it.
  */
 export function podTrouble(
   pod: Pod,
@@ -100,12 +100,12 @@ function crashTrouble(container: ContainerStatus, ended: Ended | undefined): Pod
   const detail = ended?.reason === undefined ? "" : ` (${ended.reason})`;
   const how = ended === undefined ? "ended" : `ended with code ${ended.exitCode}${detail}`;
   const head = `container ${container.name} ${how}, ${container.restartCount} restarts`;
-  // From its log where the program left no message: our pods ask for that.
+  // If the program left no message, the kubelet uses its log, as our pods request.
   const last = lastWords(ended?.message ?? "", TOLD_MAX - head.length - 2);
   return { reason: REASONS.CrashLooping, message: last === "" ? head : `${head}: ${last}` };
 }
 
-/** Why there are no pods, from what the API server told the controller that wanted to make them. */
+/** Classifies the message with which the API server refused to create a workload's pods. */
 export function refusedPods(answer: string): PodTrouble {
   const message = oneLine(answer);
   if (message.includes("exceeded quota") || message.includes("failed quota")) {
