@@ -13,7 +13,7 @@ export type Present<T> = {
 export function present<T extends object>(value: T): Present<T> {
   const kept: Record<string, unknown> = {};
   for (const [key, field] of Object.entries(value)) if (field !== undefined) kept[key] = field;
-  return kept as Present<T>; // the loop does what the type says
+  return kept as Present<T>; // Safe cast: the loop matches the type.
 }
 
 /** `list`, or undefined if it is empty or not there: an empty list is a claim on the field. */

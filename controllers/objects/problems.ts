@@ -1,4 +1,4 @@
-// Faults in what a user wrote, found all at once and told with their paths.
+// Problems in a user's document, which are all found at once and reported with their paths.
 
 import type {
   FunctionBinding,
@@ -116,8 +116,8 @@ export const RAFT_PERSISTENT =
   "shardType Raft keeps term, vote and log on disk; leave it out or set true";
 
 /**
- * What is wrong with the declared entries below `path`: types that do not fit `shardType`, if that
- * is known yet, and defaults that are not of their type.
+ * The problems with the declared entries below `path`: types that do not fit `shardType`, if that
+ * is already known, and defaults that are not of their type.
  */
 export function keyProblems(
   keys: readonly KeySpec[],
@@ -145,7 +145,7 @@ export function defaultRoutes(bindings: readonly FunctionBinding[]): readonly Fu
   return bindings.filter(({ defaultRoute }) => defaultRoute === true);
 }
 
-/** What is wrong with the bindings below `path`; `shardType` is undefined if not known yet. */
+/** The problems with the bindings below `path`. `shardType` is undefined if not known yet. */
 export function bindingProblems(
   bindings: readonly FunctionBinding[],
   path: string,
@@ -183,7 +183,7 @@ const DEFAULT_FORMS: Partial<Readonly<Record<KeyType, string>>> = {
   String: 'text in quotes, such as "hi"',
 };
 
-/** What is wrong with the timers below `path`: the schema cannot read a schedule. */
+/** The problems with the timers below `path`. The CRD's schema cannot validate a schedule. */
 export function timerProblems(
   timers: readonly Timer[] | undefined,
   path: string,
