@@ -15,7 +15,7 @@ export function fileSecretsOf(collections: readonly ObservedCollection[]): reado
   return [...new Set(stores.map(({ secretRef }) => secretRef.name))].toSorted();
 }
 
-/** They are optional, because a missing Secret must not keep the pods from serving objects. */
+/** The volumes of the Secrets. They are optional, so a missing Secret does not stop the pods. */
 export function renderFileVolumes(secrets: readonly string[]): readonly Volume[] {
   const items = KEYS.map((key) => ({ key, path: key }));
   return secrets.map((secretName, at) => ({
