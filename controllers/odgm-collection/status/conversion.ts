@@ -66,7 +66,9 @@ export function conversionEvents(
   return [{ type: reason === REASONS.Converting ? "Normal" : "Warning", reason, message }];
 }
 
-/** A conversion that waits says why pods do not run, because each step needs all of them. */
+/**
+ * The state of a conversion. A waiting one names why pods do not run, as each step needs all pods.
+ */
 function stateOf(observed: Observed, plan: CollectionPlan): Told | undefined {
   const { conversion } = plan;
   const isWaiting = conversion?.reason === REASONS.Converting && !conversion.isBusy;

@@ -1,5 +1,5 @@
-// Status of a grid and of its classes: that of an ordinary collection, without what is untrue of
-// shared pods.
+// The status of a grid and of its classes: that of an ordinary collection, without the parts that
+// do not apply to shared pods.
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions } from "#api/meta/index.ts";
 import type { GridClassSummary } from "#api/oaas/v1alpha1/index.ts";
@@ -84,7 +84,7 @@ function statusByRole(
   const fields = present({
     ...computed.fields,
     acceptedGeneration,
-    // A class has no identity record: only its generation tells the rule.
+    // A class has no identity record, so only its generation shows the rule for ids.
     objectIds: plan.committed === undefined ? status?.objectIds : computed.fields.objectIds,
   });
   return { ...computed, fields };

@@ -20,7 +20,7 @@ interface State {
   readonly message?: string;
 }
 
-/** One site as the plan has seen it. */
+/** The status row of one site. */
 export function siteRow(plan: GroupPlan, site: PlannedSite): GroupSiteStatus {
   const { environment } = site.spec;
   const { state, message } = isActive(site) ? activeState(plan, site) : leavingState(plan, site);
@@ -133,7 +133,7 @@ function absenceCost({ current }: GroupPlan): string {
     : rules;
 }
 
-/** What the site lacks; undefined if nothing. */
+/** Describes how the site lags behind; undefined if it is up to date. */
 function lagOf(plan: GroupPlan, site: PlannedSite): string | undefined {
   const { current, observed, history } = plan;
   for (const { ordinal, incarnation } of membersOf(current, site.number)) {

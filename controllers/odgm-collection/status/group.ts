@@ -50,7 +50,7 @@ export function computeGroupStatus(
   };
 }
 
-/** What the generation says; it stays in the status while no member answers. */
+/** The status fields from the generation. They stay in the status while no member answers. */
 function remembered({
   observed,
   current,

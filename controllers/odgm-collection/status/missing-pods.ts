@@ -31,7 +31,7 @@ export function missingPods(
   };
 }
 
-/** `told` with the cause that keeps pods from running, if there is one; its reason then counts. */
+/** Adds the cause that keeps pods from running, if any, to a message, and takes over its reason. */
 export function withPodCause<Given extends Told>(
   told: Given,
   observed: Observed,

@@ -1,4 +1,4 @@
-// What the members say about each partition, summed up for the collection's status.
+// Sums up the members' reports on each partition for the collection's status.
 import type { TroubledPartition } from "#api/oaas/v1alpha1/index.ts";
 
 import type { GroupSeen, ReplicaSeen } from "../plan/groups.ts";
@@ -7,7 +7,7 @@ import { diskFull } from "../plan/groups.ts";
 /** Counts over all partitions, and those that are not well. */
 export interface Summary {
   readonly total: number;
-  /** Those included that are still without slots: nothing is missing while they do not answer. */
+  /** The number of serving partitions. It includes those without slots yet, which hold no data. */
   readonly serving: number;
   readonly objects: number;
   readonly bytes: number;
@@ -23,7 +23,7 @@ export interface Summary {
   readonly onFullDisk: number;
   /** Serving, up-to-date replicas of the partition that has the fewest. */
   readonly copies: number;
-  /** Partitions whose replicas are not where they shall be. */
+  /** The number of partitions whose replicas are not yet on their planned members. */
   readonly moving: number;
   /** Partitions per member ordinal that leads them. */
   readonly leaders: ReadonlyMap<number, number>;
@@ -80,7 +80,7 @@ export function summarize(groups: readonly GroupSeen[]): Summary {
       replicas.find((replica) => !replica.caughtUp || replica.full);
     const state = stateOf(group, lame);
     sum.objects += Math.max(0, ...replicas.map((replica) => replica.objects));
-    // Replicas hold the same; the fullest one has what counts.
+    // Replicas hold the same data, so count the size of the fullest one.
     sum.bytes += Math.max(0, ...replicas.map((replica) => replica.bytes));
     lagEntries = Math.max(lagEntries, ...replicas.map((replica) => replica.lagEntries));
     lagMs = Math.max(lagMs, ...replicas.map((replica) => replica.lagMs));

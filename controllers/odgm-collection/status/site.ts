@@ -1,4 +1,4 @@
-// What the status of a site adds: the stores that the hub may admit, and sites that are cut off.
+// The additional status of a site: the stores that the hub may admit, and sites that are cut off.
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import type { SiteStore, SiteStores } from "#api/oaas/v1alpha1/index.ts";
@@ -28,7 +28,7 @@ function storeOf([ordinal, member]: readonly [number, MemberRecord]): SiteStore 
   return { ordinal, state: "Formatted", incarnation: member.incarnation };
 }
 
-/** What to do if the API server has stored the StatefulSet without its first ordinal. */
+/** The advice for a StatefulSet that the API server has stored without its first ordinal. */
 export function ordinalsProblem(observed: Observed): string | undefined {
   const { set } = observed;
   if (set === undefined || set.isPredecessors === true || !awaitsOrdinals(observed))
