@@ -26,7 +26,7 @@ export const KEY = { namespace: "shop", name: "cart" };
 export const NAMES = collectionNames(KEY.namespace, KEY.name);
 
 const DEFAULTS = { image: "odgm:1", systemNamespace: "oaas-system" };
-/** One way between an operator and a member. */
+/** The one-way latency between an operator and a member. */
 const LATENCY_MS = 50;
 
 /** A site in a cluster of its own. */
@@ -42,7 +42,7 @@ export class SiteCluster {
   readonly #members: SiteMembers;
   readonly #clock: FakeClock;
   readonly #wakes = new Set<(key: CollectionKey) => void>();
-  /** What the members said when the operator was last woken. */
+  /** The members' views when the operator was last woken. */
   #told: readonly MemberView[] = [];
 
   constructor(number: number, members: SiteMembers, clock: FakeClock) {
@@ -119,7 +119,7 @@ export class SiteCluster {
     this.#members.resignedUntilMs.delete(ordinal);
   }
 
-  /** One round of Kubernetes, after which the operator hears what the members say. */
+  /** Simulates one round of Kubernetes, then delivers the members' reports to the operator. */
   tick(): void {
     const key = { ...KEY, name: NAMES.statefulSet };
     const set = this.server.read(KINDS.StatefulSet, key);

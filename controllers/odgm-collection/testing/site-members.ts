@@ -44,7 +44,7 @@ export class SiteMembers {
     return isLinked && this.startedAtMs.has(ordinal);
   }
 
-  /** It runs, and has had the time to catch up. */
+  /** True if the member is running and has had time to catch up. */
   isCaughtUp(ordinal: number): boolean {
     return this.#nowMs() - (this.startedAtMs.get(ordinal) ?? Infinity) >= CATCH_UP_MS;
   }
