@@ -1,4 +1,4 @@
-// What a pass reads about sites: OdgmGroups, the package's objects in other clusters, and the
+// Observes the sites of a package: OdgmGroups, the package's objects in other clusters, and the
 // versions of the ConfigMaps that are copied there.
 
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
@@ -19,7 +19,7 @@ import { namedEnvironments } from "./plan/placement.ts";
 import { sourcesOf } from "./plan/remote.ts";
 import type { SitePort } from "./port.ts";
 
-/** OdgmGroups. */
+/** The kind OdgmGroup. */
 export const GROUPS = defineKind<OdgmGroup>(ODGM_GROUP);
 
 /** The watches on ConfigMaps with code. Only their versions are cached. */

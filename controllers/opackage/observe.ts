@@ -19,19 +19,19 @@ import { defineKind } from "#controllers/runtime/index.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
 import { namesClasses } from "./plan/related.ts";
 
-/** OPackages. */
+/** The kind OPackage. */
 export const PACKAGES = defineKind<OPackage>(OPACKAGE);
-/** ClassRuntimes. */
+/** The kind ClassRuntime. */
 export const RUNTIMES = defineKind<ClassRuntime>(CLASS_RUNTIME);
-/** OdgmCollections. */
+/** The kind OdgmCollection. */
 export const COLLECTIONS = defineKind<OdgmCollection>(ODGM_COLLECTION);
-/** Environments. */
+/** The kind Environment. */
 export const ENVIRONMENTS = defineKind<Environment>(ENVIRONMENT);
 
 /** Index over packages: those that depend on `namespace/name`. */
 export const DEPENDENCY_INDEX = "dependency";
 
-/** What a package depends on, as keys of {@link DEPENDENCY_INDEX}. */
+/** A package's dependencies, as keys of {@link DEPENDENCY_INDEX}. */
 export function dependencyKeys(found: OPackage): readonly string[] {
   const { namespace = "" } = found.metadata;
   return (found.spec.dependencies ?? []).map(({ name }) => `${namespace}/${name}`);
@@ -90,7 +90,7 @@ function foreignOwnerOf(runtime: Live<ClassRuntime>): string | undefined {
   return isForeign ? owner.name : undefined;
 }
 
-/** Packages that this one depends on, also over others; itself not included. */
+/** The direct and transitive dependencies of a package, without the package itself. */
 function dependenciesOf(start: Live<OPackage>, reader: Reader): readonly Live<OPackage>[] {
   const { namespace = "", name: own } = start.metadata;
   const found = new Map<string, Live<OPackage>>();
@@ -132,8 +132,8 @@ function dependentsOn(
 }
 
 /**
- * Packages that another package's change concerns: those that depend on it, also over others (what
- * a class inherits may come from afar), those that it depends on (they wait to go), and those whose
+ * The packages to wake when a package changes: its direct and transitive dependents, whose classes
+ * may inherit from it; its dependencies, whose deletion may be waiting; and packages whose
  * references may allow its classes.
  */
 export function relatedPackages(changed: Live<OPackage>, reader: Reader): readonly ObjectKey[] {

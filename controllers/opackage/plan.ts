@@ -1,6 +1,6 @@
-// What a package needs next: whether it is valid as a whole, its classes as resolved, one plan per
-// deployment. A plan is whole even when it is refused, so that status can still tell about what
-// runs.
+// Plans the next step of a package: validates it as a whole, resolves its classes and plans each
+// deployment. A plan is complete even when it is refused, so that the status can still report the
+// running deployments.
 
 import { REASONS } from "#api/meta/index.ts";
 import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
@@ -24,10 +24,10 @@ import { packageRuleProblems } from "./plan/rules.ts";
 import { abandonedSiteProblems } from "./plan/site-problems.ts";
 import { validatePackage } from "./plan/validate.ts";
 
-/** What happens next. `halt` says why nothing may be touched. */
+/** The decisions of one pass over a package. `halt` is the reason to touch nothing, if any. */
 export interface PackagePlan {
   readonly halt: Halt | undefined;
-  /** All that is wrong, in document order as far as it has one. */
+  /** All problems of the package, in document order where possible. */
   readonly problems: readonly Problem[];
   /** Dependencies that do not exist yet. */
   readonly missing: readonly string[];
@@ -74,7 +74,7 @@ export function plan(seen: ObservedPackage): PackagePlan {
   };
 }
 
-/** What was observed, with the code of every package written out. */
+/** The observation with the code of every package expanded into functions and bindings. */
 function withCodeOf(seen: ObservedPackage): ObservedPackage {
   const expand = (found: OPackage): OPackage => ({ ...found, spec: withCode(found.spec) });
   return {

@@ -19,7 +19,7 @@ import { present } from "#controllers/objects/index.ts";
 import { COLLECTIONS, RUNTIMES } from "./observe.ts";
 import type { RemoteCall } from "./plan/remote.ts";
 
-/** What the controller needs to serve sites. */
+/** The settings and clients with which the controller serves sites. */
 export interface SiteSettings {
   /** UID of this cluster. */
   readonly clusterUid: string;
@@ -89,7 +89,9 @@ export async function writeRemote(
   await remote.write(owner, writes, signal);
 }
 
-/** Of the source's metadata, the copy gets only what a ClassRuntime finds its code by. */
+/**
+ * Fills a copy with its source's content, and only the metadata by which a ClassRuntime finds it.
+ */
 function withContent(copy: RemoteWrite["object"], source: Live<ConfigMap>): RemoteWrite["object"] {
   const { labels = {}, annotations = {} } = source.metadata;
   const metadata = {

@@ -1,6 +1,7 @@
-// What a package has in this cluster: one ClassRuntime per deployment and environment, one
-// OdgmGroup per deployment with several sites, and one OdgmCollection per grid. A package that uses
-// other clusters also has an anchor: an empty ConfigMap that shows whether a deletion orphans.
+// Renders the children of a package in this cluster: one ClassRuntime per deployment and
+// environment, one OdgmGroup per deployment with several sites, and one OdgmCollection per grid. A
+// package that uses other clusters also has an anchor: an empty ConfigMap that shows whether a
+// deletion orphans.
 
 import { ANNOTATIONS, apiVersionOf, LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
 import type { OdgmCollectionSpec, OdgmGroupSpec, OPackage } from "#api/oaas/v1alpha1/index.ts";
@@ -39,8 +40,8 @@ export function render(observed: ObservedPackage, plan: PackagePlan): RenderResu
 
 /**
  * The children as they are applied. Grids come first, so that new partitions are placed with their
- * new pods. What was read back from a grid is never written over a newer version of it. A runtime
- * that a former hub has written to this cluster is adopted.
+ * new pods. Values copied from a live grid never overwrite a newer version of it. A runtime that a
+ * former hub has written to this cluster is adopted.
  */
 export function renderChildren(
   observed: ObservedPackage,

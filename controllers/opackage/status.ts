@@ -1,6 +1,6 @@
-// Status of a package, from what was seen and never from what was just asked for. What is wrong in
-// a runtime below (down to a pod that cannot pull its image) is told here too, with paths of this
-// document.
+// Computes the status of a package from the observed state, never from what was only requested.
+// Problems of its runtimes, down to a pod that cannot pull its image, are reported here too, with
+// the paths of the package.
 
 import { conditions as types, LABELS, REASONS } from "#api/meta/index.ts";
 import type { ConditionDraft } from "#api/meta/index.ts";
@@ -42,7 +42,7 @@ import { packageWarning, pendingUpgrade } from "./status/warning.ts";
 /** Status fields besides conditions and observedGeneration. */
 export type OPackageFields = Omit<OPackageStatus, "observedGeneration" | "conditions">;
 
-/** The whole status. */
+/** The fields, conditions and Events of a package's status. */
 export interface OPackageStatusDraft {
   readonly fields: OPackageFields;
   readonly conditions: readonly ConditionDraft[];
@@ -149,7 +149,7 @@ function refOf(runtime: ClassRuntime, { remotes }: ObservedPackage): ResourceRef
   });
 }
 
-/** A deployment with what its runtimes say. */
+/** The status of a deployment, derived from those of its runtimes. */
 interface JudgedDeployment {
   readonly status: DeploymentStatus;
   /** Why it is not as wanted; undefined if it is. */
@@ -198,14 +198,14 @@ function judgeDeployment(
   };
 }
 
-/** As its runtimes tell it. */
+/** The address of a deployment, as its runtimes report it. */
 function addressOf(observed: ObservedPackage, plan: DeploymentPlan): string | undefined {
   const names = new Set(plan.runtimes.map((target) => target.name));
   const own = observed.runtimes.filter(({ metadata }) => names.has(metadata.name ?? ""));
   return own.find(({ status }) => status?.address !== undefined)?.status?.address;
 }
 
-/** What is told first: data that is missing, then what waits for an edit. */
+/** The priority of a problem in the status: outages first, then problems that need an edit. */
 function weight(trouble: Trouble | undefined): number {
   return (trouble?.isOutage === true ? 20 : 0) + (trouble?.stalled === undefined ? 0 : 10);
 }
