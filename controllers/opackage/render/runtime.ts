@@ -101,7 +101,9 @@ function collectionOf(
   });
 }
 
-/** What a runtime can do something about: the place is chosen already. */
+/**
+ * The requirements that a runtime can act on. Locality is dropped, as the place is already chosen.
+ */
 function requirementsOf(given: Requirements | undefined): Requirements | undefined {
   if (given === undefined) return undefined;
   const { locality: _chosen, ...rest } = given;
