@@ -16,7 +16,7 @@ import { KEEPS_RULES } from "./sites.ts";
 
 const NOT_APPLIED = "this version of the package is not applied (see Ready)";
 
-/** What a package reports about its rules. */
+/** The conditions that a package reports about its rules. */
 export interface PackageProtection {
   /** Protected, and RulesWarning if a runtime has it. */
   readonly conditions: readonly ConditionDraft[];

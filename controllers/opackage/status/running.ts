@@ -1,4 +1,5 @@
-// The state of what runs while a spec is refused or held, when the plan does not describe it.
+// The state of the running deployments while a spec is refused or held and so does not describe
+// them.
 
 import { conditions as types, LABELS, labelValue, REASONS } from "#api/meta/index.ts";
 import type {

@@ -1,4 +1,4 @@
-// What one ClassRuntime reports, with the paths of the package.
+// Translates the status of one ClassRuntime, using the paths of the package.
 
 import { conditions as types, REASONS } from "#api/meta/index.ts";
 import type { Condition, FieldProblem } from "#api/meta/index.ts";
@@ -80,7 +80,7 @@ export function judgeRuntime(
   };
 }
 
-/** What is true of the runtime, whatever the spec of the package wants. */
+/** The actual state of the runtime, regardless of the package's spec. */
 export function runningCondition(runtime: ClassRuntime): DeploymentCondition {
   const stalled = conditionOf(runtime, types.STALLED);
   if (stalled?.status === "True" && !ofPods.has(stalled.reason)) return stalledCondition(runtime);
@@ -116,7 +116,7 @@ function whyNotReady(
   return [describeProblems(problems), ...unready.map(({ message }) => message)].join("; ");
 }
 
-/** Troubles of pods that a runtime tells as its own: told on by the same word. */
+/** The reasons for problems of pods, which the package passes on from a runtime unchanged. */
 const ofPods: ReadonlySet<string> = new Set([
   REASONS.ConfigError,
   REASONS.ConnectionFailed,
@@ -138,7 +138,7 @@ export function isOfPods(reason: string): boolean {
   return ofPods.has(reason);
 }
 
-/** Part of the data answers, or none for a reason that does not pass by itself. */
+/** True if only part of the data serves, or none does for a reason that is not transient. */
 function isOutage(runtime: ClassRuntime): boolean {
   const data = conditionOf(runtime, types.DATA_READY);
   if (data?.status !== "False") return false;

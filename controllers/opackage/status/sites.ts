@@ -17,7 +17,7 @@ import type { Site } from "../plan/sites.ts";
 import type { JudgedRuntime, Told } from "./runtime.ts";
 import { conditionOf, judgeRuntime, whyStalled } from "./runtime.ts";
 
-/** What a site does while it gets no edits. */
+/** Describes a site that receives no edits, for messages. */
 export const KEEPS_RULES = "keeps the code, rules and API keys that it last received";
 
 /** The way out for a group that was created with another type than its retained data has. */
@@ -28,7 +28,7 @@ const RECREATE =
 const MESSAGE_MAX = 1024;
 const ROWS_MAX = 32;
 
-/** What the sites of a deployment report. */
+/** The status of the sites of a deployment. */
 export interface JudgedSites {
   /** One for each site that counts, and one for the group. */
   readonly judged: readonly JudgedRuntime[];
