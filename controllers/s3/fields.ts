@@ -1,4 +1,4 @@
-// What is served of the three kinds. A field that is set but not listed is refused as Unsupported.
+// The served fields of the three S3 kinds. Any other set field is refused as Unsupported.
 
 /** Served fields of S3Store, relative to spec, alphabetical. */
 export const STORE_SERVED: readonly string[] = [

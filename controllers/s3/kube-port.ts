@@ -88,7 +88,7 @@ function converted(
   return Object.fromEntries(Object.entries(entries ?? {}).map(([k, text]) => [k, convert(text)]));
 }
 
-/** It has no owner, so that it outlives its store. */
+/** Generates a store's master Secret. The Secret has no owner, so that it outlives its store. */
 function drawMaster(name: string): Rendered<Secret> {
   const labels = { [LABELS.managedBy]: MANAGED_BY.rawstor };
   return {

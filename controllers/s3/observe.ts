@@ -42,11 +42,11 @@ import type { S3Port } from "./port.ts";
 import { deletionSelector } from "./render/deletion.ts";
 import { gatewaySelector } from "./render/store.ts";
 
-/** Stores. */
+/** The kind S3Store. */
 export const STORES = defineKind<S3Store>(S3_STORE);
-/** Buckets. */
+/** The kind S3Bucket. */
 export const BUCKETS = defineKind<S3Bucket>(S3_BUCKET);
-/** Keys. */
+/** The kind S3Key. */
 export const KEYS = defineKind<S3Key>(S3_KEY);
 /** Volumes, of which those with the label of a store are its segments. */
 export const VOLUMES = defineKind<RawstorVolume>(RAWSTOR_VOLUME);
@@ -157,7 +157,7 @@ export async function observeBucket(
   if (bucket === undefined) return undefined;
   const { store: name } = bucket.spec;
   const store = reader.get(STORES, { namespace: "", name });
-  // A record goes after its bucket, so it is read first.
+  // Read the deletion records first, because a record is removed only after its bucket.
   const deletions = deletionsOf(name, reader, around);
   const recorded = await ask(storeTrouble(name, store), reader, () =>
     around.port.admin.bucket(name, key.name, reader.signal),
@@ -200,7 +200,7 @@ export async function observeKey(
   };
 }
 
-/** What a segment adds to the counts of its store. */
+/** The state under which a segment is counted in its store's status. */
 export function segmentState(volume: RawstorVolume): "Whole" | "Degraded" | "Lost" {
   const redundant = conditionOf(volume, conditions.REDUNDANT);
   if (conditionOf(volume, conditions.READY)?.reason === REASONS.Lost) return "Lost";

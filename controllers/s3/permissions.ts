@@ -1,4 +1,4 @@
-// What these controllers may do beside what follows from their declarations, as data.
+// The RBAC rules that the S3 controllers need beyond those derived from their declarations.
 import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 
 interface Rule {

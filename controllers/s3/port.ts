@@ -1,4 +1,4 @@
-// What these controllers ask of the world beside children and status.
+// The ports for everything that the S3 controllers do besides writing children and status.
 import type { S3BucketReport, S3KeyReport, S3StoreReport } from "#api/workload/s3/s3-admin.ts";
 import type { ObjectKey } from "#controllers/runtime/index.ts";
 
@@ -20,7 +20,7 @@ export interface KubePort {
   call(call: KubeCall, signal: AbortSignal): Promise<void>;
 }
 
-/** Both. */
+/** The two ports of the S3 controllers. */
 export interface S3Port {
   readonly admin: AdminPort;
   readonly kube: KubePort;

@@ -1,4 +1,4 @@
-// What the three controllers read beside their own objects and children, and whom a change wakes.
+// The watches of the three S3 controllers on other kinds, and the objects that each change wakes.
 import type { ConfigMap, PersistentVolumeClaim, Pod, Secret } from "kubernetes-types/core/v1.js";
 
 import { conditions, LABELS } from "#api/meta/index.ts";
