@@ -1,5 +1,5 @@
-// What a bucket needs next. Pure. The index, not Kubernetes, records who owns a name, so ownership
-// outlasts a retained S3Bucket and its namespace.
+// Plans the next step for a bucket. Pure. The index, not Kubernetes, records who owns a name, so
+// ownership outlasts a retained S3Bucket and its namespace.
 import { REASONS } from "#api/meta/index.ts";
 import type { S3Bucket } from "#api/rawstor/v1alpha1/index.ts";
 import type { S3BucketReport, S3BucketSettings } from "#api/workload/s3/s3-admin.ts";
@@ -10,7 +10,9 @@ import { renderDeletion } from "../render/deletion.ts";
 import type { Asked, BucketDeletion, Ending, S3Call, Stored, Trouble } from "./model.ts";
 import { bytesOf, isSameJson, READ_BACK_MS } from "./model.ts";
 
-/** No path, and a scheme unless a wildcard stands for it. Sandboxed pages send "null". */
+/**
+ * A CORS origin: no path, and a scheme unless a wildcard replaces it. Sandboxed pages send "null".
+ */
 const ORIGIN = /^([^/]+:\/\/[^/]+|(https?)?\*[^/]*|null)$/;
 
 /** Everything that one pass knows about a bucket. */
@@ -31,7 +33,7 @@ export interface BucketPlan {
   readonly calls: readonly S3Call[];
 }
 
-/** Decides. */
+/** Decides whether to hold, refuse or record the bucket. */
 export function planBucket({ bucket, forbidden, deletions, recorded }: ObservedBucket): BucketPlan {
   // Held, not refused: each of these troubles can end without an edit of the S3Bucket.
   const held = ({ reason, message }: Trouble, own?: S3BucketReport): BucketPlan => {

@@ -1,6 +1,6 @@
-// What a key needs next. Pure.
+// Plans the next step for a key. Pure.
 //
-// A grant needs both an S3Bucket in the key's namespace and the index's word that this namespace
+// A grant needs both an S3Bucket in the key's namespace and the index's record that this namespace
 // owns the bucket. The other grants are recorded even if one is missing, so that taking a right
 // away never waits. The store's controller revokes every key that no S3Key of an allowed namespace
 // asks for, also after a restore of the index.
@@ -22,7 +22,7 @@ export type KeySecret =
       readonly entries: Readonly<Record<string, string>>;
     };
 
-/** What the index records about a key and the buckets that it names. */
+/** The index's records of a key and of the buckets that it names. */
 export interface RecordedKey {
   readonly key: S3KeyReport | undefined;
   readonly buckets: ReadonlyMap<string, S3BucketReport | undefined>;
@@ -48,7 +48,7 @@ export interface KeyPlan {
   readonly calls: readonly S3Call[];
 }
 
-/** Decides. */
+/** Decides the calls that bring the key's record and its Secret in line with its spec. */
 export function planKey(observed: ObservedKey): KeyPlan {
   const { key, forbidden, recorded, secret } = observed;
   if (forbidden !== undefined) return { trouble: forbidden, calls: [] };

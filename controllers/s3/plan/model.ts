@@ -1,4 +1,4 @@
-// What the three controllers share: names, the answers of gateways, and the calls of their plans.
+// The names, gateway responses and plan calls that the three S3 controllers share.
 import type { Secret } from "kubernetes-types/core/v1.js";
 
 import { utf8Encode } from "#api/base/index.ts";
@@ -26,7 +26,7 @@ export interface Trouble {
   readonly message: string;
 }
 
-/** What a gateway answered, or why none did. */
+/** A gateway's response, or the reason why there is none. */
 export type Asked<T> =
   { readonly kind: "known"; readonly value: T } | ({ readonly kind: "unknown" } & Trouble);
 
@@ -85,7 +85,7 @@ export function storeNames(store: string): {
   /** The OdgmCollection, and its OdgmBackup and OdgmRestore. */
   readonly index: string;
   readonly master: string;
-  /** ConfigMap in the operator's namespace that says that the store has had an index. */
+  /** The ConfigMap in the operator's namespace that records that the store has had an index. */
   readonly record: string;
 } {
   return { index: `${store}-index`, master: `${store}-master`, record: `${store}-s3-store` };

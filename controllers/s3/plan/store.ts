@@ -1,7 +1,8 @@
-// What a store needs next. Pure.
+// Plans the next step for a store. Pure.
 //
 // A store that has a record or a segment has had data. It never gets a new master Secret, new
-// claims or an initialized index unasked: it waits until a person brings back what is lost.
+// claims or an initialized index automatically: it waits until an administrator restores the lost
+// parts.
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
@@ -22,7 +23,7 @@ const INDEX_SIZE_MIN = "16Mi";
 
 /** Settings of the operator. */
 export interface StoreDefaults {
-  /** Of the gateways. */
+  /** The image of the gateways. */
   readonly image: string;
   /** The operator's own, which is also that of mds. */
   readonly namespace: string;
@@ -77,7 +78,7 @@ export interface StorePlan {
   readonly calls: readonly S3Call[];
 }
 
-/** Decides. */
+/** Decides the next step for a store and its index. */
 export function planStore(observed: ObservedStore): StorePlan {
   const { store } = observed;
   const { name } = store.metadata;
