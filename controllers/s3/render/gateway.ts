@@ -49,7 +49,7 @@ const FOLDERS = {
   tls: "/var/run/secrets/s3-tls",
 } as const;
 
-/** What the pod template needs beside the store. */
+/** The inputs of the gateways' pod template besides the store. */
 export interface GatewayInput {
   readonly labels: Readonly<Record<string, string>>;
   readonly selector: Readonly<Record<string, string>>;

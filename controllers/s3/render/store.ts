@@ -24,7 +24,7 @@ export function gatewaySelector(store: string): Readonly<Record<string, string>>
   return { [LABELS.component]: S3_COMPONENT, [LABELS.s3Store]: store };
 }
 
-/** Everything that shall exist. */
+/** Renders all children of a store. */
 export function renderStore(
   observed: ObservedStore,
   plan: StorePlan,
@@ -44,7 +44,7 @@ export function renderStore(
   ];
 }
 
-/** It is in the operator's namespace, so that it also outlives the namespace of the stores. */
+/** The store's record. It is in the operator's namespace, so it outlives the stores' namespace. */
 function renderRecord(
   { store, hasRecord, report }: ObservedStore,
   labels: Readonly<Record<string, string>>,
