@@ -20,7 +20,7 @@ const STALLING: ReadonlySet<string> = new Set([
   REASONS.OperatorMissing,
 ]);
 
-/** What kept a pass from being applied; undefined if nothing did. */
+/** The problem that kept a pass from being applied; undefined if it was applied. */
 export function troubleOf(outcome: PassOutcome): Trouble | undefined {
   if (outcome.kind === "applied") return undefined;
   return outcome.kind === "refused" ? outcome.refusal : outcome;

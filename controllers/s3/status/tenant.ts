@@ -1,4 +1,4 @@
-// The status of buckets and keys: what the index and the Secret were seen to hold.
+// The status of buckets and keys, from the observed content of the index and the Secret.
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import type { S3BucketStatus, S3KeyStatus } from "#api/rawstor/v1alpha1/index.ts";
@@ -11,10 +11,10 @@ import { accessKeyIdOf, storeEndpoint, timeOf } from "../plan/model.ts";
 import type { PassOutcome } from "./ready.ts";
 import { readyConditions, troubleOf } from "./ready.ts";
 
-/** A status without what the framework adds. */
+/** The status fields, without those that the framework adds. */
 export type Fields<Status> = Omit<Status, "conditions" | "observedGeneration">;
 
-/** The whole status. */
+/** The fields, conditions and Events of a status. */
 export interface Draft<Status> {
   readonly fields: Fields<Status>;
   readonly conditions: readonly ConditionDraft[];
