@@ -110,7 +110,7 @@ export class S3World {
     this.#running = manager.run(this.#stop.signal);
   }
 
-  /** A user's apply. */
+  /** Applies an object as a user would. */
   put(kind: Kind, { namespace, name }: ObjectKey, rest: object): void {
     const apiVersion = kind.group === "" ? kind.version : `${kind.group}/${kind.version}`;
     const metadata = namespace === "" ? { name } : { name, namespace };
