@@ -30,7 +30,7 @@ const READY_DEADLINE_MS = 120_000;
 /** Loop devices that a node container may use; Docker gives it only those that were there. */
 const LOOP_DEVICES = 128;
 
-/** What the engine needs from outside. */
+/** The dependencies of the kind engine. */
 export interface KindEngineOptions {
   readonly runner: CommandRunner;
   readonly say: Say;
@@ -193,7 +193,7 @@ class Kind {
     const volumes = new Map(
       cluster.nodes.map((node) => [node, nodeVolumes({ name: node }, disks)]),
     );
-    // One default class: ours, whose volumes honour fsGroup.
+    // Make our StorageClass the only default, because its volumes honour fsGroup.
     const standard = ["annotate", "storageclass", "standard", "--overwrite"];
     await cluster.kubectl([...standard, "storageclass.kubernetes.io/is-default-class=false"]);
     const objects = [storageClass(), ...[...volumes.values()].flat()];

@@ -12,7 +12,7 @@ import { check, ClusterError } from "../run.ts";
 import type { CommandRunner } from "../run.ts";
 import { assertClusterName } from "./local/layout.ts";
 
-/** What the engine needs from outside. */
+/** The dependencies of the kubeconfig engine. */
 export interface KubeconfigEngineOptions {
   readonly runner: CommandRunner;
   readonly say: Say;
@@ -70,7 +70,7 @@ async function open(options: KubeconfigEngineOptions, spec: ClusterSpec): Promis
   const { stdout } = await check(runner, [...view, `--context=${spec.context}`]);
   const folder = folderOf(options, spec);
   const kubeconfigPath = join(folder, "kubeconfig");
-  // A copy with this one context: what the user switches to meanwhile does not matter.
+  // Use a copy with only this context, so that a later switch of the user's context has no effect.
   options.files.write(kubeconfigPath, stdout);
   const cluster = attach(options, spec, kubeconfigPath);
   await cluster.kubectl(["get", "--raw", "/readyz"], { timeoutMs: 30_000 });
