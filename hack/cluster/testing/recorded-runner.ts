@@ -2,7 +2,7 @@
 import type { CommandOptions, CommandResult, CommandRunner } from "../run.ts";
 import type { StateFiles } from "../files.ts";
 
-/** What to answer to commands that begin like this; the first match counts. */
+/** The response to commands with a given prefix. The first match is used. */
 export interface RecordedAnswer {
   /** The command line with single spaces, or its beginning. */
   readonly when: string;
