@@ -1,5 +1,5 @@
-// The text of a file in whatever form editors save one: UTF-8 with or without a mark at its begin,
-// or UTF-16 with one ("Unicode" on Windows). Anything else is told by name.
+// Reads a text file in the encodings that editors use: UTF-8 with or without a byte order mark, or
+// UTF-16 with one ("Unicode" on Windows). Any other encoding is reported by name.
 import { readFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
 

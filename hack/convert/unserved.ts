@@ -1,4 +1,4 @@
-// What would leave a converted package Stalled: fields that are not served yet, and invalid values.
+// Finds the unserved fields and invalid values that would leave a converted package Stalled.
 import type { Conversion } from "#api/convert/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveMembers } from "#api/oaas/v1alpha1/index.ts";
