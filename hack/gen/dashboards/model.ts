@@ -3,10 +3,10 @@
 /** One query: PromQL, and how its series are named. */
 export type Query = readonly [expr: string, legend: string];
 
-/** One diagram. */
+/** One panel of a dashboard. */
 export interface Panel {
   readonly title: string;
-  /** What a reader should know about the figures. */
+  /** A description that helps the reader interpret the figures. */
   readonly about?: string;
   /** Grafana's name of the unit. */
   readonly unit: "reqps" | "s" | "percentunit" | "bytes" | "Bps" | "short" | "ops" | "d";
@@ -19,7 +19,7 @@ export interface Variable {
   readonly from: string;
 }
 
-/** One page. */
+/** One Grafana dashboard. */
 export interface Dashboard {
   readonly uid: string;
   readonly title: string;
@@ -32,7 +32,7 @@ const COLUMNS = 2;
 const WIDTH = 24 / COLUMNS;
 const HEIGHT = 8;
 
-/** As Grafana reads it from a file. */
+/** Renders a dashboard as the JSON that Grafana reads from a file. */
 export function grafanaJson({ uid, title, variables, panels }: Dashboard): object {
   return {
     uid,

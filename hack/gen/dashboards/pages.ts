@@ -308,7 +308,7 @@ const operatorsPage: Dashboard = {
   ],
 };
 
-/** All of them, by the name of their file. */
+/** All dashboards, by file name. */
 export const DASHBOARDS: Readonly<Record<string, Dashboard>> = {
   class: classPage,
   operators: operatorsPage,
