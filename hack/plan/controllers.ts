@@ -26,7 +26,7 @@ import { s3Controllers } from "#controllers/s3/reconcile.ts";
 import { OAAS_SYSTEM_NAMESPACE, RAWSTOR_SYSTEM_NAMESPACE, REASONS } from "#api/meta/index.ts";
 import type { Collector } from "#api/workload/tracing.ts";
 
-/** What the operators are told by flags. */
+/** The settings that the operators take from their flags. */
 export interface PlanSettings extends FunctionUrlSettings {
   readonly odgmImage: string;
   readonly runnerImage: string;

@@ -1,5 +1,6 @@
-// `npm run plan -- -f FILE`: what our controllers would make of these objects, without writing.
-// Reads the cluster of a kubeconfig by GET and LIST, or with --offline nothing or a snapshot.
+// `npm run plan -- -f FILE`: shows the changes that our controllers would make for these objects,
+// without writing. Reads the cluster of a kubeconfig by GET and LIST; with --offline it reads a
+// snapshot or nothing.
 
 import { readFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";

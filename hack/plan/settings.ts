@@ -1,5 +1,5 @@
-// What the running operators were told, as far as a cluster shows it: so that a dry-run renders
-// what they would render, and no difference of images is made up.
+// Reads the settings of the running operators from the cluster, as far as it shows them. A dry-run
+// then renders the same objects as they would, without false differences in images.
 
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 
