@@ -1,4 +1,4 @@
-// What a release is told: its version, where its images are, and the folder to write.
+// The options of a release: its version, the location of its images, and the folder to write.
 import { InvalidArgumentError } from "commander";
 
 import { PATH_WORD } from "#hack/images/push/destination.ts";
@@ -18,7 +18,7 @@ const VERSION = new RegExp(
   `^v?${PART}\\.${PART}\\.${PART}(?:-[0-9A-Za-z-]+(?:\\.[0-9A-Za-z-]+)*)?$`,
 );
 
-/** A semantic version that is a tag as well. Throws InvalidArgumentError with what is wanted. */
+/** Parses a semantic version that is also a valid tag. Throws InvalidArgumentError otherwise. */
 export function parseVersion(text: string): string {
   if (VERSION.test(text) && text.length <= 128) return text;
   throw new InvalidArgumentError("expected a semantic version such as 1.2.3 or v1.2.3-rc.1");
@@ -26,7 +26,7 @@ export function parseVersion(text: string): string {
 
 const HOST = /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:\d{1,5})?$/i;
 
-/** `HOST[:PORT][/FOLDER...]`. Throws InvalidArgumentError with what is wrong. */
+/** Parses `HOST[:PORT][/FOLDER...]`. Throws InvalidArgumentError naming the invalid part. */
 export function parseRegistry(text: string): string {
   if (text.includes("://")) {
     throw new InvalidArgumentError("expected HOST/FOLDER without a scheme such as https://");

@@ -10,13 +10,13 @@ interface Bom {
   readonly [key: string]: unknown;
 }
 
-/** CycloneDX as JSON. */
+/** The software bill of materials, as CycloneDX JSON. */
 export async function sbomOf(root: string, name: string, version: string): Promise<string> {
   const argv = ["npm", "sbom", "--sbom-format=cyclonedx", "--package-lock-only", "--omit=dev"];
   const { stdout } = await check(hostRunner, argv, { cwd: root, timeoutMs: DEADLINE_MS });
   const { serialNumber: _, metadata: all, ...bom } = JSON.parse(stdout) as Bom;
   const { timestamp: __, ...metadata } = all;
-  // It is in no package registry.
+  // Drop the package URL, because the project is not in a package registry.
   const about = { name, version, type: "application", purl: undefined };
   const component = { ...metadata.component, ...about };
   return `${JSON.stringify({ ...bom, metadata: { ...metadata, component } }, undefined, 2)}\n`;

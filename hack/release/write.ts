@@ -102,7 +102,7 @@ async function bases(root: string): Promise<ReadonlyMap<string, string>> {
   return files;
 }
 
-/** In the form of `sha256sum`. */
+/** The checksums of the files, in the format of `sha256sum`. */
 function sums(files: ReadonlyMap<string, string | Buffer>): string {
   return [...files]
     .map(([path, data]) => `${createHash("sha256").update(data).digest("hex")}  ${path}\n`)
