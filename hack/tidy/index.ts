@@ -26,7 +26,7 @@ const TEXT_EXTENSIONS = new Set([
   ...[".ts", ".mjs", ".json", ".yaml", ".yml", ".md", ".proto", ".sh", ".lua", ".go", ".mod", ""],
   ...[".tsx", ".css", ".html"],
 ]);
-/** Generated: its generator answers for it. */
+/** Generated files, which are not checked. */
 const GENERATED = /^(api\/gen\/|package-lock\.json$)/;
 
 /** All findings in the repository at `root`, sorted by path and line, exceptions taken out. */

@@ -1,6 +1,6 @@
-// The words of tidy: what is known about a file, and what a rule finds in it.
+// The types of tidy: the facts about a file, and the findings of a rule.
 
-/** Something that breaks a rule, at a place. */
+/** A violation of a rule, with its position. */
 export interface Finding {
   readonly rule: RuleName;
   /** Relative to the repository root, with `/`. */
@@ -39,14 +39,14 @@ export interface TidyException {
   readonly reason: string;
 }
 
-/** What the rules read of one file. `syntax` is there for TypeScript sources only. */
+/** The facts about one file that the rules read. `syntax` is set only for TypeScript sources. */
 export interface FileFacts {
   readonly path: string;
   readonly lines: readonly string[];
   readonly syntax?: SyntaxFacts;
 }
 
-/** What is read from the syntax tree of one TypeScript file. */
+/** The facts from the syntax tree of one TypeScript file. */
 export interface SyntaxFacts {
   readonly imports: readonly ImportFact[];
   /** File names in string literals, such as `supervisor.ts`: programs started by their path. */
