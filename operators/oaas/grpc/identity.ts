@@ -64,7 +64,7 @@ export class OwnCertificate implements experimental.CertificateProvider {
     for (const listener of [...this.#peerListeners]) listener();
   }
 
-  /** Calls back after each {@link setPeers}; answers how to end that. */
+  /** Calls `listener` after each {@link setPeers}. Returns a function that unsubscribes. */
   onPeers(listener: () => void): () => void {
     this.#peerListeners.add(listener);
     return () => this.#peerListeners.delete(listener);

@@ -47,10 +47,10 @@ const RELAYED_FIRST_STATUS_MS = 5_000;
 export type MemberErrorCode =
   "MEMBER_UNREACHABLE" | "MEMBER_REFUSED" | "GENERATION_CONFLICT" | "NOT_LEADER";
 
-/** Refusals that pass by themselves: what was seen is out of date, or an election is going on. */
+/** The transient refusals: the observed state is out of date, or an election is in progress. */
 const PASSING: ReadonlySet<string> = new Set(["GENERATION_CONFLICT", "NOT_LEADER"]);
 
-/** A call to a member that failed; what is out of date is looked at again, the rest waits. */
+/** A failed call to a member. Only a definite refusal (MEMBER_REFUSED) is not retried. */
 export class MemberError extends PlatformError {
   override readonly name = "MemberError";
   readonly code: MemberErrorCode;
@@ -112,25 +112,25 @@ export class MemberClient {
     return await this.#call(getStatus, create(GetStatusRequestSchema));
   }
 
-  /** Formats an empty store; answers its incarnation. Safe to repeat. */
+  /** Formats an empty store; returns its incarnation. Safe to repeat. */
   async format(request: MessageInitShape<typeof FormatRequestSchema>): Promise<string> {
     const reply = await this.#call(format, create(FormatRequestSchema, request));
     return reply.incarnation;
   }
 
-  /** Asks the meta group for a new generation; answers its number. Safe to repeat. */
+  /** Asks the meta group for a new generation; returns its number. Safe to repeat. */
   async propose(request: MessageInitShape<typeof ProposeRequestSchema>): Promise<bigint> {
     const reply = await this.#call(propose, create(ProposeRequestSchema, request));
     return reply.generation;
   }
 
-  /** Hands over a committed generation; answers the one that the member has. Safe to repeat. */
+  /** Hands over a committed generation; returns the one that the member has. Safe to repeat. */
   async apply(request: MessageInitShape<typeof ApplyRequestSchema>): Promise<bigint> {
     const reply = await this.#call(apply, create(ApplyRequestSchema, request));
     return reply.generation;
   }
 
-  /** Gives an empty meta group this generation; answers its number. Safe to repeat. */
+  /** Gives an empty meta group this generation; returns its number. Safe to repeat. */
   async adopt(request: MessageInitShape<typeof AdoptRequestSchema>): Promise<bigint> {
     const reply = await this.#call(adopt, create(AdoptRequestSchema, request));
     return reply.generation;
@@ -142,7 +142,7 @@ export class MemberClient {
     return reply.spec;
   }
 
-  /** Makes the member hand over what it leads and lead nothing for so long. Safe to repeat. */
+  /** Makes the member transfer its leaderships and accept none for a given time. Safe to repeat. */
   async resign(request: MessageInitShape<typeof ResignRequestSchema>): Promise<void> {
     await this.#call(resign, create(ResignRequestSchema, request));
   }

@@ -1,4 +1,4 @@
-// Whether a member has said something that matters now, or only counts that can wait.
+// Distinguishes urgent changes in a member's status from changes of counts, which can wait.
 import { equals } from "@bufbuild/protobuf";
 
 import type { MemberStatus, RaftStatus } from "#api/gen/oaas-admin_pb.ts";

@@ -1,5 +1,5 @@
-// All members that this replica watches, by collection. A collection names the members that it has
-// now; connections to others of it are closed.
+// The connections to all members that this replica watches, by collection. A collection names its
+// current members, and the connections to its other members are closed.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { CollectionKey, MemberTarget, MemberView } from "#controllers/odgm-collection/port.ts";
 
@@ -8,10 +8,10 @@ import { systemTimers } from "#controllers/runtime/index.ts";
 
 import { isOtherThanCounts } from "./member-news.ts";
 
-/** What the pool needs of a connection. */
+/** The part of a member connection that the pool uses. */
 export interface PooledMember {
   readonly view: MemberView;
-  /** Resolves once the member has said something or cannot be reached. */
+  /** Resolves once the member has reported its status or has turned out to be unreachable. */
   readonly heard: Promise<void>;
   close(): void;
 }
@@ -27,7 +27,7 @@ export const COUNTS_MS = 15_000;
 
 interface Held<Member> {
   readonly member: Member;
-  /** What listeners were last told about. */
+  /** The view about which listeners were last notified. */
   told: MemberView;
 }
 
@@ -37,7 +37,7 @@ export class MemberPool<Member extends PooledMember> {
   readonly #timers: Timers;
   readonly #clients = new Map<string, Map<string, Held<Member>>>();
   readonly #listeners = new Set<(key: CollectionKey) => void>();
-  /** Collections whose counts have changed and are told soon. */
+  /** The collections whose counts have changed, each with the timer of its delayed notification. */
   readonly #counting = new Map<string, CancelTimer>();
   /** The generation of the last {@link catchUp}, by collection. */
   readonly #announced = new Map<string, bigint>();
@@ -52,7 +52,7 @@ export class MemberPool<Member extends PooledMember> {
     return [...this.#clients.values()].reduce((sum, clients) => sum + clients.size, 0);
   }
 
-  /** Calls back whenever a member of a collection says something new. */
+  /** Calls `listener` whenever the status of a collection's member changes. */
   subscribe(listener: (key: CollectionKey) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -72,7 +72,7 @@ export class MemberPool<Member extends PooledMember> {
     );
   }
 
-  /** As {@link views}, after every member has said something, but at most `waitMs` later. */
+  /** Like {@link views}, but first waits up to `waitMs` for every member's first report. */
   async heard(
     key: CollectionKey,
     targets: readonly MemberTarget[],
@@ -114,7 +114,7 @@ export class MemberPool<Member extends PooledMember> {
     }
   }
 
-  /** The committed generation as a voter of this collection last told it. */
+  /** The newest committed generation that a voter of this collection has reported. */
   committed(key: CollectionKey): CollectionSpec | undefined {
     let newest: CollectionSpec | undefined;
     for (const { member } of this.#clients.get(keyText(key))?.values() ?? []) {

@@ -1,4 +1,4 @@
-// What the gRPC library says of a connection, as a user reads it in a status.
+// Shortens the gRPC library's connection errors for users who read them in a status.
 
 /**
  * The cause alone: `connect ECONNREFUSED 10.0.0.7:8082` out of `No connection established. Last

@@ -33,13 +33,13 @@ import { peerIdentity, serverCredentials } from "./identity.ts";
 export interface RouteSource {
   /** The table as of now; the same object until it changes. Undefined before caches synced. */
   current(): ClsRoutingTable | undefined;
-  /** Calls back after every change; answers how to stop that. */
+  /** Calls `listener` after every change. Returns a function that unsubscribes. */
   subscribe(listener: () => void): () => void;
 }
 
 type WatchCall = ServerWritableStream<ClsRoutingRequest, ClsRouting>;
 
-/** What `after` says that `before` did not: changed and new classes, then those that went away. */
+/** The difference between two tables: changed and new classes first, then the removed ones. */
 export function routingChanges(
   before: ReadonlyMap<string, ClsRouting>,
   after: ReadonlyMap<string, ClsRouting>,
