@@ -21,7 +21,7 @@ export interface KnownCluster extends Omit<Peer, "isHub"> {
   readonly environments: readonly string[];
 }
 
-/** What a hub tells its sites, in oaas-peers. */
+/** The document that a hub writes to oaas-peers at each of its sites. */
 export interface PeersOffer {
   /** UID of the cluster that wrote it. */
   readonly hub: string;
@@ -30,7 +30,7 @@ export interface PeersOffer {
   readonly lostEnvironments: readonly string[];
 }
 
-/** What an operator says about its cluster, in oaas-site. */
+/** The report on its cluster that an operator writes to oaas-site. */
 export interface SiteReport {
   readonly cluster: string;
   readonly namespace: string;
@@ -55,7 +55,7 @@ export function encodeDocument(document: PeersOffer | SiteReport): string {
   return `${JSON.stringify({ version: VERSION, ...document }, undefined, 2)}\n`;
 }
 
-/** Throws DocumentError. */
+/** Parses the document in oaas-peers. Throws DocumentError. */
 export function parsePeersOffer(source: string | undefined): PeersOffer {
   const fields = parseDocument(source);
   return {
@@ -65,7 +65,7 @@ export function parsePeersOffer(source: string | undefined): PeersOffer {
   };
 }
 
-/** Throws DocumentError. */
+/** Parses the document in oaas-site. Throws DocumentError. */
 export function parseSiteReport(source: string | undefined): SiteReport {
   const fields = parseDocument(source);
   const own = parseCluster({ ...fields, environments: [], relay: "", isRevoked: false });

@@ -1,5 +1,5 @@
-// What an operator without `--sites` refuses of the kinds that a hub renders. The controllers of
-// Environment and OPackage refuse their own fields.
+// Refuses, in an operator without `--sites`, the site fields of the kinds that a hub renders. The
+// controllers of Environment and OPackage refuse their own fields.
 import {
   CLASS_RUNTIME,
   ODGM_COLLECTION,

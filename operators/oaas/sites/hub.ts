@@ -21,15 +21,15 @@ import type { OwnSite } from "./own-site.ts";
  * leads. It hands usable clusters to the controllers, and computes what all clusters shall trust.
  */
 export class Hub implements SitesPort {
-  /** For the controllers that work in other clusters, by the name of an Environment. */
+  /** The remote clusters by Environment name, for the controllers that work in them. */
   readonly remotes = new Remotes((name) => this.#unlinked(name));
   readonly #own: OwnSite;
   readonly #view: CacheView;
   readonly #linkOptions: LinkOptions;
-  /** By name of the Environment; empty between terms. */
+  /** The links by Environment name; empty between leadership terms. */
   readonly #links = new Map<string, Link>();
   readonly #running = new Set<Promise<void>>();
-  /** What each Environment was last woken for. */
+  /** The observation for which each Environment was last woken. */
   readonly #told = new Map<string, ObservedSite>();
   #offer: PeersOffer | undefined;
   #wake: ((key: ObjectKey) => void) | undefined;

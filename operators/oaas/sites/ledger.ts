@@ -14,7 +14,7 @@ import { compareText } from "#controllers/objects/index.ts";
 
 import type { KnownCluster, PeersOffer, SiteReport } from "./documents.ts";
 
-/** What a cluster says about its own identity. */
+/** The identity that a cluster reports for itself. */
 export type ClusterIdentity = Pick<SiteReport, "cluster" | "namespace" | "caBundle">;
 
 /** An Environment with a kubeconfig, as the hub knows it. */
@@ -22,7 +22,7 @@ export interface Joined {
   readonly environment: Environment;
   /** UID of the cluster that it has joined, if it has. */
   readonly uid: string | undefined;
-  /** From the last probe that found this cluster obeying this hub. */
+  /** The report from the last probe that found this cluster obeying this hub. */
   readonly report: SiteReport | undefined;
 }
 

@@ -38,7 +38,7 @@ export const NOT_PROBED: RemoteProblem = {
   message: "waiting for the first answer of its cluster",
 };
 
-/** What the links of a hub share. */
+/** The settings and callbacks that all links of a hub share. */
 export interface LinkOptions {
   readonly manager: Manager;
   /** The operator's namespace, which has the same name in every cluster. */
@@ -75,7 +75,10 @@ export class Link {
   environment: Environment;
   /** UID of the cluster that the Environment has joined. Once set, it never changes. */
   uid: string | undefined;
-  /** From the last probe that found the cluster obeying this hub. Only a refusal ends it. */
+  /**
+   * The report from the last probe that found the cluster obeying this hub. Only a refusal clears
+   * it.
+   */
   report: SiteReport | undefined;
   /** Whether the API server answered the last probe, also with a refusal. */
   hasAnswered = false;
@@ -126,7 +129,7 @@ export class Link {
     await this.#disconnect();
   }
 
-  /** What keeps the hub from contacting the cluster at all. */
+  /** The reason why the hub must not contact the cluster at all, if any. */
   #objection(): RemoteProblem | undefined {
     const { environment } = this;
     if (isGivenUp(environment)) {
@@ -210,7 +213,7 @@ export class Link {
     this.report = report;
   }
 
-  /** Throws KubeconfigError. */
+  /** Connects to the cluster with its kubeconfig. Throws KubeconfigError. */
   async #connect(signal: AbortSignal): Promise<Cluster> {
     const { metadata, spec } = this.environment;
     const name = spec.kubeconfigSecretRef?.name ?? "";

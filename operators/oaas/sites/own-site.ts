@@ -22,7 +22,9 @@ import { acceptOffer, peersOf } from "./ledger.ts";
 
 /** A site renews oaas-site this often, so that its hub can tell that its operator runs. */
 export const HEARTBEAT_MS = 60_000;
-/** Also the delay after a failed write, and until a new CA is published. */
+/**
+ * The interval between checks. It also bounds the retry of a write and the publishing of a new CA.
+ */
 const RECHECK_MS = 2_000;
 
 /** Settings of {@link OwnSite}. */
@@ -167,7 +169,7 @@ export class OwnSite {
   }
 }
 
-/** Nothing for an Environment of another cluster, or one that was not reconciled yet. */
+/** The report on a local Environment; empty for a remote one or one that is not reconciled yet. */
 function reportOf({ metadata, spec, status }: Environment): readonly EnvironmentReport[] {
   const ready = status?.conditions?.find(({ type }) => type === conditions.READY);
   if (spec.kubeconfigSecretRef !== undefined || ready === undefined) return [];

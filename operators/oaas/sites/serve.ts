@@ -1,4 +1,4 @@
-// What an operator runs with `--sites`, besides the controllers.
+// The components that an operator runs with `--sites`, besides the controllers.
 import type { OperatorParts } from "#controllers/runtime/index.ts";
 import { whenAborted } from "#controllers/runtime/index.ts";
 
