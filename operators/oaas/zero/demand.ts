@@ -12,7 +12,7 @@ export interface LoadSample {
   readonly isComplete: boolean;
 }
 
-/** What `scale` asks for. */
+/** The concurrency target and pod limits from a function's `scale`. */
 export interface ConcurrencyTarget {
   /** Calls in flight per pod. */
   readonly concurrency: number;
@@ -42,7 +42,7 @@ export function withSample(
   return [...samples.slice(Math.max(0, lastOld)), sample];
 }
 
-/** The count that a Deployment with `replicas` pods shall have. */
+/** The desired pod count of a Deployment that has `replicas` pods now. */
 export function planReplicas(
   samples: readonly LoadSample[],
   { concurrency, min, max }: ConcurrencyTarget,

@@ -75,13 +75,15 @@ class Scaler {
   readonly #views: Views;
   readonly #client: Client;
   readonly #log: Logger;
-  /** By address. */
+  /** The watches on the callers' reports, by address. */
   readonly #watches = new Map<string, UseWatch>();
   /** Addresses that the present pass has needed. */
   readonly #needed = new Set<string>();
   /** Cached objects that a write replaces: no decision rests on them. */
   readonly #replaced = new WeakSet<object>();
-  /** By uid of the Deployment. `#pass` adds a sample each tick, and drops those of the gone. */
+  /**
+   * The load samples by Deployment uid. `#pass` adds one each tick, and drops deleted Deployments.
+   */
   readonly #loads = new Map<string, readonly LoadSample[]>();
   #news = new AbortController();
 

@@ -11,15 +11,17 @@ export type Caller =
       readonly untilMs: number;
       /** End of its last call, or the time of the report if one runs or waits. */
       readonly usedAtMs: number | undefined;
-      /** Its average calls in flight; undefined if its release does not report them. */
+      /** The caller's average calls in flight; undefined if its release does not report them. */
       readonly inFlight?: number | undefined;
     }
-  /** It has no recent report. */
+  /** The caller has no recent report. */
   | { readonly kind: "unknown" }
-  /** It takes calls and has not reported for long: calls may wait there unheard. */
+  /**
+   * The caller takes calls but has not reported for a long time, so calls may wait there unnoticed.
+   */
   | { readonly kind: "lost" };
 
-/** One function as seen. */
+/** The observed state of a function that can scale to zero. */
 export interface Sleeper {
   readonly idleMs: number;
   /** Undefined: its Service is open. */
