@@ -105,9 +105,9 @@ export class Applier {
     if (refused !== undefined) return refused;
     const failure = await this.#write(parent, planned, names, progress, signal);
     if (failure !== undefined) return failure;
-    const away = planned.find((one) => one.step.kind === "unreachable");
-    if (away?.step.kind === "unreachable") {
-      const message = `${describeObject(away.child.object)}: ${away.step.why}`;
+    const unreachable = planned.find((one) => one.step.kind === "unreachable");
+    if (unreachable?.step.kind === "unreachable") {
+      const message = `${describeObject(unreachable.child.object)}: ${unreachable.step.why}`;
       const changeSet = finish(progress, false);
       return { kind: "failed", reason: REASONS.Unreachable, message, changeSet };
     }
@@ -300,7 +300,7 @@ export class Applier {
         answer,
         progress,
       );
-      this.#insist(parent, one, answer);
+      this.#doubtCacheIfMissing(parent, one, answer);
       return undefined;
     } catch (cause) {
       return this.#failure(one, object, cause, progress, signal);
@@ -311,7 +311,7 @@ export class Applier {
    * Marks the cache as suspect if a child exists on the server but not in the cache. After a
    * restore from a backup, the cache may still consider the child deleted.
    */
-  #insist(parent: Parent, { target, declared, key }: Writable, answer: Live): void {
+  #doubtCacheIfMissing(parent: Parent, { target, declared, key }: Writable, answer: Live): void {
     if (lookup(target, declared, key) !== undefined) return;
     target.caches.doubt(declared.kind, key.namespace);
     this.#options.ownWrites.wrote(target.caches, declared.kind, answer, keyOf(parent.object));
@@ -411,7 +411,7 @@ export class Applier {
     if (at.target.name !== "" && cause instanceof TransportError) {
       return { kind: "failed", reason: REASONS.Unreachable, message, changeSet, cause };
     }
-    if (cause instanceof ApiError && cause.isRefusal && !isPassing(cause)) {
+    if (cause instanceof ApiError && cause.isRefusal && !isTransient(cause)) {
       const reason = refusalReason(cause);
       const problems = cause.causes
         // The API server writes "<nil>" for a cause that concerns the whole object.
@@ -444,7 +444,7 @@ function isDoomed({ target, live }: Held, parent: Parent): boolean {
 }
 
 /** True for the 403 and 422 errors that are transient. */
-function isPassing(error: ApiError): boolean {
+function isTransient(error: ApiError): boolean {
   return error.causes.some(
     (cause) =>
       cause.reason === "NamespaceTerminating" ||

@@ -17,8 +17,9 @@ export class Unanswered {
   /** Records a failed create if the server may have carried it out despite the error. */
   failed(parentUid: string, one: Asked, cause: unknown): void {
     if (one.step.kind !== "create" || !mayHaveHappened(cause)) return;
-    const asked = this.#byParent.get(parentUid) ?? new Map<string, Asked>();
-    this.#byParent.set(parentUid, asked.set(placeOf(one.target.name, one.declared, one.key), one));
+    const pending = this.#byParent.get(parentUid) ?? new Map<string, Asked>();
+    pending.set(placeOf(one.target.name, one.declared, one.key), one);
+    this.#byParent.set(parentUid, pending);
   }
 
   /** Drops the entries of a deleted parent. */
@@ -31,9 +32,9 @@ export class Unanswered {
    * none. Reads only the metadata of each unanswered child, because it may have another owner.
    */
   async unseen(parentUid: string, signal: AbortSignal): Promise<string | undefined> {
-    const asked = this.#byParent.get(parentUid);
-    if (asked === undefined) return undefined;
-    for (const [place, one] of asked) {
+    const pending = this.#byParent.get(parentUid);
+    if (pending === undefined) return undefined;
+    for (const [place, one] of pending) {
       const { declared, key, target } = one;
       if (lookup(target, declared, key) === undefined) {
         const live = await target.client.get(declared.kind, key, { signal, metadataOnly: true });
@@ -41,7 +42,7 @@ export class Unanswered {
           return describeObject(one.child.object);
         }
       }
-      asked.delete(place);
+      pending.delete(place);
     }
     this.#byParent.delete(parentUid);
     return undefined;

@@ -270,21 +270,21 @@ const BOTH_WAYS: typeof ONE_WAY = [
   ],
 ];
 
-function told(old: Schema, now: Schema): readonly string[] {
+function findingsOf(old: Schema, now: Schema): readonly string[] {
   return compareCrds(old, now).map(({ path, change }) => `${change} ${path}`);
 }
 
 describe("a breaking change whose reverse is safe", () => {
   it.each(ONE_WAY)("%s", (_what, before, after, change, path) => {
-    expect(told(before, after)).toEqual([`${change} ${path}`]);
-    expect(told(after, before)).toEqual([]);
+    expect(findingsOf(before, after)).toEqual([`${change} ${path}`]);
+    expect(findingsOf(after, before)).toEqual([]);
   });
 });
 
 describe("a change that is breaking in both directions", () => {
   it.each(BOTH_WAYS)("%s", (_what, before, after, change, path) => {
-    expect(told(before, after)).toEqual([`${change} ${path}`]);
-    expect(told(after, before)).toEqual([`${change} ${path}`]);
+    expect(findingsOf(before, after)).toEqual([`${change} ${path}`]);
+    expect(findingsOf(after, before)).toEqual([`${change} ${path}`]);
   });
 });
 
@@ -322,7 +322,7 @@ describe("a safe change", () => {
     ],
     ["a new version", document([version("v1", text)]), twoVersions()],
   ])("%s", (_what, before, after) => {
-    expect(told(before, after)).toEqual([]);
+    expect(findingsOf(before, after)).toEqual([]);
   });
 });
 
@@ -336,7 +336,7 @@ function twoVersions(): Schema {
 
 it("a rule about a new field is reported if it can also reject old objects", () => {
   const before = crd({ type: "object", properties: {} });
-  expect(told(before, crd(rule("!has(self.a) || true ? false : true")))).toHaveLength(1);
+  expect(findingsOf(before, crd(rule("!has(self.a) || true ? false : true")))).toHaveLength(1);
 });
 
 it("every finding states the problem and a remedy", () => {

@@ -230,7 +230,7 @@ export const APPLY_MUTANTS: readonly Mutant[] = [
     id: "restored-child-overlooked",
     breaks: "a cache that calls a child gone is believed, though the server has it",
     file: "controllers/runtime/apply/apply-set.ts",
-    find: "      this.#insist(parent, one, answer);\n",
+    find: "      this.#doubtCacheIfMissing(parent, one, answer);\n",
     replace: "",
     killers: [
       inChildren(
