@@ -1,4 +1,4 @@
-// What the API server or the operator would object to is told by the converter, with its line.
+// The converter reports, with its line, any value that the API server or the operator would refuse.
 import { expect, it } from "@jest/globals";
 
 import { convert } from "./index.ts";

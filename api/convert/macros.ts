@@ -7,7 +7,7 @@ import { nonEmpty, present } from "./parts.ts";
 import type { Field } from "./reader.ts";
 import { entryOf } from "./source.ts";
 
-/** One flow, or undefined after refusals. */
+/** Converts one flow; undefined after a refusal. */
 export function macroOf(field: Field | undefined): Macro | undefined {
   const fields = field?.fields();
   if (fields === undefined) return undefined;

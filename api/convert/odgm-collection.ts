@@ -13,7 +13,7 @@ import { INT64, nonEmpty, optionsOf, present } from "./parts.ts";
 import type { Field } from "./reader.ts";
 import { SHARD_TYPES } from "./words.ts";
 
-/** One collection, with Explicit partitioning as upstream's callers expect. */
+/** Converts one collection, with Explicit partitioning as upstream's callers expect. */
 export function convertCollection(field: Field): OdgmCollection | undefined {
   const fields = field.fields();
   if (fields === undefined) return undefined;

@@ -13,7 +13,7 @@ import { entryOf } from "./source.ts";
 /** The package that the Java platform always provides and that documents never declare. */
 const BUILTIN = "builtin";
 
-/** One package, or undefined after refusals. */
+/** Converts one package; undefined after a refusal. */
 export function convertPackage(fields: Fields): OPackage | undefined {
   // The name is part of every wire id, so it must not change on the way.
   const name = dnsLabel(fields.get("name"), "the name of a package");

@@ -110,7 +110,7 @@ export class Field {
     return this.refuse(`${text} is not a ratio of at most 9 decimal places`);
   }
 
-  /** One of the words of a table, upper and lower case alike. */
+  /** Reads the value as one of the words in `table`, ignoring case. */
   word<Value extends string>(table: Readonly<Record<string, Value>>): Value | undefined {
     const scalar = this.#scalar("a word");
     if (scalar === undefined) return undefined;
