@@ -8,7 +8,7 @@ export const MDS_ADDRESS = `rawstor-mds.rawstor-system.svc:${String(mdsPorts.grp
 
 /** Audience of the ServiceAccount tokens that mds takes. */
 export const MDS_AUDIENCE = "rawstor-mds";
-/** Where pods that use volumes have such a token mounted. */
+/** The path at which pods that use volumes mount their token for mds. */
 export const MDS_TOKEN_FILE = "/var/run/secrets/rawstor-mds/token";
 
 /**

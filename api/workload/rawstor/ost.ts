@@ -162,7 +162,7 @@ export interface OstConfig {
   readonly connectionsMax: number;
   /** After an answer the event loop polls this long before it sleeps; 0 = sleep at once. */
   readonly spinMicroseconds: number;
-  /** From the end of one scrub to the start of the next; 0 = never. */
+  /** The pause from the end of one scrub to the start of the next; 0 disables scrubbing. */
   readonly scrubIntervalSeconds: number;
   readonly scrubBytesPerSecond: number;
   readonly logLevel: OstLogLevel;

@@ -22,7 +22,7 @@ export type ProxyChoice =
   | { readonly kind: "proxy"; readonly variables: Variables }
   | { readonly kind: "invalid"; readonly message: string };
 
-/** Never quotes the URL, which may contain a password. */
+/** The message for an invalid proxy URL. It never quotes the URL, which may contain a password. */
 const INVALID_PROXY =
   "the URL of the proxy is invalid; write http://HOST:PORT or, in HTTPS_PROXY, " +
   "http://USER:PASSWORD@HOST:PORT with user and password percent-encoded";

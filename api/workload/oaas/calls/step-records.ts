@@ -52,7 +52,7 @@ export interface StepFacts {
   readonly error?: string | undefined;
 }
 
-/** One record. */
+/** The stored record of one step. */
 export interface StepRecord extends StepFacts {
   readonly kind: StepKind;
   readonly note: string;

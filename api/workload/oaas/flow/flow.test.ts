@@ -1,4 +1,4 @@
-// Flows and templates as users write them, and what they are told of faults.
+// Tests flows and templates as users write them, and the messages for their faults.
 import { describe, expect, it } from "@jest/globals";
 
 import type { Macro, MacroStep } from "../../../oaas/v1alpha1/index.ts";

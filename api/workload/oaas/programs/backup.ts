@@ -98,7 +98,9 @@ export type BackupJob =
       readonly at?: string;
       /** RFC 3339: backups that were finished later are ignored, so that retries choose alike. */
       readonly finishedBy?: string;
-      /** Only backups of this history. Absent: the target must have a single one. */
+      /**
+       * Restricts the restore to backups of this history. If absent, the target must have only one.
+       */
       readonly history?: string;
       /** Existing objects are discarded. */
       readonly replace?: boolean;

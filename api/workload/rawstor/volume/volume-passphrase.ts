@@ -15,7 +15,7 @@ export const PREVIOUS_SUFFIX = ".previous";
 
 const MESSAGE_LENGTH_MAX = 1024;
 
-/** One wrapping of a data key. */
+/** A wrapped data key and the generation of its wrapping. */
 export type Wrapping = Pick<MapEncryption, "wrappedKey" | "keyGeneration">;
 
 /** The operator's requests about the passphrase. Without `id`, the request is withdrawn. */

@@ -21,7 +21,7 @@ export type ReaderChange =
        */
       readonly temporaryFor?: string;
     }
-  /** Also begins the deletion of a snapshot that waited for its last reader. */
+  /** Removes a reader, and begins the deletion of a snapshot that waited for its last reader. */
   | { readonly kind: "remove-reader"; readonly id: string; readonly reader: string };
 
 /** The changes that mds makes to the map of a clone while it fills the clone. */
