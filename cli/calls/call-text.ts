@@ -37,7 +37,7 @@ export function renderCalls(calls: readonly CallSummary[], nowMs: number): strin
   return renderTable([HEADINGS, ...rows]);
 }
 
-/** One call, a field per line. Further lines of a value are indented. */
+/** Formats one call with a field per line. Further lines of a value are indented. */
 export function renderCall(call: CallDetail, nowMs: number): string {
   const { target, last_error: error, held_by: holder } = call;
   const time = (at: string | undefined): string | undefined =>

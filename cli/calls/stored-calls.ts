@@ -45,7 +45,7 @@ export async function listCalls(
   return cursor === undefined ? { calls } : { calls, next_cursor: cursor };
 }
 
-/** One call with its argument and steps. */
+/** Fetches one call with its argument and steps. */
 export async function getCall(
   gateway: GatewayClient,
   name: ObjectName,

@@ -71,7 +71,7 @@ export class ServedFile {
     return this.#problem;
   }
 
-  /** Its methods; empty while no version serves. */
+  /** The methods of the served class; empty while no version serves. */
   get methods(): readonly CodeMethod[] {
     return this.#current?.methods ?? [];
   }

@@ -20,7 +20,7 @@ afterEach(() => {
   jest.restoreAllMocks();
 });
 
-/** What `oaas join edge` prints. */
+/** Returns the output of `oaas join edge` with these flags. */
 async function join(flags: string): Promise<string> {
   const write = jest.spyOn(process.stdout, "write").mockClear().mockReturnValue(true);
   const program = new Command().exitOverride();
