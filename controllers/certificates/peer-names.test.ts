@@ -9,7 +9,7 @@ import { uriNames } from "./peer-names.ts";
 
 const OPERATOR = "spiffe://u/ns/oaas-system/operator";
 
-/** What Node says about a certificate with these names. */
+/** The subjectAltName that Node prints for a certificate with these names. */
 async function printed(names: readonly { readonly type: string; readonly value: string }[]) {
   const { privateKeyPem, certificatePem } = await createAuthority(
     defaultAuthorityPolicy,
