@@ -173,7 +173,7 @@ describe("nothing changes", () => {
     const wish = { pods: 4, sinceMs: START - MINUTE };
     const decision = over(600, { target: 3, wish }, change);
     expect(decision).toMatchObject({ memory: { target: 3 }, why });
-    // What was wanted before does not count any more once figures are back.
+    // An earlier wish to scale no longer counts once figures are available again.
     expect(decision.memory.wish).toBeUndefined();
   });
 
