@@ -14,7 +14,7 @@ function object(uid = "u1"): Live {
   return { apiVersion: "example.io/v1", kind: "Widget", metadata };
 }
 
-/** A cache, and a handler that succeeds unless told otherwise; calls are `TYPE version`. */
+/** A cache, and a handler that succeeds by default. Calls are recorded as `TYPE version`. */
 function rig() {
   const store = new Store({ logger: memoryLogger() });
   const deliveries = new Deliveries(store);
