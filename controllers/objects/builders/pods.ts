@@ -39,7 +39,7 @@ export interface ContainerInput {
   readonly readinessProbe?: Probe | undefined;
 }
 
-/** One pod template. */
+/** The inputs of a pod template. */
 export interface PodInput {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>> | undefined;

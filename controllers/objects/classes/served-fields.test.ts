@@ -156,7 +156,7 @@ function withBundle(spec: ClassRuntime["spec"]): ClassRuntime["spec"] {
   return { ...spec, functions: [...(spec.functions ?? []), bundled] };
 }
 
-/** What a user can see of a runtime: its children, or why there are none, and its status. */
+/** The visible effect of a runtime: its children, or the reason for none, and its status. */
 function runtimeEffect(spec: ClassRuntime["spec"]): string {
   const whole = document<ClassRuntime>("class-runtime/testdata/full.yaml");
   const environment = document<Environment>("class-runtime/testdata/environment.yaml");
@@ -356,7 +356,7 @@ const honoured = [
         .replace(/\.knative\.(?!minScale|maxScale|concurrency)/, ".deployment.")
         .replace(/\.probes\.(liveness|readiness|startup)\./, ".probes.*.")
         .replace(/\.provision\.code\.scale\..*/, ".scale"),
-    // What taking it away does not show, because it says what holds anyway or is for people.
+    // Fields whose removal has no effect, because they repeat a default or only inform people.
     silent: new Map([
       ["addons", "Odgm is the default; another test has []"],
       ["collection.storage.provider", "Volume is the default; another test has Memory"],
@@ -397,7 +397,7 @@ const honoured = [
       ),
     ),
     effect: packageEffect as (spec: never) => string,
-    // What is handed down whole is one field here; the runtime's own test goes deeper.
+    // A subtree that is passed down whole counts as one field; the runtime's own test goes deeper.
     unit: (path: string) =>
       path
         .replace(/^(functions\[\]\.(provision\.(deployment|knative)|variables)).*$/, "$1")

@@ -1,4 +1,4 @@
-// What `telemetry` does to the children and the status of the three kinds that have it.
+// Tests the effect of `telemetry` on the children and the status of the three kinds that have it.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
