@@ -17,7 +17,7 @@ interface Created {
   readonly metadata: { readonly name: string; readonly ownerReferences?: unknown };
 }
 
-/** One pass over an OdgmRestore that has no Job yet. What it creates is added to `created`. */
+/** Runs one pass over an OdgmRestore without a Job, and adds the created objects to `created`. */
 async function pass(
   created: Created[],
   { name, uid }: { readonly name: string; readonly uid: string },
