@@ -94,7 +94,7 @@ const full = parse(
   readFileSync(join(import.meta.dirname, "testdata", "full.yaml"), "utf8"),
 ) as OdgmCollection;
 
-/** What comes of a spec: its children, what members are told, or the refusal. */
+/** The effect of a spec: its children, the calls to its members, or the refusal. */
 function effect(spec: OdgmCollection["spec"]): string {
   const now = new Date("2030-01-01T00:00:00Z");
   const wanted = spec.nodes ?? 1;
@@ -200,7 +200,7 @@ describe("every served field", () => {
       return `broken: ${String(cause)}`;
     }
   };
-  /** What taking it away does not show, because it says what holds anyway. */
+  /** Fields whose removal has no effect here, each with the reason. */
   const silent = new Map([
     ["defaultObjectIds", "only new data has it: plan/object-ids.test.ts"],
     ["routes[].disabled", "false is the default; another test has true"],

@@ -20,7 +20,7 @@ import { COMPONENT } from "./render.ts";
 import type { GroupFields } from "./status/group.ts";
 import { computeGroupStatus } from "./status/group.ts";
 
-/** What the controller is made from. */
+/** The settings and ports of the OdgmGroup controller. */
 export interface GroupSettings {
   /** UID of this cluster. */
   readonly clusterUid: string;

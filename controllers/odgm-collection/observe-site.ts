@@ -16,7 +16,7 @@ import type { CollectionPort, MemberView } from "./port.ts";
 import { podSelector } from "./render.ts";
 import type { SiteMemory } from "./site-memory.ts";
 
-/** What {@link observeGroup} reads from. */
+/** The caches, port and memory from which {@link observeGroup} reads. */
 export interface GroupSources {
   readonly reader: Reader;
   readonly port: CollectionPort;

@@ -212,7 +212,9 @@ class FakePort implements CollectionPort {
   }
 }
 
-/** What Kubernetes does: pods, claims and volumes of the StatefulSet, and its status. */
+/**
+ * Imitates Kubernetes: creates the StatefulSet's pods, claims and volumes, and writes its status.
+ */
 function kubelet(server: FakeApiServer): void {
   const set = server.read(KINDS.StatefulSet, { ...KEY, name: NAMES.statefulSet });
   const labels = { [LABELS.component]: "odgm", [LABELS.instance]: KEY.name };
@@ -331,7 +333,7 @@ function told(type: string): string {
 
 const record = () => server.read(KINDS.ConfigMap, { ...KEY, name: NAMES.identity })?.data;
 
-/** Routers that the data pods are told. */
+/** The Zenoh routers in the data pods' environment. */
 function routers(): string | undefined {
   const set = server.read(KINDS.StatefulSet, { ...KEY, name: NAMES.statefulSet });
   const env = set?.spec?.template.spec?.containers[0]?.env;
@@ -417,7 +419,7 @@ describe("changes", () => {
     apply({ image: "odgm:2" });
     await world.clock.advance(5_000);
     kubelet(server);
-    // The pod that went is not back: whatever time goes by, the other one stays.
+    // The restarted pod is not back yet, so the other one stays however much time passes.
     await world.clock.advance(60_000);
     expect(port.calls).toEqual(["restart 1"]);
     await settled();

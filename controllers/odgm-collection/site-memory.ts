@@ -12,7 +12,7 @@ interface Remembered {
   ordinals: readonly number[];
 }
 
-/** One entry for each OdgmCollection with a group. */
+/** The state kept between passes for each OdgmCollection that has a group. */
 export class SiteMemory {
   readonly #sites = new Map<string, Remembered>();
 
@@ -48,7 +48,7 @@ export class SiteMemory {
     entry.turn = { ...turn, answers: new Map(answers) };
   }
 
-  /** No turn is asked for before `untilMs`. */
+  /** Ends the site's turn, and requests no new one before `untilMs`. */
   endTurn(key: CollectionKey, untilMs: number): void {
     this.#entry(key).turn = { kind: "paused", untilMs };
   }
