@@ -105,7 +105,7 @@ function deploymentOf(server: FakeApiServer, fn: string) {
   return found;
 }
 
-/** What kubelet and Kubernetes' own controllers would report. */
+/** Writes the status that the kubelet and Kubernetes' own controllers would report. */
 function makeReady(server: FakeApiServer): void {
   for (const { metadata, spec } of server.readAll(KINDS.Deployment)) {
     const count = spec?.replicas ?? 1;

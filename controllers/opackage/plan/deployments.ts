@@ -71,7 +71,7 @@ export interface DeploymentPlan {
   /** The classes that the deployed class refers to or creates. */
   readonly related: readonly RelatedClass[];
   readonly runtimes: readonly RuntimeTarget[];
-  /** All its sites, including those that were given up or have left. */
+  /** The deployment's sites, including those that were given up or have left. */
   readonly sites: readonly Site[];
   /** Set if the deployment has, or has had, several sites. */
   readonly group: GroupPlan | undefined;

@@ -32,7 +32,7 @@ import { packageName } from "./observed.ts";
 export interface GridPlan {
   readonly name: string;
   readonly environment: string;
-  /** Its deployments, in document order. */
+  /** The deployments in the grid, in document order. */
   readonly deployments: readonly DeploymentPlan[];
   readonly spec: OdgmCollectionSpec;
   /** The object from which the pod count and the size were read back. */

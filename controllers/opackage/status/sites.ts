@@ -30,7 +30,7 @@ const ROWS_MAX = 32;
 
 /** The status of the sites of a deployment. */
 export interface JudgedSites {
-  /** One for each site that counts, and one for the group. */
+  /** The status of each site that counts, and of the group. */
   readonly judged: readonly JudgedRuntime[];
   /** Empty for a deployment in one environment of this cluster. */
   readonly rows: readonly DeploymentSiteStatus[];
