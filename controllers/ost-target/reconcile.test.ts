@@ -53,7 +53,7 @@ function targetWith(spec: Partial<OstTarget["spec"]> = {}): KubeObject {
   } as KubeObject;
 }
 
-/** A program that says what it is told to, and pods that are only asked to go. */
+/** A port whose program reports the status that the test sets, and which only records restarts. */
 class FakePort implements TargetPort {
   status: OstStatus | undefined;
   readonly restarts: RestartPod[] = [];
@@ -442,7 +442,7 @@ describe("a claim that was deleted", () => {
   it("is made again, and the volume is for the new one and no other", async () => {
     await becomeReady();
     const first = claim()?.metadata.uid;
-    // As the volume controller binds it.
+    // Bind the volume as Kubernetes' volume controller does.
     const bound = { spec: { claimRef: { ...claimRef(), uid: first } } };
     world.server.userPatch(KINDS.PersistentVolume, volumeKey, bound, "", "kube-controller-manager");
     await world.settled();
@@ -464,7 +464,7 @@ describe("a target that is deleted", () => {
     const status = { ...observed.seen.status, target: uid, closedFor: holder };
     expect(conditionOf("Reconciling")?.reason).toBe("InUse");
     expect(children()).toHaveLength(CHILDREN.length);
-    // As in a cluster the claim stays until its pod, which says nothing any more, is gone.
+    // As in a cluster, the claim stays until its pod, which no longer reports, is gone.
     const finalizers = ["kubernetes.io/pvc-protection"];
     const claim = inSystem(names.claim);
     world.server.userPatch(KINDS.PersistentVolumeClaim, claim, { metadata: { finalizers } });

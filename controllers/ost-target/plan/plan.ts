@@ -110,7 +110,7 @@ export interface TargetDefaults {
   readonly imagePullSecrets?: readonly string[] | undefined;
   /** The PriorityClass of the targets' pods; none if empty or absent. */
   readonly priorityClassName?: string | undefined;
-  /** For targets without `spec.publishedProtocol`; true if not given. */
+  /** The default of a target's `spec.publishedProtocol`; true if absent. */
   readonly publishedProtocol?: boolean | undefined;
 }
 
