@@ -114,14 +114,14 @@ class World {
     expect(this.server.readAll(VOLUMES)).toEqual([]);
   }
 
-  /** The user names a copy that shall count. */
+  /** Sets the annotation with which a user promotes a copy. */
   promote(target: string): void {
     const key = { namespace: "default", name: "v" };
     const annotations = { "rawstor.io/promote-copy": target };
     this.server.userPatch(RAWSTOR_VOLUME, key, { metadata: { annotations } });
   }
 
-  /** As mds would store it. */
+  /** Applies a change to the map as mds would. */
   async change(change: MapChange): Promise<void> {
     const map = this.map();
     const outcome = changeMap(map.spec, change);
@@ -210,7 +210,7 @@ it("a volume without a place says which failure domain is short of what", async 
     "2 hosts with 1Gi free wanted, there is node-a; bb has 512Mi left; ccc is cordoned",
   );
 
-  // As soon as there is room it is made.
+  // The copy is created as soon as there is room.
   world.target("dddd", 10 * GIB);
   await world.clock.advance(5_000);
   expect(

@@ -44,7 +44,7 @@ export const ACCESS_FLAGS = {
 const DEFAULT_IMAGE = "oaas-operator.local/ost:dev";
 const TOKEN_AT = MDS_TOKEN_FILE.lastIndexOf("/");
 
-/** Everything that shall exist; nothing for a volume without an export. */
+/** Renders the children of a volume's export; none for a volume without one. */
 export function renderExport(observed: Observed, defaults: VolumeDefaults): readonly Rendered[] {
   const isDue = isExportDue(observed);
   if (!isDue && !isExportRunning(observed)) return [];
@@ -85,7 +85,7 @@ export function renderExport(observed: Observed, defaults: VolumeDefaults): read
   return [...first, workload];
 }
 
-/** Those of {@link ACCESS_FLAGS} that the spec asks for, in their order. */
+/** The {@link ACCESS_FLAGS} that the spec asks for, in their order. */
 export function accessFlagsOf({ readOnly, requireClientName }: NbdExport = {}): readonly string[] {
   return [
     ...(readOnly === true ? [ACCESS_FLAGS.readOnly] : []),

@@ -1,4 +1,4 @@
-// What the status of a clone says in each state of its snapshot, and the space of snapshots.
+// Tests the status of a clone in each state of its snapshot, and the space of snapshots.
 import { expect, it } from "@jest/globals";
 
 import type { MapSnapshot, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";

@@ -30,7 +30,7 @@ export interface Place {
   readonly availableBytes?: number;
   /** The free space of the target's file system; undefined if it is not reported. */
   readonly diskFreeBytes?: number | undefined;
-  /** Its file system has no room for writes. */
+  /** True if the target's file system has no room for writes. */
   readonly isFull?: boolean;
   /** True if the target promises more space than its disk has. */
   readonly isOvercommitted?: boolean;

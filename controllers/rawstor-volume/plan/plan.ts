@@ -135,7 +135,7 @@ export interface VolumePlan {
   readonly shortage?: string;
   /** The time until the plan changes without an event, such as when a target counts as lost. */
   readonly dueInMs?: number;
-  /** For the status of an attached volume that prefers a local copy. */
+  /** The locality to report in the status of an attached volume that prefers a local copy. */
   readonly locality?: VolumeLocality;
   /** For a striped volume, the part of this plan that concerns each stripe. */
   readonly stripes?: readonly VolumePlan[];
@@ -145,7 +145,7 @@ export interface VolumePlan {
 export interface VolumeDefaults {
   /** A target that does not serve for so long is replaced. */
   readonly replaceAfterMs: number;
-  /** Where mds runs. Default rawstor-system. */
+  /** The namespace in which mds runs; rawstor-system by default. */
   readonly namespace?: string;
   /** The image of NBD exports, which is that of the targets. Default: its development name. */
   readonly exportImage?: string;
