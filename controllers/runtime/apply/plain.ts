@@ -24,7 +24,7 @@ function isPlain(value: unknown): boolean {
 }
 
 function isPlainList(value: readonly unknown[]): boolean {
-  // Not `every`, which does not see holes.
+  // A loop instead of `every`, which skips the holes of a sparse array.
   for (const item of value) if (!isPlain(item)) return false;
   return true;
 }

@@ -36,7 +36,7 @@ const KNOWN: Readonly<Record<string, readonly [type: string, labels: readonly st
   certwatcher_read_certificate_errors_total: ["counter", []],
 };
 
-/** What only we can fill. */
+/** The metrics that controller-runtime does not have. */
 const OURS: typeof KNOWN = {
   cache_lag_seconds: ["histogram", ["kind"]],
   informer_relists_total: ["counter", ["kind", "reason"]],

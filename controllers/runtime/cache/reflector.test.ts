@@ -53,7 +53,7 @@ function setUp(
     reflector,
     metrics,
     clock: world.clock,
-    /** A request of somebody else on the same client. */
+    /** Sends an unrelated request through the same client. */
     ask: () => rest.call({ method: "GET", path: "/api/v1/namespaces/ns/configmaps" }),
     names: () => [...store.values()].map((one) => one.metadata.name).sort(),
     relists: async () => {

@@ -154,7 +154,7 @@ describe("own writes", () => {
     expect(versionIn(store)).toBeUndefined();
     store.put(object(7));
     expect(versionIn(store)).toBeUndefined();
-    // Somebody else had taken it out before: the server tells nothing at 9.
+    // Another client had removed the object earlier, so the server sends no event at version 9.
     store.remove(object(8));
     expect(store.pending).toBe(1);
     store.reached("12");
@@ -206,7 +206,7 @@ describe("own writes", () => {
     store.replace([], "7", undefined, mark);
     store.put(object(8));
     expect(versionIn(store)).toBeUndefined();
-    // One that could show it, and does not, is the last word.
+    // A list that is new enough to include the write, but lacks it, is authoritative.
     store.replace([], "9", undefined, mark);
     expect(store.pending).toBe(0);
   });
@@ -251,7 +251,7 @@ describe("own writes", () => {
   });
 
   it.each([["4"], ["1000009"]])("are in a list that was asked for later, at %s", (version) => {
-    // A backup was restored: the write has never been, whatever the versions say.
+    // A backup was restored, so the write is lost regardless of the versions.
     const { store } = openStore();
     store.wrote(object(9), "me");
     store.replace([object(3)], version, undefined, store.mark());

@@ -5,7 +5,7 @@
 /** How to reach a cluster. */
 export type ClusterConfig = InClusterConfig | KubeconfigFile | InlineConfig;
 
-/** In a pod. Token and CA are read again when the files change. */
+/** The credentials of a pod's service account. Token and CA are reread when the files change. */
 export interface InClusterConfig {
   readonly kind: "in-cluster";
   /** `KUBERNETES_SERVICE_HOST` and `KUBERNETES_SERVICE_PORT`. */

@@ -9,7 +9,7 @@ export interface ResourceUse {
   readonly cluster: string;
   /** Empty for the core group. */
   readonly apiGroup: string;
-  /** With its subresource, as RBAC names it: `widgets` or `widgets/status`. */
+  /** The resource with its subresource, as RBAC names it: `widgets` or `widgets/status`. */
   readonly resource: string;
   /**
    * Lower-case RBAC verbs. A server-side apply that creates an object uses `patch` and `create`.

@@ -1,5 +1,5 @@
-// What an operator hears while a backlog keeps it busy. Its passes find everything as it should be,
-// so they wait for nobody: it hears nothing at all unless it stops to listen.
+// Tests that an operator still receives events while a backlog keeps it busy. Its passes have
+// nothing to write and never wait, so events arrive only if it yields to the event loop.
 
 import { describe, expect, it } from "@jest/globals";
 
@@ -8,7 +8,7 @@ import { inShop, WIDGET, widget, widgetWorld } from "../testing/widgets.ts";
 
 const COUNT = 200;
 const LAST = "w199";
-/** What a pass takes; a slice is five of them. */
+/** The duration of a pass. A time slice holds five of them. */
 const PASS_MS = 1;
 
 describe("a backlog of passes that wait for nobody", () => {
@@ -31,7 +31,7 @@ describe("a backlog of passes that wait for nobody", () => {
           schedule: (delayMs, run) => world.clock.schedule(delayMs, run),
           async turn() {
             turns++;
-            // Once the backlog is there and has begun.
+            // Make the edit once the backlog has started.
             if (order.length > 0) {
               world.server.userApply(WIDGET, widget(LAST, { text: "second" }));
             }

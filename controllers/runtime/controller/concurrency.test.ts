@@ -1,5 +1,5 @@
-// Never two passes of one object at a time, whatever wakes it, however long passes take, and over
-// changes of leadership: random runs against the real runner.
+// One object never has two passes at once, for any wake-up, pass duration or change of leadership.
+// Tested with random runs against the real runner.
 
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";

@@ -27,7 +27,7 @@ async function metric(manager: RunningManager["manager"], name: string): Promise
   return manager.registry.getSingleMetricAsString(name);
 }
 
-/** The watch tells of a write before its answer is there, as a real one sometimes does. */
+/** Makes the watch report a write before its response arrives, as a real one sometimes does. */
 function watchFirst(world: WidgetWorld): void {
   const { server } = world;
   const request = server.request.bind(server);
@@ -60,7 +60,7 @@ describe("a controller without rest", () => {
     expect(warning).toMatchObject({ fields: { object: "shop/w", paths: ["status.text"] } });
     const text = await metric(running.manager, "reconcile_restless_total");
     expect(text).toMatch(/reconcile_restless_total\{controller="widget",what="status"\} [1-9]/);
-    // What a user edits is served at once all the same.
+    // A user's edit is still served at once.
     world.server.userApply(WIDGET, widget("w", { text: "b" }));
     await world.clock.advance(100);
     expect(world.server.read(KINDS.ConfigMap, inShop("w-map"))?.data).toEqual({ text: "b" });
@@ -92,8 +92,8 @@ describe("a controller without rest", () => {
   it("whose calls are undone as fast as they are seen makes a bounded number of them", async () => {
     const world = widgetWorld();
     world.server.userApply(WIDGET, widget("w", { text: "a" }));
-    // What a call makes is undone at once, which wakes the object: as a child made for a parent
-    // that has gone, of which a late watch has not told yet.
+    // The effect of each call is undone at once, which wakes the object. This happens when a child
+    // is created for a deleted parent whose deletion a late watch has not reported yet.
     const undo = (): void => {
       const patch = { metadata: { labels: { undone: String(world.port.calls.length) } } };
       world.server.userPatch(KINDS.ConfigMap, inShop("w-map"), patch);

@@ -283,7 +283,7 @@ describe("a controller on an API server", () => {
     await world.clock.advance(5_000);
     expect(world.server.read(KINDS.ConfigMap, map("w"))).toEqual(before);
     expect(ready(world, "w")).toEqual(["Ready=False NameConflict", "Stalled=True NameConflict"]);
-    // It goes away, which no watch of ours can see.
+    // Delete the foreign object, which none of our watches can see.
     world.server.userDelete(KINDS.ConfigMap, map("w"));
     await world.clock.advance(60_000);
     expect(ready(world, "w")).toEqual(["Ready=True Available"]);
@@ -594,7 +594,7 @@ describe("objects that change under a pass", () => {
     running = world.start({}, { computeStatus });
     await clock.advance(10_000);
     const backup = server.storage.backup();
-    // The children stay as they are in the backup: no news of theirs will tell of the restore.
+    // The children are the same as in the backup, so none of their events reveals the restore.
     server.userApply(WIDGET, widget("w", { text: "a", service: false }));
     await clock.advance(10_000);
     const known = state();

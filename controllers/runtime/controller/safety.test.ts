@@ -1,4 +1,4 @@
-// What a pass must not do, and how it goes on, when the world changes behind its back.
+// Tests the safety rules of a pass, and its recovery, when other clients change objects under it.
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 

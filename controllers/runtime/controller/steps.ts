@@ -50,7 +50,7 @@ export interface PassResult {
   readonly retryAfterMs?: number;
 }
 
-/** One pass while it is under way. */
+/** The state of a running pass. */
 export interface Pass {
   readonly key: ObjectKey;
   readonly reader: CacheReader;

@@ -45,7 +45,7 @@ export interface RemoteView {
 
 /** Filters the objects that {@link Reader.list} returns. All given criteria must match. */
 export interface ListFilter {
-  /** Only this namespace. */
+  /** Returns only objects in this namespace. */
   readonly namespace?: string;
   /** Labels that an object must have, with exactly these values. */
   readonly labels?: Readonly<Record<string, string>>;
@@ -161,7 +161,7 @@ export type Rendered =
   /** No child is touched, without an error: the object is suspended or awaits a dependency. */
   | { readonly held: { readonly reason: string; readonly message: string } };
 
-/** What happened to one child. */
+/** The action that an apply took for one child. */
 export interface Change {
   readonly apiVersion: string;
   readonly kind: string;
@@ -180,7 +180,7 @@ export interface Change {
   readonly paths?: readonly string[];
 }
 
-/** What `applySet` did, in the order in which it was done. */
+/** The changes that `applySet` made, in order. */
 export interface ChangeSet {
   readonly changes: readonly Change[];
   /** True if anything was written. */

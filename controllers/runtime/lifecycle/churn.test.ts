@@ -1,6 +1,6 @@
-// An operator lives for months and its objects do not: whatever is kept about an object must go
-// with it. Looked at are all maps and sets that a manager holds, by the line that has made them,
-// the timers, and the series of its metrics.
+// An operator lives for months while its objects come and go, so all state about an object must be
+// dropped with it. The test checks every map and set that a manager holds (by the line that created
+// it), its timers, and the series of its metrics.
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
@@ -9,7 +9,7 @@ import { KINDS } from "../kinds/builtin.ts";
 import type { Observed, RunningManager, WidgetWorld } from "../testing/widgets.ts";
 import { inShop, WIDGET, widget, widgetWorld } from "../testing/widgets.ts";
 
-/** Longer than any period: caches are filled anew once an hour. */
+/** Longer than every period in the runtime, including the hourly relist. */
 const LONG_MS = 3_900_000;
 /** In a stack: the first line of the runtime. */
 const MAKER = /controllers\/runtime\/((?![-\w/]+\.test\.ts)[-\w/]+\.ts:\d+)/;

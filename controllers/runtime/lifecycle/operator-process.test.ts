@@ -1,4 +1,5 @@
-// The end of a manager: whatever ends it, passes under way come first and the lease goes last.
+// Tests a manager's shutdown: for any cause, running passes end first and the lease is released
+// last.
 
 import { describe, expect, it } from "@jest/globals";
 

@@ -60,7 +60,7 @@ const LOOP_SAMPLE_MS = 100;
  * Everything is declared before {@link run}, which is called once.
  */
 export class Manager {
-  /** For the rare direct call. Writes only pass while this process leads. */
+  /** The client for direct API calls. Its writes succeed only while this process leads. */
   readonly client: Client;
   readonly #options: ManagerOptions;
   readonly #world: World;

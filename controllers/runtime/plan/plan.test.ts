@@ -52,7 +52,7 @@ function dryRun(
   });
 }
 
-/** What a plan says about children, one line each. */
+/** The changes of children that a plan predicts, one line each. */
 function lines(plan: PlanResult): readonly string[] {
   return plan.changes
     .filter(({ by, action }) => by !== "" && action !== "Unchanged" && action !== "Keep")
@@ -60,7 +60,7 @@ function lines(plan: PlanResult): readonly string[] {
     .sort();
 }
 
-/** What became of children, one line each. */
+/** The actual changes of children, one line each. */
 function seen(
   before: ReadonlyMap<string, string>,
   after: ReadonlyMap<string, string>,

@@ -163,7 +163,7 @@ export class PlanWorld {
   }
 }
 
-/** Everything that a controller reads. */
+/** The kinds that a controller reads: its own, its children's and those that it watches. */
 export function declaredBy(controller: AnyController): readonly Declared[] {
   const { kind, children, spec } = controller;
   return [

@@ -34,7 +34,7 @@ export interface StoredMeta {
   }[];
 }
 
-/** One object with its owners of fields. */
+/** A stored object and its field managers. */
 export interface Stored {
   readonly object: Json & { readonly metadata: StoredMeta };
   readonly managers: readonly ManagerFields[];
@@ -132,7 +132,7 @@ export class FakeStorage {
     return this.#of(kind).byKey.get(keyText(key));
   }
 
-  /** All of a kind, by namespace and name. */
+  /** The objects of a kind, sorted by namespace and name. */
   list(kind: KindId): readonly Stored[] {
     const objects = this.#of(kind);
     objects.sorted ??= [...objects.byKey.keys()].sort();
@@ -158,7 +158,7 @@ export class FakeStorage {
     return [...(this.#dependents.get(uid) ?? [])].flatMap((one) => this.byUid(one) ?? []);
   }
 
-  /** Everything of every kind. */
+  /** The objects of all kinds. */
   *all(): Generator<{ readonly kind: string; readonly stored: Stored }> {
     for (const [kind, { byKey }] of this.#kinds) {
       for (const stored of [...byKey.values()]) yield { kind, stored };

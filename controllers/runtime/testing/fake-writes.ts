@@ -18,7 +18,7 @@ export type Written =
   | { readonly status: number; readonly stored: Stored }
   | { readonly status: number; readonly body: object };
 
-/** One write. */
+/** A write request to the fake server. */
 export interface Write {
   readonly kind: KindId;
   readonly key: ObjectKey;

@@ -376,7 +376,7 @@ function hasAllOf(after: unknown, before: unknown): boolean {
   return Array.isArray(before) ? sameJson(before, after) : !isMap(after) && !Array.isArray(after);
 }
 
-/** As {@link fieldsOf}, and every map and list on the way too. */
+/** Like {@link fieldsOf}, but also includes the maps and lists that contain those fields. */
 function fieldsWithParents(document: Json): FieldSet {
   return withParents(fieldsOf(document));
 }

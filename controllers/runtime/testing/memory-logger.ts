@@ -2,7 +2,7 @@
 
 import type { LogFields, Logger } from "#api/base/index.ts";
 
-/** One line. */
+/** A recorded log line. */
 export interface LogLine {
   readonly level: "debug" | "info" | "warn" | "error";
   readonly message: string;

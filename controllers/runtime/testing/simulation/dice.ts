@@ -21,7 +21,7 @@ export class Dice {
     return this.rng.next() < probability;
   }
 
-  /** One of a list that is not empty. */
+  /** Picks a random element of a non-empty list. */
   pick<T>(list: readonly T[]): T {
     const found = list[this.int(0, list.length - 1)];
     assert(found !== undefined, "pick from an empty list");

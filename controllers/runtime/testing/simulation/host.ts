@@ -22,7 +22,7 @@ export interface Sabotage {
   readonly controllers?: (controllers: readonly AnyController[]) => readonly AnyController[];
   /** Changes requests on their way. */
   readonly request?: (request: ApiRequest) => ApiRequest;
-  /** No lease: every process leads. */
+  /** Disables leader election, so that every process leads. */
   readonly withoutLease?: boolean;
 }
 
