@@ -1,4 +1,4 @@
-// What is missing on a host and how a person is told.
+// Tests the detection of missing host programs, and the advice that the user gets.
 import { expect, test } from "@jest/globals";
 import { recordedRunner } from "#hack/cluster/testing/recorded-runner.ts";
 import { CLUSTER_PROGRAMS, ensureHostPrograms, missingPrograms } from "./host-packages.ts";

@@ -17,7 +17,7 @@ export const EXTERNAL_SNAPSHOTTER = {
   version: "v8.6.0",
 } as const;
 
-/** Its go.mod decides the version of Go and of every module of Kubernetes. */
+/** The provisioner, whose go.mod decides the version of Go and of every Kubernetes module. */
 export const PROVISIONER: PublishedProgram = {
   name: "csi-provisioner",
   module: "github.com/kubernetes-csi/external-provisioner/v6",

@@ -36,7 +36,7 @@ const KUBE_PROGRAMS = [
   ["kube-proxy", "k8s.io/kubernetes/cmd/kube-proxy/app", "NewProxyCommand()"],
 ] as const;
 
-/** Everything a two-node cluster runs. */
+/** The recipes of all programs that a cluster with nodes runs. */
 export const RECIPES: readonly Recipe[] = [
   {
     name: "kube",

@@ -1,4 +1,4 @@
-// What the programs of a local cluster are told. The choices that took time to find are pinned.
+// Tests the settings of a local cluster's programs, and pins the choices that are not obvious.
 import { expect, test } from "@jest/globals";
 import { parse } from "yaml";
 import {

@@ -83,7 +83,7 @@ export function apiserverArgs(
   ];
 }
 
-/** One line per finished request or watch, without bodies. */
+/** The audit policy: one line per finished request or watch, without bodies. */
 export function auditPolicy(): string {
   return stringify({
     apiVersion: "audit.k8s.io/v1",

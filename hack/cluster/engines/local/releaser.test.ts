@@ -1,4 +1,4 @@
-// Data that somebody keeps is never wiped.
+// Tests that the releaser never wipes a disk whose data is in use or retained.
 import { expect, test } from "@jest/globals";
 import { planReleases } from "./releaser.ts";
 

@@ -36,7 +36,7 @@ async function main(): Promise<void> {
   }
 }
 
-/** One pass: list, decide, wipe, delete and make again. */
+/** Wipes the released disks and recreates their PVs, in one pass. */
 async function releaseOnce(layout: ClusterLayout, state: ClusterState): Promise<void> {
   const disks = nodeDisks(state.disks);
   const offered = layout.nodes.flatMap((node) =>
