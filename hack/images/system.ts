@@ -13,7 +13,7 @@ import { ImageError } from "./model.ts";
 export interface System {
   /** The folder on this machine that is the system's `/`. */
   readonly root: string;
-  /** As in `process.arch`. */
+  /** The system's architecture, named as in `process.arch`. */
   readonly nodeArch: string;
   /** Where the program `/node` of the images lies on this machine. */
   readonly nodePath: string;

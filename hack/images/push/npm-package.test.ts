@@ -2,7 +2,7 @@ import { expect, test } from "@jest/globals";
 
 import { checkIntegrity, lockedPackage } from "./npm-package.ts";
 
-/** Of the text `data`. */
+/** The integrity hash of the text `data`. */
 const INTEGRITY =
   "sha512-d8fOml2GuzhtRDu5Y5D6oSBjMVhpnIhEwwsTqwv5J2C35EFq6jl9uRtKwOXdVrjvfksGYWKrH9wIgxnObe/Idg==";
 

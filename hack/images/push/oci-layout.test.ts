@@ -94,7 +94,8 @@ test("equal images have equal digests, and blobs that are old and unused are rem
   const twoDaysAgo = new Date(Date.now() - 48 * 3_600_000);
   for (const name of many) await utimes(join(blobs, name), twoDaysAgo, twoDaysAgo);
   expect(await write(["two"])).toEqual([before[1]]);
-  // Of image one: an index, and manifest, config and layer of each architecture.
+  // Seven blobs of image one are gone: its index, and each architecture's manifest, config and
+  // layer.
   expect(await readdir(blobs)).toHaveLength(many.length - 7);
   expect(await write(["one", "two"])).toEqual(before);
   expect((await readdir(blobs)).sort()).toEqual(many.sort());

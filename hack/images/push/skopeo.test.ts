@@ -1,4 +1,5 @@
-// What a person reads when skopeo fails. The texts are those of skopeo 1.9 and 1.22.
+// Tests the messages that a user gets when skopeo fails. The texts are those of skopeo 1.9 and
+// 1.22.
 import { expect, test } from "@jest/globals";
 
 import { recordedRunner } from "#hack/cluster/testing/recorded-runner.ts";
