@@ -7,7 +7,7 @@ import { filesOf, readBlocks } from "./guide.ts";
 export interface Scaffold {
   /** Text of the guide. */
   readonly guide: string;
-  /** One capitalised word, such as `Site`. */
+  /** The name of the new kind: one capitalised word, such as `Site`. */
   readonly kind: string;
   /** The package name, which is the name of the new folder. */
   readonly name: string;
