@@ -1,4 +1,4 @@
-// The samples of the repository through the real controllers, with nobody to ask.
+// Dry-runs the repository's samples through the real controllers, without a cluster.
 
 import { readdirSync, readFileSync } from "node:fs";
 

@@ -1,5 +1,5 @@
 // A status must not present the spec as something that was seen. The real controllers serve every
-// kind in a cluster where no pod ever starts, so whatever they report there was not observed. Each
+// kind in a cluster where no pod ever starts, so nothing that they report there was observed. Each
 // such field must say in its description that it is planned, or be listed here with a reason.
 import { readdirSync, readFileSync } from "node:fs";
 
