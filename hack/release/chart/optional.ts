@@ -32,7 +32,7 @@ export function markOptional(text: TemplateText, manifest: Manifest): Manifest {
   }
 }
 
-/** With the annotations of a value, if there are any. */
+/** Adds the annotations from a chart value to the manifest, if there are any. */
 function annotated(text: TemplateText, manifest: Manifest, at: string): Manifest {
   const { metadata } = manifest;
   const annotations = text.optional("annotations", `$.Values.${at}.annotations`);

@@ -4,7 +4,7 @@
 /** A JSON schema, draft 7. */
 export type Schema = Readonly<Record<string, unknown>>;
 
-/** One value. */
+/** One value of the chart, with its description, schema and default. */
 export interface Value {
   readonly describe: string;
   readonly schema: Schema;
@@ -51,7 +51,7 @@ export const NAME: Schema = {
   pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$",
 };
 
-/** One of these words. */
+/** The schema of a string that must be one of these words. */
 export function oneOf(...words: readonly string[]): Schema {
   return { type: "string", enum: words };
 }

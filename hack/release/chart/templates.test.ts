@@ -1,4 +1,4 @@
-// What the chart's templates add to the objects of config/.
+// Tests the additions of the chart's templates to the objects of config/.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 

@@ -22,7 +22,7 @@ import {
 import { tracingValues } from "./tracing.ts";
 import { KUBELET_DIR } from "./workload.ts";
 
-/** Where the images are. */
+/** The registry and version of the chart's images. */
 export interface ImageSource {
   readonly registry: string;
   readonly version: string;
