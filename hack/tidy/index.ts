@@ -20,7 +20,7 @@ import { checkWords } from "./rules/words.ts";
 
 export type { Finding } from "./model.ts";
 
-/** Not sources. In a second worktree `.git` is a file. */
+/** Folder and file names that hold no sources. In a second worktree, `.git` is a file. */
 const SKIPPED = new Set([".git", ".build", "node_modules", "coverage"]);
 const TEXT_EXTENSIONS = new Set([
   ...[".ts", ".mjs", ".json", ".yaml", ".yml", ".md", ".proto", ".sh", ".lua", ".go", ".mod", ""],

@@ -1,5 +1,5 @@
-// What the compiler promises about the layers: each case adds one file that does not exist on disk
-// to a project of this repository and asks for its errors.
+// Tests that the compiler enforces the layers. Each case adds one in-memory file to a project of
+// this repository and checks its errors.
 import { dirname, join, relative } from "node:path";
 
 import { describe, expect, it } from "@jest/globals";

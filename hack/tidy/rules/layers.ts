@@ -61,7 +61,7 @@ const ALLOWED: Readonly<Record<Layer, readonly Layer[]>> = {
 /** Folders of one unit that lie above each other. */
 interface FolderOrder {
   readonly unit: string;
-  /** From the bottom: a file imports from its own folder and earlier ones only. */
+  /** The folders from the bottom up. A file imports only from its own folder and earlier ones. */
   readonly folders: readonly string[];
   /** If true, types may be imported from any folder of the unit. */
   readonly sharesTypes: boolean;

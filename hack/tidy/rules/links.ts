@@ -40,7 +40,7 @@ function citedIn({ syntax }: FileFacts): readonly Located[] {
 }
 
 interface Link {
-  /** From the root, without a slash at the end. */
+  /** The target's path from the repository root, without a trailing slash. */
   readonly path: string;
   readonly heading: string | undefined;
   readonly line: number;
