@@ -54,7 +54,7 @@ export interface UnknownClass {
 /** The rules and caller settings in the spec of a class. */
 export interface WantedAccess {
   readonly resolvedClass: ResolvedClass | undefined;
-  /** Its functions, by name. */
+  /** The class's functions, by name. */
   readonly functions: ReadonlyMap<string, WantedFunction>;
   /** True if the removal of the spec's rules was accepted, so that the route may drop them too. */
   readonly mayOpen: boolean;

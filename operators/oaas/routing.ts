@@ -236,7 +236,9 @@ export class Routing {
     return classGeneration(collection, known);
   }
 
-  /** Only members of this cluster, so that routes need no link to another one. */
+  /**
+   * The first members of a collection in this cluster. Routes then need no link to another cluster.
+   */
   #firstMembers(key: CollectionKey, isSite: boolean): readonly MemberTarget[] {
     const identity = collectionIdentity(this.#options.clusterUid, key);
     return this.#view.reader

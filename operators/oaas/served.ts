@@ -27,7 +27,7 @@ interface Fetched {
 /** Fetches a generation once, when a member reports its number. */
 export class ServedGenerations {
   readonly #options: ServedOptions;
-  /** By identity of the collection. Set by `#fetch`, removed by `retain`. */
+  /** The fetched generations by collection identity. Set by `#fetch`, removed by `retain`. */
   readonly #fetched = new Map<string, Fetched>();
   /** Identities with a call in flight, or in the pause after a failed one. */
   readonly #asking = new Set<string>();

@@ -72,7 +72,7 @@ function setUp(
   return { store, keeper, time, own, trustChanges };
 }
 
-/** As informer events would do it: look again until nothing is written any more. */
+/** Repeats the pass, as informer events would, until nothing more is written. */
 async function settle(keeper: CertificateKeeper, store: MemoryStore): Promise<void> {
   for (let writes = -1; writes !== store.writes;) {
     writes = store.writes;
