@@ -36,7 +36,7 @@ export interface OperatorOptions extends CommonOptions {
   readonly forceDeletePods: boolean;
   /** PriorityClass of the targets' pods; empty for none. */
   readonly targetPriorityClass: string;
-  /** For targets without `spec.publishedProtocol`. */
+  /** The default of a target's `spec.publishedProtocol`. */
   readonly publishedProtocol: boolean;
   /** Whether a retained map that names no namespace is closed to adoption. */
   readonly requireAdoptableBy: boolean;

@@ -29,7 +29,7 @@ export function keepRetainedVolumes(manager: Manager, parts: RetainedParts): voi
     name: "retained-volumes",
     leaderOnly: true,
     run: async (signal) => {
-      // With maps but without targets, every copy would count as lost.
+      // Wait for both caches: with maps but no targets, every copy would count as lost.
       let isSynced = false;
       void view.whenSynced().then(() => (isSynced = true));
       let logged = new Map<string, string>();

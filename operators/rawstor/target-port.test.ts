@@ -140,7 +140,7 @@ describe("a pod that is restarted", () => {
     stop();
   });
 
-  // Seeds 12188, 12320, 20368, 22506 and 22682: it was remembered as going, and nobody asked again.
+  // If the pod were remembered as going after a conflict, its deletion would never be retried.
   it("does not count as going if the API server would not decide", async () => {
     const { port, stop } = setUp({ conflict: true });
     await port.restartPod(POD);
