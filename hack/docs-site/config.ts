@@ -10,9 +10,10 @@ interface MarkdownParser {
   readonly renderer: { readonly rules: Record<"text" | "code_inline" | "code_block", RenderRule> };
 }
 
-/** The pages have many wide tables, so the text gets more room than the theme gives it. */
+/** Gives the many wide tables more room, and keeps the color of links for links. */
 const STYLE = `
-  html:root { --vp-layout-max-width: 1600px; --vp-sidebar-width: 300px; }
+  @media (min-width: 1700px) { html:root { --vp-layout-max-width: 1680px; } }
+  #app .vp-doc :not(a, pre) > code { color: inherit; }
   #app .VPDoc.has-aside .content-container { max-width: 960px; }
   #app .vp-doc :is(th, td) { padding: 6px 12px; vertical-align: top; }
 `;
@@ -28,7 +29,11 @@ export function siteConfig(sidebar: readonly SidebarItem[]): object {
     metaChunk: true,
     // The search index is one large chunk, which is loaded only when the search opens.
     vite: { build: { chunkSizeWarningLimit: 4_096 } },
-    head: [["style", {}, STYLE]],
+    head: [
+      ["style", {}, STYLE],
+      // Keeps browsers from requesting an icon that the site lacks.
+      ["link", { rel: "icon", href: "data:," }],
+    ],
     markdown: {
       // `<name>` is text, not a component.
       html: false,

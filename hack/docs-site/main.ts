@@ -1,5 +1,5 @@
 // `npm run docs`: builds the documentation as a site with search, and serves it on loopback.
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 
 import { Command, InvalidArgumentError } from "commander";
 import { preview } from "vite";
@@ -26,7 +26,7 @@ if (check) process.exitCode = problems.length === 0 ? 0 : 1;
 else {
   // VitePress's own preview server listens on all addresses, so Vite serves the files.
   const server = await preview({
-    root: folder,
+    root: dirname(folder),
     configFile: false,
     appType: "mpa",
     build: { outDir: folder },
