@@ -1,3 +1,5 @@
+// Collects the declarations of a class about its entries (types, defaults, access, expiry and
+// references) in the form in which reads and writes are checked against them.
 import type { Access, FileStore, KeyType } from "#api/oaas/v1alpha1/index.ts";
 import type { ClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import { MEMBERS } from "#api/workload/oaas/classes/collections.ts";
