@@ -154,8 +154,9 @@ export function setter(field?: string): MethodDecorator {
 
 /**
  * The optional decorator `@service` gives a class the name and the package that
- * {@link extractPackageMetadata} reports. It does not change the address of the class, which comes
- * from its OPackage.
+ * {@link extractPackageMetadata} reports. `oaas dev` and `oaas deploy` serve the class under that
+ * name, so a class that gets another one starts without objects. The option `package` does not
+ * affect the address. If you write the OPackage yourself, that manifest names the class.
  *
  * @example
  * ```ts
