@@ -13,7 +13,6 @@ export const ODGM_RESOURCES = { requests: ODGM_REQUESTS, limits: { memory: "512M
  * Calls per second that one partition is planned to serve: just below the rates that were measured
  * for one partition under read-modify-write load, on two cores that also ran the callers.
  *
- * - 4,554 calls of a writing method, Basic (docs/benchmarks/classes.md, 64 callers, 200 objects).
  * - 4,417 operations with three Raft replicas (docs/benchmarks/odgm.md, YCSB F, 100 bytes).
  * - 4,017 operations with three Mst replicas (the same table, 1,024 bytes).
  */

@@ -45,7 +45,7 @@ function moved(before: readonly Condition[], now: readonly Condition[]): readonl
  */
 export const conditionsAgree: Invariant<SimWorld> = {
   name: "conditions",
-  source: "operators.md sections 6.1 and 7.1; kstatus; Kubernetes API conventions",
+  source: "kstatus; Kubernetes API conventions",
   begin(world, violated) {
     const ours = new Set(world.kinds.map(kindId));
     world.server.storage.subscribe(({ kind, type, stored, previous, actor }) => {

@@ -33,7 +33,7 @@ function leftBehind(
  */
 export const finalizerLast: Invariant<SimWorld> = {
   name: "finalizer-last",
-  source: "operators.md section 6: finalizer removed last",
+  source: "finalizer removed last",
   begin(world, violated) {
     // An orphaning deletion keeps the children, also once its own finalizer is removed.
     const orphaning = new Set<string>();

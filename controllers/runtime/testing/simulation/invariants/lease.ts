@@ -11,7 +11,7 @@ import { SIM_LEASE, type SimWorld } from "../world.ts";
  */
 export const leaseHolderWrites: Invariant<SimWorld> = {
   name: "lease",
-  source: "operators.md section 6: no write after lease loss, lease holder unique",
+  source: "no write after lease loss, lease holder unique",
   begin(world, violated) {
     world.witnesses.push((process, request) => {
       // A restored Lease may name a former leader; a clock alone cannot know better.

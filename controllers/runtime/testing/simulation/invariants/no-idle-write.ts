@@ -18,7 +18,7 @@ const KNOWN_AFTER_REWIND_MS = 60 * 60_000 + KNOWN_AFTER_MS;
  */
 export const noIdleWrite: Invariant<SimWorld> = {
   name: "no-idle-write",
-  source: "operators.md section 6: no write without diff",
+  source: "no write without diff",
   begin(world, violated) {
     const changedAtMs = new Map<string, number>();
     world.server.storage.subscribe(({ stored }) => {

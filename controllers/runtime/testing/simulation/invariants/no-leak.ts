@@ -15,7 +15,7 @@ function isHeld({ finalizers = [] }: Pick<StoredMeta, "finalizers">): boolean {
  */
 export const noLeak: Invariant<SimWorld> = {
   name: "no-leak",
-  source: "operators.md section 6: no child leaked after owner gone",
+  source: "no child leaked after owner gone",
   begin(world, violated) {
     const orphans = new Set<string>();
     /**

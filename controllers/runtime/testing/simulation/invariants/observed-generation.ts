@@ -8,7 +8,7 @@ import type { SimWorld } from "../world.ts";
  */
 export const observedGeneration: Invariant<SimWorld> = {
   name: "observed-generation",
-  source: "operators.md section 6; kstatus, operators.md section 7.1",
+  source: "kstatus",
   begin(world, violated) {
     const ours = new Set(world.kinds.map(kindId));
     const seen = new Map<string, number>();

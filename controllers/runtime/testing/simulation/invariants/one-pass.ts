@@ -48,7 +48,7 @@ function probe(
  */
 export const onePass: Invariant<SimWorld> = {
   name: "one-pass",
-  source: "operators.md section 6: never two reconciles of one key",
+  source: "never two reconciles of one key",
   begin(world, violated) {
     const newest = new WeakMap<SimProcess, Map<string, object>>();
     world.probes.push((controller, process) => {
