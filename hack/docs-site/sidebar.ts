@@ -1,5 +1,5 @@
 // The sidebar, read from the index: a group for each heading of level 2, and an entry for each link
-// below it. A link to the README of a folder of docs/ unfolds into the pages that this README lists.
+// below it. A link to the README of a folder of docs/ unfolds into the pages that it lists.
 import { posix } from "node:path";
 
 import type { Tree } from "#hack/scripts/runner/tree.ts";
