@@ -72,7 +72,7 @@ export class RunningCall {
  */
 export class FunctionMetrics {
   readonly #buckets: readonly number[];
-  /** By namespace and class, then by function. */
+  /** The series, indexed by namespace and class, then by function. */
   #classes = new Map<string, Map<string, FunctionSeries>>();
   #routes: () => Iterable<ClassRoute> = () => [];
 

@@ -40,12 +40,12 @@ export class GatewayMetrics {
   /** Calls that the guard refused, by class of the routing table and reason. */
   readonly refusals: Counter<"namespace" | "class" | "reason">;
   readonly #errors: Counter;
-  /** By path template and method. */
+  /** The request metrics, indexed by path template and method. */
   readonly #requests: LazyMap<string, LazyMap<string, Ending>>;
   readonly #grpc: LazyMap<string, Ending>;
   readonly #functions: FunctionMetrics;
   readonly #partitions = new PartitionMetrics(this.registry, xxh3, Math.random);
-  /** By namespace, class, function and method. */
+  /** The call metrics, indexed by namespace, class, function and method. */
   readonly #calls: LazyMap<string, LazyMap<string, LazyMap<string, LazyMap<Method, Ending>>>>;
 
   constructor() {
@@ -125,7 +125,7 @@ export class GatewayMetrics {
     if (status >= 500) this.#errors.inc({ method, route: template, status });
   }
 
-  /** One gRPC call; unknown paths count together. */
+  /** Records one gRPC call. All unknown paths are counted together. */
   grpc(seen: { readonly path: string; readonly code: number; readonly seconds: number }): void {
     const path = seen.code === GrpcCode.unimplemented ? "unknown" : seen.path;
     this.#grpc.get(path).add(seen.code, seen.seconds);

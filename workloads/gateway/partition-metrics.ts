@@ -26,7 +26,7 @@ interface PartitionSeries {
 export class PartitionMetrics {
   readonly #hash: Hasher;
   readonly #random: () => number;
-  /** By namespace and class, then by partition. */
+  /** The series, indexed by namespace and class, then by partition. */
   #classes = new Map<string, Map<number, PartitionSeries>>();
   #routes: () => Iterable<ClassRoute> = () => [];
   /** Calls until the next sample. It is random, so that no pattern of calls can keep in step. */

@@ -44,12 +44,12 @@ import { openTlsPort } from "./serve/tls-port.ts";
 import type { WatchHub } from "./watch/hub.ts";
 import { startWatches } from "./watch/start.ts";
 
-/** A gateway that serves. */
+/** A running gateway. */
 export interface Gateway {
   readonly port: number;
   /** undefined without a public port. */
   readonly publicPort: number | undefined;
-  /** undefined without a TLS port. */
+  /** The TLS port, or undefined if the gateway has none. */
   readonly tlsPort: number | undefined;
   /** undefined without a health server. */
   readonly healthPort: number | undefined;

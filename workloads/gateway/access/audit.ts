@@ -9,7 +9,7 @@ import { traceFields } from "#workloads/platform/tracing/index.ts";
 
 import type { ClassPolicy } from "./policy.ts";
 
-/** The call that a line is about. */
+/** The call that a line of the audit log describes. */
 export interface AuditedCall {
   readonly policy: ClassPolicy;
   readonly method: Method;
@@ -21,7 +21,7 @@ export interface AuditedCall {
   readonly callerId: string;
   /** The client's IP address; empty if it is unknown. */
   readonly address: string;
-  /** Absent while a call is being admitted: its span begins after that. */
+  /** The trace context. It is absent during admission, because the call's span begins later. */
   readonly traceparent?: string | undefined;
 }
 

@@ -22,7 +22,7 @@ const WITH_PORT = /^(?:\[(.+)\](?::\d+)?|([\d.]+):\d+)$/;
 
 /** The proxies whose X-Forwarded-For the gateway believes. */
 export class TrustedProxies {
-  /** Undefined if no proxy is trusted. */
+  /** The address ranges of the trusted proxies, or undefined if no proxy is trusted. */
   readonly #ranges: BlockList | undefined;
 
   /** Takes CIDR ranges and single addresses. Throws {@link TrustedProxiesError} for other text. */

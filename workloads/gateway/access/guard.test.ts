@@ -27,7 +27,7 @@ const OWNER = "caller.subject == object.id";
 const CLOSED: Entry = { protection: { call: OWNER, read: OWNER, write: OWNER } };
 const TOKEN_LIFE_MS = 5_000;
 
-/** A token is its subject. */
+/** A fake verifier that accepts every token and uses its text as the subject. */
 const tokens: TokenVerifier = {
   verify: (token) => {
     const principal = principalOf("login", token);

@@ -28,7 +28,7 @@ export interface Intent {
   readonly method: Method;
   /** The object id as the request gives it; empty if it names none. */
   readonly object: string;
-  /** As the request names it; empty for raw state and for the default function. */
+  /** The function as the request names it. Empty for raw state and for the default function. */
   readonly fn: string;
   /** The id of a stored call, for the audit log. */
   readonly storedCall?: string | undefined;

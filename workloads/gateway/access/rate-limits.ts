@@ -16,7 +16,7 @@ const BUCKETS_MAX = 50_000;
 /** Longer keys are stored as their hash: a token's subject can have kilobytes. */
 const KEY_LENGTH_MAX = 200;
 
-/** The buckets of one gateway. */
+/** The token buckets that enforce the rate limits of one gateway. */
 export class RateLimits {
   readonly #buckets = new Map<string, Bucket>();
   readonly #bucketsMax: number;

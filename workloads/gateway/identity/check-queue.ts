@@ -1,7 +1,7 @@
 // Limits the signature checks that run at once. They run on libuv's four threads, which DNS lookups
 // and file reads need as well.
 
-/** Checks that run at once. */
+/** The maximum number of checks that run concurrently. */
 export const RUNNING_MAX = 2;
 /** Checks of unknown tokens that may wait. At 0.3 ms each, the last one waits about 0.3 s. */
 export const WAITING_MAX = 2048;

@@ -27,7 +27,7 @@ export interface IssuerKeysOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly log: Logger;
-  /** For the issuers that take their proxy from the environment. */
+  /** The environment variables for the issuers that take their proxy from the environment. */
   readonly proxyVariables: Variables;
 }
 

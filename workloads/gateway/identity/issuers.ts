@@ -35,7 +35,7 @@ export class Issuers {
     this.#options = options;
   }
 
-  /** In order of precedence. The array is replaced only when an issuer changes. */
+  /** All issuers, in order of precedence. The array is replaced only when an issuer changes. */
   get all(): readonly Issuer[] {
     return this.#all;
   }

@@ -4,7 +4,7 @@ import type { Principal } from "#api/workload/oaas/access/principal.ts";
 /** A token that is valid for the namespace that it was presented to. */
 export interface VerifiedToken {
   readonly kind: "verified";
-  /** Has all claims, for the rules. */
+  /** The caller with all claims of the token, which the access rules can test. */
   readonly principal: Principal;
   /** The principal with the forwarded claims as the value of its header, encoded once. */
   readonly header: string;

@@ -19,7 +19,7 @@ export type Refusal = (typeof REFUSALS)[number];
 
 /** Bounds of a relay. */
 export interface RelayLimits {
-  /** Clients at a time. */
+  /** The maximum number of clients that are connected at the same time. */
   readonly connectionsMax: number;
   /** Clients at a time that have not named a member yet. */
   readonly greetingsMax: number;
@@ -56,7 +56,7 @@ export class RelayConnections {
     this.#log = log;
   }
 
-  /** Clients that are connected. */
+  /** The number of connected clients. */
   get size(): number {
     return this.#greeting.size + this.#named.size;
   }

@@ -18,7 +18,7 @@ const POLL_MS = 1_000;
 const GREETINGS_MAX = 1_024;
 const HELLO_MS = 5_000;
 
-/** A relay that listens. */
+/** A running relay. */
 export interface Relay {
   readonly port: number;
   readonly healthPort: number;

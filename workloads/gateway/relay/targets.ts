@@ -6,7 +6,7 @@ import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { parseRelayTargets } from "#api/workload/oaas/programs/relay.ts";
 
-/** Follows the file. */
+/** Tracks the file that lists the relay's targets. */
 export class TargetsFile {
   readonly #path: string;
   readonly #log: Logger;

@@ -55,7 +55,7 @@ export interface FunctionTarget {
 /** A member that holds a partition. */
 export interface ReplicaLink {
   readonly member: bigint;
-  /** host:port */
+  /** The replica's address, as host:port. */
   readonly address: string;
 }
 

@@ -13,7 +13,7 @@ import type { RouteTable } from "./table.ts";
 
 /** The routing server to watch. */
 export interface OperatorSourceOptions {
-  /** host:port */
+  /** The routing server's address, as host:port. */
   readonly address: string;
   /** undefined = plaintext, on loopback only. */
   readonly tls:

@@ -27,7 +27,7 @@ export interface CallSubject extends ClassSubject {
   readonly zeroIsNone: boolean;
   /** The partition that a member has named as the object's, in place of the table. */
   readonly moved?: number;
-  /** Empty for methods without an object. */
+  /** The object's id. It is empty for methods without an object. */
   readonly object: string;
   readonly fn: string;
   /** The invocation id. It identifies the stored result, and places a call without an object. */

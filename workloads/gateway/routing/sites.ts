@@ -19,7 +19,7 @@ export interface OwnSite {
   readonly functions: readonly FunctionRoute[];
   readonly linkAddress: string;
   readonly linkIdentity: string;
-  /** By link address. Empty for a class with one environment. */
+  /** The members, indexed by link address. Empty for a class with one environment. */
   readonly members: ReadonlyMap<string, SiteMember>;
 }
 

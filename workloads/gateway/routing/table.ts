@@ -15,7 +15,7 @@ export interface Routes {
    * Undefined if it is not served.
    */
   find(cls: string, namespace?: string): ClassRoute | undefined;
-  /** All classes, in no order. */
+  /** Returns all classes, in no particular order. */
   all(): Iterable<ClassRoute>;
   /** False until routes were loaded from the file or the operator. */
   readonly loaded: boolean;

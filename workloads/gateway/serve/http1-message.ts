@@ -1,6 +1,6 @@
 import { IncomingMessage } from "node:http";
 
-/** Takes the pieces of a body. */
+/** Receives the chunks of a request body. */
 export interface BodyReader {
   take(piece: Buffer): void;
   end(): void;

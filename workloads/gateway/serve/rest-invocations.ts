@@ -156,7 +156,7 @@ function pending(
   call.respond(202, headers, Buffer.from(body));
 }
 
-/** Path of the result. */
+/** Returns the URL path at which the invocation's result can be read. */
 function placeOf({
   scope,
   object = "",

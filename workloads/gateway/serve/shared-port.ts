@@ -33,7 +33,7 @@ export interface FrontOptions {
   readonly connectionsMax: number;
   /** Bytes of answers that wait for all clients together; see {@link UnreadAnswers}. */
   readonly unreadBytesMax: number;
-  /** By default the limits of the process. */
+  /** The limits on incoming data. They default to the limits of the process. */
   readonly incoming?: IncomingLimits;
   /** Called when a connection is closed for exceeding one of these three limits. */
   readonly onCut: (reason: "too-many" | "unread" | "memory") => void;
@@ -41,7 +41,7 @@ export interface FrontOptions {
   readonly idleTimeoutMs?: number;
   /** The plain port that removes the identity headers. Absent: no such port. */
   readonly publicListen?: HostPort | undefined;
-  /** Absent: no TLS port. */
+  /** The options of the TLS port. Without them, no TLS port is opened. */
   readonly tls?: TlsPortOptions | undefined;
 }
 
@@ -50,7 +50,7 @@ export interface Front {
   readonly port: number;
   /** undefined without a public port. */
   readonly publicPort: number | undefined;
-  /** undefined without a TLS port. */
+  /** The TLS port, or undefined if there is none. */
   readonly tlsPort: number | undefined;
   /** Open connections, of all protocols and ports. */
   readonly connectionCount: number;

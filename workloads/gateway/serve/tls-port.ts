@@ -19,7 +19,7 @@ import { openTlsFolder } from "#workloads/platform/tls/index.ts";
 export interface TlsPortOptions {
   readonly listen: HostPort;
   readonly folder: TlsFolder;
-  /** 10 seconds by default. */
+  /** The timeout of a TLS handshake. The default is 10 seconds. */
   readonly handshakeTimeoutMs?: number;
 }
 

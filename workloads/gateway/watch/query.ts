@@ -106,7 +106,7 @@ export class Query implements Feed {
     if (audience !== undefined) this.#want(audience);
   }
 
-  /** The object has changed. */
+  /** Signals that the object has changed. */
   wantAll(): void {
     for (const audience of this.#audiences.values()) this.#want(audience);
   }

@@ -8,7 +8,7 @@ export const CLASS_RUNS_MAX = 128;
 /** Gives the places of a class to its queries, in the order in which they have asked. */
 export class RunPlaces {
   readonly #timers: Scheduler;
-  /** Not empty only while all places are taken or `#serve` is scheduled or running. */
+  /** The waiters. There are some only while all places are taken or `#serve` is due or running. */
   readonly #waiting = new Set<() => void>();
   #taken = 0;
   #isScheduled = false;

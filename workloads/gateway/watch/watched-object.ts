@@ -39,7 +39,7 @@ export interface Feed {
   remove(watcher: Watcher, identity: string): void;
   /** The watcher has missed an event. */
   want(watcher: Watcher, identity: string): void;
-  /** The object has changed. */
+  /** Signals that the object has changed. */
   wantAll(): void;
 }
 

@@ -53,7 +53,7 @@ export class Watcher {
   #checkAtMs: number;
   /** No check starts before this time; Infinity while one is running. */
   #mayCheckAtMs = 0;
-  /** Set by the first result. */
+  /** The response stream, which is opened when the first result arrives. */
   #stream: ResponseStream | undefined;
   #writtenAtMs = 0;
   #digest = "";
@@ -128,7 +128,7 @@ export class Watcher {
     if (nowMs >= this.#checkAtMs || !this.#isPermitted()) this.#check();
   }
 
-  /** The client has gone. */
+  /** Signals that the client has disconnected. */
   leave(): void {
     this.#end("client");
   }

@@ -15,7 +15,7 @@ export interface DataCall extends CallExtras {
   /** Set if the call came over the link, which admits only members and gateways. */
   readonly isFromMember: boolean;
   readonly headers: Readonly<Record<string, string>>;
-  /** This member makes it by itself. */
+  /** True if this member makes the call on its own behalf. */
   readonly isOwn?: boolean;
   /** A call of a durable function is answered once it is stored; others are not affected. */
   readonly isAsyncIfDurable?: boolean | undefined;

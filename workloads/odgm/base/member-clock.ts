@@ -9,7 +9,7 @@ import { systemClock } from "#workloads/platform/clock/index.ts";
 
 /** A step that no other member confirms or refutes is ignored for this many times its size, */
 const HOLD_FACTOR = 60;
-/** and for a day at most. */
+/** The longest time for which such a clock step is ignored: one day. */
 const HOLD_MS_MAX = 86_400_000;
 /** The rate at which the clock is corrected. A jump would expire data stored meanwhile. */
 const SLEW_RATE = 0.1;
@@ -59,9 +59,9 @@ export class MemberClock implements Clock {
   #hasStepped = false;
   /** Set when a majority or a confirmed peer gives the time; reset when the clock slews. */
   #isConfirmed = false;
-  /** Since when the system clock is overruled without a peer's support. Monotonic. */
+  /** The monotonic time since which the system clock is overruled without a peer's support. */
   #heldSinceMs: number | undefined;
-  /** Since when the readings have no majority. Monotonic; set and reset by `sample`. */
+  /** The monotonic time since which the readings have no majority. `sample` sets and resets it. */
   #tiedSinceMs: number | undefined;
   #isUndecided = false;
 

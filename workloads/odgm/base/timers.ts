@@ -8,9 +8,9 @@ import { memberClock } from "./member-clock.ts";
 
 /** Time that passes. Callbacks never run inside the call that asked for them. */
 export interface Timers extends Scheduler {
-  /** About every `ms`. */
+  /** Calls `run` about every `ms` milliseconds. */
   every(ms: number, run: () => void): CancelTimer;
-  /** Once, when the turn that is going on has taken in all that had arrived. */
+  /** Calls `run` once, after the current turn has processed all input that had arrived. */
   endOfTurn(run: () => void): void;
 }
 
@@ -33,7 +33,7 @@ export const nodeTimers: Timers = {
   endOfTurn: (run) => void setImmediate(run),
 };
 
-/** The time of this member. */
+/** The clock and timers of this member. */
 export const nodeTime: Time = { clock: memberClock, timers: nodeTimers };
 
 /** The time of the machine, for requests to a bucket, which checks it against its own. */

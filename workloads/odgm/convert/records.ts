@@ -187,7 +187,7 @@ function basicKeys({ number }: Stored): StoreRange {
   return kindRange(rememberedKey(number, ""));
 }
 
-/** All records of a kind, given its key with an empty name. */
+/** Returns the range of all records of a kind, given the kind's key with an empty name. */
 function kindRange(start: Uint8Array): StoreRange {
   const end = Uint8Array.from(start);
   end[KEY_HEAD_BYTES - 1] = (start[KEY_HEAD_BYTES - 1] ?? 0) + 1;

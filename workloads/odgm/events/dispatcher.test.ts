@@ -70,7 +70,7 @@ class Lone {
     this.events.setRules(RULES);
   }
 
-  /** One event of each of these objects. */
+  /** Produces one event for each of these objects. */
   happen(...objects: readonly string[]): void {
     this.end("work", objects);
   }

@@ -48,7 +48,7 @@ export type OwnOutcome =
   /** `isTransient`: a retry may succeed, and is safe under the same id. */
   | { readonly kind: "failed"; readonly failure: GrpcFailure; readonly isTransient: boolean };
 
-/** Makes such calls. */
+/** Makes the invocations that a member starts on its own behalf. */
 export class Invoker {
   readonly #handle: (call: DataCall, respond: Responder) => Cancel;
   readonly #remembers: (cls: string) => boolean;

@@ -34,7 +34,7 @@ class MemoryFolder implements BlobFolder {
     return this.#change(() => this.keys.delete(key));
   }
 
-  /** Without the records of scans. */
+  /** The keys in the folder, except the records of scans. */
   get others(): readonly string[] {
     return [...this.keys].filter((key) => !key.includes(".scans1-"));
   }

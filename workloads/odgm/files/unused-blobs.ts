@@ -18,7 +18,7 @@ import { seriesKeyOf, sharedKeyOf, surveyFolder } from "./folder-survey.ts";
 export interface Scan {
   readonly startedAtMs: number;
   readonly endedAtMs: number;
-  /** How many objects it has seen. */
+  /** The number of objects that the scan has seen. */
   readonly objects: number;
   /** Whether an entry names the blob. It may be true for a blob that none names. */
   readonly isUsed: (name: string) => boolean;

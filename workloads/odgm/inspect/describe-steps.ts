@@ -74,7 +74,7 @@ export function valueOf(value: Uint8Array, bytesMax: number): StoredCallValue {
   });
 }
 
-/** A step without its result. */
+/** Describes a step without its result. */
 export function timedStep(
   name: string,
   { startedAtMs = 0, endedAtMs = 0 }: StepFacts,

@@ -60,7 +60,7 @@ export function summaryOf(at: LedPartition, found: Listed): StoredCall {
   return call;
 }
 
-/** A call in full. */
+/** Returns the full description of a stored call. */
 export function detailOf(at: LedPartition, found: Listed): StoredCall {
   const { argument, steps } = contentOf(at, found);
   const call = headOf(at, found);

@@ -35,7 +35,7 @@ export interface CallFilter {
 /** A range of records of one kind. */
 export interface Section {
   readonly range: StoreRange;
-  /** False if the filter admits none of its calls. */
+  /** False if the filter excludes every call of this section. */
   readonly isWanted: boolean;
   /** If its keys name calls of other objects: a position near this name that reveals no call. */
   readonly cursorNear?: ((name: Uint8Array) => Uint8Array) | undefined;

@@ -26,7 +26,7 @@ type Head = InvocationHead & { readonly id: string };
 export class CallNotes {
   readonly #invocations: ShardInvocations;
   readonly #head: Head | undefined;
-  /** `list` appends the stored ones. */
+  /** The notes in memory. `list` appends the stored notes to them. */
   readonly #notes: RecordedStep[] = [];
 
   /** Without `head` the call has no key. It can rerun only here, so its notes stay in memory. */

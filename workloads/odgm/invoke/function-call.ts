@@ -37,7 +37,7 @@ import { RunnerCallAttempt } from "./runner-call.ts";
 import { startFunctionSpan } from "./function-span.ts";
 import type { Sending } from "./sends/call-origin.ts";
 
-/** What calls of functions run on. */
+/** The parts of a member that function calls need. */
 export interface CallingHost {
   readonly member: Member;
   readonly functions: FunctionPool;
@@ -53,15 +53,15 @@ export interface CallingHost {
   };
   /** Hears of every call that has ended, before its caller does. */
   readonly events: Pick<Events, "recordEnd" | "endCommand" | "deadCallStored" | "dispatcherOf">;
-  /** Undefined without certificates: then callers cannot be told apart. */
+  /** Identifies callers. Undefined without certificates, because callers cannot be told apart. */
   readonly callers: Callers | undefined;
 }
 
-/** Who calls, as credentials say it. */
+/** Issues and verifies the credentials that identify a calling class. */
 export interface Callers {
   /** Namespace of the classes that this member serves. */
   readonly namespace: string;
-  /** What functions of this class are given. */
+  /** Issues the credential that the functions of this class receive. */
   issue(cls: string): string;
   /** The class that a credential vouches for; undefined: it is worth nothing here. */
   callerOf(credential: string): string | undefined;
@@ -79,9 +79,9 @@ export function callerIn(callers: Callers, headers: DataCall["headers"]): string
 export interface Job {
   readonly call: Pick<DataCall, "method" | "request" | "headers" | "timeoutMs" | "isWanted">;
   readonly fn: CollectionFunction;
-  /** Longest time of the call. */
+  /** The time limit of the call. */
   readonly timeLimitMs: number;
-  /** Its class: the options say how the function is reached. */
+  /** The function's class, whose options say how the function is reached. */
   readonly spec: Pick<
     CollectionSpec,
     "callFormat" | "collection" | "options" | "resolvedClassJson" | "shardType"
@@ -123,7 +123,7 @@ export function needsObjectLock({ concurrency, durable }: CollectionFunction): b
 /** The function has decided; its outcome is unknown; or it surely was not called. */
 export type CallFate = "decided" | "unknown" | "undone";
 
-/** Hears of the end. */
+/** The callback that receives the outcome of a function call. */
 export type CallEnded = (result: Uint8Array | GrpcFailure, fate: CallFate) => void;
 
 const LOCK_CONFLICT: Reason = "LOCK_CONFLICT";
@@ -235,7 +235,7 @@ function ofFunction(failure: GrpcFailure, maybeSent: boolean): GrpcFailure {
   return new GrpcFailure(code, named, message, { cause: failure });
 }
 
-/** After these the outcome of the function is unknown. */
+/** The status codes after which the outcome of the function is unknown. */
 const UNKNOWN: ReadonlySet<number> = new Set([
   status.UNAVAILABLE,
   status.DEADLINE_EXCEEDED,
@@ -261,12 +261,12 @@ export function refuseUnmet(fn: CollectionFunction, call: Pick<DataCall, "reques
   if (message !== undefined) throw refuse("CONDITION_FALSE", message);
 }
 
-/** Read once per generation. */
+/** Caches each function's condition, so that it is parsed once per generation. */
 const conditions = new WeakMap<CollectionFunction, Condition>();
 
 const defaults = new WeakMap<CollectionFunction, Uint8Array>();
 
-/** Encoded once per generation. */
+/** Returns the function's default arguments, which are encoded once per generation. */
 function defaultArgsOf(fn: CollectionFunction): Uint8Array {
   const known = defaults.get(fn);
   if (known !== undefined) return known;

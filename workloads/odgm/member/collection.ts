@@ -252,7 +252,7 @@ export class ServedCollection {
     return ordinal === undefined || replicasOf(this.#spec, partition)[0]?.ordinal === ordinal;
   }
 
-  /** Every owner, by partition. */
+  /** All owners, indexed by partition. */
   get owners(): readonly Owner[] {
     return this.#owners;
   }

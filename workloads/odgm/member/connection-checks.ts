@@ -16,7 +16,7 @@ const ATTEMPTS_AT_ONCE = 4;
 /** An address that the member must be able to connect to. */
 export interface CheckedTarget {
   readonly target: ConnectionTarget;
-  /** host:port */
+  /** The target's address, as host:port. */
   readonly address: string;
   /** A function that scales to zero refuses connections for days, so it is retried slowly. */
   readonly maySleep?: boolean;
@@ -47,7 +47,7 @@ export class ConnectionChecks {
   readonly #targets: () => readonly CheckedTarget[];
   readonly #try: TryConnection;
   readonly #stop: CancelTimer;
-  /** By address. Each tick drops the addresses that are no targets any more. */
+  /** The checks, by address. Each tick drops the addresses that are no longer targets. */
   #checks = new Map<string, Check>();
   #running = 0;
 

@@ -22,7 +22,7 @@ export class GridClasses {
     this.#eraser = new PositionEraser(host);
   }
 
-  /** Sorted by position. */
+  /** The classes that this member holds, sorted by position. */
   get held(): readonly HeldClass[] {
     return this.#held;
   }

@@ -9,7 +9,7 @@ import type { GroupLinks } from "../raft/ports.ts";
 import { encodeGroupMessage } from "./group-message.ts";
 import type { Peers } from "./peers.ts";
 
-/** In place of a partition: the message is for all Raft groups of the member. */
+/** The partition number that addresses a message to all Raft groups of the member. */
 export const EVERY_GROUP = 0xffff_ffff;
 
 /** The links of the member with this incarnation. */

@@ -47,7 +47,7 @@ interface OpenStore {
   readonly host: CollectionHost;
   readonly engine: Pick<KvEngine, "snapshot">;
   readonly guard: StorageGuard;
-  /** Undefined without an operator. */
+  /** The meta group, or undefined if the member runs without an operator. */
   readonly meta: MetaGroup | undefined;
 }
 

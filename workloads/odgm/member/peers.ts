@@ -36,7 +36,7 @@ export function refusalOfLink(
 
 /** How members authenticate each other. */
 export interface PeerOptions {
-  /** undefined = plaintext. */
+  /** The TLS settings. If they are undefined, connections use plaintext. */
   readonly tls: { readonly folder: TlsFolder; readonly identity: string } | undefined;
   readonly log: Logger;
   /** Each link names the store that it expects, because no operator checks the stores. */

@@ -10,7 +10,7 @@ import type { StreamClient } from "#workloads/platform/index.ts";
 import type { Time } from "../base/timers.ts";
 import { encodeGroupMessage } from "./group-message.ts";
 
-/** In place of a partition in a GroupMessage: the sender asks for the receiver's generation. */
+/** The partition number with which a GroupMessage asks for the receiver's generation. */
 export const CONTACT = 0xffff_fffe;
 
 const ASK_EVERY_MS = 1_000;
@@ -43,7 +43,7 @@ interface Contact {
 export class SiteContacts {
   readonly #time: Time;
   readonly #ask: AskMember;
-  /** By site number. Replaced by `follow`. */
+  /** The contacts, indexed by site number. `follow` replaces the map. */
   #contacts: ReadonlyMap<number, Contact> = new Map();
   #members: readonly CollectionMember[] = [];
   #stopAsking: CancelTimer | undefined;

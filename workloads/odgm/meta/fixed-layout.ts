@@ -19,7 +19,7 @@ export interface FixedNode {
 
 /** A collection and where its replicas are. */
 export interface PlacedCollection {
-  /** Without members and partitions. Active groups name member ids, which are positions plus 1. */
+  /** The spec without members and partitions. Active groups name member ids (position plus 1). */
   readonly content: CollectionSpec;
   /** For each partition the positions of its replicas, the primary first. */
   readonly holders: readonly (readonly number[])[];

@@ -16,7 +16,7 @@ import type { GroupCommand, GroupMachine, GroupReader, GroupWriter } from "../ra
 import { decodeSpec } from "./spec.ts";
 
 const NOTHING = new Uint8Array(0);
-/** The one record of the state. */
+/** The name of the only record that the state has. */
 const RECORD = "generation";
 
 /** The applied state of a meta group, fed by the log of its Raft group. */

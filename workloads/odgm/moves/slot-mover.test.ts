@@ -254,7 +254,7 @@ class Town {
     return leader === undefined ? undefined : this.running.get(leader)?.shards[partition];
   }
 
-  /** The operator's next word. */
+  /** Simulates a new generation from the operator, with this state of the move. */
   say(state: SlotMoveState | undefined): void {
     this.spec = specOf(state, this.spec.generation + 1n);
     for (const { changed } of this.running.values()) changed();

@@ -66,7 +66,7 @@ export interface OdgmOptions {
   readonly onStoreFailure: (cause: unknown) => void;
 }
 
-/** A program that serves. */
+/** A running ODGM process. */
 export interface RunningOdgm {
   /** Ports that it listens on; 0 in the configuration picks free ones. */
   readonly ports: {

@@ -44,7 +44,7 @@ const FIELDS = {
 /** One element of the list. */
 interface CollectionRequest {
   readonly path: string;
-  /** Without members and partitions. Active groups name node ids. */
+  /** The spec without members and partitions. Its active groups name node ids. */
   readonly content: CollectionSpec;
   readonly partitions: number;
   readonly replicas: number;

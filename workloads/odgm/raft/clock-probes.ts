@@ -23,7 +23,7 @@ type ProbeWorld = Pick<GroupWorld, "clock" | "links" | "log" | "otherMembers">;
 /** The rounds of questions of one member. */
 export class ClockProbes {
   readonly #world: ProbeWorld;
-  /** Undefined unless the host's clock is a guarded one. */
+  /** The host's clock if it is a guarded clock, otherwise undefined. */
   readonly #clock: MemberClock | undefined;
   /** Advanced by `tick` until the member knows the other members. */
   #startedAtMs: number;
@@ -58,7 +58,7 @@ export class ClockProbes {
     return this.#world.clock.monotonicMs() - this.#startedAtMs < START_WAIT_MS;
   }
 
-  /** As {@link isAwaited}, but false as soon as all peers have failed to answer. */
+  /** Like {@link isAwaited}, but false as soon as all peers have failed to answer. */
   get isImminent(): boolean {
     if (!this.isAwaited) return false;
     const others = this.#world.otherMembers?.() ?? [];

@@ -6,7 +6,7 @@
 import type { Rope } from "#api/base/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 
-/** Largest data of one command. */
+/** The maximum size of one command's data, in bytes. */
 export const COMMAND_BYTES_MAX = 1 << 20;
 
 const VERSION = 1;
@@ -33,7 +33,7 @@ export function encodeCommands(batch: {
   return writer.finish();
 }
 
-/** Undefined if the bytes are not exactly one batch; the commands are views into them. */
+/** Decodes exactly one batch, or returns undefined. The commands are views into `data`. */
 export function decodeCommands(data: Uint8Array): CommandBatch | undefined {
   const reader = new ByteReader(data);
   if (reader.byte() !== VERSION) return undefined;

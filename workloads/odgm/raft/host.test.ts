@@ -15,7 +15,7 @@ const GROUP = 7 as GroupId;
 const [A, B, C, D] = ["a", "b", "c", "d"] as MemberId[] as [MemberId, MemberId, MemberId, MemberId];
 const ABC = [A, B, C];
 
-/** Members of one group of words. */
+/** The members of one test group that runs the `Words` state machine. */
 class Town {
   readonly grid: TestGrid;
   readonly machines = new Map<MemberId, Words>();

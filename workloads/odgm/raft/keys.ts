@@ -32,13 +32,13 @@ export function logKey(group: GroupId, index: LogIndex): Uint8Array {
   return key;
 }
 
-/** The index in such a key. */
+/** Returns the log index that a log key contains. */
 export function indexOf(key: Uint8Array): LogIndex {
   const view = new DataView(key.buffer, key.byteOffset, key.byteLength);
   return view.getUint32(6) * U32 + view.getUint32(10);
 }
 
-/** The entries from `from` on. */
+/** Returns the key range of the log entries from index `from` onwards. */
 export function logRange(group: GroupId, from: LogIndex): StoreRange {
   return { start: logKey(group, from), end: hardKey(group) };
 }

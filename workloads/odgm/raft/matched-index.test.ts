@@ -70,7 +70,7 @@ it("cuts what all have, on every member, and nothing that one lacks", async () =
     () => wordOf(state, "name199")?.startsWith("two") === true,
     "C has it",
   );
-  // From the log: a snapshot would have been loaded.
+  // C has caught up from the log. A snapshot would have caused another load.
   expect(town.machines.get(C)?.loads).toBe(1);
   await write(town, 100, "three");
   for (const id of ABC) expect(entries(id)).toBeLessThan(60);

@@ -66,7 +66,7 @@ export interface GroupObserver {
   snapshot(direction: "sent" | "received", bytes: number): void;
 }
 
-/** In which portions a snapshot is read and sent while commands go on being applied. */
+/** The size of the portions in which a snapshot is read and sent while commands are applied. */
 export interface SnapshotPortions {
   /** The size at which a message is full. */
   readonly messageBytes: number;

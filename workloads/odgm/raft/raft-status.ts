@@ -6,7 +6,7 @@ import { RaftRole, RaftStatusSchema } from "#api/gen/oaas-admin_pb.ts";
 
 import type { GroupView } from "./group.ts";
 
-/** See {@link RaftStatus}. */
+/** Builds the {@link RaftStatus} of a group from its view. */
 export function raftStatusOf(view: GroupView): RaftStatus {
   const { config, members, leader } = view;
   return create(RaftStatusSchema, {

@@ -67,7 +67,7 @@ export class Requests {
     this.world = world;
   }
 
-  /** A command for the next turn. */
+  /** Queues a command for the next turn. */
   add(data: Uint8Array | Rope, done: (outcome: CommandOutcome) => void): void {
     const askedAtMs = this.world.clock.monotonicMs();
     this.queue.push({ data, bytes: ropeBytes(data), done, askedAtMs });
@@ -192,7 +192,7 @@ export class Requests {
     if (this.waiting.size > 0) this.lostAtTick = this.ticks;
   }
 
-  /** True while commands wait whose leadership was lost. */
+  /** True while commands that were proposed under a lost leadership await their outcome. */
   get awaitsOutcomes(): boolean {
     return this.lostAtTick !== undefined;
   }

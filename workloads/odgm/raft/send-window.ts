@@ -11,7 +11,7 @@ const QUICK_MS = 400;
 /** A message of this size weighs one. */
 const UNIT_BYTES = 64 << 10;
 
-/** Not rounded up, because an ordinary chunk ends with the record that exceeds one unit. */
+/** The weight is not rounded up: an ordinary chunk ends with the record that exceeds one unit. */
 function weightOf(bytes: number): number {
   return Math.max(1, Math.round(bytes / UNIT_BYTES));
 }

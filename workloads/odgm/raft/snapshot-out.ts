@@ -51,7 +51,7 @@ const LOCAL_CHUNKS_MAX = 8;
 export interface SenderHost {
   readonly self: MemberId;
   readonly world: Pick<GroupWorld, "store" | "rng" | "observer" | "portions" | "links" | "clock">;
-  /** True if the other side took it. */
+  /** Sends a message and resolves to true if the receiver has accepted it. */
   sendAndWait(to: MemberId, message: HostMessage): Promise<boolean>;
   replica(group: GroupId): Replica | undefined;
   /** Reports the outcome of a snapshot, exactly once for each that was started. */

@@ -6,7 +6,7 @@ import type { Hasher } from "#api/base/index.ts";
  * digest, and the receiver of a snapshot can tell that no record is missing.
  */
 export class StateDigest {
-  /** Bytes of keys and values. */
+  /** The total size of the keys and values, in bytes. */
   bytes: number;
   digest: bigint;
   private readonly hasher: Hasher;

@@ -16,7 +16,7 @@ import { StateDigest } from "./state-digest.ts";
 export interface StateRecord {
   /** The state is that after this entry. */
   readonly applied: LogIndex;
-  /** Bytes of keys and values. */
+  /** The total size of the keys and values, in bytes. */
   readonly bytes: number;
   readonly digest: bigint;
   /** The data that the state machine stores with the record. */
@@ -112,7 +112,7 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     return stored === undefined ? EMPTY_STATE : decodeStateRecord(stored.value);
   }
 
-  /** The record as bytes. */
+  /** Returns the state record in its encoded form. */
   storedRecord(): Uint8Array {
     return this.stored(shardKey(this.number))?.value ?? encodeStateRecord(EMPTY_STATE);
   }
@@ -213,7 +213,7 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     return this.removals.find((removal) => removal.start === start && removal.end === end);
   }
 
-  /** As {@link GroupWriter.set}; `index` if it is not of the entry that is being applied. */
+  /** Like {@link GroupWriter.set}. Pass `index` if it is not that of the entry being applied. */
   set(key: Uint8Array, value: Uint8Array | undefined, index: LogIndex = this.index): void {
     const text = keyText(key);
     const old = this.reads.has(text) ? this.reads.get(text) : this.newest(text, key);

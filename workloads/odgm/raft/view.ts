@@ -9,7 +9,7 @@ import { isReached } from "./steering.ts";
 /** The facts about a replica from which its view is computed. */
 export interface ReplicaFacts {
   readonly self: MemberId;
-  /** Undefined while the core does not run. */
+  /** The status of the Raft core, or undefined while the core is not running. */
   readonly status: GroupStatus | undefined;
   readonly state: Pick<GroupState, "applied" | "durableIndex" | "bytes">;
   readonly standing: GroupStanding;
@@ -21,7 +21,7 @@ export interface ReplicaFacts {
   isDown(member: MemberId): boolean;
 }
 
-/** See {@link GroupView}. */
+/** Builds the {@link GroupView} of a replica. */
 export function viewOf(seen: ReplicaFacts): GroupView {
   const { self, status, state, wanted } = seen;
   const config = status?.config ?? makeConfiguration([]);

@@ -44,7 +44,7 @@ const COUNTS_MS = 15_000;
 interface Program {
   readonly version: string;
   readonly census: Pick<CallCensus, "healthOf">;
-  /** Absent outside Kubernetes. */
+  /** The connection checks, which are absent outside Kubernetes. */
   readonly connections?: Pick<ConnectionChecks, "failing"> | undefined;
 }
 

@@ -77,7 +77,7 @@ interface CallParts extends Omit<CallingHost, "member" | "data">, Pick<QueueHost
   /** The identity in this member's certificate; empty without one. */
   readonly issuer: string;
   readonly failures: FailedAttempts;
-  /** Absent if no gateway is known. */
+  /** Sends a request to a gateway. Absent if no gateway is known. */
   readonly askGateway?: AskGateway | undefined;
 }
 

@@ -18,11 +18,11 @@ export interface ClassEvents {
   readonly targets: readonly EventTarget[];
   /** Functions whose end calls something. */
   readonly ends: ReadonlySet<string>;
-  /** Those that do not rest. */
+  /** The timers that are not suspended. */
   readonly timers: readonly Timer[];
 }
 
-/** What the program says; see `OdgmConfig.events`. */
+/** The program's default settings for events; see `OdgmConfig.events`. */
 export type EventDefaults = OdgmConfig["events"];
 
 const known = new WeakMap<CollectionSpec, ClassEvents>();
@@ -49,7 +49,7 @@ export function classEvents(spec: CollectionSpec, defaults: EventDefaults): Clas
 
 /** Where the events of a shard come from. */
 export function eventSource(spec: CollectionSpec, { mark }: Pick<Shard, "mark">): EventSource {
-  // Only replicas that merge have events of their own each.
+  // Only in an Mst partition does each replica have its own events.
   const replica = spec.shardType === "Mst" ? mark.incarnation : undefined;
   return { cls: spec.collection, replica };
 }

@@ -203,7 +203,7 @@ export function listValues(source: ObjectSource, id: string, page: ValuesPage): 
   return firstPage(version, entriesOf(source, id, { ...page, isThere }), page.limit);
 }
 
-/** As {@link listValues}, of an object whose entries are in memory, sorted by key. */
+/** Like {@link listValues}, but for an object whose entries are in memory, sorted by key. */
 export function listSorted(
   { version, entries }: Pick<StoredObject, "version" | "entries">,
   page: ValuesPage,

@@ -33,7 +33,7 @@ const put = (id: string): ObjectWrite => ({
 });
 const remove = (id: string): ObjectWrite => ({ kind: "delete", id });
 
-/** A shard that decides writes. */
+/** A test fixture with a shard that decides writes. */
 class Bed {
   readonly shard: BasicShard | RaftShard;
   readonly settle: () => Promise<void>;

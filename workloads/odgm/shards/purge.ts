@@ -41,7 +41,7 @@ export class Purge {
   readonly #host: PurgeHost;
   /** When the next pass begins. Reset while purging is impossible, and at the end of a pass. */
   #dueAtMs: number | undefined;
-  /** The pass under way. */
+  /** The purge pass that is in progress. */
   #pass: Iterator<PurgeBatch> | undefined;
   /**
    * The index at which the latest pass began, until that pass finds a record or is interrupted. A

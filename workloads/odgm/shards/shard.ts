@@ -93,7 +93,7 @@ export interface PageOf {
   readonly prefix: string;
   readonly after: string | undefined;
   readonly limit: number;
-  /** Only objects for which this holds; all if absent. */
+  /** Selects the objects to list. Without a filter, all objects are listed. */
   readonly has?: ((id: string) => boolean) | undefined;
 }
 
@@ -112,7 +112,7 @@ export interface Shard {
   readonly partition: number;
   /** The shard's number in the store's keys. */
   readonly number: number;
-  /** Objects that exist (durably). */
+  /** The number of objects that exist in the durable state. */
   readonly objects: number;
   /** Index of the last operation that is durable here. */
   readonly appliedIndex: number;
@@ -196,7 +196,7 @@ export interface Shard {
   close(): void;
 }
 
-/** Reads of one object. */
+/** The methods of a shard that read one object. */
 export type ObjectView = Pick<Shard, "partition" | "get" | "getValue" | "listValues">;
 
 /** Bytes of values in one page of ListValues; a page ends early rather than grow beyond. */

@@ -26,7 +26,7 @@ interface Batch {
   readonly members: Set<CommitMember>;
   readonly waiters: (() => void)[];
   bytes: number;
-  /** At least one write requested a sync. */
+  /** True if at least one write requested a sync. */
   sync: boolean;
   /** Set by `expectWrite`, and reset by the next `add`. */
   expectsWrite: boolean;

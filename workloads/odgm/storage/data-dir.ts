@@ -95,7 +95,7 @@ const FORMAT_FILE = "format.json";
 const STORE_FILE = CHECKPOINT_FILE;
 const SUSPECT_FILE = "SUSPECT";
 
-/** A locked folder. */
+/** A data folder that this process has locked. */
 export class DataDir {
   readonly path: string;
   readonly #lockFd: number;
@@ -355,7 +355,7 @@ type OpenedStore =
       readonly accept: () => Promise<KvEngine>;
     };
 
-/** On a small disk the log is small, too: together with its checkpoint at most a tenth. */
+/** Limits the log on a small disk, so that it and its checkpoint take at most a tenth. */
 async function limitsFor(folder: string): Promise<Partial<EngineLimits>> {
   const { blocks, bsize } = await statfs(folder);
   const share = (blocks * bsize) / 10 / ENGINE_LIMITS.logBytesMax;

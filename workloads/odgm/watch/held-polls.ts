@@ -48,7 +48,7 @@ export class HeldPolls implements ChangeListener {
   readonly #polls = new Map<string, Set<HeldPoll>>();
   /** Objects that were marked in this turn of the event loop. */
   #marked = new Set<string>();
-  /** Set while there are polls. */
+  /** Cancels the periodic check, which runs only while polls are held. */
   #stopLooking: CancelTimer | undefined;
 
   constructor(shard: Shard, placement: Placement, timers: Timers) {

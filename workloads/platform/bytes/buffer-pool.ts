@@ -19,7 +19,7 @@ export class BufferPool {
   readonly #entries = new WeakMap<ArrayBufferLike, Entry>();
   #freeBytes = 0;
 
-  /** A buffer with anything in it. */
+  /** Returns a buffer whose content is not initialized. */
   take(lengthBytes: number): Buffer {
     if (lengthBytes < POOLED_BYTES_MIN) return Buffer.allocUnsafe(lengthBytes);
     const capacity = capacityFor(lengthBytes);

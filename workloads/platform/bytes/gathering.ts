@@ -24,7 +24,7 @@ export class Gathering {
   #bytes: Buffer = NO_BYTES;
   #size = 0;
 
-  /** Bytes so far. */
+  /** The number of bytes that have been gathered so far. */
   get size(): number {
     return this.#size;
   }

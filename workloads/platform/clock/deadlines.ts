@@ -24,7 +24,7 @@ const SLOTS = 1024;
  * Like a timer, it keeps the process alive while a deadline is pending.
  */
 export class Deadlines {
-  /** The first of each list. */
+  /** The first element of each slot's list. */
   readonly #slots = new Array<Timed | undefined>(SLOTS).fill(undefined);
   #count = 0;
   /** The last step that was looked at. */

@@ -101,7 +101,7 @@ export function readFullySync(fd: number, buffer: Uint8Array, position: number):
   return done;
 }
 
-/** As {@link readFullySync}, in the thread pool. `buffer` is not to be touched until it returns. */
+/** Like {@link readFullySync}, but in the thread pool. Do not touch `buffer` until it returns. */
 export async function readFully(fd: number, buffer: Uint8Array, position: number): Promise<number> {
   let done = 0;
   while (done < buffer.byteLength) {

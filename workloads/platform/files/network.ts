@@ -21,7 +21,7 @@ export function networkFileSystem(path: string): string | undefined {
   return networkTypeOf(readFileSync("/proc/self/mountinfo", "utf8"), dev);
 }
 
-/** As {@link networkFileSystem}, for a device number as `stat` has it. */
+/** Like {@link networkFileSystem}, but for a device number as `stat` reports it. */
 export function networkTypeOf(mountinfo: string, dev: number): string | undefined {
   const major = (dev >>> 8) & 0xfff;
   const minor = (dev & 0xff) | ((dev >>> 12) & 0xfff00);

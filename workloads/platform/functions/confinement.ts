@@ -11,7 +11,7 @@ import { GrpcFailure, status } from "../grpc/index.ts";
 export interface Confinement {
   /** If not empty, no connection is made, and the call fails with this message. */
   readonly refusal: string;
-  /** If not empty, the only address. The host of the URL is then not looked up. */
+  /** If set, the only address to connect to. The host of the URL is then not looked up. */
   readonly address: string;
   /** Addresses and CIDR ranges that are allowed in addition to public addresses. */
   readonly ranges: readonly string[];

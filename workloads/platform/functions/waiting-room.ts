@@ -35,7 +35,7 @@ interface Run {
   readonly startedAtMs: number;
   isCancelled?: true;
   cancelAttempt?: () => void;
-  /** Set while it waits. */
+  /** Removes the call from the waiting room. Set only while the call waits. */
   leave?: (() => void) | undefined;
 }
 
@@ -72,7 +72,7 @@ export class WaitingRoom {
     };
   }
 
-  /** Forgets old answers. */
+  /** Forgets the URLs whose time of counting as awake has expired. */
   sweep(nowMs: number): void {
     for (const [url, untilMs] of this.#awakeUntilMs) {
       if (untilMs < nowMs) this.#awakeUntilMs.delete(url);

@@ -15,10 +15,10 @@ import { frameMessage } from "./message-reader.ts";
 
 /** One call over a {@link ClientConnection}. */
 export interface ClientRequest {
-  /** `/package.Service/Method` */
+  /** The method's path, in the form `/package.Service/Method`. */
   readonly path: string;
   readonly message: Uint8Array;
-  /** Names are in lower case. */
+  /** The request headers, with names in lower case. */
   readonly headers: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
@@ -79,7 +79,7 @@ export class ClientConnection implements CallHost {
     });
   }
 
-  /** Calls that have not ended. */
+  /** The number of calls that have not ended. */
   get inflight(): number {
     return this.#inflight;
   }

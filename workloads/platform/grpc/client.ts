@@ -17,9 +17,9 @@ import { status } from "./status.ts";
 export interface ClientCallOptions {
   /** Milliseconds until DEADLINE_EXCEEDED. */
   readonly timeoutMs: number;
-  /** Ends the call as CANCELLED. */
+  /** Aborting this signal ends the call as CANCELLED. */
   readonly signal?: AbortSignal;
-  /** Names are in lower case. */
+  /** The request headers, with names in lower case. */
   readonly headers?: Readonly<Record<string, string>>;
 }
 

@@ -14,7 +14,7 @@ it("is not used up by a stall of this process", async () => {
   const server = createServer((socket) => socket.resume()).listen(0, "127.0.0.1");
   await once(server, "listening");
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  // From an immediate, so that timers run before the socket is looked at.
+  // Continue from an immediate, so that timers run before the socket is polled.
   await new Promise((resolve) => setImmediate(resolve));
   const connection = new ClientConnection({ address }, undefined, CONNECT_MS);
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2 * CONNECT_MS);

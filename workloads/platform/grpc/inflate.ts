@@ -77,7 +77,7 @@ function failureOf(error: NodeJS.ErrnoException): GrpcFailure {
   return new GrpcFailure(status.INTERNAL, "INTERNAL", text, { cause: error });
 }
 
-/** For messages over the limit, whether they were compressed or not. */
+/** Returns the failure for a message over the size limit, whether compressed or not. */
 export function tooLarge(): GrpcFailure {
   const text = "the message is larger than this server takes";
   return new GrpcFailure(status.RESOURCE_EXHAUSTED, "MESSAGE_TOO_LARGE", text);

@@ -37,13 +37,13 @@ export interface GrpcServerOptions {
   readonly maxMessageBytes?: number;
   /** For external clients: a connection that does not read its responses is closed. */
   readonly unread?: UnreadOptions;
-  /** For clients without a verified certificate; by default the limits of the process. */
+  /** The limits for clients without a verified certificate; by default those of the process. */
   readonly incoming?: IncomingLimits;
 }
 
-/** A server that listens. */
+/** A listening gRPC server. */
 export interface GrpcServer {
-  /** 0 on a Unix socket. */
+  /** The TCP port, or 0 if the server listens on a Unix socket. */
   readonly port: number;
   /** Closes each connection that has made a call which `admit` would refuse now. */
   readmit(): void;

@@ -2,7 +2,7 @@
 // library.
 import { GrpcCode } from "#api/workload/reasons.ts";
 
-/** A code by its name. */
+/** The gRPC status codes by name. */
 export const status = {
   OK: GrpcCode.ok,
   CANCELLED: GrpcCode.cancelled,

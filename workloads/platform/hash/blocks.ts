@@ -12,7 +12,7 @@ type HashAt = (address: number, lengthBytes: number) => number | bigint;
 
 type HashOf = (data: Uint8Array, lengthBytes: number) => number | bigint;
 
-/** Undefined on other systems than Linux, where the addon's functions are used. */
+/** Binds the native hash functions on Linux. Other systems use the addon's functions. */
 function bind(): { readonly hashAt: HashAt; readonly hashOf: HashOf } | undefined {
   if (process.platform !== "linux") return undefined;
   const maps = readFileSync("/proc/self/maps", "utf8");

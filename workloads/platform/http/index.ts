@@ -33,7 +33,7 @@ export interface HealthServerOptions {
   readonly rules?: () => RulesReport | undefined;
 }
 
-/** A server that listens. */
+/** A listening health server. */
 export interface HealthServer {
   readonly port: number;
   close(): Promise<void>;

@@ -8,7 +8,7 @@ const CONNECTION_BYTES = 40 * 1024;
 export class Http2Occupant implements Occupant {
   readonly #transport: Http2Transport;
   readonly #inbound: Inbound;
-  /** For an unfinished preface, frame or header block, which has the deadline of a body. */
+  /** The claim for an unfinished preface, frame or header block. It has a body's deadline. */
   readonly #frames: Claim;
 
   constructor(transport: Http2Transport, inbound: Inbound) {

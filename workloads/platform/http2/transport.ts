@@ -122,7 +122,7 @@ export class Http2Transport {
     this.#watch.unref();
   }
 
-  /** Bytes that wait for the peer. */
+  /** The number of bytes that wait to be sent to the peer. */
   get unsentBytes(): number {
     return this.connection.outgoing.unsentBytes + this.#socket.writableLength;
   }

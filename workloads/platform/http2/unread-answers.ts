@@ -4,7 +4,7 @@ import type { Logger } from "#api/base/index.ts";
 export interface Reader {
   /** The bytes of answers that are still buffered. */
   readonly unsentBytes: number;
-  /** Ends it at once. */
+  /** Closes the connection immediately. */
   destroy(problem: string): void;
 }
 
@@ -67,7 +67,7 @@ export class UnreadAnswers {
     });
   }
 
-  /** Ends the looks. */
+  /** Stops the periodic checks. */
   stop(): void {
     clearInterval(this.#looks);
   }

@@ -10,7 +10,7 @@ import { blockingCall } from "./blocking-calls.ts";
 /** KERNEL_CALL: the kernel refused, `errno` says why. KERNEL_UNSUPPORTED: not Linux, or too old. */
 export type KernelErrorCode = "KERNEL_CALL" | "KERNEL_UNSUPPORTED";
 
-/** A system call failed. */
+/** The error of a failed system call. */
 export class KernelError extends PlatformError {
   override readonly name = "KernelError";
   override readonly code: KernelErrorCode;
@@ -46,7 +46,7 @@ const PROTOTYPES = {
   pidfd: "int64_t syscall(int64_t number, int first, int second, uint flags)",
 } as const;
 
-/** Names of the calls. */
+/** The names of the supported system calls. */
 export type KernelCall = keyof typeof PROTOTYPES;
 
 const bound = new Map<KernelCall, Bound>();
@@ -106,7 +106,7 @@ function callInPool(what: string, call: KernelCall, args: readonly Argument[]): 
   });
 }
 
-/** The error for this number. */
+/** Creates the error for an errno value. */
 export function kernelError(what: string, errno: number): KernelError {
   const name = Object.entries(koffi.os.errno).find(([, value]) => value === errno)?.[0];
   const shown = name ?? `errno ${String(errno)}`;

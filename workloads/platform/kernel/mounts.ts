@@ -10,7 +10,7 @@ export interface MountOptions {
   readonly readOnly?: boolean;
   /** Additional flags of mount(2). */
   readonly flags?: number;
-  /** For the file system, as `-o` takes them, such as `discard,nouuid`. */
+  /** The options for the file system, as `-o` takes them, such as `discard,nouuid`. */
   readonly data?: string;
 }
 

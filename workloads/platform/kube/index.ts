@@ -14,7 +14,7 @@ const ANSWER_MS = 10_000;
  */
 export type KubeErrorCode = "KUBE_AWAY" | "KUBE_REFUSED";
 
-/** A request failed. */
+/** The error of a failed Kubernetes API request. */
 export class KubeError extends PlatformError {
   override readonly name = "KubeError";
   override readonly code: KubeErrorCode;

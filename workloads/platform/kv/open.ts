@@ -27,7 +27,7 @@ import type { LogContext } from "./segment-log.ts";
 import { createSegment, removeSegment, segmentName, SegmentLog } from "./segment-log.ts";
 import { resumeRestore } from "./snapshots.ts";
 
-/** How opening a store ended. */
+/** The outcome of opening a store. */
 export type OpenOutcome =
   | { readonly kind: "ready"; readonly engine: KvEngine }
   /** Acknowledged writes are missing. Nothing has been changed, nothing is served. */

@@ -86,7 +86,7 @@ export class SegmentLog {
     return this.#synced;
   }
 
-  /** Sequence of the next frame. */
+  /** The sequence number of the next frame. */
   get sequence(): number {
     return this.#sequence;
   }

@@ -26,7 +26,7 @@ export class Endings {
     readonly labels: readonly string[];
     /** The label of the counter that says how it ended. */
     readonly how: string;
-    /** Upper bounds in seconds. */
+    /** The upper bounds of the histogram's buckets, in seconds. */
     readonly buckets: readonly number[];
     readonly registry: Registry;
   }) {

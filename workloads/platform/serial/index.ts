@@ -6,7 +6,7 @@ export class SerialQueue {
   #tail: Promise<unknown> = Promise.resolve();
   #size = 0;
 
-  /** No job runs or waits. */
+  /** True if no job is running or waiting. */
   get isIdle(): boolean {
     return this.#size === 0;
   }

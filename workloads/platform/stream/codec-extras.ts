@@ -26,7 +26,7 @@ export function textOf(bytes: Uint8Array): string {
   return text;
 }
 
-/** oaas.RequestIdentity */
+/** Writes an oaas.RequestIdentity. */
 export function writeIdentity(to: WireWriter, identity: CallIdentity): void {
   if (identity.kind === "key") {
     to.message(2, (fields) => fields.text(1, identity.key));
@@ -90,7 +90,7 @@ export function readDemand(message: Uint8Array): ReadDemand {
   };
 }
 
-/** oaas.SessionMark */
+/** Writes an oaas.SessionMark. */
 export function writeMark(to: WireWriter, { incarnation, index }: SessionMark): void {
   to.text(1, incarnation).varint(2, index);
 }
@@ -105,7 +105,7 @@ export function readMark(message: Uint8Array): SessionMark {
   return { incarnation, index };
 }
 
-/** oaas.ExclusiveToken */
+/** Writes an oaas.ExclusiveToken. */
 export function writeToken(
   to: WireWriter,
   { term, sequence, cls, object, staged }: HeldToken,

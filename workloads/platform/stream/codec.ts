@@ -48,7 +48,7 @@ export interface CallExtras {
 export interface LeaderHint {
   /** Id of the member in the generation. */
   readonly member: bigint;
-  /** host:port of its link. */
+  /** The address of the leader's link, as host:port. */
   readonly address: string;
 }
 

@@ -54,7 +54,7 @@ describe("outbox", () => {
     const { outbox, sink } = make();
     outbox.attach(sink);
     for (let item = 0; item < 20; item += 1) outbox.add("a");
-    // As after each callback of a turn.
+    // Let the nextTick queue run, as Node does after each callback of a turn.
     await new Promise<void>((resolve) => process.nextTick(resolve));
     expect(sink.frames).toHaveLength(1);
     outbox.add("b");

@@ -26,7 +26,7 @@ export class TlsError extends PlatformError {
 
 /** A matching set of authority, certificate and key, in PEM. */
 export interface TlsMaterial {
-  /** Empty if the folder was opened with `isServerOnly`. */
+  /** The CA bundle. It is empty if the folder was opened with `isServerOnly`. */
   readonly ca: Buffer;
   readonly certificate: Buffer;
   readonly privateKey: Buffer;
@@ -34,7 +34,7 @@ export interface TlsMaterial {
   readonly expiresAtMs: number;
 }
 
-/** A watched folder. */
+/** A folder of TLS certificates that is watched for changes. */
 export class TlsFolder {
   readonly #path: string;
   readonly #log: Logger;
@@ -63,7 +63,7 @@ export class TlsFolder {
     this.#timer.unref();
   }
 
-  /** The set in use. */
+  /** Returns the certificates and the key that are currently in use. */
   current(): TlsMaterial {
     return this.#material;
   }
@@ -100,7 +100,7 @@ export class TlsFolder {
     return changes.includes(true);
   }
 
-  /** As {@link refresh}, for the peers document alone. */
+  /** Like {@link refresh}, but reloads only the peers document. */
   async refreshPeers(): Promise<boolean> {
     if (this.#isServerOnly) return false;
     try {
@@ -165,7 +165,7 @@ export class TlsFolder {
   }
 }
 
-/** For Node's TLS: an error unless the server has this URI SAN; host names do not count. */
+/** Returns a check for Node's TLS that requires this URI SAN and ignores host names. */
 export function serverCheck(
   serverIdentity: string,
 ): (host: string, certificate: PeerCertificate) => TlsError | undefined {

@@ -14,7 +14,7 @@ export const UNRECORDED_HISTORY = "unrecorded";
 
 type Origin = Pick<BackupCollection, "name" | "stores">;
 
-/** Histories that a message lists. */
+/** The maximum number of histories that a message lists. */
 const LISTED_MAX = 10;
 
 /** The history of a new backup of these collections, given the backups that the folder has. */

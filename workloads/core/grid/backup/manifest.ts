@@ -18,10 +18,10 @@ export interface BackupFile {
   /** The path within the backup's folder, with `/` as the separator. */
   readonly path: string;
   readonly bytes: number;
-  /** Hexadecimal. */
+  /** The file's SHA-256, in hexadecimal. */
   readonly sha256: string;
   readonly records: number;
-  /** Objects that exist. */
+  /** The number of objects that exist. */
   readonly objects: number;
   /** Records of invocations and events. Absent: the file was written without them. */
   readonly callRecords?: number;
@@ -41,7 +41,7 @@ export interface BackupFile {
 export interface BackupCollection {
   /** The name of the OdgmCollection. */
   readonly name: string;
-  /** Wire name. */
+  /** The collection's name on the wire. */
   readonly collection: string;
   /** Tells several collections of one class apart. */
   readonly environment?: string;
@@ -50,7 +50,7 @@ export interface BackupCollection {
   /** The rule for object ids. If absent, it is Folded. */
   readonly objectIds?: "Exact";
   readonly partitions: number;
-  /** By partition, digests of the stores that its data goes back to. */
+  /** For each partition, the digests of the stores from which its data originates. */
   readonly stores?: readonly (readonly string[])[];
   readonly files: readonly BackupFile[];
 }
@@ -65,12 +65,12 @@ export interface BackupHistory {
 export interface BackupManifest {
   readonly format: number;
   readonly id: string;
-  /** RFC 3339. */
+  /** The time at which the backup started, in RFC 3339 format. */
   readonly startedAt: string;
   readonly finishedAt: string;
   /** Version of the program that wrote it. */
   readonly program: string;
-  /** Absent in backups of releases that did not record it. */
+  /** The history is absent in backups from releases that did not record it. */
   readonly history?: BackupHistory;
   readonly collections: readonly BackupCollection[];
 }
@@ -96,7 +96,7 @@ export function hasDurableCalls({ files }: BackupCollection): boolean {
   return files.some(({ durableCalls = 0 }) => durableCalls > 0);
 }
 
-/** Text for people and programs. */
+/** Encodes a manifest as text that both people and programs can read. */
 export function encodeManifest(manifest: BackupManifest): string {
   return `${JSON.stringify(manifest, undefined, 2)}\n`;
 }

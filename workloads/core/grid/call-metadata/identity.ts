@@ -10,7 +10,7 @@ import { compareText } from "../store/index.ts";
 export type CallIdentity =
   | SessionIdentity
   | {
-      /** An outside client's own key. */
+      /** The call is identified by a key that an outside client has chosen. */
       readonly kind: "key";
       readonly key: string;
     };

@@ -14,7 +14,7 @@ export const SEALED_PREFIX = "seal of ";
 const REASONS = ["CALL_CYCLE", "NO_FUNCTION", "FUNCTION_DISABLED", "CALL_CANCELLED"] as const;
 const MESSAGE_LENGTH_MAX = 500;
 
-/** The refusal to store. */
+/** A refusal that is to be stored as the result of a call. */
 export interface Seal {
   readonly reason: (typeof REASONS)[number];
   readonly message: string;

@@ -22,7 +22,7 @@ export interface PlacedMark extends SessionMark {
 
 /** Marks of one token; a session that needs more has to begin anew. */
 export const MARKS_MAX = 64;
-/** Longest token, in characters. */
+/** The maximum length of a session token, in characters. */
 export const TOKEN_LENGTH_MAX = 8192;
 
 const VERSION = "1.";

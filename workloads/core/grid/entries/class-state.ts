@@ -18,23 +18,23 @@ export const SINGLETON_ID = "singleton";
 export interface ClassState {
   /** Name of the class, for messages. */
   readonly cls: string;
-  /** It has one object, {@link SINGLETON_ID}. */
+  /** True if the class has only one object, {@link SINGLETON_ID}. */
   readonly isSingleton: boolean;
   /** Types by which written values are checked. */
   readonly types: ReadonlyMap<string, KeyType>;
   /** Entries that every object has. */
   readonly required: ReadonlySet<string>;
-  /** What an object that lacks the entry reads, sorted by key. */
+  /** The default values that are read for entries that an object lacks, sorted by key. */
   readonly defaults: readonly Entry[];
   /** How long an object lives after its last write; undefined: for ever. */
   readonly ttlMs: number | undefined;
   /** How long entries live after theirs, if not as long as the object. */
   readonly entryTtls: ReadonlyMap<string, number>;
-  /** Entries that are not Public. */
+  /** The access level of each entry that is not Public. */
   readonly access: ReadonlyMap<string, Access>;
   /** The bucket of its File entries; undefined if it has none. */
   readonly files: FileStore | undefined;
-  /** Its code can have tables. */
+  /** True if the code of the class can have tables. */
   readonly hasTables: boolean;
   /** The entries that are references, with the wire id of their class. */
   readonly references: ReadonlyMap<string, string>;

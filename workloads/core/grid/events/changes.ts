@@ -29,7 +29,7 @@ export interface EventCause {
 
 /** One write calls its targets once per entry up to this many calls, beyond it once per target. */
 export const EVENTS_PER_WRITE_MAX = 256;
-/** Entries that such a call names. */
+/** The maximum number of entries that a call for a whole write names. */
 const SAMPLE_MAX = 10;
 
 /** Whether one of a write's changes says that the object has triggers of its own, or had. */
@@ -107,7 +107,7 @@ export function endEvents(
 export interface FunctionEnd {
   readonly fn: string;
   readonly failed: boolean;
-  /** About the failure. */
+  /** Details about the failure. */
   readonly context: Readonly<Record<string, string>>;
   /** The function's answer. */
   readonly payload: Uint8Array | undefined;

@@ -4,7 +4,7 @@ import { targetName } from "./queue.ts";
 
 /** Queued events that the targets share equally. A target at its share gets no further page. */
 const WINDOW_EVENTS = 1_000;
-/** The smallest share of a target. */
+/** The minimum number of queued events that each target may have. */
 const SHARE_MIN = 10;
 /** No page is read while this many events are queued, which takes dozens of blocked targets. */
 const QUEUED_EVENTS_MAX = 10_000;

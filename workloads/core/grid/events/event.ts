@@ -34,7 +34,7 @@ export interface GridEvent {
   readonly atMs: number;
   /** The object on which the event occurred; undefined for the class. */
   readonly object: string | undefined;
-  /** Entry that was changed. */
+  /** The key of the entry that was changed. */
   readonly key: string | undefined;
   /** Function that has ended, or timer that was due. */
   readonly fn: string | undefined;
@@ -205,7 +205,7 @@ export function decodeEvent(bytes: Uint8Array): GridEvent {
   return { kind, depth, atMs, object, key, fn, context, payload, target };
 }
 
-/** Names with their texts. */
+/** Writes a map from names to strings. */
 export function writeTexts(writer: ByteWriter, texts: Readonly<Record<string, string>>): void {
   const entries = Object.entries(texts);
   writer.varint(entries.length);

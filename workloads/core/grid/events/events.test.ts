@@ -29,7 +29,7 @@ import {
   rulesText,
 } from "./index.ts";
 
-/** Records in memory. */
+/** Holds the records of an outbox in memory. */
 class Records implements OutboxWriter {
   readonly number = 7;
   readonly #items = new Map<string, StoreItem>();

@@ -79,7 +79,7 @@ export function isEventPayload(payload: Uint8Array): boolean {
     const id = fromBinary(TriggerPayloadSchema, payload).eventInfo?.context["event_id"];
     return id?.startsWith(EVENT_KEY_PREFIX) === true;
   } catch {
-    // An argument can be any bytes.
+    // An argument can hold any bytes, so a parse error is expected.
     return false;
   }
 }
@@ -125,7 +125,7 @@ function jsonPayload(
       event_type: info.eventType,
       fn_id: info.fnId,
       key: info.key,
-      // Milliseconds: far below 2^53.
+      // A timestamp in milliseconds is far below 2^53.
       timestamp: Number(info.timestamp),
       context: info.context,
       source_object_id: info.sourceObjectId,

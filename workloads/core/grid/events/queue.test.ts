@@ -76,7 +76,7 @@ describe("a queue of events", () => {
     });
     queue.startDue(9_000, 1);
     expect(queue.finishAttempt(a1, "refused", 9_000)).toEqual({ kind: "dead" });
-    // The next one begins anew.
+    // The next event starts with a fresh count of attempts.
     expect(names(queue.startDue(9_000, 1))).toBe("a2");
     expect(queue.finishAttempt(a2, "failed", 9_000)).toEqual({ kind: "again", inMs: RETRY_MS });
   });
@@ -116,7 +116,7 @@ describe("a queue of events", () => {
     queue.keepOnly(isHere);
     expect(queue.size).toBe(1);
     expect(names(queue.startDue(0, 1))).toBe("c4");
-    // The slot may come back.
+    // The slot may move back to this partition.
     queue.add(a1);
     expect(names(queue.startDue(RETRY_MS, 10))).toBe("a1");
   });

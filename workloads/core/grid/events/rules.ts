@@ -11,7 +11,7 @@ import type { EventKind, EventTarget } from "./event.ts";
 
 /** One target and the events that call it. */
 export interface EventRule {
-  /** Entry or function. */
+  /** The name of the entry or function that fires the rule. */
   readonly source: string;
   /** Entries that begin with it count, too. */
   readonly isPrefix: boolean;
@@ -40,7 +40,7 @@ export function rulesText(cls: string, body: ClassBody): string {
 /** The rules in a text of {@link rulesText}; undefined: events are off. */
 export function parseRules(text: string): EventRules | undefined {
   if (text === "") return undefined;
-  // We wrote it.
+  // The text comes from `rulesText`, so it needs no validation.
   const { cls, triggers } = JSON.parse(text) as {
     readonly cls: string;
     readonly triggers: readonly Trigger[];

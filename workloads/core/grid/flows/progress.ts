@@ -7,7 +7,7 @@ import { backoffMs, errorMessage } from "#api/base/index.ts";
 export interface FlowStart {
   /** The flow's id, which prefixes the keys of its calls. */
   readonly id: string;
-  /** Wire id of its class. */
+  /** The wire id of the flow's class. */
   readonly cls: string;
   readonly partition: number;
   /** The object; undefined if the flow was called on the class. */

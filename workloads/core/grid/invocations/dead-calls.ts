@@ -22,7 +22,7 @@ import { TIME_DIGITS, timeText } from "./time-keys.ts";
 
 /** The ids of all letters begin with this. An idempotency key contains no space. */
 export const DEAD_PREFIX = "dead ";
-/** How long a letter is kept. */
+/** How long a dead letter is kept. */
 export const DEAD_CALL_TTL_MS = 30 * 24 * 3_600_000;
 /** Bytes of a whole letter. As text they take up to twice as many, and a command has 1 MiB. */
 export const DEAD_CALL_BYTES_MAX = 448 * 1024;

@@ -57,7 +57,7 @@ export interface InvocationHead {
   readonly object: string;
   /** How long the result is kept after the invocation has ended. */
   readonly ttlMs: number;
-  /** Absent if the call was stored in call format 1. */
+  /** The origin is absent if the call was stored in call format 1. */
   readonly origin?: CallOrigin | undefined;
   /** The send or durable call that may repeat this call. It makes the result a receipt. */
   readonly owner?: string | undefined;

@@ -65,7 +65,7 @@ export function queueKey(shard: number, id: string, { durable, atMs }: Invocatio
   return indexKey(shard, durable === undefined ? KIND.waiting : KIND.durableWaiting, atMs, id);
 }
 
-/** All records of a kind. */
+/** Returns the key range of all records of one kind. */
 export function kindRange(shard: number, kind: number): StoreRange {
   return { start: recordKeyOf(shard, kind, ""), end: recordKeyOf(shard, kind + 1, "") };
 }

@@ -89,7 +89,7 @@ export function deleteQueued(id: string, writer: RecordWriter): void {
   if (call !== undefined) deleteInvocation(writer, id, call);
 }
 
-/** As {@link deleteQueued}, for a record that the caller has read. */
+/** Like {@link deleteQueued}, but for a record that the caller has already read. */
 export function deleteInvocation(writer: RecordWriter, id: string, call: Invocation): void {
   deleteDependents(writer, id, call);
   writer.set(recordKeyOf(writer.number, KIND.invocation, id), undefined);
@@ -160,7 +160,7 @@ export function enqueue(writer: RecordWriter, id: string, call: Invocation): voi
   putInvocation(writer, id, call);
 }
 
-/** Stores the record alone. */
+/** Stores the invocation's record without updating any index. */
 export function putInvocation(writer: RecordWriter, id: string, invocation: Invocation): void {
   writer.set(recordKeyOf(writer.number, KIND.invocation, id), encodeInvocation(invocation));
 }

@@ -16,7 +16,7 @@ const FINAL_STATUSES: ReadonlySet<number | undefined> = new Set([
 
 /** An attempt that has failed. */
 export interface FailedAttempt extends Pick<DurableOrigin, "acceptedAtMs" | "interruptedMs"> {
-  /** Counts from 1. */
+  /** The number of the attempt, starting at 1. */
   readonly attempt: number;
   /** False if the failure says nothing about the call, which is then retried at any age. */
   readonly mayGiveUp: boolean;

@@ -25,7 +25,7 @@ export interface SendPlace {
   /** A hash of the target, as 16 hexadecimal digits. */
   readonly target: string;
   readonly position: number;
-  /** Undefined for a send without a delay, whose order depends on no clock. */
+  /** The due time. Undefined for a send without a delay, whose order depends on no clock. */
   readonly dueMs: number | undefined;
 }
 

@@ -15,7 +15,7 @@ import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 
 import type { Invocation } from "./invocation.ts";
 
-/** Field 1999, length-delimited. */
+/** The protobuf tag of the principal: field 1999, length-delimited. */
 const PRINCIPAL_TAG = 1999 * 8 + 2;
 
 /** The remainder of `ttlMs` modulo one second in a record that may hold a principal. */

@@ -1,6 +1,6 @@
 // Times in the keys of invocation records, written so that the keys sort by time.
 
-/** Characters of such a time. */
+/** The number of hexadecimal digits of a time in a key. */
 export const TIME_DIGITS = 12;
 
 /** Milliseconds since the epoch as hexadecimal digits. */

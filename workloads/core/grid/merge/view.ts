@@ -12,7 +12,7 @@ import { compareStamps } from "./stamp.ts";
 export interface VisibleEntry {
   readonly key: string;
   readonly kind: CellKind;
-  /** As in `EntrySet.value`. */
+  /** The value, encoded as in `EntrySet.value`. */
   readonly value: Uint8Array;
 }
 

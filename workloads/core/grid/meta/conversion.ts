@@ -13,7 +13,7 @@ export function isRaftPartition(spec: CollectionSpec, partition: number): boolea
   return spec.partitions.some((entry) => entry.partition === partition && isMarked(entry));
 }
 
-/** Undefined unless a Basic generation marks a partition that cannot be converted. */
+/** Returns a problem if a Basic generation marks a partition that cannot be converted. */
 export function checkConversion(spec: CollectionSpec): SpecProblem | undefined {
   const marked = spec.shardType === "Basic" ? spec.partitions.filter(isMarked) : [];
   if (marked.length === 0) return undefined;
@@ -27,7 +27,7 @@ export function checkConversion(spec: CollectionSpec): SpecProblem | undefined {
   return undefined;
 }
 
-/** Undefined if the shard type stays, or if the change is a valid step of a conversion. */
+/** Returns a problem if the shard type changes other than by a valid step of a conversion. */
 export function checkConversionSteps(
   current: CollectionSpec,
   wanted: CollectionSpec,

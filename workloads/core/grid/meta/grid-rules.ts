@@ -6,7 +6,7 @@ import { GRID_POSITIONS_MAX } from "#api/workload/oaas/programs/odgm.ts";
 import type { SpecProblem } from "./problem.ts";
 import { invalid, unsupported } from "./problem.ts";
 
-/** Undefined if positions and names are unique and every class belongs to `packageName`. */
+/** Checks that positions and names are unique and that every class belongs to `packageName`. */
 export function checkGrid(
   { classes, nextPosition }: Grid,
   packageName: string,
@@ -35,7 +35,7 @@ export function checkGrid(
   return undefined;
 }
 
-/** Undefined if every class keeps its position and every new class gets an unused one. */
+/** Checks that every class keeps its position and that every new class gets an unused one. */
 export function checkGridTransition(
   current: Grid,
   wanted: Grid,

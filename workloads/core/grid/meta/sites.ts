@@ -10,7 +10,7 @@ import {
 import type { SpecProblem } from "./problem.ts";
 import { invalid, unsupported } from "./problem.ts";
 
-/** Undefined if the generation has no sites, or if they are distinct and hold all its members. */
+/** Checks that the generation's sites, if any, are distinct and hold all its members. */
 export function checkSites(spec: CollectionSpec): SpecProblem | undefined {
   const { sites, members, founder, nextSite } = spec;
   if (sites.length === 0) return undefined;
@@ -65,7 +65,7 @@ export function historyProblem(
   return `founder is ${other}, but this store serves the history of ${own}: ${fix}`;
 }
 
-/** Undefined if the history stays, every site stays where it is, and new sites have new numbers. */
+/** Checks that the history and the existing sites stay, and that new sites have new numbers. */
 export function checkSiteSteps(
   current: CollectionSpec,
   wanted: CollectionSpec,

@@ -24,7 +24,7 @@ const DIGEST_BYTES = 16;
 /** One shared buffer is enough: each message is copied out before the next is encoded. */
 const SCRATCH = new WireWriter(4096);
 
-/** The bytes of a message. */
+/** Encodes a message as bytes. */
 export function encodeMstMessage(message: MstMessage): Uint8Array {
   const writer = SCRATCH.reset()
     .varint(1, KINDS.indexOf(message.kind))

@@ -135,7 +135,7 @@ function timeSpan(ms: number): number {
 export class ClockSkew {
   readonly #offsets = new Map<string, number>();
 
-  /** The newest sample of a peer. */
+  /** Records the newest sample of a peer's clock offset. */
   sample(peer: string, offsetMs: number): void {
     this.#offsets.set(peer, offsetMs);
   }

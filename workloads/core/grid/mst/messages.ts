@@ -70,7 +70,7 @@ export interface FetchReply {
   readonly pull: number;
   readonly step: number;
   readonly header: Header;
-  /** Undefined for a range without keys. */
+  /** The requested pages. An element is undefined for a range without keys. */
   readonly pages: readonly (PageView | undefined)[];
   readonly objects: readonly ObjectPiece[];
 }
@@ -82,7 +82,7 @@ export type RefusalReason =
   /** The member is still joining and has no data to offer yet. */
   | "Joining";
 
-/** Answers either request. */
+/** The refusal of a root request or a fetch request. */
 export interface Refused {
   readonly kind: "refused";
   readonly pull: number;
@@ -90,7 +90,7 @@ export interface Refused {
   readonly reason: RefusalReason;
 }
 
-/** Any message. */
+/** Any message of the Mst protocol. */
 export type MstMessage = RootRequest | FetchRequest | RootReply | FetchReply | Refused;
 
 /** Bytes of pages and objects in one reply; a first item that is larger is sent all the same. */

@@ -26,7 +26,7 @@ interface Assembly {
   filled: number;
 }
 
-/** The walk of one pull. */
+/** Walks a peer's tree during one pull. */
 export class PullWalk {
   readonly #tree: MerkleSearchTree;
   readonly #ranges: KeyRange[] = [];

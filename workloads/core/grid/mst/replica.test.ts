@@ -8,7 +8,7 @@ import { shaDigest } from "./testing/group.ts";
 
 const NOW = { wallMs: 1_800_000_000_000, monotonicMs: 1 };
 
-/** One of two members, which has acknowledged 100. */
+/** Creates one of two members. The member has acknowledged the cut 100. */
 function member(times = MST_TIMES): MstReplica {
   const replica = new MstReplica({
     clock: new HybridClock({ node: "b", highWater: 1_000 }),
@@ -57,7 +57,7 @@ describe("a member that resyncs", () => {
     return answer?.message.kind === "refused" ? "refused" : answer?.message.header.cut;
   }
 
-  /** `a` had acknowledged 100, too. */
+  /** Creates a replica which knows that `a` has also acknowledged the cut 100. */
   function teacher(): MstReplica {
     const replica = member({ ...MST_TIMES, cutStepMs: 0.001 });
     expect(told(replica, 100)).toBe(0);

@@ -99,7 +99,7 @@ export class MerkleSearchTree {
     if (this.#changes === 0) this.#hashOf(this.#root);
   }
 
-  /** Keys of the range in order. */
+  /** Yields the keys of the range in order. */
   *keys(range: KeyRange = { low: undefined, high: undefined }): Iterable<string> {
     yield* keysOf(this.#root, range);
   }

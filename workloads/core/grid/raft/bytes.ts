@@ -161,7 +161,7 @@ export class ByteReader {
     return value;
   }
 
-  /** At most `lengthMax` bytes of UTF-8. */
+  /** Reads a UTF-8 string of at most `lengthMax` bytes. */
   text(lengthMax: number): string {
     const bytes = this.bytes(lengthMax);
     if (bytes.byteLength > CONCATENATED_MAX) return this.decodeText(bytes);

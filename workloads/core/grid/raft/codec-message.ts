@@ -381,7 +381,7 @@ function readMembers(reader: ByteReader): readonly MemberId[] {
   return members;
 }
 
-/** A member id, not empty. */
+/** Reads a member id, which must not be empty. */
 export function readMember(reader: ByteReader): MemberId {
   const member = readOptionalMember(reader);
   if (member === undefined) reader.fail();

@@ -288,7 +288,7 @@ describe("the core's own entries", () => {
       }),
     );
     expect(decodeLevel(Uint8Array.of(0))).toBeUndefined();
-    // Not the shortest form of 1.
+    // These bytes encode 1, but not in its shortest form.
     expect(decodeLevel(Uint8Array.of(0x81, 0))).toBeUndefined();
   });
 });

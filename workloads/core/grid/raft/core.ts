@@ -81,26 +81,26 @@ export class GroupCore {
   keepsLeases: boolean;
   idleTicks = 0;
 
-  // Candidate.
+  // The state of a candidate.
   /** Whether this replica has yielded an election since it last followed a leader. */
   hasYielded = false;
   readonly votes = new Map<MemberId, boolean>();
   /** Our own vote, which counts once the write that holds it is durable. */
   selfVote: { readonly term: Term; persistId: PersistId | undefined } | undefined = undefined;
 
-  // Leader.
+  // The state of a leader.
   readonly progress = new Map<MemberId, Progress>();
   readonly down = new Set<MemberId>();
   readonly lease: Lease;
   transferee: MemberId | undefined = undefined;
-  /** No change of members may be proposed before this is committed. */
+  /** No membership change may be proposed until the entry at this index is committed. */
   pendingChangeIndex: LogIndex = 0;
   uncommittedBytes = 0;
   round = 0;
   /** Whether the next flush sends the commit index even to members that get no entries. */
   tellsCommit = true;
 
-  // Follower.
+  // The state of a follower.
   /** Our log is known to equal that of this term's leader up to here. */
   matchedTo: LogIndex = 0;
   refetch: Refetch | undefined = undefined;

@@ -14,7 +14,7 @@ import type {
   Term,
 } from "./types.ts";
 
-/** One write, numbered upwards from 1 within a group. */
+/** The number of a write to disk. Each group counts its writes from 1. */
 export type PersistId = number;
 /** The driver's own number of a proposal or a read; rises within one run of a replica. */
 export type RequestId = number;

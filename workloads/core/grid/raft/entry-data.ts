@@ -26,7 +26,7 @@ export function encodeConfigChange(change: ConfigChange): Uint8Array {
   return writer.finish();
 }
 
-/** Undefined if the bytes are not exactly one change. */
+/** Decodes a configuration change. Returns undefined unless the bytes are exactly one change. */
 export function decodeConfigChange(data: Uint8Array): ConfigChange | undefined {
   const reader = new ByteReader(data);
   const transition = TRANSITIONS[reader.byte()];
@@ -50,7 +50,7 @@ export function encodeLevel(level: number): Uint8Array {
   return writer.finish();
 }
 
-/** Undefined if the bytes are not exactly one level, 1 or more. */
+/** Decodes a feature level. Returns undefined unless the bytes are exactly one level above 0. */
 export function decodeLevel(data: Uint8Array): number | undefined {
   const reader = new ByteReader(data);
   const level = reader.varint();
@@ -63,7 +63,7 @@ export interface StateDigest {
   readonly digest: Uint8Array;
 }
 
-/** index varint | digest bytes. */
+/** Encodes a state digest as the index (a varint) followed by the digest's bytes. */
 export function encodeDigest(state: StateDigest): Uint8Array {
   const writer = new ByteWriter();
   writer.varint(state.index);
@@ -71,7 +71,7 @@ export function encodeDigest(state: StateDigest): Uint8Array {
   return writer.finish();
 }
 
-/** Undefined if the bytes are not exactly one digest. */
+/** Decodes a state digest. Returns undefined unless the bytes are exactly one digest. */
 export function decodeDigest(data: Uint8Array): StateDigest | undefined {
   const reader = new ByteReader(data);
   const index = reader.varint();

@@ -44,7 +44,7 @@ export interface GroupStart {
   readonly rng: Rng;
   /** The durable log. The group reads from it for as long as it lives. */
   readonly view: LogView;
-  /** As last persisted; EMPTY_HARD_STATE for a new replica. */
+  /** The hard state that was last persisted, or EMPTY_HARD_STATE for a new replica. */
   readonly hard: HardState;
   /** The last index that the applied state already includes; 0 if none. */
   readonly applied: LogIndex;

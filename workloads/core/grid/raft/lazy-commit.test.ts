@@ -4,7 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { MessageOf } from "./index.ts";
 import { N2, N3, N4, Solo } from "./testing/solo.ts";
 
-// No heartbeat comes in between.
+// Settings for lazy commits, with heartbeats too rare to interfere with a test.
 const LAZY = { lazyCommit: true, heartbeatTicks: 9 };
 
 /** The commit indexes of the appends that carry no entries. */

@@ -48,7 +48,7 @@ function checkQuorum(core: GroupCore): void {
   for (const progress of core.progress.values()) progress.isActive = false;
 }
 
-/** Once every member knows a higher feature level that is wanted, it is logged. */
+/** Appends a wanted higher feature level to the log once every member supports it. */
 export function maybeRaiseLevel(core: GroupCore): void {
   const { supports: own, levelUnasked } = core.settings;
   const wanted = Math.min(own, Math.max(levelUnasked, core.levelAsked));

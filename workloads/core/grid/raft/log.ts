@@ -104,7 +104,7 @@ export class RaftLog {
     return this.incoming !== undefined;
   }
 
-  /** True while a write is on its way. */
+  /** True while a write to disk is in progress. */
   get isWriting(): boolean {
     return this.writes.length > 0;
   }

@@ -149,7 +149,7 @@ export type MessageBody =
   /** From the leader: all members hold the whole log, up to `commit`, so the group sleeps. */
   | { readonly kind: "quiesce"; readonly commit: LogIndex };
 
-/** One message. */
+/** A Raft message with its envelope. */
 export type Message = Envelope & MessageBody;
 /** The message of one kind. */
 export type MessageOf<Kind extends Message["kind"]> = Extract<Message, { readonly kind: Kind }>;

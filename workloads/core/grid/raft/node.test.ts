@@ -128,7 +128,7 @@ describe("a node", () => {
 
   it("heartbeats for all groups on the same tick, in one frame per peer", () => {
     const nodes = new Nodes(20);
-    // Leaders of different ages.
+    // Elect the leaders at different ticks.
     for (const group of nodes.groups) {
       nodes.node(A).step(group, { kind: "campaign" });
       nodes.settle();

@@ -14,11 +14,11 @@ export type Outbox = ReadonlyMap<MemberId, readonly GroupMessage[]>;
 /** One write for all groups that have something to write; see {@link Persist} for each. */
 export interface NodePersist {
   readonly id: PersistId;
-  /** At most one per group. Their `then` are collected below. */
+  /** At most one record per group. The records' `then` messages are collected below. */
   readonly records: readonly { readonly group: GroupId; readonly persist: Persist }[];
   /** False if none of the records needs an fsync. */
   readonly sync: boolean;
-  /** To be sent once all records, and all writes before, are durable. */
+  /** The messages to send once all records and all earlier writes are durable. */
   readonly then: Outbox;
 }
 
@@ -113,12 +113,12 @@ export class RaftNode {
     return this.groups.get(group);
   }
 
-  /** Groups that are open. */
+  /** The number of open groups. */
   get groupCount(): number {
     return this.groups.size;
   }
 
-  /** Groups that ticks visit. */
+  /** The number of groups that are awake and therefore receive ticks. */
   get awakeCount(): number {
     return this.awake.size;
   }

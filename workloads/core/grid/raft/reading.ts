@@ -6,7 +6,7 @@ import type { MessageOf } from "./messages.ts";
 import { quorumValue } from "./quorum.ts";
 import { sendHeartbeats } from "./replicate.ts";
 
-/** A read of this replica. */
+/** Starts a read that was requested on this replica. */
 export function askRead(
   core: GroupCore,
   request: { readonly id: RequestId; readonly mode: "quorum" | "lease" },

@@ -113,7 +113,7 @@ export class SessionTable {
   private readonly settings: SessionSettings;
   /** Ordered by last use, the longest idle session first. */
   private readonly sessions = new Map<string, Session>();
-  /** Oldest first. */
+  /** The stored keys, oldest first. */
   private readonly keys = new Map<string, PackedKey>();
   private nowMs = 0;
   /**

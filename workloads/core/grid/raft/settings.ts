@@ -27,7 +27,7 @@ export interface RaftSettings {
   readonly leaseDriftMs: number;
   /** Followers pass proposals to the leader; else they are refused with the leader's name. */
   readonly forwardProposals: boolean;
-  /** After this many ticks without anything to do the group sleeps; 0 for never. */
+  /** The number of idle ticks after which the group sleeps. With 0, it never sleeps. */
   readonly quiesceTicks: number;
   /** Feature level of this release. */
   readonly supports: number;
@@ -36,7 +36,7 @@ export interface RaftSettings {
    * (`raise`). Until then a member can be downgraded to a release that knows only this level.
    */
   readonly levelUnasked: number;
-  /** Largest data of one proposal. */
+  /** The maximum size of one proposal's data, in bytes. */
   readonly entryBytesMax: number;
   /** An append carries one entry, and more while they stay below this. */
   readonly appendBytesMax: number;

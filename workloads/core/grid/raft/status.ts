@@ -39,7 +39,7 @@ export interface GroupStatus {
   readonly uncommittedBytes: number;
   /** Reads and forwarded proposals of this replica without an outcome. */
   readonly waiting: number;
-  /** At a leader all members by id; else empty. */
+  /** On a leader, the status of all members, ordered by id. Empty on other replicas. */
   readonly members: readonly MemberStatus[];
 }
 

@@ -51,7 +51,7 @@ export class ChangeMap<Change> {
 /** The changes that a scan applies. */
 export interface ChangedRecords {
   readonly changes: Pick<ChangeMap<unknown>, "keysIn">;
-  /** Undefined if the change removes the key. */
+  /** Returns the changed item, or undefined if the change removes the key. */
   readonly itemOf: (text: string) => StoreItem | undefined;
 }
 

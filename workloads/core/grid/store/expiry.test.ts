@@ -12,7 +12,7 @@ import { planWrite } from "./object.ts";
 import type { Entry, ObjectRecord } from "./record.ts";
 import { decodeRecord, encodeRecord } from "./record.ts";
 
-/** One object in plain maps. */
+/** A reference model that keeps one object in plain maps. */
 class Model implements ObjectReader {
   private stored: Uint8Array | undefined;
   private readonly spilled = new Map<string, Uint8Array>();

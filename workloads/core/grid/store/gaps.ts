@@ -6,7 +6,7 @@ import type { TextRange } from "./sorted.ts";
 /** The number of gaps is kept small, because every write is compared with each of them. */
 const GAPS_MAX = 8;
 
-/** No key with `start` <= key < `end` has a value. */
+/** A key range without values, from `start` (inclusive) to `end` (exclusive). */
 interface Gap {
   readonly start: string;
   readonly end: string;

@@ -63,12 +63,12 @@ export function dueKey(shard: number, atMs: number, id: string): Uint8Array {
   return recordKey(shard, "", RECORD_KIND.due, time + id);
 }
 
-/** The object of a {@link dueKey}. */
+/** Returns the object id that a {@link dueKey} contains. */
 export function dueIdOf(key: Uint8Array): string {
   return parseKey(key).entryKey.slice(DUE_DIGITS);
 }
 
-/** Hexadecimal digits of a time. */
+/** The number of hexadecimal digits of a time in a due key. */
 const DUE_DIGITS = 12;
 
 /** Key of a record of the store itself. */
@@ -107,9 +107,9 @@ export interface EntryBounds {
   readonly prefix?: string;
   /** Only keys that the listing reaches after this one: with `reverse`, the lower ones. */
   readonly after?: string | undefined;
-  /** Only keys from this one on. */
+  /** The lowest key to list (inclusive). */
   readonly start?: string | undefined;
-  /** Only keys below this one. */
+  /** The upper bound of the keys to list (exclusive). */
   readonly end?: string | undefined;
   readonly reverse?: boolean;
 }
@@ -156,7 +156,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return a.byteLength - b.byteLength;
 }
 
-/** As {@link compareBytes} of the texts' UTF-8, without encoding them. */
+/** Compares two strings like {@link compareBytes} on their UTF-8, without encoding them. */
 export function compareText(a: string, b: string): number {
   const length = Math.min(a.length, b.length);
   for (let at = 0; at < length; at += 1) {

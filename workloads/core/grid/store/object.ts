@@ -64,7 +64,7 @@ export type ObjectWrite =
       /** The digest that the object must have, for shards in which equal versions can differ. */
       readonly expectedDigest?: Uint8Array | undefined;
       readonly terms?: WriteTerms;
-      /** For the events that the write fires. It is not part of a Raft command. */
+      /** The trace context for the events that the write fires. Raft commands do not carry it. */
       readonly traceparent?: string;
     }
   | {
@@ -79,7 +79,7 @@ export type ObjectWrite =
 export type WritePlan =
   | {
       readonly kind: "planned";
-      /** Empty if nothing changes. */
+      /** The changes to store. The list is empty if the write changes nothing. */
       readonly changes: readonly ObjectChange[];
       /** The object's version after the write; 0 if it is absent. */
       readonly version: number;

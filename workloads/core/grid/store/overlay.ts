@@ -92,7 +92,7 @@ export class Overlay implements Layer {
     );
   }
 
-  /** As {@link page}, but the values are views of their frames and not to be changed. */
+  /** Like {@link page}, but the values are views of their frames and must not be changed. */
   views(range: TextRange, options: Required<ScanOptions>): readonly LayerItem[] {
     return this.#places
       .page(range, options)

@@ -18,7 +18,7 @@ export interface StoreWrite {
   readonly expiresAtMs?: number;
 }
 
-/** Bytes of key and value. */
+/** Returns the combined size of a write's key and value, in bytes. */
 export function writeBytes({ key, value }: StoreWrite): number {
   return key.byteLength + (value === undefined ? 0 : ropeBytes(value));
 }
@@ -44,9 +44,9 @@ export interface StoreRange {
 
 /** How a range is read. */
 export interface ScanOptions {
-  /** From the last key to the first. Default: ascending. */
+  /** Scans from the last key to the first. The default order is ascending. */
   readonly reverse?: boolean;
-  /** Items at most. Default: all. */
+  /** The maximum number of items. By default, the scan returns all items. */
   readonly limit?: number;
 }
 
@@ -137,7 +137,7 @@ export interface StoreDamage {
   readonly message: string;
 }
 
-/** Numbers for metrics. */
+/** Statistics of the store, for metrics. */
 export interface KvStats {
   /** Bytes of the log that the checkpoint does not hold yet. */
   readonly logBytes: number;

@@ -49,7 +49,7 @@ const END = 5;
 const ENTRY_END = 6;
 const NO_VALUE: Uint8Array = new Uint8Array(0);
 
-/** One entry as field `entries` of oprc.ObjData. */
+/** Writes one entry as the field `entries` of oprc.ObjData. */
 export function writeEntryField(writer: WireWriter, entry: Entry): void {
   writer.message(ENTRIES, writeMapEntry, entry);
 }

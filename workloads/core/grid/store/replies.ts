@@ -61,7 +61,7 @@ export function encodeFailedCondition(key: string): Uint8Array {
   return new WireWriter().text(1, key).finish();
 }
 
-/** oprc.ValueEnvelope */
+/** Encodes an oprc.ValueEnvelope. */
 export function encodeValueEnvelope(item: {
   readonly key: string;
   readonly value: Uint8Array;
@@ -84,7 +84,7 @@ export interface ObjectItem {
   readonly entryCount: number;
 }
 
-/** oprc.ObjectMetaEnvelope */
+/** Encodes an oprc.ObjectMetaEnvelope. */
 export function encodeObjectEnvelope(
   item: ObjectItem,
   nextCursor: Uint8Array | undefined,
@@ -116,7 +116,7 @@ export function encodeStats(
   return writer.finish();
 }
 
-/** oprc.CapabilitiesResponse */
+/** Encodes an oprc.CapabilitiesResponse. */
 export function encodeCapabilities(capabilities: {
   readonly stringEntryKeys: boolean;
   readonly events: boolean;

@@ -12,7 +12,7 @@ const NO_VALUE: Uint8Array = new Uint8Array(0);
 /** The fields that address an object or collection in every request. */
 export interface Addressed {
   readonly cls: string;
-  /** Above 2^31 if it was negative. */
+  /** The partition number. A negative number on the wire is read as 2^31 or more. */
   readonly partition: number;
   readonly id: string | undefined;
   /** Set if the id was given as a number, so the caller may understand only numeric ids. */
@@ -26,7 +26,7 @@ export interface ObjectRequest extends Addressed {
   readonly expectedDigest: Uint8Array | undefined;
 }
 
-/** Get, Delete. */
+/** The request of Get and Delete. */
 export interface SingleObjectRequest extends ObjectRequest {
   /** Set only by a Get that asks for it. */
   readonly withoutRows?: true | undefined;
@@ -45,12 +45,12 @@ export interface ObjectData {
   readonly event: Uint8Array | undefined;
 }
 
-/** Set, Merge. */
+/** The request of Set and Merge. */
 export interface SetRequest extends ObjectRequest {
   readonly object: ObjectData | undefined;
 }
 
-/** BatchSetValues. */
+/** The request of BatchSetValues. */
 export interface BatchRequest extends ObjectRequest {
   readonly sets: readonly Entry[];
   readonly deletes: readonly string[];
@@ -68,7 +68,7 @@ export interface ListRequest extends Addressed {
   readonly allowsShortPage?: boolean;
 }
 
-/** ListValues. */
+/** The request of ListValues. */
 export interface ValuesRequest extends ListRequest {
   readonly start: string | undefined;
   readonly end: string | undefined;
@@ -80,7 +80,7 @@ export interface InvokeRequest extends Addressed {
   readonly fn: string;
 }
 
-/** oprc.SingleObjectRequest */
+/** Decodes an oprc.SingleObjectRequest. */
 export function decodeObjectRequest(bytes: Uint8Array): SingleObjectRequest | undefined {
   const fields = new WireReader(bytes);
   const request: Draft<SingleObjectRequest> = emptyRequest();
@@ -93,7 +93,7 @@ export function decodeObjectRequest(bytes: Uint8Array): SingleObjectRequest | un
   return fields.isWhole ? request : undefined;
 }
 
-/** oprc.SingleKeyRequest */
+/** Decodes an oprc.SingleKeyRequest. */
 export function decodeKeyRequest(bytes: Uint8Array): EntryRequest | undefined {
   const fields = new WireReader(bytes);
   const request = emptyRequest();
@@ -109,7 +109,7 @@ export function decodeKeyRequest(bytes: Uint8Array): EntryRequest | undefined {
   return fields.isWhole ? { ...request, key, value: undefined } : undefined;
 }
 
-/** oprc.SetKeyRequest */
+/** Decodes an oprc.SetKeyRequest. */
 export function decodeSetKeyRequest(bytes: Uint8Array): EntryRequest | undefined {
   const fields = new WireReader(bytes);
   const request = emptyRequest();
@@ -127,7 +127,7 @@ export function decodeSetKeyRequest(bytes: Uint8Array): EntryRequest | undefined
   return fields.isWhole ? { ...request, key, value } : undefined;
 }
 
-/** oprc.SetObjectRequest */
+/** Decodes an oprc.SetObjectRequest. */
 export function decodeSetRequest(bytes: Uint8Array): SetRequest | undefined {
   const fields = new WireReader(bytes);
   const request: Draft<SetRequest> = { ...emptyRequest(), object: undefined };
@@ -140,7 +140,7 @@ export function decodeSetRequest(bytes: Uint8Array): SetRequest | undefined {
   return fields.isWhole ? request : undefined;
 }
 
-/** oprc.BatchSetValuesRequest */
+/** Decodes an oprc.BatchSetValuesRequest. */
 export function decodeBatchRequest(bytes: Uint8Array): BatchRequest | undefined {
   const fields = new WireReader(bytes);
   const request = emptyRequest();
@@ -169,7 +169,7 @@ export function decodeConditions(bytes: Uint8Array): readonly EntryCondition[] |
   return fields.isWhole ? conditions : undefined;
 }
 
-/** oaas.BatchEntry */
+/** Reads the condition from an oaas.BatchEntry. */
 function readCondition(fields: WireReader): EntryCondition {
   let key = "";
   let value: Uint8Array | undefined;
@@ -180,7 +180,7 @@ function readCondition(fields: WireReader): EntryCondition {
   return { key, value };
 }
 
-/** oprc.LaterCall */
+/** Reads an oprc.LaterCall. */
 function readLater(fields: WireReader): LaterCall {
   let name = "";
   let afterMs = 0;
@@ -193,7 +193,7 @@ function readLater(fields: WireReader): LaterCall {
   return { name, afterMs, request };
 }
 
-/** oprc.ListValuesRequest */
+/** Decodes an oprc.ListValuesRequest. */
 export function decodeListValuesRequest(bytes: Uint8Array): ValuesRequest | undefined {
   const fields = new WireReader(bytes);
   const request: Draft<ValuesRequest> = {
@@ -216,7 +216,7 @@ export function decodeListValuesRequest(bytes: Uint8Array): ValuesRequest | unde
   return fields.isWhole ? request : undefined;
 }
 
-/** oprc.ListObjectsRequest */
+/** Decodes an oprc.ListObjectsRequest. */
 export function decodeListObjectsRequest(bytes: Uint8Array): ListRequest | undefined {
   const fields = new WireReader(bytes);
   const request = emptyList();

@@ -9,7 +9,7 @@ export const CARRIED_BYTES_MAX = 256 * 1024;
 const NOTHING: Uint8Array = new Uint8Array(0);
 const FRAMING_BYTES = 24;
 
-/** See oaas.RunnerCall. */
+/** The fields of an oaas.RunnerCall message. */
 export interface RunnerCall {
   readonly request: Uint8Array;
   readonly state: Uint8Array;
@@ -17,7 +17,7 @@ export interface RunnerCall {
   readonly refusal: string;
 }
 
-/** See oaas.RunnerAnswer. */
+/** The fields of an oaas.RunnerAnswer message. */
 export interface RunnerAnswer {
   readonly response: Uint8Array;
   readonly write: Uint8Array;
@@ -32,7 +32,7 @@ export function encodeRunnerCall({ request, state, isUnsynced, refusal }: Runner
   return writer.text(4, refusal).finish();
 }
 
-/** Undefined if the message is malformed. */
+/** Decodes an oaas.RunnerCall. Returns undefined if the message is malformed. */
 export function decodeRunnerCall(bytes: Uint8Array): RunnerCall | undefined {
   const call = { request: NOTHING, state: NOTHING, isUnsynced: false, refusal: "" };
   const fields = new WireReader(bytes);
@@ -53,7 +53,7 @@ export function encodeRunnerAnswer(answer: RunnerAnswer): Uint8Array {
   return writer.varint(3, Number(isRepeatable)).varint(4, Number(isIsolated)).finish();
 }
 
-/** Undefined if the message is malformed. */
+/** Decodes an oaas.RunnerAnswer. Returns undefined if the message is malformed. */
 export function decodeRunnerAnswer(bytes: Uint8Array): RunnerAnswer | undefined {
   const answer = { response: NOTHING, write: NOTHING, isRepeatable: false, isIsolated: false };
   const fields = new WireReader(bytes);

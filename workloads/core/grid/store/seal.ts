@@ -12,9 +12,9 @@ export type Crc32 = (data: Uint8Array, seed: number) => number;
 export interface Sealable {
   readonly key: Uint8Array;
   readonly value: Uint8Array | Rope;
-  /** Below 2^53. */
+  /** The index of the write, which must be below 2^53. */
   readonly index: number;
-  /** Milliseconds since the epoch. */
+  /** The expiry time, in milliseconds since the epoch. */
   readonly expiresAtMs?: number;
 }
 

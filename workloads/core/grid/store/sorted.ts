@@ -50,7 +50,7 @@ export class SortedMap<Value extends NonNullable<unknown>> {
     if (block.length === 0 && this.#blocks.length > 1) this.#blocks.splice(at, 1);
   }
 
-  /** At most `limit` pairs of the range, in the order asked for. */
+  /** Returns at most `limit` pairs of the range, in the requested order. */
   page(range: TextRange, options: Required<ScanOptions>): readonly (readonly [string, Value])[] {
     const keys = options.reverse
       ? this.#keysDown(range, options.limit)

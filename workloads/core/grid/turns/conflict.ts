@@ -12,7 +12,7 @@ export interface Release {
 export interface Conflict {
   /** The message without the data. */
   readonly text: string;
-  /** Empty under wait-die, which restarts the first call of the chain. */
+  /** The turns that must give way. Empty under wait-die, which restarts the chain's first call. */
   readonly releases: readonly Release[];
   /** The failed call or one of its descendants may have had effects. */
   readonly hasEffects: boolean;

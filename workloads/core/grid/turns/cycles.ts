@@ -5,7 +5,7 @@ import type { Parent } from "./parent.ts";
 
 /** A nested call that waits for a turn. */
 export interface Waiter {
-  /** Unique among all waiters. */
+  /** The waiter's id, which is unique among all waiters. */
   readonly id: string;
   /** True: it wants the turn's object. False: the turn runs this call. */
   readonly isQueued: boolean;

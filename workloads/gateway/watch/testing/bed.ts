@@ -79,7 +79,7 @@ export class WatchBed {
   readonly ended: string[] = [];
   /** The polls that the member holds. */
   readonly polls = new Set<OnReply>();
-  /** By default the method returns the version. */
+  /** The watched method. By default, it returns the object's version. */
   method: (run: SeenRun) => Answer = () => resultOf(this.#version, this.#version);
   /** Replaces the verdict on every token. A token is the name of its user. */
   verdict: TokenVerdict | undefined;

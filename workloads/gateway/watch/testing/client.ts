@@ -14,7 +14,7 @@ export class TestClient implements Exchange {
   readonly headers: Fields;
   status: number | undefined;
   fields: Fields = {};
-  /** The body so far. */
+  /** The part of the response body that has arrived so far. */
   text = "";
   end: "ended" | "aborted" | undefined;
   readonly #body: string;

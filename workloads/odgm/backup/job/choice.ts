@@ -30,7 +30,7 @@ export type Wanted = Pick<Members, "name" | "collection" | "environment">;
 
 /** The backup and collections that a restore requests. */
 export interface Wish {
-  /** The target, for messages. */
+  /** The name of the backup target, for use in messages. */
   readonly place: string;
   readonly collections: readonly Wanted[];
   readonly at: string | undefined;

@@ -8,7 +8,7 @@ import { MANIFEST_NAME } from "#workloads/core/grid/backup/index.ts";
 
 import type { BackupStore } from "./store.ts";
 
-/** See {@link BackupStore}. */
+/** A {@link BackupStore} in a folder of the file system. */
 export class FolderStore implements BackupStore {
   readonly place: string;
 

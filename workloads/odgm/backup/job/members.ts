@@ -53,7 +53,7 @@ export class Members {
     return (await this.settledInGrid(wanted)).spec;
   }
 
-  /** As {@link Members.settled}, with the position of the class in its grid. */
+  /** Like {@link Members.settled}, but also returns the position of the class in its grid. */
   async settledInGrid(
     wanted?: ObjectIds,
   ): Promise<{ readonly spec: CollectionSpec; readonly gridPosition: number }> {

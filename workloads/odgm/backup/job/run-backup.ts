@@ -33,7 +33,7 @@ export interface BackupRun extends FolderUser {
   readonly version: string;
 }
 
-/** Longest time for one partition. */
+/** The time limit for the export of one partition. */
 const EXPORT_MS = 24 * 3_600_000;
 /** Files that are written at the same time. */
 const AT_ONCE = 2;
@@ -136,7 +136,7 @@ function placesOf({ partitions, slots }: CollectionSpec): string {
   return `${partitions.length} ${spans.join()}`;
 }
 
-/** For Raft the founders, which outlast replaced members; otherwise the current replicas. */
+/** Returns the founding stores for Raft, which outlast replaced members, or else the replicas. */
 function storesOf(
   { shardType, partitions, members }: CollectionSpec,
   gridPosition: number,

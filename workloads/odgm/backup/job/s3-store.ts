@@ -20,7 +20,7 @@ import type { BackupStore } from "./store.ts";
 /** Parts of an upload; S3 takes 10,000 of one file, which makes 160 GB. */
 const PART_BYTES = 16 * 1024 * 1024;
 
-/** See {@link BackupStore}. */
+/** A {@link BackupStore} in an S3 bucket. */
 export class S3Store implements BackupStore {
   readonly place: string;
   readonly #client: S3Client;

@@ -1,6 +1,6 @@
 // Where backups lie, as the programs use it: files in folders, one folder a backup.
 
-/** One target. Paths have `/` between their parts. */
+/** The storage of one backup target. The parts of a path are separated by `/`. */
 export interface BackupStore {
   /** The target's location, for messages. */
   readonly place: string;

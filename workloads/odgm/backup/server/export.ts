@@ -179,7 +179,7 @@ function recordOf(item: StoreWrite) {
   return create(BackupRecordSchema, { key, value: valueOf(item) });
 }
 
-/** A snapshot holds whole values. */
+/** Returns the value of a snapshot's record. A snapshot holds only whole values. */
 function valueOf({ value }: StoreWrite): Uint8Array {
   return value instanceof Uint8Array ? value : new Uint8Array(0);
 }

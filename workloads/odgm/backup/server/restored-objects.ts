@@ -6,7 +6,7 @@ export interface Sent {
   readonly checksum: number;
 }
 
-/** The start of an attempt. */
+/** The progress at the start of an attempt, when no object has been sent. */
 export const NOTHING_SENT: Sent = { count: 0, checksum: 0 };
 
 /**

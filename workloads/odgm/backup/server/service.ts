@@ -17,7 +17,7 @@ import type { Member } from "../../member/member.ts";
 import { exportPartition } from "./export.ts";
 import { Imports } from "./import.ts";
 
-/** Adds the service. */
+/** Registers the Backup gRPC service. */
 export function addBackup(services: GrpcServices, member: Member): void {
   const imports = new Imports(member);
   addService(services, Backup, {

@@ -27,7 +27,7 @@ interface CallSummary extends DurableOrigin {
   /** The names of its recorded steps. */
   readonly steps: readonly string[];
   readonly why: string;
-  /** The id of its letter. */
+  /** The id of the call's dead letter. */
   readonly letter: string;
 }
 

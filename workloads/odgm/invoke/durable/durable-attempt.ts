@@ -57,7 +57,7 @@ export class DurableAttempt implements RunningAttempt {
   readonly #durable: DurableOrigin;
   /** Callbacks that wait for the end of a cancellation; undefined until `cancel` is called. */
   #cancellers: (() => void)[] | undefined;
-  /** Both are set by `start` when it calls the function. */
+  /** `start` sets the stage and the abort function when it calls the function. */
   #stage: Stage | undefined;
   #abort: (() => void) | undefined;
   /** The runner's report, as text and parsed. Set when the function ends. */

@@ -26,7 +26,7 @@ import { maySeal, proposeSeal } from "./stored-seal.ts";
 
 /** An invocation that this member is running, with the callbacks that await its result. */
 interface ActiveRun {
-  /** Empty if the run was started from the stored record. */
+  /** The request's fingerprint. Empty if the run was started from the stored record. */
   readonly fingerprint: string;
   readonly fn: string;
   /** When the run was started. Epoch milliseconds. */

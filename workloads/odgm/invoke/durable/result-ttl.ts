@@ -10,7 +10,7 @@ import {
 import type { DataCall } from "../../base/call.ts";
 
 const DAY_MS = 24 * 3_600_000;
-/** If the function configures no time. It is also the minimum for a durable function. */
+/** How long a result is kept by default. This is also the minimum for a durable function. */
 const DEFAULT_MS = 3_600_000;
 /** The retries of a durable caller, and two days in which it is down or disabled. */
 const NESTED_MS = DURABLE_RETRY_MS + 2 * DAY_MS;

@@ -15,7 +15,7 @@ const UNKEYED_BYTES_MAX = 64 * 1024 * 1024;
 /** The attempt of a durable function, while the function runs. */
 export interface RunningAttempt {
   readonly id: string;
-  /** Counts from 1. */
+  /** The number of the attempt, starting at 1. */
   readonly number: number;
   /**
    * Whether the function is a method, whose runner is notified of a cancellation and reports back.

@@ -28,7 +28,7 @@ import type { InnerHost, InnerJob } from "./inner-job.ts";
 import { textsWithLongNumbers } from "./long-numbers.ts";
 import { addedEntries, memberKeys, memberPage, memberRange } from "./members.ts";
 
-/** Runs one. Throws the refusal. */
+/** Runs a built-in function. Throws if the call is refused. */
 export function runBuiltin(host: InnerHost, job: InnerJob, done: CallEnded): () => void {
   const { fn, request } = job;
   const { objectId: given = "" } = request;

@@ -31,7 +31,7 @@ export interface InnerHost {
   readonly log: Logger;
 }
 
-/** A call of such a function. */
+/** A call of a function that runs inside the member. */
 export interface InnerJob extends Job {
   readonly request: ObjectInvocationRequest;
 }

@@ -36,7 +36,7 @@ const ATTEMPTS_MAX = 12;
 /** The limit for a send or an alarm, whose sender cannot react: about a week of retries. */
 const SEND_ATTEMPTS_MAX = 20_000;
 const BACKOFF = { baseMs: 200, maxMs: 30_000 };
-/** For the many calls that may wait for room among the dead letters. */
+/** The backoff for calls that wait for room among the dead letters. There may be many of them. */
 const FULL_BACKOFF = { baseMs: 5_000, maxMs: 300_000 };
 
 /** Identifies a queued invocation by its collection, shard and id. */

@@ -26,7 +26,7 @@ export class WaitingLine<Call> {
     return this.#missed.size > 0 || this.#calls.size >= this.#limit;
   }
 
-  /** Remembers where to read on. */
+  /** Records where to resume reading the index after a call has been turned away. */
   turnAway(index: DueIndex, { atMs }: ListedInvocation): void {
     this.#missed.set(index, Math.min(atMs, this.#missed.get(index) ?? atMs));
   }

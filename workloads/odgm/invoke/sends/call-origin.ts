@@ -22,7 +22,7 @@ export interface Sending {
   readonly delivery: Delivery;
   /** The value of the owner header. */
   readonly owner: string;
-  /** Attempts before this one. */
+  /** The number of earlier attempts. */
   readonly attempts: number;
   /** Reports that a durable target has stored the call. False if there is no room to await it. */
   readonly mayAwait: () => boolean;

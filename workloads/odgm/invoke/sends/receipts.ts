@@ -95,7 +95,7 @@ export class Receipts {
     return (call?.atMs ?? 0) + ORPHAN_MS <= this.#time.clock.nowMs();
   }
 
-  /** Asks once per object. */
+  /** Asks for the states of the receipts' owners, with one request per object. */
   #askAll(
     from: string,
     receipts: readonly Receipt[],

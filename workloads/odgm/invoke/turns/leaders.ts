@@ -52,7 +52,7 @@ export type Answer =
 export interface AskedLeader extends Pick<Question, "body" | "timeoutMs"> {
   readonly collection: ServedCollection;
   readonly shard: Shard;
-  /** Empty if the question is for the partition. */
+  /** The object's id. It is empty if the question is for the partition. */
   readonly object: string;
 }
 

@@ -25,7 +25,7 @@ export interface Probed {
   readonly turn: { readonly self: Parent; readonly isOver: boolean };
   /** Returns the current waiters. */
   readonly waiters: () => readonly Waiter[];
-  /** Refuses one of them. */
+  /** Refuses one of the waiters. */
   readonly refuse: (victim: CycleVictim) => void;
 }
 

@@ -16,7 +16,7 @@ import { GroupHost } from "../host.ts";
 import { keyBytes, keyText } from "../keys.ts";
 import type { GroupCommitMember, GroupCommitter, GroupObserver, GroupWorld } from "../ports.ts";
 
-/** How long things take. */
+/** The simulated delays of the test grid. */
 export interface GridDelays {
   readonly linkMs: number;
   readonly diskMs: number;
@@ -68,7 +68,7 @@ export class VirtualTime {
     }
   }
 
-  /** Lets so much time pass. */
+  /** Advances the virtual time by `ms` milliseconds. */
   async pass(ms: number): Promise<void> {
     const endMs = this.nowMs + ms;
     let isOver = false;
@@ -111,7 +111,7 @@ export class TestDisk {
     }
   }
 
-  /** From now on this value's checksum does not hold. */
+  /** Corrupts the value of this key, so that its checksum no longer matches. */
   damage(key: Uint8Array): void {
     assert(this.values.has(keyText(key)), "there is something to damage");
     this.damaged.add(keyText(key));

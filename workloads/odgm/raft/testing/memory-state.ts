@@ -9,11 +9,11 @@ import type {
 import type { GroupWriter } from "../group.ts";
 import { keyBytes, keyText } from "../keys.ts";
 
-/** Sorted when it is read. */
+/** A group's state in memory. Its keys are sorted when they are read. */
 export class MemoryState implements GroupWriter {
   readonly number: number;
   readonly values = new Map<string, Uint8Array>();
-  /** For readers of objects that can end. */
+  /** The current time, for readers of objects that can expire. */
   nowMs = 0;
 
   constructor(number: number) {

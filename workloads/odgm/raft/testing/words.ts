@@ -28,7 +28,7 @@ export class Words implements GroupMachine {
   }
 }
 
-/** The word under a name. */
+/** Returns the word that is stored under a name. */
 export function wordOf(state: GroupReader, name: string): string | undefined {
   const found = state.get(objectKey(state.number, name));
   return found === undefined ? undefined : textOf(found.value);

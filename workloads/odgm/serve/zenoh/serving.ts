@@ -198,7 +198,7 @@ interface Network {
 /** Caches the network of each generation, because every publication needs it. */
 const networks = new WeakMap<CollectionSpec, Network>();
 
-/** Undefined unless the class has several sites. */
+/** Returns the network of a class with several sites, and undefined for other classes. */
 function networkOf(collection: ServedCollection): Network | undefined {
   const { spec } = collection;
   if (spec.sites.length < 2) return undefined;

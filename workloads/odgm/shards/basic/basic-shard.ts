@@ -84,7 +84,7 @@ export interface ShardConverter {
 /** One partition in one store. */
 export class BasicShard implements Shard, CommitMember {
   readonly partition: number;
-  /** Number in the store's keys. */
+  /** The shard's number in the keys of the store. */
   readonly number: number;
   readonly #store: Store;
   readonly #committer: Committer;
@@ -324,7 +324,7 @@ export class BasicShard implements Shard, CommitMember {
     // A Basic shard has no timers or links to close.
   }
 
-  /** Objects that exist (durably). */
+  /** The number of objects that exist in the durable state. */
   get objects(): number {
     return this.#durableObjects;
   }

@@ -161,7 +161,7 @@ export class MstObjects implements CommitMember {
     return this.#durable.index;
   }
 
-  /** Objects that exist. */
+  /** The number of objects that exist. */
   get count(): number {
     return this.#count;
   }
@@ -177,7 +177,7 @@ export class MstObjects implements CommitMember {
     return pending === undefined ? this.stored(id) : pending.state;
   }
 
-  /** The durable state. */
+  /** Returns the durable state of an object. */
   stored(id: string): ObjectState | undefined {
     const bytes = this.bytes(id);
     return bytes === undefined ? undefined : decoded(bytes);
@@ -402,7 +402,7 @@ export class MstObjects implements CommitMember {
     }
   }
 
-  /** Ends loading. */
+  /** Stops the loading of objects. */
   close(): void {
     this.#isClosed = true;
   }

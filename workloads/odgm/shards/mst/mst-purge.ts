@@ -8,7 +8,7 @@ const SLICE = 500;
 
 type PurgedObjects = Pick<MstObjects, "due" | "newest" | "accept">;
 
-/** At most one purge at a time; a later cut takes the place of the earlier one. */
+/** Runs at most one purge at a time. A later cut replaces the earlier one. */
 export class MstPurge {
   readonly #objects: PurgedObjects;
   readonly #keeps: (id: string) => boolean;

@@ -9,7 +9,7 @@ import { classSettings } from "../../meta/class-settings.ts";
 import type { Committer } from "../../storage/committer.ts";
 import type { ReplicaGroup } from "./replica-group.ts";
 
-/** What the class says about merging and reading. */
+/** The settings of a class for merging and reading. */
 export interface MstSettings {
   /** Kinds of declared entries; others are registers. */
   readonly kinds: ReadonlyMap<string, CellKind>;
@@ -25,7 +25,7 @@ export interface MstSettings {
   readonly wantsAll: boolean;
 }
 
-/** What one replica of an Mst partition is made of. */
+/** The dependencies and settings of one replica of an Mst partition. */
 export interface MstShardOptions {
   readonly partition: number;
   readonly number: number;
@@ -44,7 +44,7 @@ export interface MstShardOptions {
   readonly onChange?: () => void;
   readonly settings: MstSettings;
   readonly group: ReplicaGroup;
-  /** That of the process if not given. */
+  /** The clock and timers. They default to those of the process. */
   readonly time?: Time;
 }
 

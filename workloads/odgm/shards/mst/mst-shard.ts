@@ -196,7 +196,7 @@ export class MstShard implements Shard {
     return Math.round(this.#replica.ageMs(this.#time.clock.monotonicMs(), this.#startedMs));
   }
 
-  /** As {@link lagMs}, but only behind the replicas with these incarnations. */
+  /** Like {@link lagMs}, but counts only the replicas with these incarnations. */
   lagMsBehind(members: ReadonlySet<string>): number {
     return this.#replica.ageMs(this.#time.clock.monotonicMs(), this.#startedMs, members);
   }

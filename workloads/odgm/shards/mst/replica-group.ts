@@ -44,6 +44,6 @@ export interface GroupMove {
   readonly to: number;
   /** Incarnations of the replicas at the other end. */
   readonly others: readonly string[];
-  /** As `ReplicaGroup.send`, to a replica at the other end. */
+  /** Sends a message to a replica at the other end of the move, like `ReplicaGroup.send`. */
   send(to: string, payload: Uint8Array, answered: (payload: Uint8Array | undefined) => void): void;
 }

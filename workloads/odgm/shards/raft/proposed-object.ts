@@ -13,7 +13,7 @@ const PROPOSED_MAX = 256;
 export interface ProposedCommit {
   /** The object's token if the commit succeeds. */
   readonly token: ExclusiveToken;
-  /** Undefined until `settle` reports the outcome. */
+  /** Whether the commit has succeeded. Undefined until `settle` reports the outcome. */
   hasSucceeded: boolean | undefined;
   /** Called when the outcome is known. */
   readonly waiters: (() => void)[];

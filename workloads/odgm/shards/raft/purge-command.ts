@@ -6,7 +6,7 @@ import type { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts"
 
 import type { PurgeBatch } from "../purge.ts";
 
-/** Appends the batch. */
+/** Appends the encoded purge batch to `writer`. */
 export function encodePurge(writer: ByteWriter, batch: PurgeBatch): void {
   for (const ids of [batch.tombstones, batch.tokens, batch.keys]) {
     writer.varint(ids.length);

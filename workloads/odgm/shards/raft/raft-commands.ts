@@ -92,7 +92,7 @@ export type PartitionOutcome =
         "session-expired" | "request-settled" | "key-reused" | "window-full" | "token-stale";
     };
 
-/** As {@link COMMAND_LEVELS}, for purges and for the part of a move with the version floor. */
+/** The feature level required for purges and for the part of a move with the version floor. */
 export const PURGE_LEVEL = 12;
 
 /**
@@ -119,25 +119,25 @@ const TERMS_LEVEL = 4;
 /** The feature level that a write which queues calls needs; see {@link COMMAND_LEVELS}. */
 const LATER_LEVEL = 6;
 
-/** As {@link COMMAND_LEVELS}, for the parts of a restore that discard objects or carry calls. */
+/** The feature level required for the parts of a restore that discard objects or carry calls. */
 export const REPLACE_LEVEL = 7;
 
-/** As {@link COMMAND_LEVELS}, for the commands and records of durable calls. */
+/** The feature level required for the commands and records of durable calls. */
 export const DURABLE_LEVEL = 8;
 
-/** As {@link COMMAND_LEVELS}, for the parts of a move that update a large object in place. */
+/** The feature level required for the parts of a move that update a large object in place. */
 export const IN_PLACE_LEVEL = 8;
 
-/** As {@link COMMAND_LEVELS}, for a write with conditions on entries. */
+/** The feature level required for a write with conditions on entries. */
 export const CONDITIONS_LEVEL = 9;
 
-/** As {@link COMMAND_LEVELS}, for the commands that cancel and retry calls and events. */
+/** The feature level required for the commands that cancel and retry calls and events. */
 export const STEERING_LEVEL = 10;
 
-/** As {@link COMMAND_LEVELS}, for leases and the commands and records of call format 2. */
+/** The feature level required for leases and for the commands and records of call format 2. */
 export const CALL_FORMAT_LEVEL = 11;
 
-/** As {@link COMMAND_LEVELS}, for moves that mirror calls, with their `sweep` and `reopen`. */
+/** The feature level required for moves that mirror calls, with their `sweep` and `reopen`. */
 export const MIRROR_LEVEL = 12;
 
 /** The feature level that this proposal and its effects need; see {@link COMMAND_LEVELS}. */

@@ -25,7 +25,7 @@ const SETTINGS = {
   keysMax: 3,
 };
 
-/** One replica. */
+/** One replica under test. */
 class Replica {
   readonly state: MemoryState;
   machine = new RaftMachine(SETTINGS);

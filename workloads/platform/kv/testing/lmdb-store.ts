@@ -88,7 +88,7 @@ class LmdbStore implements Store {
   }
 }
 
-/** Items that are read at a time. */
+/** The number of items that are read at a time. */
 const PAGE = 256;
 
 function unseal(key: Uint8Array, sealed: Uint8Array): StoreValue | undefined {

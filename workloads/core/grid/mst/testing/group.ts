@@ -52,7 +52,7 @@ interface Flight {
   readonly message: MstMessage;
 }
 
-/** A group under a seed. */
+/** A simulated group of replicas whose random choices come from a seed. */
 export class Group {
   readonly members = new Map<string, Member>();
   readonly ideal = new Map<string, ObjectState>();
@@ -140,7 +140,7 @@ export class Group {
     this.#run(member, member.replica.pull(from, this.now(member)));
   }
 
-  /** Time passes. */
+  /** Advances the simulated time. */
   tick(ms: number): void {
     this.nowMs += ms;
     for (const member of this.members.values()) {

@@ -14,7 +14,7 @@ export function stateAfter(state: AppliedState, entry: Entry): AppliedState {
   return { index: entry.index, digest: digest >>> 0 };
 }
 
-/** True if both hold the same bytes. */
+/** True if both arrays hold the same bytes. */
 export function isEqualBytes(one: Uint8Array, two: Uint8Array): boolean {
   return one.byteLength === two.byteLength && one.every((byte, at) => byte === two[at]);
 }

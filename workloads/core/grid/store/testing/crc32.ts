@@ -9,7 +9,7 @@ const TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
   return value;
 });
 
-/** As zlib's. */
+/** Computes the same CRC-32 as zlib. */
 export const testCrc32: Crc32 = (data, seed) => {
   let crc = ~seed;
   for (const byte of data) crc = (TABLE[(crc ^ byte) & 0xff] ?? 0) ^ (crc >>> 8);

@@ -12,7 +12,7 @@ export interface CheckpointFaults {
   capacityBytes?: number;
   /** The next commit fails, once. */
   failNext?: boolean;
-  /** Waited for in every commit. */
+  /** A hook that every commit awaits. */
   beforeCommit?: () => Promise<void>;
   readerAgeMs?: number;
 }
@@ -91,7 +91,7 @@ export class MemoryCheckpoint implements Checkpoint {
     return next;
   }
 
-  /** Keys, to look at. */
+  /** The number of stored keys, for assertions in tests. */
   get size(): number {
     return this.#items.size;
   }

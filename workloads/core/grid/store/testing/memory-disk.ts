@@ -19,14 +19,14 @@ export interface DiskFaults {
 
 /** The power supply of a machine. It fails after a set number of operations, for all its disks. */
 export class Power {
-  /** Operations until it fails. */
+  /** The number of operations that remain until the power fails. */
   left = Number.POSITIVE_INFINITY;
 
   get isOff(): boolean {
     return this.left <= 0;
   }
 
-  /** Throws once it has failed. */
+  /** Counts one operation. Throws if the power has failed. */
   spend(): void {
     this.left -= 1;
     if (this.isOff) throw new MemoryDiskError("FILES_IO", "the power has failed");
@@ -57,7 +57,7 @@ interface Inode {
 interface NameChange {
   readonly name: string;
   readonly inode: Inode | undefined;
-  /** The name that it had before. */
+  /** The file's previous name. */
   readonly from?: string;
 }
 
@@ -157,12 +157,12 @@ export class MemoryDisk implements Disk {
     return used;
   }
 
-  /** Content of a file, to look at. */
+  /** Returns the content of a file, for assertions in tests. */
   bytesOf(name: string): Uint8Array {
     return this.#names.get(name)?.content.slice() ?? new Uint8Array(0);
   }
 
-  /** Changes one bit at rest. */
+  /** Flips one bit of a stored file. */
   flipBit(name: string, at: number): void {
     const inode = this.#names.get(name);
     if (inode === undefined || at >= inode.content.byteLength) return;
@@ -211,7 +211,7 @@ export class MemoryDisk implements Disk {
     return this.faults.beforeInlineSync ? Object.assign(file, { syncInline }) : file;
   }
 
-  /** True if it only says so. */
+  /** Simulates a sync. Returns true if the disk only pretends to have synced. */
   async #syncs(): Promise<boolean> {
     await this.faults.beforeSync?.();
     await this.#fail("sync");
