@@ -18,7 +18,7 @@ const AMBIGUOUS: CallFault = {
   reason: "MALFORMED_REQUEST",
   message: "the request is malformed, or names more than one class or object",
 };
-/** Ends a stream whose caller's token has expired. */
+/** The fault that ends a stream when its caller's token has expired. */
 export const TOKEN_EXPIRED: CallFault = {
   code: GrpcCode.unauthenticated,
   reason: "UNAUTHENTICATED",

@@ -50,7 +50,7 @@ export class RateLimits {
     return true;
   }
 
-  /** Frees at least a quarter, so that the scan is rare. */
+  /** Evicts at least a quarter of the buckets, so that the scan is rare. */
   #evict(nowMs: number): void {
     for (const [key, { fullAtMs }] of this.#buckets) {
       if (fullAtMs <= nowMs) this.#buckets.delete(key);

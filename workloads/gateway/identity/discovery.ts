@@ -17,9 +17,9 @@ export class IssuerKeysError extends PlatformError {
   override readonly code = "ISSUER_KEYS";
 }
 
-/** Largest discovery document and largest key set. */
+/** The maximum size of a discovery document or a key set. */
 export const DOCUMENT_BYTES_MAX = 256 * 1024;
-/** Longest text of a provider that an error message quotes. */
+/** The maximum length of a provider's text that an error message quotes. */
 const QUOTE_MAX = 200;
 
 /** The provider's key set as JSON text. Throws {@link IssuerKeysError}, also when aborted. */

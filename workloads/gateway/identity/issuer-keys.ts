@@ -12,7 +12,7 @@ import { KeySet } from "./key-set.ts";
 export const REFRESH_MS = 300_000;
 /** Time limit for the discovery document and the key set together. */
 export const FETCH_TIMEOUT_MS = 5_000;
-/** Fetches on demand: a burst, then one per interval. */
+/** The rate limit for fetches on demand: a burst, then one fetch per interval. */
 export const ON_DEMAND = { burst: 3, intervalMs: 5_000 } as const;
 /** The delay after a failed fetch doubles from the first value to the second. */
 const RETRY_MS = { first: 1_000, max: 30_000 } as const;
@@ -42,7 +42,7 @@ export class IssuerKeys {
   #failures = 0;
   /** The problem that was logged last, so that retries do not repeat it. A fetch may reset it. */
   #logged: string | undefined;
-  /** Set while a fetch runs; there is at most one. */
+  /** The fetch that is in progress, if any. At most one runs at a time. */
   #fetching: { readonly done: Promise<void>; readonly abort: AbortController } | undefined;
   #cancelTimer: CancelTimer | undefined;
   /** Monotonic time at which the whole burst of on-demand fetches is available again. */

@@ -16,11 +16,11 @@ import { checkLifetime, parseJwt, TOKEN_BYTES_MAX, unauthenticated, verdictOf } 
 import type { KeySet } from "./key-set.ts";
 import type { RefusedToken, TokenVerdict, TokenVerifier, VerifiedToken } from "./tokens.ts";
 
-/** Longest time for which a signature check counts. */
+/** The longest time for which the result of a signature check is cached. */
 export const CACHE_MS_MAX = 300_000;
 const CACHE_TOKENS_MAX = 20_000;
 const CACHE_BYTES_MAX = 48 * 1024 * 1024;
-/** Tokens that may wait for one fetch of keys. */
+/** The maximum number of tokens that may wait for one fetch of keys. */
 export const AWAITING_KEYS_MAX = 1024;
 
 const TOO_LONG = unauthenticated(`the token is too large: the limit is ${TOKEN_BYTES_MAX} bytes`);

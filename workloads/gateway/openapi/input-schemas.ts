@@ -22,7 +22,7 @@ export interface InputSchemasOptions extends Pick<DispatcherOptions, "credential
 /** The inputs by method; undefined if the pod gave no usable answer. */
 type Inputs = ReadonlyMap<string, InputSchema> | undefined;
 
-/** Includes the start of a pod that was scaled to zero. */
+/** The timeout of a fetch. It allows for the start of a pod that was scaled to zero. */
 const FETCH_MS = 10_000;
 /** Bounds the life of an answer that new code gave before the routing table named its revision. */
 const KEPT_MS = 300_000;
@@ -30,7 +30,7 @@ const FAILURE_KEPT_MS = 2_000;
 const CACHE_BYTES_MAX = 16 * 1024 * 1024;
 /** The overhead that the cache counts for an entry and for each of its inputs. */
 const OVERHEAD_BYTES = 256;
-/** Leaves room for names and problems beside the schemas. */
+/** The size limit of an answer, with room for names and problems besides the schemas. */
 const ANSWER_BYTES_MAX = INPUT_SCHEMA_BYTES_MAX.class + 32 * REPORT_BYTES_MAX;
 const UNANSWERED: InputSchema = {
   schemaJson: "",

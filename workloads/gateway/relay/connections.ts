@@ -21,7 +21,7 @@ export type Refusal = (typeof REFUSALS)[number];
 export interface RelayLimits {
   /** The maximum number of clients that are connected at the same time. */
   readonly connectionsMax: number;
-  /** Clients at a time that have not named a member yet. */
+  /** The maximum number of connected clients that have not named a member yet. */
   readonly greetingsMax: number;
   /** Time for the ClientHello, and again for the connection to the member. */
   readonly helloMs: number;

@@ -19,7 +19,7 @@ export type FunctionAccess = "Public" | "Internal" | "Private";
 /** One binding of a class. */
 export interface FunctionTarget {
   readonly name: string;
-  /** http://host:port; empty if the function has no workload. */
+  /** The function's URL (http://host:port), or empty if the function has no workload. */
   readonly url: string;
   /** "Http", or empty for gRPC. */
   readonly protocol: string;
@@ -30,7 +30,7 @@ export interface FunctionTarget {
   readonly confinement?: Confinement | undefined;
   readonly access: FunctionAccess;
   readonly disabled: boolean;
-  /** Longest time of a call; 0 = the gateway's own default. */
+  /** The timeout of a call. With 0, the gateway's default applies. */
   readonly timeoutMs: number;
   /** Set if the function changes no state, so that a call may be retried. */
   readonly immutable: boolean;
@@ -40,7 +40,7 @@ export interface FunctionTarget {
   readonly maxConcurrency: number;
   /** Time beyond `timeoutMs` for waiting for a first pod; 0 = calls do not wait. */
   readonly wakeTimeoutMs: number;
-  /** Time within which 95 of 100 calls shall end; 0 = no goal. */
+  /** The goal for the 95th percentile of call latency, or 0 if there is no goal. */
   readonly latencyGoalMs: number;
   /** Options that a caller may leave out; see `encodeDefaultArgs`. */
   readonly defaultArgs: Uint8Array;
@@ -77,7 +77,7 @@ export interface ClassRoute extends ClassPolicy {
   readonly shardType: string;
   /** Whether a partition's replicas have a leader that takes the writes. */
   readonly hasLeaders: boolean;
-  /** host:port of a link that answers for every partition. */
+  /** The address (host:port) of a link that answers for every partition. */
   readonly anyLink: string;
   /** URI SAN of the members of the gateway's own site. */
   readonly linkIdentity: string;

@@ -15,11 +15,11 @@ import type { RouteTable } from "./table.ts";
 export interface OperatorSourceOptions {
   /** The routing server's address, as host:port. */
   readonly address: string;
-  /** undefined = plaintext, on loopback only. */
+  /** The TLS settings. Without them, plaintext is used, which is allowed only on loopback. */
   readonly tls:
     | {
         readonly folder: TlsFolder;
-        /** Expected URI SAN; asked at every connect. */
+        /** Returns the expected URI SAN. It is called for every connection attempt. */
         readonly identity: () => Promise<string>;
       }
     | undefined;
@@ -54,7 +54,7 @@ export function identityFromFile(path: string): () => Promise<string> {
 export class OperatorSource {
   readonly #options: OperatorSourceOptions;
   readonly #stop = new AbortController();
-  /** Watches that have ended since the last routes arrived. */
+  /** The number of watches that have ended since the last routes arrived. */
   #failures = 0;
   #complaint: string | undefined;
   #running: Promise<void> | undefined;

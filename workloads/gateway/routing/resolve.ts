@@ -271,7 +271,7 @@ function resolveInspection(route: ClassRoute, subject: CallSubject, hash: Hasher
   return found.kind === "member" ? { ...found, hasLeader: false } : found;
 }
 
-/** Calls that may be of the class instead of an object. */
+/** The methods that may address a class instead of an object. */
 const CLASS_CALLS: ReadonlySet<number> = new Set([Method.INVOKE_FN, Method.GET_INVOCATION]);
 
 /** Resolves the partition that holds the object, or that stores an invocation without one. */

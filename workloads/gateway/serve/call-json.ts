@@ -22,13 +22,13 @@ import type {
 /** The last time that RFC 3339 can express. An alarm may be set for a later one. */
 const TIME_MS_MAX = Date.parse("9999-12-31T23:59:59.999Z");
 
-/** Throws if the bytes are no oaas.ListCallsResponse. */
+/** Decodes an oaas.ListCallsResponse. Throws if the bytes are malformed. */
 export function decodeCallPage(response: Uint8Array): CallPage {
   const { calls, nextCursor } = fromBinary(ListCallsResponseSchema, response);
   return { calls: calls.map(summaryOf), ...(nextCursor === "" ? {} : { next_cursor: nextCursor }) };
 }
 
-/** Throws if the bytes are no oaas.StoredCall. */
+/** Decodes an oaas.StoredCall. Throws if the bytes are malformed. */
 export function decodeCallDetail(response: Uint8Array): CallDetail {
   const call = fromBinary(StoredCallSchema, response);
   const value = call.argument && valueOf(call.argument);

@@ -29,7 +29,7 @@ export interface FrontHandlers {
 /** Limits on clients, and where violations are reported. */
 export interface FrontOptions {
   readonly log: Logger;
-  /** Connections at a time; see {@link ConnectionLimit}. */
+  /** The maximum number of concurrent connections; see {@link ConnectionLimit}. */
   readonly connectionsMax: number;
   /** Bytes of answers that wait for all clients together; see {@link UnreadAnswers}. */
   readonly unreadBytesMax: number;
@@ -52,7 +52,7 @@ export interface Front {
   readonly publicPort: number | undefined;
   /** The TLS port, or undefined if there is none. */
   readonly tlsPort: number | undefined;
-  /** Open connections, of all protocols and ports. */
+  /** The number of open connections, over all protocols and ports. */
   readonly connectionCount: number;
   /** Takes no new connections and lets requests end for `graceMs`, then cuts them. */
   close(graceMs: number): Promise<void>;

@@ -11,7 +11,7 @@ import type { ResponseStream } from "../serve/exchange.ts";
 export interface Failure {
   readonly kind: "failure";
   readonly fault: RestFault;
-  /** Present if the method itself has failed. */
+  /** The method's response, which is present if the method itself has failed. */
   readonly response?: InvocationResponse;
 }
 

@@ -15,7 +15,7 @@ import type { Watcher } from "./watcher.ts";
 
 /** The least time between the starts of two runs for one audience. */
 export const RUN_SPACING_MS = 100;
-/** Runs at a time while results are not shareable. */
+/** The maximum number of concurrent runs while results cannot be shared. */
 export const RUNS_MAX = 16;
 /** The backoff after a transient fault, or a run that has not read the leader's version. */
 const RETRY = { baseMs: 100, maxMs: 5_000 };
@@ -25,7 +25,7 @@ interface Audience {
   readonly watchers: Map<Watcher, number>;
   /** Only a run with a higher number satisfies the audience. */
   wantedAfter: number;
-  /** Set by the start of a run for it; reset by its end. */
+  /** True from the start of a run for this audience until the end of that run. */
   isRunning: boolean;
   startedAtMs: number;
   /** Set by `#retry`, and reset when there is a new cause for a run. */

@@ -2,7 +2,7 @@
 // but one write or deploy can ask for a run per watcher, and ordinary calls would wait behind them.
 import type { Scheduler } from "#api/base/index.ts";
 
-/** Runs of one class at a time, from one gateway. */
+/** The maximum number of concurrent runs of one class from one gateway. */
 export const CLASS_RUNS_MAX = 128;
 
 /** Gives the places of a class to its queries, in the order in which they have asked. */

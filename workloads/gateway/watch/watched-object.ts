@@ -43,7 +43,7 @@ export interface Feed {
   wantAll(): void;
 }
 
-/** Polls from its creation until `close`. */
+/** Polls an object's version, from its construction until `close` is called. */
 export class WatchedObject {
   /** The object's feeds, by a digest of their request. The hub adds and removes them. */
   readonly feeds = new Map<string, Feed>();

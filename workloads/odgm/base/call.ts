@@ -8,7 +8,7 @@ import type { CallExtras } from "#workloads/platform/index.ts";
 export interface DataCall extends CallExtras {
   readonly method: Method;
   readonly request: Uint8Array;
-  /** Milliseconds that the caller still waits. */
+  /** The time that remains until the caller's deadline, in milliseconds. */
   readonly timeoutMs: number;
   /** Set if another member has forwarded the call, so it must not be forwarded again. */
   readonly forwarded: boolean;
@@ -25,7 +25,7 @@ export interface DataCall extends CallExtras {
   readonly session?: readonly PlacedMark[] | undefined;
 }
 
-/** Cancels a call; undefined = there is nothing to cancel. */
+/** Cancels a call. It is undefined if there is nothing to cancel. */
 export type Cancel = (() => void) | undefined;
 
 /** The read's demand, with this partition's marks from the caller's session. */

@@ -12,7 +12,7 @@ export interface BlobFolder {
   list(start: string): AsyncIterable<string>;
   /** Creates an empty object. */
   touch(key: string): Promise<void>;
-  /** Succeeds also if there is no such object. */
+  /** Removes an object. Also succeeds if the object does not exist. */
   remove(key: string): Promise<void>;
 }
 

@@ -27,7 +27,7 @@ export interface ScannedClass {
   readonly read: (method: Method, request: Uint8Array) => Promise<readonly Uint8Array[]>;
 }
 
-/** Bounds the memory of a scan, at about 40 bytes each. */
+/** The maximum number of files in one scan. Each takes about 40 bytes of memory. */
 export const SCANNED_FILES_MAX = 2_000_000;
 const PAGE = 500;
 

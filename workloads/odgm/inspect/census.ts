@@ -37,7 +37,7 @@ type Example = Pick<CallHealth, "exampleFunction" | "exampleCode">;
 interface Count {
   readonly health: CallHealth;
   readonly work: number;
-  /** Letters were deleted, and more may be beyond the limits. */
+  /** True if dead letters were deleted and more may still exceed the limits. */
   readonly isUrgent: boolean;
 }
 

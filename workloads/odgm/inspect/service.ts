@@ -31,7 +31,7 @@ import { FIRST_POSITION, readPage } from "./page.ts";
 import type { InspectionHost, LedPartition } from "./partition.ts";
 import { steer } from "./cancel-retry.ts";
 
-/** Partitions that one page asks, one after the other. */
+/** The maximum number of partitions that are queried, in sequence, for one page. */
 const PARTITIONS_PER_PAGE_MAX = 32;
 
 /** A request with its checked object, which is empty for the class. */

@@ -86,7 +86,7 @@ export interface Job {
     CollectionSpec,
     "callFormat" | "collection" | "options" | "resolvedClassJson" | "shardType"
   >;
-  /** Present if the call is stored and will be retried. */
+  /** The durable attempt, which is present if the call is stored and will be retried. */
   readonly durable?: DurableAttempt | undefined;
   /** Present if the call has a turn or a record, which its headers alone do not describe. */
   readonly terms?: AttemptTerms | undefined;
@@ -130,7 +130,7 @@ const LOCK_CONFLICT: Reason = "LOCK_CONFLICT";
 const RETRIES_MAX = 2;
 const BACKOFF_MS = 50;
 
-/** Calls the function; returns what cancels it. */
+/** Calls the function and returns a callback that cancels the call. */
 export function callFunction(host: CallingHost, job: Job, done: CallEnded): () => void {
   if (job.fn.outputClass === "") return callForAnswer(host, job, done);
   return host.inner.withOutput(job, (ended) => callForAnswer(host, job, ended), done);

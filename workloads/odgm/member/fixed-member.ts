@@ -71,7 +71,7 @@ export class FixedMember {
    */
   readonly #greeters = new Map<string, string>();
   readonly #closing = new AbortController();
-  /** Equal to what is on the disk; `#record` changes both. */
+  /** The record as it is stored on disk. `#record` updates both copies. */
   #stored: FixedMemberRecord | undefined;
   /** Set when the first generation is served; never reset. */
   #isServing = false;

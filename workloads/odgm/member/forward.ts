@@ -83,7 +83,7 @@ export function toLeader(member: Member, wanted: CallForLeader, respond: Respond
   return new ForwardedCall(member, { call, collection, owner }, respond).start([leader, ...others]);
 }
 
-/** Leaders that have answered, by partition. */
+/** Caches, for each partition, the leader that has answered. */
 const leaders = new WeakMap<ServedCollection, Map<number, bigint>>();
 
 function leadersOf(collection: ServedCollection): Map<number, bigint> {

@@ -11,7 +11,7 @@ import { copyOf, stateNumbers } from "../raft/keys.ts";
 import { damagedKeyOf } from "../raft/log.ts";
 import type { Committer } from "../storage/committer.ts";
 
-/** Records that one commit deletes under each prefix. */
+/** The number of records that one commit deletes under each prefix. */
 const SLICE = 500;
 
 /** The dependencies of a {@link PositionEraser}. */

@@ -28,7 +28,7 @@ export interface Membership {
   /** No other node id and no other kind of program opens a store of this owner. */
   readonly owner: Owner;
   readonly linkListen: HostPort;
-  /** undefined = plaintext, on loopback only. */
+  /** The TLS settings. Without them, plaintext is used, which is allowed only on loopback. */
   readonly tls: { readonly folder: string; readonly identity: string } | undefined;
   readonly replaces: string | undefined;
   /** The text of ODGM_COLLECTION; undefined: the stored one counts. */

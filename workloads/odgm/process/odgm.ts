@@ -90,7 +90,7 @@ export interface RunningOdgm {
   readonly shutdown: readonly ShutdownStep[];
 }
 
-/** Time that calls get to end once no new ones are taken. */
+/** The time that running calls have to finish once new calls are refused. */
 const DRAIN_MS = 5000;
 
 /** Starts the program. If it throws, the process must exit to release the started parts. */

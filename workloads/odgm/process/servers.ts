@@ -129,7 +129,7 @@ export function addDataPort(
   ]);
 }
 
-/** Health and metrics; undefined if they are switched off. */
+/** Starts the server for health and metrics. Returns undefined if it is switched off. */
 export function startHealth(
   options: ServerOptions,
   metrics: OdgmMetrics,

@@ -72,7 +72,7 @@ export interface SnapshotPortions {
   readonly messageBytes: number;
   /** Records that are read in one turn. */
   readonly turnRecords: number;
-  /** Keys that may be read in the last turn. */
+  /** The number of keys that may be read in the last turn. */
   readonly lastKeys: number;
 }
 

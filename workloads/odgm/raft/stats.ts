@@ -13,7 +13,7 @@ export interface HostStats {
   readonly holding: number;
   /** Bytes sent to other members and not answered. */
   readonly queueBytes: number;
-  /** Entries committed and not applied yet. */
+  /** The number of entries that are committed but not yet applied. */
   readonly applyLag: number;
 }
 

@@ -3,7 +3,7 @@ import type { Logger } from "#api/base/index.ts";
 import { assertNever } from "#api/base/index.ts";
 import type { Trace } from "#workloads/core/grid/raft/index.ts";
 
-/** Logs it at the level that it deserves. */
+/** Logs a trace event at the level that suits its kind. */
 export function logTrace(log: Logger, trace: Trace): void {
   switch (trace.kind) {
     case "config": {

@@ -66,7 +66,7 @@ export interface ObjectWriteRequest {
   readonly view: boolean;
 }
 
-/** Decodes Get, GetValue, ListValues. Throws the refusal. */
+/** Decodes a Get, GetValue or ListValues request. Throws if the request is refused. */
 export function decodeRead(
   method: Method,
   bytes: Uint8Array,
@@ -96,7 +96,7 @@ function valuesPageOf(request: ValuesRequest, id: string, settings: DecodeSettin
   return { ...pageOf(request, { kind: "values", id, reverse }), start, end, reverse };
 }
 
-/** Decodes ListObjects. Throws the refusal. */
+/** Decodes a ListObjects request. Throws if the request is refused. */
 export function decodeObjectList(bytes: Uint8Array): {
   readonly request: Addressed;
   readonly page: Page;

@@ -59,7 +59,7 @@ export interface WriteOptions {
   readonly token?: ExclusiveToken | undefined;
   /** The depth of the event that caused the write; absent if a client writes. */
   readonly depth?: number;
-  /** Mst only: a restore writes, which fires no triggers. */
+  /** True if a restore makes the write, which then fires no triggers. Used only by Mst. */
   readonly isRestore?: boolean;
 }
 
@@ -149,7 +149,7 @@ export interface Shard {
   write(write: ObjectWrite, options: WriteOptions, done: (outcome: WriteOutcome) => void): void;
   /** Opens a client session or keeps it open; see {@link RequestIdentity}. */
   openSession(session: string, done: (failure: GrpcFailure | undefined) => void): void;
-  /** Ends a client session; one that is not open is fine. */
+  /** Ends a client session. Closing a session that is not open is not an error. */
   closeSession(session: string, done: (failure: GrpcFailure | undefined) => void): void;
   /**
    * A token for an exclusive call of this object, later than all that were given out for it. A

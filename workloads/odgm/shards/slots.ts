@@ -77,7 +77,7 @@ export interface SlotPlaces {
   readonly ledger: Pick<SlotLedger, "isPlain" | "markOf"> & {
     readonly incoming: readonly unknown[];
   };
-  /** Where the object is, as far as known here. */
+  /** Returns the object's location, as far as this shard knows it. */
   markOf(id: string): SlotMark;
 }
 

@@ -36,7 +36,7 @@ interface Batch {
   cancelDelay: (() => void) | undefined;
 }
 
-/** Numbers for the metrics of the program. */
+/** Receives measurements of commits for the program's metrics. */
 export interface CommitObserver {
   committed(writes: number, milliseconds: number): void;
 }

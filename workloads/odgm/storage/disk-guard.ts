@@ -78,7 +78,7 @@ export class StorageGuard {
   constructor(options: {
     readonly folder: string;
     readonly store: KvEngine;
-    /** Share of the capacity from which growth is refused. */
+    /** The fraction of the capacity at which writes that grow the store are refused. */
     readonly limit: number;
     /** The capacity of the store alone. If undefined, that of the file system is used. */
     readonly capacityBytes: number | undefined;

@@ -19,7 +19,7 @@ import type { Shard } from "../shards/shard.ts";
 import type { HeldPoll, Placement } from "./held-polls.ts";
 import { HeldPolls } from "./held-polls.ts";
 
-/** Polls that one member holds or forwards at a time. */
+/** The maximum number of polls that one member holds or forwards at a time. */
 const POLLS_MAX = 50_000;
 /** An unchanged object is answered this long before the caller's deadline, or at half of it. */
 const ANSWER_MS = 1_000;

@@ -8,7 +8,7 @@ const FREE_BYTES_MAX = 64 << 20;
 
 interface Entry {
   readonly whole: Buffer;
-  /** Set by `take`; reset by `give` and `forget`. */
+  /** True while the buffer is lent out. `take` sets it; `give` and `forget` reset it. */
   isLent: boolean;
 }
 

@@ -26,7 +26,7 @@ export interface HttpFunctionCall {
 type Done = (result: Uint8Array | GrpcFailure, maybeSent: boolean) => void;
 
 const IDLE_MS_MAX = 1_000;
-/** Largest response, also after it was inflated. */
+/** The maximum size of a response, both before and after decompression. */
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
 
 /**

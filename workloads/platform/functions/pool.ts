@@ -31,7 +31,7 @@ export interface FunctionCall {
   readonly url: string;
   /** The function's protocol: "Http" for one POST per call, and gRPC otherwise. */
   readonly protocol?: string;
-  /** Where the call may connect; undefined: anywhere. */
+  /** Restricts where the call may connect. Without it, the call may connect anywhere. */
   readonly confinement?: Confinement | undefined;
   /** "runner" is oaas.Runner/Call (see {@link FunctionPool.isRunner}), "describe" its Describe. */
   readonly method: "invokeFn" | "invokeObj" | "runner" | "describe";

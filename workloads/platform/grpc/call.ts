@@ -157,7 +157,7 @@ export class ServerCall extends Timed implements StreamListener {
     return this.#hasEnded;
   }
 
-  /** Bytes that wait for the caller to take them. */
+  /** The number of bytes that the caller has not read yet. */
   get unsentBytes(): number {
     return this.#stream.unsentBytes;
   }

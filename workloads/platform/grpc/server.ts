@@ -30,10 +30,10 @@ export interface GrpcServerOptions {
   readonly tls?: {
     readonly folder: TlsFolder;
     readonly admit: Admit;
-    /** Clients of older versions are served on the same port. */
+    /** If true, plaintext clients of older versions are served on the same port. */
     readonly allowsPlaintext?: boolean;
   };
-  /** Largest message received; 16 MiB by default. */
+  /** The maximum size of a received message. The default is 16 MiB. */
   readonly maxMessageBytes?: number;
   /** For external clients: a connection that does not read its responses is closed. */
   readonly unread?: UnreadOptions;

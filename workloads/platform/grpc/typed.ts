@@ -18,7 +18,7 @@ export interface ServerContext {
   readonly signal: AbortSignal;
   /** The IP address of the connection's other end; empty if it is unknown. */
   readonly peerAddress: string;
-  /** Text of this metadata, by its lower-case name. */
+  /** Returns the value of the metadata entry with this lower-case name. */
   readonly header: (name: string) => string | undefined;
 }
 

@@ -7,7 +7,7 @@ import koffi from "koffi";
 
 import { xxh3 } from "./index.ts";
 
-/** koffi answers a number where the value fits one. */
+/** koffi returns a number instead of a bigint if the value fits into one. */
 type HashAt = (address: number, lengthBytes: number) => number | bigint;
 
 type HashOf = (data: Uint8Array, lengthBytes: number) => number | bigint;

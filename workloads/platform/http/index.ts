@@ -25,7 +25,7 @@ export interface HealthServerOptions {
   readonly log: Logger;
   /** The liveness check of the process. If absent, the process always counts as live. */
   readonly live?: () => string | undefined;
-  /** Does it serve its ports? Absent = as `live`. */
+  /** Checks whether the program serves its ports. By default, `live` is used. */
   readonly ready?: () => string | undefined;
   /** Set by a program that calls functions, to report their use. */
   readonly functionUse?: UseReporter;

@@ -10,7 +10,7 @@ import { LOOKUP } from "./shared-lookup.ts";
 
 /** The peer to connect to. */
 export interface DialTarget {
-  /** host:port, an IPv6 address in brackets; or unix:PATH. */
+  /** The address: host:port (with an IPv6 address in brackets) or unix:PATH. */
   readonly address: string;
   /** Mutual TLS with a server of this URI SAN. Absent = plaintext. */
   readonly tls?: { readonly folder: TlsFolder; readonly serverIdentity: string };

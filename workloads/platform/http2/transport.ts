@@ -10,7 +10,7 @@ export type TransportOptions =
       readonly role: "server";
       /** Called for each stream that the client opens. Returns the stream's listener. */
       readonly opened: (stream: Stream, fields: FieldList) => StreamListener;
-      /** Streams that the client may have open at once. */
+      /** The maximum number of streams that the client may have open at once. */
       readonly streamsMax: number;
       readonly onClose?: (problem: string | undefined) => void;
     }

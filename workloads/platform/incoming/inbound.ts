@@ -25,7 +25,7 @@ const TLS_BYTES = 48 * 1024;
 
 /** One accepted connection, as the limits of the process see it. */
 export class Inbound {
-  /** Set by the server once it knows the protocol. */
+  /** The connection's protocol handler. The server sets it once it knows the protocol. */
   occupant: Occupant;
   /** Called when the connection is shed for its memory. */
   onShed: () => void = () => undefined;

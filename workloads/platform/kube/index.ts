@@ -33,7 +33,7 @@ export interface KubeRequest {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   /** The path, starting with `/api` or `/apis`, and its query. */
   readonly path: string;
-  /** Sent as JSON; with PATCH as a merge patch. */
+  /** The request body. It is sent as JSON, and with PATCH as a merge patch. */
   readonly body?: unknown;
 }
 
@@ -48,7 +48,7 @@ export function podKubeClient(
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = env;
   if (host === undefined || port === undefined) return undefined;
   return async (wanted) => {
-    // Read every time: the kubelet renews it.
+    // The token is read for every request, because the kubelet renews it.
     const [token, ca] = await Promise.all(
       ["token", "ca.crt"].map((name) => readFile(`${folder}/${name}`, "utf8")),
     );

@@ -18,7 +18,7 @@ import { CHECKPOINT_FILE, openLogStore } from "./log-store.ts";
 export interface CompactReport {
   readonly bytesBefore: number;
   readonly bytesAfter: number;
-  /** Records that are the same in both files. */
+  /** The number of records that are the same in both files. */
   readonly records: number;
   /** How many of the records have a wrong checksum. They were copied unchanged. */
   readonly damaged: number;

@@ -34,7 +34,7 @@ const writeFd = promisify(write);
 /** Larger writes go through the thread pool: copying them would hold the event loop. */
 const SYNC_WRITE_BYTES = 64 * 1024;
 
-/** Opens the folder, made durably if absent. */
+/** Opens the folder, and first creates it durably if it does not exist. */
 export async function openFileDisk(folder: string): Promise<Disk> {
   if (mkdirSync(folder, { recursive: true, mode: 0o700 }) !== undefined) {
     await syncDirectory(dirname(folder));

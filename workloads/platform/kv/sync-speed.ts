@@ -14,7 +14,7 @@ const STALL_FACTOR = 1_000;
 export class SyncSpeed {
   /** The average sync time, updated by `note`. It starts high, so a disk is slow at first. */
   #averageMs = 2 * FAST_MS;
-  /** Monotonic time. Raised by `note` after a stall. */
+  /** The monotonic time until which the disk counts as slow. `note` raises it after a stall. */
   #slowUntilMs = 0;
 
   /** Reports a sync that has just ended. The time of one in the thread pool includes other work. */

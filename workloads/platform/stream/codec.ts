@@ -124,7 +124,7 @@ export function failedReply(id: number, code: number, reason: string, message: s
   return reply;
 }
 
-/** About the bytes that a call takes in a batch. */
+/** Estimates the number of bytes that a call takes in a batch. */
 export function callBytes({ request, headers, identity, demand }: SentCall): number {
   let bytes = ropeBytes(request);
   for (const name in headers) bytes += name.length + (headers[name]?.length ?? 0) + 8;
@@ -134,7 +134,7 @@ export function callBytes({ request, headers, identity, demand }: SentCall): num
   return bytes;
 }
 
-/** About the bytes that a reply takes in a batch. */
+/** Estimates the number of bytes that a reply takes in a batch. */
 export function replyBytes({ response, message, mark, leader }: WireReply): number {
   const beside = (mark?.incarnation.length ?? 0) + (leader?.address.length ?? 0);
   return response.byteLength + message.length + beside;

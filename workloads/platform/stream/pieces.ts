@@ -5,7 +5,7 @@ import { assert } from "#api/base/index.ts";
 
 /** Maximum bytes of one piece, so that the whole frame stays below 256 KiB. */
 export const PIECE_BYTES_MAX = 192 * 1024;
-/** Largest request or response that is put together. */
+/** The maximum size of a request or response that is reassembled from pieces. */
 export const WHOLE_BYTES_MAX = 64 * 1024 * 1024;
 
 /** The bytes in pieces, views of them; one piece, which may be empty, if they fit. */

@@ -30,7 +30,7 @@ export interface TlsMaterial {
   readonly ca: Buffer;
   readonly certificate: Buffer;
   readonly privateKey: Buffer;
-  /** End of the leaf's life, milliseconds since the epoch. */
+  /** The expiry time of the leaf certificate, in milliseconds since the epoch. */
   readonly expiresAtMs: number;
 }
 

@@ -48,7 +48,7 @@ export function isTracing(): boolean {
   return tracer !== undefined;
 }
 
-/** Begins a span. Only while {@link isTracing}. */
+/** Begins a span. Call it only while {@link isTracing} is true. */
 export function startSpan(start: SpanStart): OpenSpan {
   assert(tracer !== undefined, "spans begin only while tracing is on");
   return tracer(start);

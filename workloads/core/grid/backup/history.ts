@@ -92,7 +92,7 @@ export function describeHistories(backups: readonly BackupManifest[], max = LIST
   return [...lines.slice(0, max), ...more].join("; ");
 }
 
-/** Objects, pending calls and bytes of a backup. */
+/** Returns the numbers of objects, pending calls and bytes in a backup. */
 export function sizeOf({ collections }: Pick<BackupManifest, "collections">): {
   readonly objects: number;
   readonly pendingCalls: number;

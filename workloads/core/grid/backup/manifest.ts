@@ -25,7 +25,7 @@ export interface BackupFile {
   readonly objects: number;
   /** Records of invocations and events. Absent: the file was written without them. */
   readonly callRecords?: number;
-  /** Calls among them that have yet to be made. */
+  /** The number of stored calls that have yet to be made. */
   readonly pendingCalls?: number;
   /** Calls of durable functions among the pending ones. Absent: none. */
   readonly durableCalls?: number;
@@ -33,7 +33,7 @@ export interface BackupFile {
   readonly callFormat?: number;
   /** The partition's version floor, which stands for its purged objects. Absent: it has none. */
   readonly versionFloor?: number;
-  /** RFC 3339: every write that was answered before is in it. */
+  /** A time in RFC 3339 format. The file holds every write that was answered before it. */
   readonly at: string;
 }
 
@@ -43,7 +43,7 @@ export interface BackupCollection {
   readonly name: string;
   /** The collection's name on the wire. */
   readonly collection: string;
-  /** Tells several collections of one class apart. */
+  /** The environment, which distinguishes several collections of one class. */
   readonly environment?: string;
   readonly shardType: string;
   readonly partitioning: string;

@@ -13,7 +13,7 @@ import type { EventKind, EventTarget } from "./event.ts";
 export interface EventRule {
   /** The name of the entry or function that fires the rule. */
   readonly source: string;
-  /** Entries that begin with it count, too. */
+  /** True if the rule also matches entries whose names begin with `source`. */
   readonly isPrefix: boolean;
   readonly kinds: ReadonlySet<EventKind>;
   readonly target: EventTarget;

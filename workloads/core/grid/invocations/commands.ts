@@ -100,7 +100,7 @@ export type InvocationCommand =
       readonly id: string;
       readonly attempt: number;
       readonly atMs: number;
-      /** Becomes the result instead of CALL_CANCELLED. */
+      /** A refusal that is stored as the result instead of CALL_CANCELLED. */
       readonly refusal?: StoredRefusal | undefined;
       readonly letter?: LetterTerms | undefined;
     }

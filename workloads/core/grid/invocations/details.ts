@@ -39,9 +39,9 @@ export interface LetterTerms {
   readonly why: string;
   /** Part of the letter's id; see `letterIdOf`. */
   readonly diedAtMs: number;
-  /** Replaces the request if the letter would be too large. */
+  /** A shorter request that replaces the full one if the dead letter would be too large. */
   readonly shortRequest: Uint8Array;
-  /** Is appended to the request, to give a retry other fields. */
+  /** Bytes that are appended to the request, so that a retry has different fields. */
   readonly requestSuffix?: Uint8Array | undefined;
   /** The names of steps that the letter leaves out, so that a retry runs them again. */
   readonly forget?: readonly string[] | undefined;

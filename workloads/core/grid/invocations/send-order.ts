@@ -68,7 +68,7 @@ export function lastSendPosition(reader: RecordReader, queue: string): number {
 
 /** A range of a queue gets a mark when a search passes this many ended sends. */
 const PASSED_MIN = 32;
-/** Ranges with a mark. Beyond that, all are forgotten. */
+/** The maximum number of ranges with a mark. Beyond it, all marks are forgotten. */
 const MARKS_MAX = 4_096;
 
 /**

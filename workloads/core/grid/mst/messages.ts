@@ -34,7 +34,7 @@ export interface Want {
 export interface FetchRequest {
   readonly kind: "fetch";
   readonly pull: number;
-  /** Counts the requests of a pull; the reply repeats it. */
+  /** The number of this request within its pull. The reply repeats it. */
   readonly step: number;
   readonly header: Header;
   readonly ranges: readonly KeyRange[];
@@ -59,7 +59,7 @@ export interface ObjectPiece {
   /** Digest of the whole object; pieces of different digests do not belong together. */
   readonly digest: Digest;
   readonly offset: number;
-  /** Length of the whole; 0 if the object is gone. */
+  /** The length of the whole object, or 0 if the object no longer exists. */
   readonly total: number;
   readonly bytes: Uint8Array;
 }

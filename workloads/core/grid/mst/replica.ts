@@ -108,7 +108,7 @@ export class MstReplica {
     this.#acks = new AckTable({ self: this.#self, ack: options.mark.ack });
   }
 
-  /** Objects in the tree, dead ones included. */
+  /** The number of objects in the tree, including dead ones. */
   get count(): number {
     return this.#tree.count;
   }

@@ -49,7 +49,7 @@ export class MerkleSearchTree {
   readonly #digest: Digester;
   #root: Page | undefined;
   #count = 0;
-  /** Changes since `#noteChange` has last hashed the tree. */
+  /** The number of changes since `#noteChange` last hashed the tree. */
   #changes = 0;
   #scratch = new Uint8Array(4096);
 
@@ -164,7 +164,7 @@ export class MerkleSearchTree {
   #hashOf(page: Page | undefined): Digest {
     if (page === undefined) return EMPTY_DIGEST;
     if (page.hash !== undefined) return page.hash;
-    // Children first: they use the same scratch bytes.
+    // Hash the children first, because they use the same scratch bytes.
     for (const child of page.children) this.#hashOf(child);
     let size = 17;
     const keys = page.keys.map(asBytes);

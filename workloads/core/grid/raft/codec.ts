@@ -94,7 +94,7 @@ const ENTRIES = 2;
 const SNAPSHOT = 4;
 const BASE = 8;
 
-/** Bytes of one write of one group, for a driver's log. */
+/** Encodes one write of one group for a driver's log. */
 export function encodeRecord(group: GroupId, persist: Omit<Persist, "then" | "id">): Uint8Array {
   const { hard, entries, snapshot, base } = persist;
   const writer = new ByteWriter();

@@ -14,7 +14,7 @@ export const DIGEST_BYTES_MAX = 64;
 const TRANSITIONS: readonly ConfigChange["transition"][] = ["auto", "joint", "joint-explicit"];
 const CHANGES: readonly MemberChange["kind"][] = ["add-voter", "add-learner", "remove"];
 
-/** transition u8 | count varint | { kind u8 | member text }. */
+/** Encodes a change as: transition u8 | count varint | { kind u8 | member text }. */
 export function encodeConfigChange(change: ConfigChange): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(TRANSITIONS.indexOf(change.transition));

@@ -4,7 +4,7 @@
 import type { RaftSettings } from "./settings.ts";
 import { leaseMs } from "./settings.ts";
 
-/** Rounds remembered while they wait for their majority. */
+/** The maximum number of rounds that are remembered while they wait for a majority. */
 const ROUNDS_MAX = 64;
 
 /** The lease of one leader. Only that leader mutates it. */

@@ -34,7 +34,7 @@ export interface Standing {
   readonly logEpoch: number;
   /** See {@link HardState.suspect}. */
   readonly suspect: boolean;
-  /** Highest feature level the member's release knows. */
+  /** The highest feature level that the member's release supports. */
   readonly supports: number;
 }
 

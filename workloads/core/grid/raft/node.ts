@@ -8,7 +8,7 @@ import { RaftGroup } from "./group.ts";
 import type { RaftSettings } from "./settings.ts";
 import type { GroupId, MemberId } from "./types.ts";
 
-/** Messages by the peer they go to, in order. */
+/** The outgoing messages for each peer, in sending order. */
 export type Outbox = ReadonlyMap<MemberId, readonly GroupMessage[]>;
 
 /** One write for all groups that have something to write; see {@link Persist} for each. */

@@ -70,7 +70,7 @@ function checkChange(core: GroupCore, data: Uint8Array): RefusalReason | undefin
   return result.config.voters.some(isSuspect) ? "change-pending" : undefined;
 }
 
-/** End of a turn: a follower's proposals go to the leader. */
+/** Forwards a follower's proposals to the leader at the end of a turn. */
 export function flushForwards(core: GroupCore): void {
   if (!core.forwards.hasUnsent || core.lead === undefined || core.role === "leader") return;
   const settledBelow = core.forwards.settledBelow();

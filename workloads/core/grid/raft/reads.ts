@@ -35,7 +35,7 @@ export class ReadQueue {
   private readonly batches = new Map<number, Batch>();
   private nextBatch: number;
   private granted: Granted[] = [];
-  /** Reads of this replica that have no outcome yet. */
+  /** The number of this replica's reads that have no outcome yet. */
   count = 0;
 
   /**
@@ -78,7 +78,7 @@ export class ReadQueue {
     return remote;
   }
 
-  /** Leader: a local read is granted by the lease. */
+  /** Grants a local read on the leader under its lease. */
   grant(id: RequestId, index: LogIndex, leaseUntilMs: number): void {
     this.count += 1;
     this.granted.push({ id, index, leaseUntilMs });

@@ -46,7 +46,7 @@ export function flushAll(core: GroupCore): void {
   core.tellsCommit = !core.settings.lazyCommit;
 }
 
-/** Sends one member all that may be sent now. */
+/** Sends a member everything that may be sent to it now. */
 export function flush(core: GroupCore, progress: Progress): void {
   if (progress.member === core.self) return;
   while (!progress.isPaused && sendAppend(core, progress));

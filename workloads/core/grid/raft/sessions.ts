@@ -38,7 +38,7 @@ export const DEFAULT_SESSION_SETTINGS: SessionSettings = {
 export interface SessionIdentity {
   readonly kind: "session";
   readonly session: string;
-  /** Rises by one per request of the session, from 1. */
+  /** The request's number within its session. It starts at 1 and rises by one. */
   readonly sequence: number;
   /** The client has received the answers of all requests below this sequence number. */
   readonly settledBelow: number;

@@ -54,7 +54,7 @@ export interface RaftSettings {
   readonly lazyCommit: boolean;
   /** Maximum number of pending reads. */
   readonly readsMax: number;
-  /** Proposals that were forwarded and have no outcome yet. */
+  /** The maximum number of forwarded proposals that have no outcome yet. */
   readonly forwardsMax: number;
 }
 

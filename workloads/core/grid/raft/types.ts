@@ -16,7 +16,7 @@ export const MEMBER_ID_BYTES_MAX = 255;
 /** Names a group within one environment: an unsigned 32-bit number, the shard's key prefix. */
 export type GroupId = Brand<number, "GroupId">;
 
-/** Counts elections; 0 before the first. Below 2^53. */
+/** A Raft term. It is 0 before the first election and always below 2^53. */
 export type Term = number;
 /** Position in the log; the first entry has index 1, 0 is "before everything". Below 2^53. */
 export type LogIndex = number;

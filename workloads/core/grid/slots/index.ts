@@ -19,7 +19,7 @@ export function slotOf(hasher: Hasher, id: string): number {
   return Number(hasher(utf8Encode(id)) & BigInt(SLOTS - 1));
 }
 
-/** Slot -> partition. Make it once per generation. */
+/** Maps each slot to its partition. Build the table once per generation. */
 export type SlotTable = Uint32Array;
 
 /**

@@ -59,7 +59,7 @@ export interface FrameMark {
 /** A frame that was read. */
 export interface Frame extends FrameMark {
   readonly records: readonly LogRecord[];
-  /** Offset of the first byte after it, in the segment. */
+  /** The offset in the segment of the first byte after the frame. */
   readonly endOffset: number;
 }
 

@@ -14,7 +14,7 @@ interface Gap {
 
 /** The most recently found gaps of a store. Its owner must report every key that gets a value. */
 export class Gaps {
-  /** Oldest first. No two overlap or touch. */
+  /** The known gaps, oldest first. No two gaps overlap or touch. */
   #gaps: readonly Gap[] = [];
 
   /** Records that a scan has advanced from `range` to `rest` without finding a value. */

@@ -83,7 +83,7 @@ export type WritePlan =
       readonly changes: readonly ObjectChange[];
       /** The object's version after the write; 0 if it is absent. */
       readonly version: number;
-      /** Change of the number of objects that exist. */
+      /** The change in the number of existing objects. */
       readonly objects: number;
       /** Whether it may make the store larger; deletes never count as growth. */
       readonly grows: boolean;

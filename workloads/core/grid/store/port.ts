@@ -36,7 +36,7 @@ export interface StoreItem extends StoreValue {
   readonly key: Uint8Array;
 }
 
-/** Keys `start` <= key < `end`, in byte order. */
+/** The keys from `start` (inclusive) to `end` (exclusive), in byte order. */
 export interface StoreRange {
   readonly start: Uint8Array;
   readonly end: Uint8Array;
@@ -53,7 +53,7 @@ export interface ScanOptions {
 /** The direction of a scan. */
 export type ScanOrder = Pick<ScanOptions, "reverse">;
 
-/** Sizes, for the refusal of growth and for status. */
+/** The store's sizes, which are reported in the status and used to refuse growth. */
 export interface StoreUsage {
   /**
    * Bytes that live data takes, or will take, in the checkpoint, without free pages and the log.
@@ -141,7 +141,7 @@ export interface StoreDamage {
 export interface KvStats {
   /** Bytes of the log that the checkpoint does not hold yet. */
   readonly logBytes: number;
-  /** Keys kept in memory beside the checkpoint. */
+  /** The number of keys that are kept in memory in addition to the checkpoint. */
   readonly overlayKeys: number;
   readonly checkpoints: number;
   /** The longest CPU time for which one checkpoint step has blocked the event loop. */
@@ -208,7 +208,7 @@ export interface KvEngine extends Store {
 /** Maximum length of a key. */
 export const STORE_KEY_BYTES_MAX = 1_536;
 
-/** Keys from here on are the engine's own. */
+/** The first key of the range that is reserved for the engine. */
 export const RESERVED_KEYS_START: Uint8Array = new Uint8Array(8).fill(0xff);
 
 /**

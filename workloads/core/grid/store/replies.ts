@@ -42,7 +42,7 @@ function writeMetadata(metadata: WireWriter, { cls, partition, id }: ObjectView)
   metadata.text(1, cls).varint(2, partition).text(4, id);
 }
 
-/** oprc.ValueResponse; `value` is encoded ValData. */
+/** Encodes an oprc.ValueResponse. `value` is an encoded ValData. */
 export function encodeValueResponse(answer: {
   readonly key: string;
   readonly value: Uint8Array | undefined;

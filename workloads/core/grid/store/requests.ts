@@ -231,7 +231,7 @@ export function decodeListObjectsRequest(bytes: Uint8Array): ListRequest | undef
   return fields.isWhole ? request : undefined;
 }
 
-/** oprc.InvocationRequest, oprc.ObjectInvocationRequest */
+/** Decodes an oprc.InvocationRequest or an oprc.ObjectInvocationRequest. */
 export function decodeInvokeRequest(bytes: Uint8Array): InvokeRequest | undefined {
   const fields = new WireReader(bytes);
   const request = { ...emptyRequest(), fn: "" };

@@ -33,7 +33,7 @@ export interface JobOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
-/** Runs it to its end and answers how it went. Never throws. */
+/** Runs the job to its end and returns a report. Never throws. */
 export async function runJob(options: JobOptions): Promise<JobReport> {
   const { job, log, version } = options;
   const opened: (Members | TlsFolder)[] = [];

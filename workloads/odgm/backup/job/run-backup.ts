@@ -35,7 +35,7 @@ export interface BackupRun extends FolderUser {
 
 /** The time limit for the export of one partition. */
 const EXPORT_MS = 24 * 3_600_000;
-/** Files that are written at the same time. */
+/** The number of files that are written concurrently. */
 const AT_ONCE = 2;
 /** Slots that moved meanwhile: the collection is copied anew so often. */
 const ATTEMPTS_MAX = 3;

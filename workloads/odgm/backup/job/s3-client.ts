@@ -22,7 +22,7 @@ const CONNECT_MS = 10_000;
 /** The timeout for a server that sends no bytes. */
 const SILENCE_MS = 120_000;
 
-/** Throws if the CA bundle cannot be used. */
+/** Creates an S3 client. Throws if the CA bundle cannot be used. */
 export function createS3Client(place: S3Place, credentials: S3Credentials): S3Client {
   const { region, endpoint } = place;
   const client = new S3Client({

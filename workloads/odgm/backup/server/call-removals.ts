@@ -6,7 +6,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 /** Calls that one command removes. A replica applies it in one turn. */
 const REMOVED_MAX = 1_000;
-/** Events without an object that one step passes over. */
+/** The maximum number of events without an object that one step skips. */
 const PASSED_MAX = 2_000;
 
 /**

@@ -34,7 +34,7 @@ const PART_BYTES = 256 * 1024;
 /** The shard's number before every key. */
 const NUMBER_BYTES = 4;
 
-/** See `oaas.Backup/Export`. Throws the refusal. */
+/** Implements `oaas.Backup/Export`. Throws if the request is refused. */
 export async function* exportPartition(
   member: Member,
   asked: Pick<ExportRequest, "collection" | "partition" | "withCalls">,

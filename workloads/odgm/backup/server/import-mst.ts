@@ -19,7 +19,7 @@ import { refuseAt, requireEmpty } from "./refusals.ts";
 import type { Sent } from "./restored-objects.ts";
 import { NOTHING_SENT, RestoredObjects } from "./restored-objects.ts";
 
-/** Objects that are deleted in one commit. */
+/** The maximum number of objects that one commit deletes. */
 const DELETE_MAX = 500;
 
 /** The restore that has begun at a replica. */
@@ -40,14 +40,14 @@ interface Progress {
 export class MstImports {
   readonly #progress = new WeakMap<Shard, Progress>();
 
-  /** See `oaas.Backup/CheckImport`. Throws the refusal. */
+  /** Implements `oaas.Backup/CheckImport`. Throws if the request is refused. */
   async check(shard: Shard, request: BeginImportRequest): Promise<void> {
     await pulledFromAll(shard);
     const isRetry = this.#progress.get(shard)?.restore === request.restore;
     if (!request.replace && !isRetry) requireEmpty(request, shard.objects);
   }
 
-  /** See `oaas.Backup/BeginImport`. Throws the refusal. */
+  /** Implements `oaas.Backup/BeginImport`. Throws if the request is refused. */
   async begin(
     shard: Shard,
     request: BeginImportRequest,
@@ -77,7 +77,7 @@ export class MstImports {
     }
   }
 
-  /** See `oaas.Backup/Import`. Throws the refusal. */
+  /** Implements `oaas.Backup/Import`. Throws if the request is refused. */
   async take(shard: Shard, request: ImportRequest): Promise<void> {
     const progress = this.#progress.get(shard);
     // Counters that two replicas set would add up, so all parts go to the same replica.

@@ -47,7 +47,7 @@ import { refuseAt, requireEmpty } from "./refusals.ts";
 /** Restores are moves with numbers that the operator never comes to. */
 const FIRST_ID = 2 ** 52;
 const RESTORE_MAX = 2n ** 48n;
-/** Versions above a floor must remain exact numbers. */
+/** The highest version floor. Versions above a floor must remain exact numbers. */
 const FLOOR_MAX = 2n ** 52n;
 const ALL_SLOTS: readonly SlotSpan[] = [{ first: 0, last: ODGM_SLOTS.count - 1 }];
 /** Objects or entries that one command removes. A replica applies it in one turn. */

@@ -229,7 +229,7 @@ export class DurableInvocations {
 
 type RunPlace = Pick<DurableCall, "collection" | "shard" | "id">;
 
-/** Names an invocation among all of this member. */
+/** Returns a key that identifies an invocation among all invocations of this member. */
 export function runKey({ collection, shard, id }: RunPlace): string {
   return `${collection.name}/${shard.partition}/${id}`;
 }

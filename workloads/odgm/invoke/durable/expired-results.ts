@@ -20,7 +20,7 @@ type SweptShard = Pick<Shard, "invocations" | "slots">;
 export class ExpiredResults {
   readonly #time: Time;
   readonly #guard: DamageGuard;
-  /** Set while an extra sweep is scheduled. */
+  /** Cancels the extra sweep. Set only while such a sweep is scheduled. */
   #stopNext: CancelTimer | undefined;
   #isClosed = false;
 

@@ -2,7 +2,7 @@ import type { LastFailure } from "../../base/last-failure.ts";
 import { lastFailureOf } from "../../base/last-failure.ts";
 import { memberClock } from "../../base/member-clock.ts";
 
-/** Calls whose last failure one member remembers. */
+/** The maximum number of calls whose last failure one member remembers. */
 const REMEMBERED_MAX = 10_000;
 
 interface FailedCall {

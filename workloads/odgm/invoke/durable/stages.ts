@@ -47,9 +47,9 @@ export interface Stage {
   readonly staged: StagedCall;
   /** Present for a run on proposed state. */
   readonly pipeline?: Pipeline | undefined;
-  /** Present for a durable function, which may record steps. */
+  /** The running attempt of a durable function, which may record steps. */
   readonly attempt?: RunningAttempt | undefined;
-  /** Present for an ordinary method under call format 2. */
+  /** The call's notes. Only an ordinary method under call format 2 has them. */
   readonly notes?: CallNotes | undefined;
   /** Makes the token stale. The staged writes stay readable. */
   readonly close: () => void;

@@ -17,7 +17,7 @@ import { standingOf } from "./due-call.ts";
 import { DueIndex } from "./due-index.ts";
 import { WaitingLine } from "./waiting-line.ts";
 
-/** Calls in memory that wait in one lane. */
+/** The maximum number of calls that wait in memory in one lane. */
 const LANE_MAX = 512;
 /** Calls in memory of one partition and kind that wait only for a place. */
 const READY_MAX = 2_048;

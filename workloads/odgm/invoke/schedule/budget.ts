@@ -29,7 +29,7 @@ const QUICK_MS = 2_000;
 /** The share of the budget that an attempt is charged to. */
 export type AttemptKind = keyof typeof SHARES;
 
-/** Gives a place back. Further calls do nothing. */
+/** Returns a place to the budget. Calling it again does nothing. */
 export type Release = () => void;
 
 interface Use {

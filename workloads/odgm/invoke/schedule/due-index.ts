@@ -8,7 +8,7 @@ import {
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 
-/** Entries that one cursor reads in one event-loop turn. */
+/** The maximum number of entries that one cursor reads in one event-loop turn. */
 export const PAGE_MAX = 256;
 const START: ListedInvocation = { id: "", atMs: 0 };
 
@@ -29,7 +29,7 @@ export class DueIndex {
   readonly #offer: (listed: ListedInvocation, isWritten: boolean) => void;
   /** Entries that were written since the last `read`. */
   readonly #written: ListedInvocation[] = [];
-  /** Follows the clock. The entries before it were offered. */
+  /** The cursor that follows the clock. The entries before it have been offered. */
   #front = START;
   /** Circles over the due entries, for calls whose attempt ended without writing anything. */
   #patrol = START;

@@ -39,7 +39,7 @@ export interface TurnRequest {
   readonly refuse: (failure: GrpcFailure) => void;
 }
 
-/** Names an object among all of this member. */
+/** Returns a name that identifies an object among all objects of this member. */
 export function lockNameOf(at: {
   readonly collection: { readonly name: string };
   readonly shard: { readonly partition: number };

@@ -18,7 +18,7 @@ export async function loadDocuments(): Promise<void> {
   loaded = library;
 }
 
-/** Automerge behind the port of the merge core. */
+/** Implements the merge core's `Documents` interface with Automerge. */
 export const automergeDocuments: Documents = {
   merge: (a, b) => {
     const { load, merge, save } = library();

@@ -80,7 +80,7 @@ interface Batch {
 const TRIGGERS = cellKey("register", "");
 /** An upper bound on the number of changes that a damaged log can have lost. */
 const LOST_MAX = 2 ** 32;
-/** Objects that are read in one turn of the event loop. */
+/** The number of objects that are read in one turn of the event loop. */
 const SLICE = 500;
 
 /** Record of an object that was set aside, among those of the shard itself. */

@@ -3,7 +3,7 @@ import { purgeObject } from "#workloads/core/grid/merge/index.ts";
 
 import type { MstObjects } from "./mst-objects.ts";
 
-/** Objects that are purged in one turn of the event loop. */
+/** The number of objects that are purged in one turn of the event loop. */
 const SLICE = 500;
 
 type PurgedObjects = Pick<MstObjects, "due" | "newest" | "accept">;

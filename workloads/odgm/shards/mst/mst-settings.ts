@@ -40,7 +40,7 @@ export interface MstShardOptions {
   readonly isDamaged?: () => boolean;
   /** While this is true the replica promises nothing, because a promise cannot be taken back. */
   readonly awaitsClock?: () => boolean;
-  /** Moves of slots are further than before. */
+  /** Called when a slot move has made progress. */
   readonly onChange?: () => void;
   readonly settings: MstSettings;
   readonly group: ReplicaGroup;
@@ -48,7 +48,7 @@ export interface MstShardOptions {
   readonly time?: Time;
 }
 
-/** Unless the option `mst_sync_interval` says another one. */
+/** The default sync interval, which the option `mst_sync_interval` overrides. */
 export const SYNC_INTERVAL_MS = 1_000;
 
 /** How often a replica asks the others. */

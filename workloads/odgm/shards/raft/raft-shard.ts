@@ -64,7 +64,7 @@ import { StartFence } from "./start-fence.ts";
 /** The shard's settings from its class and the operator. */
 export interface RaftShardSettings {
   readonly wanted: WantedGroup;
-  /** Reads trust the leader's clock, within its lease. */
+  /** If true, the leader serves reads within its lease and so relies on its clock. */
   readonly leaseReads: boolean;
   /** Whether the generation allows call format 2. */
   readonly hasCallFormat?: boolean;

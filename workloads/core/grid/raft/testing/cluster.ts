@@ -231,7 +231,7 @@ export class Cluster {
     return fit[a % Math.max(1, fit.length)];
   }
 
-  /** Two times out of three a leader, if there is one. */
+  /** Picks a node: the leader in two of three cases, if there is a leader. */
   private likelyLeader(a: number, b: number): Node {
     const leader = this.oneOf(a, ({ raft }) => raft?.isLeader === true);
     return leader !== undefined && b % 3 > 0 ? leader : this.node(pick(UNIVERSE, a));

@@ -199,7 +199,7 @@ function seedWrite(base: LogBase, terms: readonly number[]): Persist {
   return { id: 0, entries, sync: true, then: [], ...none };
 }
 
-/** Commands with these terms, from this index on. */
+/** Creates command entries with the given terms, starting at index `first`. */
 export function makeEntries(first: number, terms: readonly number[]): readonly Entry[] {
   return terms.map((term, at) => ({
     index: first + at,

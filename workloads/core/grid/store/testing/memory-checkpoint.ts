@@ -8,7 +8,7 @@ const EVERYTHING = { reverse: false, limit: Number.MAX_SAFE_INTEGER };
 
 /** The faults that the checkpoint injects. */
 export interface CheckpointFaults {
-  /** Bytes of keys and values; for more there is no room. */
+  /** The capacity for keys and values, in bytes. */
   capacityBytes?: number;
   /** The next commit fails, once. */
   failNext?: boolean;

@@ -5,13 +5,13 @@ import type { Disk, DiskFile } from "../backend.ts";
 
 /** The faults that the disk injects. They may be changed while it is in use. */
 export interface DiskFaults {
-  /** Bytes of all files; more is FILES_NO_SPACE. */
+  /** The capacity for all files, in bytes. Writes beyond it fail with FILES_NO_SPACE. */
   capacityBytes?: number;
-  /** Syncs say that they have done it and have not. */
+  /** If true, syncs report success without making the data durable. */
   lieAboutSync?: boolean;
   /** The next write, sync or read fails, once. */
   failNext?: "write" | "sync" | "read";
-  /** Waited for in every sync; a test holds them here. */
+  /** A hook that every sync awaits, so that a test can delay syncs. */
   beforeSync?: () => Promise<void>;
   /** Called in every inline sync. Only files that are opened while it is set offer those. */
   beforeInlineSync?: () => void;
