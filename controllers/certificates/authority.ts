@@ -81,7 +81,7 @@ export function certificateValidity(pem: string): Validity {
   };
 }
 
-/** When a certificate should be replaced: two thirds into its life. */
+/** Returns the time to renew a certificate, which is two thirds into its lifetime. */
 export function renewAtMs(validity: Validity): number {
   return validity.notBeforeMs + Math.floor(((validity.notAfterMs - validity.notBeforeMs) * 2) / 3);
 }

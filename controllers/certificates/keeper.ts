@@ -62,7 +62,10 @@ export interface SecretView {
   readonly annotations: Readonly<Record<string, string>>;
   readonly data: Readonly<Record<string, string>>;
   readonly owner?: LeafRequest["owner"];
-  /** Set when read; a write with it fails with `SECRET_CHANGED` if the Secret has changed. */
+  /**
+   * The version that was read. A write with it fails with `SECRET_CHANGED` if the Secret has
+   * changed.
+   */
   readonly resourceVersion?: string;
 }
 
@@ -148,7 +151,7 @@ export class CertificateKeeper {
     return this.#authority && trustBundle(this.#authority);
   }
 
-  /** When the certificates in the Secrets end, in milliseconds since the epoch, by Secret. */
+  /** The expiry time of each Secret's certificate, in milliseconds since the epoch. */
   get expiry(): ReadonlyMap<string, number> {
     return this.#expiry;
   }
@@ -165,7 +168,7 @@ export class CertificateKeeper {
     };
   }
 
-  /** To be called when a Secret of ours changed. Returns at once. */
+  /** Notifies the keeper that one of its Secrets has changed. Returns immediately. */
   changed(): void {
     this.#working = this.#working.then(() => this.#pass());
   }

@@ -46,7 +46,7 @@ export function decodeAuthority(data: SecretData | undefined): AuthorityRead {
   return { kind: "known", state };
 }
 
-/** A leaf as a Secret holds it. */
+/** A leaf certificate in the form in which a Secret stores it. */
 export interface LeafFiles extends KeyPair {
   readonly caPem: string;
 }

@@ -36,7 +36,7 @@ const REJECTIONS_MAX = 1_024;
 type BundleClient = Pick<Client, "create" | "delete" | "get">;
 type Digest = (compressed: Uint8Array) => Promise<ModuleDigest>;
 
-/** The port in an operator. */
+/** The implementation of `BundlePort` that a running operator uses. */
 export class KubeBundlePort implements BundlePort {
   readonly #client: BundleClient;
   readonly #digest: Digest;

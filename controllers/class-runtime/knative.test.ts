@@ -21,7 +21,7 @@ import { classRuntimeController } from "./reconcile.ts";
 import { rollOut } from "./testing/bundles.ts";
 
 const KEY = { namespace: "default", name: "cart" };
-/** Longer than a former workload stays. */
+/** A time longer than a former workload is kept. */
 const DRAINED_MS = 120_000;
 
 let server: FakeApiServer;

@@ -61,7 +61,7 @@ export function claimOf({ metadata, spec }: ClassRuntime): string {
   return `${metadata.namespace ?? ""}/${spec.environment ?? DEFAULT_ENVIRONMENT}/${spec.class}`;
 }
 
-/** Index over runtimes: their class. */
+/** The name of the index of runtimes by class. */
 export const CLASS_INDEX = "class";
 
 /** Index over runtimes and collections: see {@link packageKey}. */

@@ -79,7 +79,9 @@ export interface ClassRuntimeDefaults extends FunctionUrlSettings {
 
 /** The shape of the data, including the counts that goals have raised. */
 export interface CollectionPlan extends DataShape {
-  /** 0: the runtime is disabled, the data rests in its claims. */
+  /**
+   * The number of data pods; 0 if the runtime is disabled, in which case the claims keep the data.
+   */
   readonly nodes: number;
   readonly spread: "Hard" | "Soft";
 }
@@ -95,7 +97,7 @@ export interface RuntimePlan {
   readonly functions: readonly FunctionPlan[];
   /** Methods of the class's code. */
   readonly methods: readonly MethodStatus[];
-  /** Undefined: a class without data. */
+  /** The plan of the class's collection; undefined for a class without data. */
   readonly collection: CollectionPlan | undefined;
   /** Labels of the nodes on which everything runs. */
   readonly nodeSelector: Readonly<Record<string, string>>;
@@ -111,13 +113,13 @@ export interface RuntimePlan {
   readonly codeWait: Halt | undefined;
   /** Copies of bundles to make or delete. */
   readonly bundleCalls: readonly BundleCall[];
-  /** When the plan was made. */
+  /** The time at which the plan was made. */
   readonly nowMs: number;
 }
 
 const NO_LIMIT = Number.POSITIVE_INFINITY;
 
-/** Most data pods that a template spreads partitions over. */
+/** The maximum number of data pods over which each template spreads partitions. */
 const dataNodes: Readonly<Record<ServedTemplate, number>> = { Dev: 1, Edge: 2, Cloud: 3 };
 
 /** Decides whether the class may be served, with which template, and with how many pods. */
@@ -190,7 +192,7 @@ function planCode(observed: ObservedRuntime, wanted: readonly FunctionPlan[]): B
   return planBundles(observed, wanted);
 }
 
-/** Under which names each function is called. */
+/** Returns the names under which each function is called. */
 function namesOfFunctions(
   runtime: ClassRuntime,
   methods: readonly MethodStatus[],
@@ -209,7 +211,7 @@ function withGoals(observed: ObservedRuntime, fn: FunctionPlan): FunctionPlan {
   const { spec, status } = runtime;
   const name = functionChildName(runtime, "Deployment", fn.spec.name);
   if (fn.scale === undefined || !isEnforced(spec, fn.spec)) return fn;
-  // The user's own autoscaler decides.
+  // The user's own autoscaler decides the number of pods.
   if (foreignAutoscaled?.has(name) === true) return fn;
   const bounds = boundsOfScale(fn.scale, fn.spec, spec.constraints);
   const isDirect = fn.scale.kind === "fixed" || (fn.scale.kind === "autoscaled" && !hasMetricsApi);
@@ -228,7 +230,7 @@ function environmentOf(observed: ObservedRuntime): Place {
   return { ...effectiveEnvironment(spec), name };
 }
 
-/** Why nothing may be touched, the user's own faults first. */
+/** Returns the reason why no child may be changed. The user's own errors take precedence. */
 function haltOf(observed: ObservedRuntime, overBudget: readonly Problem[]): RuntimePlan["halt"] {
   const { spec } = observed.runtime;
   const refusal = refusalOf([...problemsOf(observed), ...overBudget, ...unsupportedValues(spec)]);
@@ -361,7 +363,10 @@ export function concurrencyOf(
   return set.length === 0 ? 0 : Math.min(...set);
 }
 
-/** The shorter one of the function's own goal and that of its runtime; undefined: no goal. */
+/**
+ * Returns the shorter of the function's and its runtime's latency goals, or undefined if neither
+ * has one.
+ */
 export function latencyGoalOf(
   fn: FunctionSpec | undefined,
   requirements: FunctionRequirements | undefined,

@@ -8,7 +8,7 @@ import type { ObjectKey } from "#controllers/runtime/index.ts";
 import type { Measured } from "./plan/goals/figures.ts";
 import type { SeenGateway } from "./plan/observed.ts";
 
-/** Whose figures are wanted. */
+/** The class whose figures are requested. */
 export interface MeasuredClass {
   readonly namespace: string;
   /** The class's wire id. */
@@ -21,7 +21,7 @@ export interface MeasuredClass {
 export interface GoalsPort {
   /** The latest measurements of a class. */
   measured(of: MeasuredClass): Measured;
-  /** False if the cluster has no metrics API; true until that is known. */
+  /** Whether the cluster has a metrics API; true until the answer is known. */
   hasMetricsApi(): boolean;
   /** Begins to measure; returns how to end. */
   start(wake: (key: ObjectKey) => void): () => void;

@@ -68,7 +68,7 @@ import { TEMPLATES } from "./render/templates.ts";
 import { withTrust } from "./render/trust.ts";
 import { partsOfVersion, rolloutOf, withVersion } from "./render/version.ts";
 
-/** Renders the plan. */
+/** Renders the child objects that the plan asks for. */
 export function render(
   observed: ObservedRuntime,
   plan: RuntimePlan,

@@ -57,7 +57,7 @@ export interface ClassRuntimeStatusDraft {
   readonly events: readonly (GoalsEvent | FailingCallsEvent)[];
 }
 
-/** How the pass went, as far as it matters here. */
+/** The part of a pass's outcome that the status depends on. */
 export interface PassOutcome {
   readonly kind: "applied" | "refused" | "held" | "failed" | "finalizing";
   readonly refusal?: FieldRefusal;
@@ -70,7 +70,7 @@ export interface PassOutcome {
   readonly changeSet?: { readonly complete: boolean };
 }
 
-/** Computes the status. */
+/** Computes the status of the ClassRuntime. */
 export function computeStatus(
   observed: ObservedRuntime,
   plan: RuntimePlan,

@@ -18,9 +18,9 @@ export interface Delivery {
 interface Told {
   /** The object's state in the last event or, once it is deleted, its final state. */
   readonly object: Live;
-  /** False until a handler has returned for this state. */
+  /** Whether a handler has returned for this state. */
   readonly settled: boolean;
-  /** True once a handler has returned for ADDED. */
+  /** Whether a handler has returned for the ADDED event. */
   readonly added: boolean;
 }
 

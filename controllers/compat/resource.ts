@@ -33,7 +33,7 @@ export interface ResourceEvent {
   object: KubernetesObject;
 }
 
-/** Which object an event is about. */
+/** Identifies the object that an event is about. */
 export interface ResourceMeta {
   name: string;
   namespace?: string;

@@ -5,7 +5,7 @@ import type { Node } from "kubernetes-types/core/v1.js";
 
 import type { ObservedSite } from "./plan/site.ts";
 
-/** All reads of one pass. */
+/** All state that one reconcile pass has read. */
 export interface ObservedEnvironment {
   readonly environment: Environment;
   /** Nodes with all labels of the environment's nodeSelector. */

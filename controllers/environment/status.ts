@@ -24,7 +24,7 @@ export interface EnvironmentStatusDraft {
 /** Resources that are summed up, if a node has them; devices and huge pages are left out. */
 const resources = ["cpu", "ephemeral-storage", "memory", "pods"];
 
-/** Computes the status. */
+/** Computes the status of the environment. */
 export function computeStatus(
   observed: ObservedEnvironment,
   plan: EnvironmentPlan,

@@ -19,14 +19,14 @@ export interface IssuerProblem {
   readonly message: string;
 }
 
-/** All reads of one pass. */
+/** All state that one reconcile pass has read. */
 export interface ObservedIssuer {
   readonly issuer: Issuer;
   /** The `iss` claim of this cluster's service account tokens, if it is known. */
   readonly clusterIssuerUrl: string | undefined;
-  /** Undefined if the Issuer is refused. */
+  /** The fetched discovery document; undefined if the Issuer is refused. */
   readonly discovery: Fetched | undefined;
-  /** Undefined unless the discovery document is valid. */
+  /** The fetched key set; undefined unless the discovery document is valid. */
   readonly keySet: Fetched | undefined;
 }
 
@@ -37,7 +37,7 @@ export type IssuerPlan =
   | IssuerProblem;
 
 const RECHECK_MS = { ready: 60_000, problem: 30_000, refused: undefined } as const;
-/** Longest text of a provider that a status quotes. */
+/** The maximum length of a provider's text that a status quotes. */
 const QUOTE_LENGTH_MAX = 300;
 const PUBLIC_KEY_TYPES: readonly unknown[] = ["RSA", "EC", "OKP"];
 
@@ -56,7 +56,7 @@ export function plan({ issuer, clusterIssuerUrl, discovery, keySet }: ObservedIs
   );
 }
 
-/** When to check the provider again. */
+/** Returns the delay until the provider is checked again. */
 export function requeueAfterMs(_observed: ObservedIssuer, decided: IssuerPlan): number | undefined {
   return RECHECK_MS[decided.kind];
 }

@@ -93,7 +93,7 @@ export function unsupportedFunctionValues(fn: FunctionSpec, path: string): reado
   return found;
 }
 
-/** Why a function cannot be called at its `staticUrl`; undefined: it can, or has none. */
+/** Why a function cannot be called at its `staticUrl`; undefined if it can or has no such URL. */
 function addressProblem({ provision }: FunctionSpec): string | undefined {
   const url = provision?.staticUrl;
   if (url === undefined) return undefined;

@@ -94,7 +94,7 @@ export interface ObservedRun {
   readonly lacksPod?: boolean;
 }
 
-/** All reads of one pass. */
+/** All state that one reconcile pass has read. */
 export interface Observed {
   readonly owner: Owner;
   readonly task: Task;
@@ -115,7 +115,7 @@ export interface Observed {
 export interface RunPlan {
   readonly refused: { readonly reason: string; readonly message: string } | undefined;
   readonly held: { readonly reason: string; readonly message: string } | undefined;
-  /** The run to begin now. */
+  /** The run that is to start now, if any. */
   readonly start: { readonly dueMs: number } | undefined;
   /** The Jobs to delete. */
   readonly outdated: readonly Pick<ObservedRun, "name" | "uid">[];

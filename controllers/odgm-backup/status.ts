@@ -30,7 +30,7 @@ export interface RunStatusDraft {
 
 const MESSAGE_MAX = 2_000;
 
-/** Computes the status. */
+/** Computes the status of the backup or restore. */
 export function computeStatus(
   observed: Observed,
   plan: RunPlan,

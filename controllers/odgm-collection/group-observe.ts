@@ -34,7 +34,7 @@ export const GROUP: Kind<OdgmGroup> = defineKind<OdgmGroup>(ODGM_GROUP);
 export interface GroupPorts {
   readonly members: GroupPort;
   readonly remote: RemotePort;
-  /** UID of this cluster. */
+  /** The UID of this cluster. */
   readonly clusterUid: string;
 }
 

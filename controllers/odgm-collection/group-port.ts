@@ -27,7 +27,7 @@ function refuse(): Promise<never> {
   return Promise.reject(new Error("no member is connected"));
 }
 
-/** For a controller that is only listed, dry-run or switched off: no member is asked. */
+/** A port that asks no member, for a controller that is only listed, dry-run or switched off. */
 export const NO_MEMBERS: GroupPort = {
   members: () => Promise.resolve(new Map()),
   start: () => () => undefined,

@@ -22,9 +22,9 @@ import { computeGroupStatus } from "./status/group.ts";
 
 /** The settings and ports of the OdgmGroup controller. */
 export interface GroupSettings {
-  /** UID of this cluster. */
+  /** The UID of this cluster. */
   readonly clusterUid: string;
-  /** Absent where the controller is only listed or switched off. */
+  /** The port to the members; absent if the controller is only listed or switched off. */
   readonly members?: GroupPort | undefined;
   readonly remotes?: RemoteClusters | undefined;
   /** Routes to hosts outside of the namespace are `external` by default. */

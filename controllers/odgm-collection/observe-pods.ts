@@ -30,7 +30,7 @@ const STARTING: ReadonlySet<string | undefined> = new Set([
   "PodInitializing",
 ]);
 
-/** The pod as plain data. */
+/** Converts a pod into the plain data that the plan reads. */
 export function observePod(pod: Live<Pod>): ObservedPod {
   const ready = pod.status?.conditions?.some(
     (entry) => entry.type === "Ready" && entry.status === "True",

@@ -163,7 +163,10 @@ function isOrphaning({ metadata }: Live<OdgmCollection>, record: Live | undefine
   return isReleased || metadata.finalizers?.includes("orphan") === true;
 }
 
-/** For a grid its classes; for a class its grid, and other collections of the class in it. */
+/**
+ * For a grid, returns its classes. For a class, returns its grid and the other collections of the
+ * class in that grid.
+ */
 export function collectionsOfGrid(
   changed: Live<OdgmCollection>,
   reader: Reader,

@@ -6,7 +6,7 @@ import type { PodRefusal } from "#controllers/objects/index.ts";
 /** The current address and identity of one member. */
 export interface MemberTarget {
   readonly ordinal: number;
-  /** host:port of its admin service. */
+  /** The address of the member's admin service, as host:port. */
   readonly address: string;
   /** URI SAN that its certificate must carry. */
   readonly identity: string;

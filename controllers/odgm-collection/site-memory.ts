@@ -6,9 +6,12 @@ import type { MemberSeen, Turn } from "./plan/observed.ts";
 import type { CollectionKey, CollectionPort, MemberTarget } from "./port.ts";
 
 interface Remembered {
-  /** Set by `askTurn` and `endTurn`. */
+  /** The site's current turn, set by `askTurn` and `endTurn`. */
   turn?: Turn;
-  /** Set by `observe` whenever a voter reports a generation, and kept while none does. */
+  /**
+   * The ordinals that `observe` sets whenever a voter reports a generation. They are kept while no
+   * voter does.
+   */
   ordinals: readonly number[];
 }
 

@@ -288,7 +288,10 @@ function newestGeneration({ collection }: Observed, plan: CollectionPlan): numbe
   return Number(plan.committed.generation);
 }
 
-/** Undefined before the first generation, and for a grid, whose classes each have their own. */
+/**
+ * Returns the call format. It is undefined before the first generation, and for a grid, whose
+ * classes each have their own.
+ */
 function callFormatOf({ collection }: Observed, { committed }: CollectionPlan): number | undefined {
   if (collection.spec.gridOf !== undefined) return undefined;
   if (committed === undefined) return collection.status?.callFormat;

@@ -21,7 +21,7 @@ import type { RemoteCall } from "./plan/remote.ts";
 
 /** The settings and clients with which the controller serves sites. */
 export interface SiteSettings {
-  /** UID of this cluster. */
+  /** The UID of this cluster. */
   readonly clusterUid: string;
   readonly remotes: RemoteClusters;
   /** Reads the ConfigMaps that are copied, and the anchor. */
@@ -35,7 +35,9 @@ export const NO_SOURCES: SiteSettings["client"] = {
 
 /** The port of the controller. */
 export interface SitePort {
-  /** Undefined if sites are not served; then no other cluster can be reached. */
+  /**
+   * The site settings; undefined if sites are not served, so that no other cluster is reachable.
+   */
   readonly settings: SiteSettings | undefined;
   readonly remote: RemotePort;
 }

@@ -22,7 +22,7 @@ type Child =
   | { readonly object: Rendered; readonly basedOn: string }
   | { readonly object: Rendered; readonly adopt: true };
 
-/** Renders the plan. */
+/** Renders the child objects that the plan asks for. */
 export function render(observed: ObservedPackage, plan: PackagePlan): RenderResult {
   const { halt } = plan;
   if (halt !== undefined) return renderHalt(halt);

@@ -113,7 +113,7 @@ class Hub {
     await this.settled();
   }
 
-  /** Every runtime reports that it runs. */
+  /** Makes every runtime report that it is running. */
   async run(): Promise<void> {
     const statusOf = ({ metadata }: ClassRuntime) => {
       return { observedGeneration: metadata.generation, conditions: [READY] };

@@ -49,12 +49,12 @@ export interface OPackageStatusDraft {
   readonly events: readonly FailingCallsEvent[];
 }
 
-/** How the pass went, as far as it matters here. */
+/** The part of a pass's outcome that the status depends on. */
 export type PassOutcome =
   | { readonly kind: "applied" | "held" | "failed" | "finalizing" }
   | {
       readonly kind: "refused";
-      /** Given where it was not the plan that refused: a field that is not served, a child. */
+      /** A refusal that did not come from the plan, such as for an unserved field or a child. */
       readonly refusal?: {
         readonly reason: string;
         readonly message: string;
@@ -66,7 +66,7 @@ const REFS_MAX = 64;
 const MESSAGE_MAX = 1024;
 const WHY_MAX = 16;
 
-/** Computes the status. */
+/** Computes the status of the OPackage. */
 export function computeStatus(
   observed: ObservedPackage,
   plan: PackagePlan,

@@ -16,7 +16,7 @@ export interface TargetPort {
     pod: { readonly namespace: string; readonly uid: string },
     volume: string,
   ): Promise<string | undefined>;
-  /** Wakes targets by name. */
+  /** Starts the port, which calls `wake` with the name of a target to reconcile. */
   start(wake: (name: string) => void): () => void;
   /** True if {@link restartPod} recently deleted this pod, which the caches may not show yet. */
   restarted(pod: { readonly name: string; readonly uid: string }): boolean;

@@ -185,7 +185,7 @@ function replacePod(): void {
   runPod();
 }
 
-/** From nothing to Ready, as it goes in a cluster. */
+/** Takes a new target to Ready through the same steps as in a cluster. */
 async function becomeReady(): Promise<void> {
   const { server, port, settled } = world;
   server.userApply(OST_TARGET, targetWith());

@@ -105,7 +105,7 @@ interface Context {
   readonly names: ReturnType<typeof targetNames>;
 }
 
-/** Renders everything that shall exist. */
+/** Renders all child objects that the target should have. */
 export function render(
   observed: Observed,
   plan: TargetPlan,

@@ -18,7 +18,7 @@ import { targetNames } from "./render.ts";
 /** The status fields, without those that the framework adds. */
 export type TargetFields = Omit<OstTargetStatus, "conditions" | "observedGeneration">;
 
-/** Longest message of an error in status; see the schema of DiskError. */
+/** The maximum length of an error message in the status. See the schema of DiskError. */
 const MESSAGE_MAX = 512;
 
 const REFUSAL_TEXT: Readonly<Record<string, string>> = {

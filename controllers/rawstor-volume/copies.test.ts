@@ -135,7 +135,7 @@ class World {
     return this.server.read(VOLUME, { namespace: "default", name })?.status;
   }
 
-  /** Such as `a b:retiring c:Out`. */
+  /** Describes the copies of a volume, such as `a b:retiring c:Out`. */
   copies(name: string): string {
     const words = this.map(name).spec.copies.map(({ target, state, retiring }) => {
       if (retiring === true) return `${target}:retiring`;

@@ -18,7 +18,7 @@ export const MAP: Kind<RawstorMap> = defineKind<RawstorMap>(RAWSTOR_MAP);
 /** The kind OstTarget. */
 export const TARGET: Kind<OstTarget> = defineKind<OstTarget>(OST_TARGET);
 
-/** Maps by the targets of their copies. */
+/** The index of maps by the targets of their copies. */
 export const MAPS_BY_TARGET: Index<RawstorMap> = {
   kind: MAP,
   name: "target",

@@ -27,7 +27,7 @@ export interface Binding {
   readonly mapId: string;
   readonly handle: string;
   readonly claim: { readonly namespace: string; readonly name: string };
-  /** False once the claim is gone. */
+  /** Whether the volume is bound; false once its claim is gone. */
   readonly isBound: boolean;
   /** False if the PersistentVolume was written by hand. */
   readonly isProvisioned: boolean;

@@ -18,7 +18,7 @@ import type { KubePort } from "./port.ts";
 
 type Calls = Pick<Client, "apply" | "create" | "delete" | "jsonPatch">;
 
-/** The port in an operator. */
+/** The implementation of `KubePort` that a running operator uses. */
 export class OperatorKubePort implements KubePort {
   readonly #client: Calls;
 

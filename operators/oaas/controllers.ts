@@ -89,9 +89,9 @@ export interface ControllerSettings extends Pick<
   readonly odgmImage: string;
   readonly version: string;
   readonly clusterUid: string;
-  /** Absent where the controllers are only listed. */
+  /** The port for rules; absent if the controllers are only listed. */
   readonly rules?: RulesPort;
-  /** Absent where the controllers are only listed. */
+  /** The port for bundles; absent if the controllers are only listed. */
   readonly bundles?: BundlePort;
   /** The members of groups. Absent without `--sites`. */
   readonly groups?: GroupPort | undefined;
@@ -104,7 +104,7 @@ export interface ControllerSettings extends Pick<
 interface Certificates {
   readonly own: OwnCertificate;
   readonly keeper: CertificateKeeper;
-  /** Undefined without `--sites`. */
+  /** This cluster's own site; undefined without `--sites`. */
   readonly site: OwnSite | undefined;
   /** The listener for a new CA. It is set before the manager runs. */
   onTrustChanged: () => void;

@@ -41,7 +41,7 @@ export interface OperatorOptions extends CommonOptions, FunctionUrlSettings {
   readonly storageClass: string | undefined;
   /** The Prometheus URL for environments that name none. If undefined, they are not measured. */
   readonly prometheusUrl: string | undefined;
-  /** From the OTEL_* variables: where the pods of classes export their spans. */
+  /** The collector to which the pods of classes export their spans, from the OTEL_* variables. */
   readonly collector?: Collector | undefined;
   /** HTTPS_PROXY and its relatives, for the Issuers that ask for them. May contain a password. */
   readonly proxyVariables: Variables;
@@ -55,7 +55,7 @@ export interface OperatorOptions extends CommonOptions, FunctionUrlSettings {
   readonly requireCollectionRules?: boolean | undefined;
   /** New data waits for a user's decision if retained volumes hold earlier data of its name. */
   readonly protectRetainedData?: boolean | undefined;
-  /** host:port of oprc.RoutingService. */
+  /** The listen address of oprc.RoutingService, as host:port. */
   readonly routingListen: string;
   readonly leafLifetimeMs: number;
   readonly authorityLifetimeMs: number;

@@ -51,7 +51,7 @@ function collection(name: string, spec: Partial<OdgmCollection["spec"]> = {}): O
   return {
     apiVersion: "oaas.io/v1alpha1",
     kind: "OdgmCollection",
-    // West is the older one.
+    // The collection "west" is the older of the two.
     metadata: { namespace: "shop", name, creationTimestamp: name === "west" ? "2029" : "2030" },
     spec: { collection: "shop.Cart", routes, group: { members }, ...spec },
   };

@@ -22,11 +22,11 @@ export interface RoutedCollection {
   readonly kind: "collection";
   readonly collection: OdgmCollection;
   readonly committed: CollectionSpec;
-  /** The class is switched off. */
+  /** Whether the class is switched off. */
   readonly disabled: boolean;
   /** `status.codeRevision` of the ClassRuntimes of its class. */
   readonly codeRevision?: string | undefined;
-  /** For a site: names of the collections in its namespace that are no sites of its class. */
+  /** The names of the collections in a site's namespace that are not sites of its class. */
   readonly strangers?: readonly string[];
 }
 
@@ -47,7 +47,10 @@ export interface UnknownClass {
   readonly namespace: string;
   /** True if the class is switched off or scaled to zero, which takes effect at once. */
   readonly disabled: boolean;
-  /** Undefined if its spec is not accepted: the entry is then kept, and can only be disabled. */
+  /**
+   * The wanted access; undefined if the spec is not accepted. The entry is then kept, and can only
+   * be disabled.
+   */
   readonly access: WantedAccess | undefined;
 }
 

@@ -254,7 +254,7 @@ export interface TableContext {
   readonly clusterUid: string;
   readonly addresses: ClassAddresses;
   readonly issuers?: readonly IssuerRoute[];
-  /** Present under `--restrict-function-urls`. */
+  /** The URL scopes; present only under `--restrict-function-urls`. */
   readonly scopes?: UrlScopes | undefined;
   readonly onFailure?: OnRouteFailure;
 }

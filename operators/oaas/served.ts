@@ -10,7 +10,7 @@ const RETRY_MS = 1_000;
 
 /** Ports of {@link ServedGenerations}. */
 export interface ServedOptions {
-  /** Calls GetServed. */
+  /** Calls GetServed on a member. */
   readonly ask: (target: MemberTarget) => Promise<CollectionSpec | undefined>;
   /** Called when {@link ServedGenerations.newest} may return another result or retry a fetch. */
   readonly onChange: () => void;

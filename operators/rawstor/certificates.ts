@@ -106,7 +106,7 @@ function leavesOf(
   ];
 }
 
-/** Undefined if the namespace does not exist or is being deleted. */
+/** Returns the namespace's UID, or undefined if it does not exist or is being deleted. */
 function uidOf({ reader }: CacheView, name: string): string | undefined {
   const metadata = reader.get(KINDS.Namespace, { namespace: "", name })?.metadata;
   return metadata?.deletionTimestamp === undefined ? metadata?.uid : undefined;

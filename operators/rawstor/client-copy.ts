@@ -32,7 +32,7 @@ export class ClientCopy {
     this.#parts = parts;
   }
 
-  /** To be called when the Secret or the namespace has changed. */
+  /** Notifies the copy that the Secret or the namespace has changed. */
   changed(): void {
     this.#wake();
   }
@@ -48,7 +48,7 @@ export class ClientCopy {
     }
   }
 
-  /** False if the write must be retried. */
+  /** Writes the copy. Returns false if the write must be retried. */
   async #write(): Promise<boolean> {
     const { store, secret: name, namespace, namespaceUid, log } = this.#parts;
     const [secret, uid] = [store.get(name), namespaceUid()];

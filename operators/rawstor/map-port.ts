@@ -20,7 +20,7 @@ const fieldManager = FIELD_MANAGERS.rawstorVolume;
 /** The number of compare-and-swap attempts. After that the pass fails and is retried later. */
 const ATTEMPTS = 5;
 
-/** The map does not allow the change. */
+/** The error for a change that the map does not allow. */
 class MapRefusedError extends PlatformError {
   override readonly name = "MapRefusedError";
   override readonly code = "MAP_REFUSED";

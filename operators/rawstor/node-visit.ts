@@ -123,7 +123,7 @@ export class NodeVisit {
     }
   }
 
-  /** False if the attachment has to be looked at again. */
+  /** Revokes the attachment. Returns false if it has to be checked again later. */
   async #revoke(
     map: Live<RawstorMap>,
     attached: MapAttachment,
@@ -150,7 +150,7 @@ export class NodeVisit {
     return true;
   }
 
-  /** False if the pod has to be looked at again. */
+  /** Removes the pod. Returns false if it has to be checked again later. */
   async #remove(pod: Live<Pod>, revoked: readonly Live<RawstorMap>[]): Promise<boolean> {
     const { manager, node, told, signal } = this.#context;
     const { uid } = pod.metadata;

@@ -86,7 +86,7 @@ export interface ObservedRestriction {
   readonly handMadeEndpoints: ReadonlySet<string>;
 }
 
-/** All reads of one pass. */
+/** All state that one reconcile pass has read. */
 export interface ObservedRuntime {
   readonly runtime: ClassRuntime;
   readonly environment: ObservedEnvironment;
@@ -94,15 +94,15 @@ export interface ObservedRuntime {
   readonly claimedBy: string | undefined;
   /** The owner of the short address of the class; undefined until it is on record. */
   readonly address?: ClassAddress | undefined;
-  /** Deployments of ours, by name. */
+  /** The runtime's own Deployments, by name. */
   readonly deployments: ReadonlyMap<string, Deployment>;
-  /** Services of ours, by name. */
+  /** The runtime's own Services, by name. */
   readonly services?: ReadonlyMap<string, Service>;
-  /** Knative Services of ours, by name. */
+  /** The runtime's own Knative Services, by name. */
   readonly knativeServices?: ReadonlyMap<string, KnativeService>;
   /** The cluster serves the API of Knative Serving. */
   readonly hasKnativeApi?: boolean;
-  /** Pods of our functions, in any order. */
+  /** The pods of the runtime's functions, in any order. */
   readonly pods: readonly Pod[];
   /** Versions of its Deployments, in any order. */
   readonly replicaSets?: readonly ReplicaSet[];
@@ -118,9 +118,9 @@ export interface ObservedRuntime {
   readonly bundles?: ObservedBundles;
   /** The members of `autoscaled` whose autoscaler the operator does not own. */
   readonly foreignAutoscaled?: ReadonlySet<string>;
-  /** Figures of its calls and pods; undefined: nothing is measured here. */
+  /** The figures of the class's calls and pods; undefined if nothing is measured here. */
   readonly measured?: Measured | undefined;
-  /** False: autoscalers cannot see the cpu of pods in this cluster. */
+  /** Whether the cluster has a metrics API. Without it, autoscalers cannot see the cpu of pods. */
   readonly hasMetricsApi?: boolean;
   readonly siblings?: readonly Sibling[];
   readonly rules?: ObservedRules | undefined;
@@ -131,7 +131,7 @@ export interface ObservedRuntime {
 export interface SleepPlan {
   readonly idleSeconds: number;
   readonly state: SleepState;
-  /** The mark of the closed Service; undefined: it is open. */
+  /** The mark of the closed Service; undefined while the Service is open. */
   readonly closedAt: string | undefined;
   /** Digest of the edit that the Deployment gets. */
   readonly edit: string;
@@ -152,32 +152,34 @@ export interface KnativePlan {
   readonly hasService: boolean;
   /** The Knative Service as it was seen. */
   readonly live: KnativeService | undefined;
-  /** Since when no route names the former workload; undefined if there is none. */
+  /** The time since which no route names the former workload; undefined if there is none. */
   readonly drainStartTime: string | undefined;
 }
 
 /** The plan of one function: its address and its workload. */
 export interface FunctionPlan {
   readonly spec: FunctionSpec;
-  /** False: no pods, and its routes are disabled. */
+  /** Whether the function is served. If not, it has no pods and its routes are disabled. */
   readonly served: boolean;
   /** If true, only one replica of a partition calls the function at a time. */
   readonly standby: boolean;
-  /** Undefined for a function without a workload and without an address. */
+  /** The function's URL; undefined if it has neither a workload nor an address. */
   readonly url: string | undefined;
   /** The field `external` of its routes: true withholds the credential of the class. */
   readonly external?: boolean | undefined;
   /** Why the gateway refuses its calls, with the field and the fix. */
   readonly urlRefusal?: string | undefined;
-  /** Undefined: it has no Deployment. */
+  /** The scaling plan; undefined if the function has no Deployment. */
   readonly scale: ScalePlan | undefined;
-  /** Set if it has `provision.knative`, or still a Knative Service. */
+  /**
+   * The Knative plan; set if the function has `provision.knative` or still has a Knative Service.
+   */
   readonly knative?: KnativePlan | undefined;
-  /** Between which counts goals move its pods; undefined: they do not. */
+  /** The range within which goals may change the number of pods; undefined if they may not. */
   readonly bounds?: ScaleBounds | undefined;
   /** The present version is being compared with the one before. */
   readonly canary?: CanaryPlan | undefined;
-  /** Instead of the present version. */
+  /** The version that runs instead of the present one, if the function is rolled back. */
   readonly rollback?: RollbackPlan | undefined;
   /** How the present version failed, if its migrations forbid a rollback. */
   readonly blockedRollback?: string | undefined;
@@ -185,9 +187,11 @@ export interface FunctionPlan {
   readonly awaitsCode?: boolean;
   /** True if the function's state is Frozen, so its Deployment keeps its template and count. */
   readonly isFrozen?: boolean;
-  /** Set if it was frozen while a canary was held: the template of the version before that. */
+  /**
+   * The template of the previous version; set if the function was frozen while a canary was held.
+   */
   readonly frozenTemplate?: PodTemplateSpec | undefined;
-  /** Undefined: it does not scale to zero. */
+  /** The plan for scaling to zero; undefined if the function does not scale to zero. */
   readonly sleep?: SleepPlan | undefined;
   /** Time for one call, within the hard limits. */
   readonly timeoutMs: number;

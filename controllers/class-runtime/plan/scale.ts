@@ -10,7 +10,7 @@ import type { ServedTemplate } from "./template.ts";
 
 /** The default share of the requested cpu at which an autoscaler adds pods. */
 export const DEFAULT_CPU_PERCENT = 80;
-/** Most pods of an autoscaled function that names no limit. */
+/** The maximum number of pods of an autoscaled function that sets no limit. */
 export const DEFAULT_PODS_MAX = 10;
 
 /** Pods of a function: a fixed count, or what an autoscaler decides between two bounds. */
@@ -62,7 +62,7 @@ export function planScale(
   };
 }
 
-/** Between which bounds goals may move the pods of a function. */
+/** The range within which goals may change the number of a function's pods. */
 export interface ScaleBounds {
   readonly min: number;
   readonly max: number;

@@ -15,13 +15,13 @@ import { versionOf } from "./rollback.ts";
 import { sourceOf } from "./source.ts";
 
 interface SleepFacts {
-  /** Undefined: the spec asks for at least one pod. */
+  /** The idle time before scaling to zero; undefined if the spec asks for at least one pod. */
   readonly idleSeconds: number | undefined;
   /** Digest of the present spec and source. */
   readonly edit: string;
   /** The pod template of the present spec is not applied. */
   readonly isHalted: boolean;
-  /** The state in status. */
+  /** The sleep state that the status records. */
   readonly recordedState: SleepState | undefined;
   readonly deployment: Deployment | undefined;
   readonly service: Service | undefined;

@@ -20,7 +20,7 @@ const slow: CallFigures = { okRps: 30, failedRps: 0, slowRps: 10 };
 interface Version {
   readonly template: NonNullable<Deployment["spec"]>["template"];
   readonly hash: string;
-  /** When each of its pods became ready. */
+  /** The time at which each pod of this version became ready. */
   pods: readonly number[];
 }
 
@@ -34,7 +34,7 @@ class World {
   stalled: ConditionDraft | undefined;
   #runtime: ClassRuntime | undefined;
   #nowMs = Date.parse("2026-01-01T12:00:00Z");
-  /** The newest last. */
+  /** The versions, with the newest last. */
   #versions: readonly Version[] = [];
   readonly #count: number;
   /** The class's source in a ConfigMap; undefined for a function with an image. */

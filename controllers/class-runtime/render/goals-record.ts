@@ -19,7 +19,7 @@ export interface RecordChild {
   readonly prune?: "Keep";
 }
 
-/** Name of the record. */
+/** The name of the record of the runtime's goals. */
 export function goalsRecordName(runtime: ClassRuntime): string {
   return childName({
     childKind: "ConfigMap",

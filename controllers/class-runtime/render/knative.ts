@@ -26,7 +26,7 @@ export interface KnativeWorkload extends Pick<
   FunctionWorkload,
   "namespace" | "nameOf" | "labels" | "annotations" | "env" | "timeoutMs"
 > {
-  /** `constraints.maxReplicas`. */
+  /** The value of `constraints.maxReplicas`. */
   readonly maxReplicas: number | undefined;
 }
 

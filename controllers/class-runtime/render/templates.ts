@@ -45,7 +45,7 @@ export interface FunctionWorkload {
   /** Source or bundle of a class that the pods compile before they serve it. */
   readonly source?: string | MountedBundle | undefined;
   readonly env: Readonly<Record<string, string>>;
-  /** Longest time of one call. */
+  /** The maximum duration of one call. */
   readonly timeoutMs: number;
   readonly scale: ScalePlan;
   /** Pods that the Deployment asks for now; undefined before it exists. */

@@ -18,7 +18,7 @@ export function addressOf({ runtime, address }: ObservedRuntime):
   return { path: classPath(address.cls, namespace), shortOf: address.owner };
 }
 
-/** For the message of a class that is not reached by its short address; else empty. */
+/** Returns the message text for a class that its short address does not reach, or "". */
 export function elsewhere(observed: ObservedRuntime): string {
   const { path, shortOf } = addressOf(observed) ?? {};
   if (path === undefined || shortOf === undefined) return "";

@@ -15,7 +15,7 @@ import type { FunctionPlan, ObservedRuntime } from "../plan.ts";
 import type { WorkloadHealth } from "./workload.ts";
 import { readySinceMs } from "./workload.ts";
 
-/** After this long, every data pod has made an attempt and reported it. */
+/** The time after which every data pod has made an attempt and reported it. */
 const REPORTED_MS = CONNECTION_CHECKS.pauseMs + 15_000;
 const RECHECK_MS = 5_000;
 
@@ -59,7 +59,7 @@ function servingSinceMs({ deployment, pods, nowMs }: ConnectionInput): number {
   return at === undefined ? ofPods : Math.max(ofPods, Date.parse(at));
 }
 
-/** When to judge again, because no event marks the end of the delay. */
+/** Returns when to check the connections again, because no event marks the end of the delay. */
 export function connectionRecheckMs({
   runtime,
   collection,

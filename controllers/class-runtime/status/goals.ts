@@ -142,7 +142,7 @@ function nfrOf(
   const measured = [...goals.functions, ...(goals.data === undefined ? [] : [goals.data])];
   const enforced = goals.functions.filter((fn) => fn.isEnforced);
   const nfr = present({
-    // Without figures the last ones stay, with their time.
+    // If there are no new figures, the previous ones are kept with their timestamp.
     observed:
       goals.figures === undefined && goals.mode !== "Disabled"
         ? nonEmpty(before?.observed)

@@ -19,7 +19,10 @@ export interface ProtectionStatus {
   readonly confirmedRules: string | undefined;
 }
 
-/** Undefined for an open class. `isHalted`: the spec is not being applied. */
+/**
+ * Returns the protection status, or undefined for an open class. `isHalted` is true while the spec
+ * is not being applied.
+ */
 export function protectionStatus(
   observed: ObservedRuntime,
   plan: RuntimePlan,
@@ -106,7 +109,10 @@ function siblingLack({ siblings }: ObservedRuntime): string | undefined {
   return open && `${open.name} of the same package is open, and its calls skip the rules; ${fix}`;
 }
 
-/** At most one condition, with the reason of the most serious warning and the text of all. */
+/**
+ * Returns at most one condition, with the reason of the most serious warning and the text of all
+ * warnings.
+ */
 function warningsOf(observed: ObservedRuntime, plan: RuntimePlan): readonly ConditionDraft[] {
   const zenoh = "a class with rules is not served over Zenoh, which carries no identity";
   const isOnZenoh = plan.zenohRouters.length > 0 && plan.collection !== undefined;

@@ -4,7 +4,10 @@ import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 
-/** Empty for a class without data, and while its data pods are stopped. */
+/**
+ * Returns the replication conditions. There are none for a class without data, or while its data
+ * pods are stopped.
+ */
 export function replicationConditions(
   collection: OdgmCollection | undefined,
 ): readonly ConditionDraft[] {

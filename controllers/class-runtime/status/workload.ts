@@ -10,7 +10,7 @@ import { REASONS } from "#api/meta/index.ts";
 import type { PodTrouble } from "#controllers/objects/index.ts";
 import { compareText, oneLine, podTrouble, refusedPods } from "#controllers/objects/index.ts";
 
-/** Why a workload is not as wanted. */
+/** The reason why a workload is not in its desired state. */
 export interface Trouble extends PodTrouble {
   /** False if the pods are only starting, so that the trouble may end without intervention. */
   readonly failing: boolean;
@@ -61,7 +61,7 @@ export function judgeWorkload(
   return { ready, replicas, settled, trouble };
 }
 
-/** Since when the pod gets calls; undefined if it is not ready, or terminating. */
+/** The time since which the pod gets calls; undefined if it is not ready or is terminating. */
 export function readySinceMs({ metadata, status }: Pod): number | undefined {
   const ready = status?.conditions?.find(({ type }) => type === "Ready");
   if (ready?.status !== "True" || metadata?.deletionTimestamp !== undefined) return undefined;
@@ -83,7 +83,7 @@ function waiting(ready: number, replicas: number): Trouble {
   return { reason: REASONS.WaitingForPods, message, failing: false };
 }
 
-/** The pods that stay. */
+/** Returns the pods that are not terminating, newest first. */
 function newestFirst(pods: readonly Pod[]): readonly Pod[] {
   return pods
     .filter((pod) => pod.metadata?.deletionTimestamp === undefined)

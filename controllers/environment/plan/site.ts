@@ -12,7 +12,7 @@ export interface EnvironmentReport {
   readonly message: string;
   readonly nodes: number;
   readonly readyNodes: number;
-  /** Empty unless the availability of its nodes was observed there. */
+  /** The availability of the site's nodes; empty unless it was observed there. */
   readonly observedAvailability: string;
 }
 
@@ -24,7 +24,7 @@ export interface ObservedSite {
   readonly problem: RemoteProblem | undefined;
   /** Whether its API server answered, also with a refusal. */
   readonly hasAnswered: boolean;
-  /** Undefined unless the probe read the ConfigMap oaas-site. */
+  /** The state of the site's operator; undefined unless the probe read the ConfigMap oaas-site. */
   readonly operator: { readonly version: string; readonly isSilent: boolean } | undefined;
   /** The Environment of the same name there, or else `default`. */
   readonly report: EnvironmentReport | undefined;
@@ -51,7 +51,10 @@ export function rivalOf(own: Environment, all: readonly Environment[]): Environm
   return oldest?.spec.peerAddress === own.spec.peerAddress ? undefined : oldest;
 }
 
-/** Empty for this cluster, and undefined for another one that is not joined yet. */
+/**
+ * Returns the environment's cluster: "" for this cluster, and undefined for another one that has
+ * not joined yet.
+ */
 function clusterOf({ spec, status }: Environment): string | undefined {
   return spec.kubeconfigSecretRef === undefined ? "" : status?.site?.uid;
 }

@@ -9,7 +9,7 @@ import type { NodeUptime } from "#api/oaas/v1alpha1/index.ts";
 const HOUR_SECONDS = 3_600;
 /** The minimum observation time for a meaningful availability figure. */
 const OBSERVED_SECONDS_MIN = 24 * HOUR_SECONDS;
-/** Older observations fade out. */
+/** The window of the availability. Observations older than this fade out. */
 const WINDOW_SECONDS = 30 * 24 * HOUR_SECONDS;
 /** After a time without an operator, at most this much of it is assumed to be in the last state. */
 const GAP_SECONDS_MAX = 2 * HOUR_SECONDS;

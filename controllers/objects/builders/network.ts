@@ -30,7 +30,7 @@ export interface ServiceInput extends MetadataInput {
   readonly publishNotReadyAddresses?: boolean | undefined;
 }
 
-/** A ClusterIP Service. */
+/** Builds a ClusterIP Service. */
 export function service(input: ServiceInput): Rendered<Service> {
   const ports: ServicePort[] = input.ports
     .toSorted((a, b) => compareText(a.name, b.name))
@@ -93,7 +93,7 @@ export function networkPolicy(input: NetworkPolicyInput): Rendered<NetworkPolicy
   };
 }
 
-/** The peer as a policy spells it. */
+/** Converts a peer to the form that a NetworkPolicy uses. */
 export function peer(input: PeerInput): NetworkPolicyPeer {
   return present({
     namespaceSelector:

@@ -46,7 +46,7 @@ export interface DisruptionInput extends MetadataInput {
   readonly unready?: "AlwaysAllow" | "IfHealthyBudget";
 }
 
-/** A PodDisruptionBudget. */
+/** Builds a PodDisruptionBudget. */
 export function podDisruptionBudget(input: DisruptionInput): Rendered<PodDisruptionBudget> {
   return {
     apiVersion: "policy/v1",

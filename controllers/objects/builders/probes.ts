@@ -3,7 +3,7 @@
 // not write is one that we do not guard.
 import type { Probe } from "kubernetes-types/core/v1.js";
 
-/** How to ask: an HTTP path, the gRPC health service, or whether the port accepts. */
+/** The check that a probe makes: an HTTP path, the gRPC health service, or a TCP connection. */
 export type ProbeTarget =
   | { readonly kind: "http"; readonly path: string; readonly port: number | string }
   | { readonly kind: "grpc"; readonly port: number; readonly service?: string | undefined }
@@ -23,7 +23,7 @@ export interface ProbePace {
  */
 export const LIVENESS_PACE = { periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 } as const;
 
-/** A complete probe. */
+/** Builds a probe with all of its fields set. */
 export function probe(target: ProbeTarget, pace: ProbePace = {}): Probe {
   return {
     ...action(target),

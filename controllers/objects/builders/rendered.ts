@@ -14,7 +14,10 @@ export type Rendered<T = object> = T & {
   readonly metadata: ObjectMeta & { readonly name: string };
 };
 
-/** Why nothing may be touched: the document is at fault, or something has to happen first. */
+/**
+ * The reason why no child may be changed: the document is at fault, or a precondition is not yet
+ * met.
+ */
 export interface Halt {
   readonly kind: "refused" | "held";
   readonly reason: string;

@@ -11,9 +11,9 @@ export const PROGRESS_DEADLINE_SECONDS = 120;
 
 /** Input of {@link deployment}. */
 export interface DeploymentInput extends MetadataInput {
-  /** Absent: another manager (an autoscaler) owns the count. */
+  /** The number of pods; absent if another field manager, such as an autoscaler, owns it. */
   readonly replicas?: number | undefined;
-  /** Immutable once created. */
+  /** The pod selector, which cannot be changed after creation. */
   readonly selector: Readonly<Record<string, string>>;
   readonly template: PodTemplateSpec;
   /** Default {@link PROGRESS_DEADLINE_SECONDS}. */
@@ -44,7 +44,7 @@ export interface StatefulSetInput extends MetadataInput {
   readonly firstOrdinal?: number | undefined;
   /** Name of the headless Service. */
   readonly serviceName: string;
-  /** Immutable once created. */
+  /** The pod selector, which cannot be changed after creation. */
   readonly selector: Readonly<Record<string, string>>;
   readonly template: PodTemplateSpec;
   readonly volumeClaimTemplates?: readonly PersistentVolumeClaim[] | undefined;
@@ -55,7 +55,7 @@ export interface StatefulSetInput extends MetadataInput {
   readonly whenDeleted: "Retain" | "Delete";
 }
 
-/** A StatefulSet. */
+/** Builds a StatefulSet. */
 export function statefulSet(input: StatefulSetInput): Rendered<StatefulSet> {
   const { firstOrdinal: start = 0 } = input;
   return {

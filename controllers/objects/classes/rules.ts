@@ -14,7 +14,7 @@ export interface PlacedRule {
   readonly text: string;
 }
 
-/** How to give a class rules, for messages. */
+/** A hint for messages that explains how to give a class rules. */
 export const ADD_RULES = 'add allow, such as {call: "caller.namespace == object.namespace"}';
 
 /** The consequence of a class having no rules, for messages. */

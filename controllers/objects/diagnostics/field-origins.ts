@@ -8,9 +8,9 @@ import { describeProblems } from "../problems.ts";
 
 /** The source of a child's field, and of the fields below it. */
 export interface FieldOrigin {
-  /** Path in the child. */
+  /** The path of the field in the child. */
   readonly from: string;
-  /** Path in the parent. */
+  /** The path of the field in the parent. */
   readonly to: string;
   /** `to` only refers to the source, so all fields below `from` map to `to` itself. */
   readonly isWhole?: boolean;

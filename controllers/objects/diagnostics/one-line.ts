@@ -1,7 +1,7 @@
 // Turns the messages of programs, registries and kubelets into one line for a status: text of
 // bounded length without terminal control characters.
 
-/** Longest text that is passed on. */
+/** The maximum length of a text that is passed on. */
 export const TOLD_MAX = 512;
 
 const CUT = "...";

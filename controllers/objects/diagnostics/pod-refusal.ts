@@ -3,7 +3,7 @@ import type { Event } from "kubernetes-types/events/v1.js";
 
 /** Why a workload has fewer pods than it wants. */
 export interface PodRefusal {
-  /** The API server's words. */
+  /** The message of the API server. */
   readonly message: string;
   /** The time since which the pods have been refused. */
   readonly sinceMs: number;

@@ -43,7 +43,7 @@ export interface WantedCollection {
   readonly partitioning: "Hashed" | "Explicit";
   /** Default: Folded. */
   readonly objectIds?: "Exact" | "Folded";
-  /** Default: that of the current generation. */
+  /** The call format, which defaults to that of the current generation. */
   readonly callFormat?: number;
   readonly partitions: number;
   readonly shardType: "Basic" | "Mst" | "Raft";
@@ -71,7 +71,7 @@ export interface WantedCollection {
   readonly handovers: HandoversSeen;
   /** Incarnations whose data is given up. The next store of the same ordinal replaces each one. */
   readonly lost: ReadonlySet<string>;
-  /** Set for a collection with sites. */
+  /** The wanted sites; set only for a collection with sites. */
   readonly sites?: WantedSites;
 }
 

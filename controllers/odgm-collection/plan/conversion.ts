@@ -65,7 +65,10 @@ export function unaskedConversionRefusal(
   return { reason: REASONS.Unsupported, path: "spec.shardType", message };
 }
 
-/** Undefined unless the committed generation is Basic and the spec asks for Raft. */
+/**
+ * Plans the conversion; undefined unless the committed generation is Basic and the spec asks for
+ * Raft.
+ */
 export function planConversion(
   observed: Seen,
   committed: CollectionSpec | undefined,

@@ -14,12 +14,12 @@ export interface DisruptionInput {
   readonly inTrouble: ReadonlySet<number>;
   /** Stores are being formatted or converted, or a generation is being distributed. */
   readonly isBusy: boolean;
-  /** A member is being removed. */
+  /** Whether a member is being removed. */
   readonly isShrinking: boolean;
   readonly nowMs: number;
 }
 
-/** Restarts, and the disruption budget. */
+/** The plan for restarts and for the disruption budget. */
 export interface DisruptionPlan extends RestartPlan {
   readonly mayLoseOne: boolean;
   /** Why a restart or a drain waits, if no other part of status says it. */

@@ -8,7 +8,7 @@ import type { Observed } from "./observed.ts";
 
 /** The members' reports on Mst replicas, as sets of member ids by partition. */
 export interface HandoversSeen {
-  /** Replicas that serve. */
+  /** The replicas that serve requests. */
   readonly serving: ReadonlyMap<number, ReadonlySet<bigint>>;
   /** Retiring replicas that have handed over all their data. */
   readonly over: ReadonlyMap<number, ReadonlySet<bigint>>;

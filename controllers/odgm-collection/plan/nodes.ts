@@ -11,7 +11,7 @@ import { firstOrdinal } from "./ordinals.ts";
 
 /** The result of {@link planNodes}. */
 export interface NodesPlan {
-  /** Replicas of the StatefulSet. */
+  /** The number of replicas of the StatefulSet. */
   readonly nodes: number;
   /** The record with removable members marked and removed members left out. */
   readonly record: IdentityRecord;

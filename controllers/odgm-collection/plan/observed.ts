@@ -12,7 +12,7 @@ export type ObservedCollection = OdgmCollection & {
   };
 };
 
-/** A data pod. */
+/** The observed state of a data pod. */
 export interface ObservedPod {
   readonly name: string;
   readonly uid: string;
@@ -32,10 +32,10 @@ export interface ObservedPod {
   };
 }
 
-/** The StatefulSet. */
+/** The observed state of the StatefulSet. */
 export interface ObservedSet {
   readonly replicas: number;
-  /** `ordinals.start` as the API server has stored it; absent: 0. */
+  /** `ordinals.start` as the API server has stored it; 0 if absent. */
   readonly firstOrdinal?: number;
   /** Size in the claim template, which is immutable. */
   readonly claimSize?: string;
@@ -92,7 +92,7 @@ export interface IdentityRecord {
   /** Identifies the collection's data. It is chosen once, and every store is formatted with it. */
   readonly identity: string;
   readonly collection: string;
-  /** Absent: Folded. */
+  /** The mode of object ids; Folded if absent. */
   readonly objectIds?: "Exact";
   /** The site number, once the collection is a site of a group. */
   readonly site?: number;
@@ -137,7 +137,7 @@ export interface AskedTurn {
   readonly ordinal: number;
   /** The site's pods at that time. The turn ends when one of them is replaced. */
   readonly podUids: string;
-  /** When the site first asked. */
+  /** The time at which the site first asked for this turn. */
   readonly beganAtMs: number;
   /** A moment before the member last resigned. */
   readonly askedAtMs: number;
@@ -163,12 +163,12 @@ export interface Observed {
   readonly refusal?: { readonly message: string; readonly sinceMs: number };
   readonly claims: readonly ObservedClaim[];
   readonly retained?: ObservedRetained | undefined;
-  /** Undefined: there is no record. `malformed`: it cannot be parsed. */
+  /** The identity record; undefined if there is none, and `malformed` if it cannot be parsed. */
   readonly identity?: IdentityRecord | { readonly malformed: string };
   readonly certificate?: ObservedCertificate;
   /** The certificate for the clients of a private collection. */
   readonly clientCertificate?: ObservedCertificate;
-  /** Undefined until the operator's CA is known. */
+  /** The operator's CA and its cluster; undefined until the CA is known. */
   readonly trust?: {
     readonly clusterUid: string;
     readonly bundle: string;

@@ -24,7 +24,7 @@ export function wantedOrdinals(observed: HasSpec): readonly number[] {
   return Array.from({ length: nodes }, (_, index) => first + index);
 }
 
-/** False for a member of another site. */
+/** Whether the ordinal belongs to this site and not to another one. */
 export function isOwnOrdinal(observed: HasSpec, ordinal: number): boolean {
   return siteNumberOf(ordinal) === ownSite(observed);
 }

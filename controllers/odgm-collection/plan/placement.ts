@@ -37,7 +37,7 @@ export interface PlacementInput {
   readonly handovers: HandoversSeen;
   /** Incarnations whose data is given up. */
   readonly lost: ReadonlySet<string>;
-  /** Set for a collection with sites. */
+  /** The placement across sites; set only for a collection with sites. */
   readonly sites?: SitePlacement;
 }
 

@@ -50,7 +50,7 @@ const RESOLVED = "spec.resolvedClass";
 export interface CollectionPlan {
   /** Set if the collection must not be changed: the reason, and the spec field that causes it. */
   readonly refusal?: { readonly reason: string; readonly message: string; readonly path?: string };
-  /** Paused by the user. */
+  /** Whether the user has paused the collection. */
   readonly suspended: boolean;
   readonly nodes: number;
   /** The identity record to store; undefined while a lost one is being rebuilt. */
@@ -61,7 +61,7 @@ export interface CollectionPlan {
   readonly progress?: { readonly reason: string; readonly message: string };
   /** The newest committed generation, if a voter has reported it. */
   readonly committed?: CollectionSpec;
-  /** Set while Basic data is converted to Raft. */
+  /** The conversion plan; set only while Basic data is being converted to Raft. */
   readonly conversion?: ConversionPlan | undefined;
   /** The state of every partition, as its members report it. */
   readonly groups: readonly GroupSeen[];

@@ -36,7 +36,7 @@ interface Story {
   readonly resigned?: readonly number[];
   /** Ordinal that leads everything, instead of the primaries. */
   readonly leader?: number;
-  /** No partition has a leader. */
+  /** Whether all partitions lack a leader. */
   readonly isLeaderless?: boolean;
   /** Members whose disk is full. */
   readonly full?: readonly number[];

@@ -89,7 +89,7 @@ export function planVolumes(
   });
 }
 
-/** Claims of members that stay. */
+/** Returns the claims that are neither being deleted nor evacuated. */
 function staying(observed: Observed, record: IdentityRecord | undefined): readonly ObservedClaim[] {
   return observed.claims.filter(
     (claim) => !claim.deleting && !(record !== undefined && isEvacuated(observed, record, claim)),

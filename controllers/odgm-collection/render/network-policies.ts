@@ -13,7 +13,7 @@ type Labels = Readonly<Record<string, string>>;
 interface Context {
   readonly names: CollectionNames;
   readonly labels: Labels;
-  /** Selects the data pods. */
+  /** The labels that select the data pods. */
   readonly selector: Labels;
   readonly defaults: {
     readonly systemNamespace: string;

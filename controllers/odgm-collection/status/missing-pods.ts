@@ -11,7 +11,10 @@ export interface Told {
   readonly message: string;
 }
 
-/** Why a pod cannot run or is refused, else how many are ready; undefined if all are. */
+/**
+ * Says why a pod cannot run or is refused, or otherwise how many pods are ready. Returns undefined
+ * if all are ready.
+ */
 export function missingPods(
   { pods, refusal }: Observed,
   { nodes }: CollectionPlan,

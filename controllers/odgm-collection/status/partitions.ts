@@ -13,9 +13,11 @@ export interface Summary {
   readonly bytes: number;
   /** Partitions that answer but take no new data. */
   readonly full: number;
-  /** The first disk that is why. */
+  /** The reason why the first of the full partitions takes no new data. */
   readonly whyFull: string;
-  /** At most 32, the ones that do not answer first, then those that lack a replica. */
+  /**
+   * At most 32 troubled partitions: first those that do not answer, then those that lack a replica.
+   */
   readonly troubled: readonly TroubledPartition[];
   /** Partitions that have as many replicas as wanted, which have caught up and can grow. */
   readonly whole: number;
@@ -33,13 +35,13 @@ export interface Summary {
   readonly lagMs: number;
 }
 
-/** Bounds of the status schema. */
+/** The size limits that the status schema imposes. */
 const TROUBLED_MAX = 32;
 const MESSAGE_MAX = 512;
 
 type State = TroubledPartition["state"];
 
-/** How one partition is, the worst first. */
+/** Returns the state of one partition. If several states apply, the worst one is returned. */
 function stateOf(group: GroupSeen, lame: ReplicaSeen | undefined): State | undefined {
   if (!group.serving) return group.empty ? "Moving" : "Unavailable";
   if (lame !== undefined || group.full) return "Degraded";

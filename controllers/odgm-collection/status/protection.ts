@@ -64,7 +64,7 @@ function unconfirmed(observed: Observed, { committed }: CollectionPlan): string 
 const RUNNING = " is running";
 const NAMED_PODS_MAX = 3;
 
-/** Pods that do not run come first. */
+/** Summarizes the states, starting with the pods that are not running. */
 function summarized(states: readonly string[]): string {
   if (states.length === 0) return "none exists yet";
   const sorted = states.toSorted(

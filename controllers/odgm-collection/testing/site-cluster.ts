@@ -89,7 +89,7 @@ export class SiteCluster {
     return this.server.read(KINDS.PodDisruptionBudget, key)?.spec?.maxUnavailable === 1;
   }
 
-  /** Ordinals of its pods. */
+  /** The ordinals of the site's pods. */
   get pods(): readonly number[] {
     return this.server.readAll(KINDS.Pod).map(({ metadata }) => ordinalOf(metadata.name));
   }

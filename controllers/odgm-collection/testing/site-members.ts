@@ -25,7 +25,7 @@ export interface Store {
 /** The members of all sites. */
 export class SiteMembers {
   readonly stores = new Map<number, Store>();
-  /** When each running member has started. */
+  /** The start time of each running member. */
   readonly startedAtMs = new Map<number, number>();
   readonly resignedUntilMs = new Map<number, number>();
   /** Sites that reach no other one. */

@@ -7,7 +7,7 @@
 import { assert } from "#api/base/index.ts";
 import type { ShardType } from "#api/oaas/v1alpha1/index.ts";
 
-/** Most replicas that a plan asks for on its own. */
+/** The maximum number of replicas that a plan chooses on its own. */
 export const REPLICAS_MAX = 50;
 /** A target above this one cannot be told apart from certainty in the arithmetic below. */
 export const TARGET_MAX = 0.999999999;

@@ -22,10 +22,16 @@ import {
   strongReplicas,
 } from "./availability.ts";
 
-/** Most partitions that a throughput plans by itself, because they can never be lowered. */
+/**
+ * The maximum number of partitions that are planned from a throughput. It is limited because the
+ * number can never be lowered.
+ */
 const PLANNED_PARTITIONS_MAX = 64;
 
-/** Most sites that Raft spreads a partition over by itself; each further one slows writes. */
+/**
+ * The maximum number of sites over which a Raft partition is spread by default. Each further site
+ * slows writes.
+ */
 export const RAFT_SITES_PLANNED = 5;
 
 /** Input of {@link planData}. */
@@ -48,7 +54,7 @@ export interface DataInput {
   readonly observedAvailability?: number | undefined;
   /** True if callers choose the partition of each object. */
   readonly isExplicit?: boolean;
-  /** Set if the data is spread over several sites, or has been. */
+  /** The sites of the data; set if it is or has been spread over several sites. */
   readonly sites?: SitesInput | undefined;
   /** True while a listed site cannot join yet. */
   readonly awaitsSite?: boolean;

@@ -64,7 +64,7 @@ export interface RuntimeTarget extends Placement {
 export interface DeploymentPlan {
   readonly deployment: OPackageDeployment;
   readonly path: string;
-  /** Wire id of the class. */
+  /** The wire id of the class. */
   readonly class: string;
   readonly resolution: Resolution | undefined;
   readonly functions: readonly DeployedFunction[];

@@ -49,7 +49,7 @@ describe("paths of a runtime become those of the package", () => {
       "spec.environment": "spec.deployments[1].environments",
       "spec.resolvedClass.consistency": "spec.classes[1].consistency",
     },
-    // Is of a class of another package.
+    // This deployment is of a class of another package.
     {
       "spec.functions[0].scale": "spec.deployments[2].class",
       "spec.deletionPolicy": "spec.deployments[2].deletionPolicy",

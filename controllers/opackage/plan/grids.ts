@@ -39,7 +39,7 @@ export interface GridPlan {
   readonly existing: OdgmCollection | undefined;
 }
 
-/** Most data pods that a template spreads the partitions of one class over. */
+/** The maximum number of data pods over which a template spreads the partitions of one class. */
 const DATA_NODES: Readonly<Record<EnvironmentTier, number>> = { Dev: 1, Edge: 2, Cloud: 3 };
 
 /** Name of the OdgmCollection that holds a deployment in this environment, if it names a grid. */
@@ -235,7 +235,7 @@ function deletionPolicyOf(plans: readonly DeploymentPlan[]): DeletionPolicy {
   return policies.includes("Retain") ? "Retain" : "Delete";
 }
 
-/** As many pods as the largest class would have by itself. The count only rises. */
+/** Returns as many pods as the largest class would have by itself. The count never falls. */
 function nodesOf(
   plans: readonly DeploymentPlan[],
   template: EnvironmentTier,

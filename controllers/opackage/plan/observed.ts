@@ -17,7 +17,7 @@ import {
   isGivenUp,
 } from "#api/oaas/v1alpha1/index.ts";
 
-/** All reads of one pass. */
+/** All state that one reconcile pass has read. */
 export interface ObservedPackage {
   readonly package: OPackage;
   /** The other packages of the namespace, by name. */

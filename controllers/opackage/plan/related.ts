@@ -84,7 +84,10 @@ function declaredClasses(packages: Packages): readonly DeclaredClass[] {
   );
 }
 
-/** Undefined if a parent is missing, which the package of that class reports. */
+/**
+ * Resolves the lineage of a class. Returns undefined if a parent is missing, which the package of
+ * that class reports.
+ */
 function resolvedLineage(
   packages: Packages,
   declared: DeclaredClass,

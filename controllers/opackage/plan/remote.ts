@@ -18,7 +18,7 @@ import { isAbandoned } from "./remote-record.ts";
 import { awaitsRetain } from "./retention.ts";
 
 interface Write extends RemoteWrite {
-  /** For a copy: the ConfigMap whose content is read when the write is made. */
+  /** The ConfigMap whose content is read when the write is made; set only for a copy. */
   readonly source?: { readonly name: string; readonly resourceVersion: string };
 }
 

@@ -24,7 +24,7 @@ export interface Resolution {
   readonly inherited: readonly InheritedMember[];
   /** Functions bound, each once, in the order of first use. Binding `function` is its `alias`. */
   readonly functions: readonly BoundFunction[];
-  /** For a path below `resolvedClass`, the path in the user's document. */
+  /** Maps each path below `resolvedClass` to the path in the user's document. */
   readonly paths: readonly (readonly [string, string])[];
   /** Changes whenever the resolved class does. */
   readonly hash: string;

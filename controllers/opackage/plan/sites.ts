@@ -34,15 +34,15 @@ export interface Site extends Placement {
 export interface SitesPlan {
   /** The listed sites in their order, then the others. */
   readonly sites: readonly Site[];
-  /** The deployment needs an OdgmGroup. */
+  /** Whether the deployment needs an OdgmGroup. */
   readonly isGrouped: boolean;
-  /** The OdgmGroup that exists. */
+  /** The existing OdgmGroup, if any. */
   readonly group: OdgmGroup | undefined;
   /** All places, including sites whose Environment is gone. */
   readonly places: readonly Place[];
   /** The reason why nothing new is placed. Existing sites continue. */
   readonly pending: string | undefined;
-  /** A listed site cannot join yet. */
+  /** Whether a listed site cannot join yet. */
   readonly awaitsSite: boolean;
   readonly why: readonly string[];
 }
@@ -50,7 +50,7 @@ export interface SitesPlan {
 /** A site that the deployment has already. */
 interface KnownSite {
   readonly environment: string;
-  /** Undefined if it was not recorded. */
+  /** The site's cluster; undefined if it was not recorded. */
   readonly cluster: string | undefined;
   readonly state: SiteState;
   /** True for a site in an unreadable cluster that is known only from the package's status. */

@@ -17,7 +17,7 @@ import { knownPackages, packageName } from "./observed.ts";
 import { isSingleton } from "./related.ts";
 import { eventProblems } from "./targets.ts";
 
-/** Longest wire id of a class. */
+/** The maximum length of a class's wire id. */
 export const WIRE_ID_MAX = 192;
 
 /** The result of validating a package. */

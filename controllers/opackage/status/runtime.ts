@@ -10,7 +10,7 @@ import { runtimeOrigins } from "../plan/field-origins.ts";
 import type { ObservedPackage } from "../plan/observed.ts";
 import { stalledCondition } from "./running.ts";
 
-/** Why something is not as wanted. */
+/** The reason why an object is not in its desired state. */
 export interface Trouble {
   readonly reason: string;
   readonly message: string;
@@ -167,7 +167,7 @@ const passing: ReadonlySet<string> = new Set([
   REASONS.Pending,
 ]);
 
-/** Work is under way, as opposed to something being wrong. */
+/** Whether the reason means that work is under way, as opposed to a fault. */
 export function isPassing(reason: string): boolean {
   return passing.has(reason);
 }

@@ -24,7 +24,7 @@ export const KEEPS_RULES = "keeps the code, rules and API keys that it last rece
 const RECREATE =
   "delete the package with deletionPolicy Retain, and apply it with that type as shardType";
 
-/** Bounds of the schema. */
+/** The size limits that the status schema imposes. */
 const MESSAGE_MAX = 1024;
 const ROWS_MAX = 32;
 
@@ -32,7 +32,7 @@ const ROWS_MAX = 32;
 export interface JudgedSites {
   /** The status of each site that counts, and of the group. */
   readonly judged: readonly JudgedRuntime[];
-  /** Empty for a deployment in one environment of this cluster. */
+  /** The status of each site; empty for a deployment in one environment of this cluster. */
   readonly rows: readonly DeploymentSiteStatus[];
 }
 
@@ -105,7 +105,10 @@ function judgeSite(
   return troubled("Deploying", { reason: REASONS.Moving, message });
 }
 
-/** Set while the operator of another cluster is dead, whose runtimes keep their last status. */
+/**
+ * Reports that the operator of another cluster is dead, in which case its runtimes keep their last
+ * status.
+ */
 function operatorSilenceOf({ environments }: ObservedPackage, { place }: Site): Told | undefined {
   const conditions = place.remote ? environments.get(place.name)?.status?.conditions : undefined;
   return conditions?.find(

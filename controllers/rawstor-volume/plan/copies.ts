@@ -25,7 +25,7 @@ export type { Copies, CopiesPlan };
  * and its claim is waiting.
  */
 const REPLACE_NEW_AFTER_MS = 60_000;
-/** How a target refuses an object or a layer. Other errors may date from an outage that is over. */
+/** Matches a target's refusal of an object or a layer. Other errors may date from a past outage. */
 const NO_ROOM_REFUSAL = /\d bytes (wanted|must be reserved)/;
 
 /** Follows disks and addresses of the targets, then adds and retires copies. */

@@ -6,7 +6,7 @@ import type { Place } from "./placement.ts";
 /** The most ranges listed in a message, to keep it short. The OstTarget lists more. */
 const RANGES_MAX = 8;
 
-/** Undefined if no target of these copies reports damage in the map's object. */
+/** Describes the damage in the map's object; undefined if no target of these copies reports any. */
 export function damageText(
   map: { readonly id: string; readonly stripe: MapStripe | undefined },
   copies: readonly MapCopy[],

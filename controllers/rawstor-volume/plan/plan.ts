@@ -100,7 +100,7 @@ export interface Observed {
   readonly provisioned?: ProvisionedVolume;
   /** The nodeStageSecretRef of each PersistentVolume that names its map. */
   readonly stageSecrets?: readonly { readonly name?: string; readonly namespace?: string }[];
-  /** No pod of mds is Ready. */
+  /** Whether mds has no Ready pod. */
   readonly isMdsAway?: boolean;
   /** The objects of its NBD export. */
   readonly export?: ObservedExport;

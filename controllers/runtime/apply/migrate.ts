@@ -14,7 +14,7 @@ import { keyOf } from "../kinds/kind.ts";
 export interface Migration {
   readonly from: readonly string[];
   readonly to: string;
-  /** Empty for the main resource. */
+  /** The subresource; empty for the main resource. */
   readonly subresource: string;
 }
 

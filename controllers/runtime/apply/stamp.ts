@@ -41,7 +41,7 @@ export function stampNames(group: string): StampNames {
 /** A child ready to be matched and applied. */
 export interface StampedChild {
   readonly object: KubeObject;
-  /** Empty for the manager's own cluster. */
+  /** The name of the cluster; empty for the manager's own cluster. */
   readonly cluster: string;
   readonly ownership: "Reference" | "Label";
   readonly adopt: boolean;

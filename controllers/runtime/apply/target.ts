@@ -20,7 +20,7 @@ export interface Target {
 
 /** All clusters that a controller may have children in. */
 export interface Targets {
-  /** Undefined if no such cluster is known. */
+  /** Returns the cluster with this name, or undefined if it is unknown. */
   get(name: string): Target | undefined;
   /** All targets, starting with the manager's own cluster. */
   all(): readonly Target[];

@@ -54,7 +54,7 @@ export interface Informer {
   readonly problems: readonly string[];
   /** The errors of the reflectors whose last attempt failed. */
   readonly failures: readonly unknown[];
-  /** False while the API server does not serve an optional kind. */
+  /** Whether the kind is installed; false while the API server does not serve an optional kind. */
   readonly isInstalled: boolean;
   /** Calls the listener whenever `isInstalled` may have changed. */
   onInstalledChange(listener: () => void): void;

@@ -27,7 +27,7 @@ import type { Store } from "./store.ts";
 /** Settings of a {@link Reflector}. */
 export interface ReflectorOptions {
   readonly kind: KindId;
-  /** Empty for all namespaces. */
+  /** The namespace to watch; empty for all namespaces. */
   readonly namespace: string;
   readonly labelSelector: string;
   readonly fieldSelector: string;
@@ -98,13 +98,13 @@ interface Collecting {
  * store back in time.
  */
 export class Reflector {
-  /** Set when an attempt fails, and reset when a list or a watch succeeds. */
+  /** The last failure. A failed attempt sets it, and a successful list or watch resets it. */
   failure: unknown;
   readonly #options: ReflectorOptions;
   readonly #log: Logger;
   readonly #bytes: Counter.Internal;
   readonly #lag: Histogram.Internal<"kind">;
-  /** Where the next watch resumes; empty if a list is needed. */
+  /** The version at which the next watch resumes; empty if a list is needed. */
   #version = "";
   /** The newest version ever seen here. */
   #seen = "";
@@ -148,7 +148,10 @@ export class Reflector {
     return this.#synced;
   }
 
-  /** False from a 404 for an optional kind until a watch of it is accepted. */
+  /**
+   * Whether the kind is installed. For an optional kind it is false from a 404 until a watch is
+   * accepted.
+   */
   get isInstalled(): boolean {
     return this.#isInstalled;
   }
@@ -158,7 +161,7 @@ export class Reflector {
     return this.#lastError;
   }
 
-  /** Resolves when synced. */
+  /** Resolves once the first list is in the store. */
   whenSynced(): Promise<void> {
     if (this.#synced) return Promise.resolve();
     return new Promise((resolve) => this.#syncWaiters.push(resolve));

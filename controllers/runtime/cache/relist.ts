@@ -1,7 +1,7 @@
 // The reasons why a cache must be relisted.
 import { ApiError, parseStatus } from "../client/errors.ts";
 
-/** Why a full list was made. */
+/** The reason for a full list. */
 export type RelistReason = "initial" | "expired" | "rejected" | "stuck" | "rewound" | "periodic";
 
 /** Thrown by the reader of a watch when its resume point is no longer usable. */

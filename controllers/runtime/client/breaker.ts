@@ -47,7 +47,7 @@ export class BreakerTransport implements Transport {
     return this.#options.transport.host;
   }
 
-  /** False while the cluster does not answer. */
+  /** Whether the circuit is closed. It is open while the cluster does not answer. */
   get isClosed(): boolean {
     return this.#circuit.isClosed;
   }

@@ -47,12 +47,12 @@ export interface ApplyOptions extends CallOptions {
   readonly subresource?: "status" | "scale";
 }
 
-/** Which object may be deleted, and how. */
+/** The options that say which object may be deleted, and how. */
 export interface DeleteOptions extends CallOptions {
   readonly uid?: string;
   readonly resourceVersion?: string;
   readonly propagation?: "Background" | "Foreground" | "Orphan";
-  /** 0 removes a pod without waiting for its kubelet. */
+  /** The grace period; 0 removes a pod without waiting for its kubelet. */
   readonly gracePeriodSeconds?: number;
   readonly dryRun?: boolean;
 }
@@ -63,7 +63,7 @@ export type Deleted<T extends object> =
   | { readonly outcome: "not-found" }
   | { readonly outcome: "terminating"; readonly object: Live<T> };
 
-/** Which objects a list returns. */
+/** The options that select which objects a list returns. */
 export interface ListOptions extends CallOptions {
   readonly namespace?: string;
   readonly labelSelector?: string;
@@ -121,7 +121,7 @@ export class Client {
       ...limitsOf(options),
     });
     const told = (body ?? {}) as Readonly<Record<string, unknown>>;
-    // Some providers write `31+`.
+    // Some providers report a version such as `31+`.
     const [major, minor] = [told["major"], told["minor"]].map((part) =>
       typeof part === "string" ? Number.parseInt(part, 10) : Number.NaN,
     );

@@ -2,7 +2,7 @@
 // service account (files that the kubelet rotates), a kubeconfig file, and inline data from a
 // Secret.
 
-/** How to reach a cluster. */
+/** The configuration for connecting to a cluster. */
 export type ClusterConfig = InClusterConfig | KubeconfigFile | InlineConfig;
 
 /** The credentials of a pod's service account. Token and CA are reread when the files change. */

@@ -4,7 +4,7 @@
 import type { Retry } from "#api/base/index.ts";
 import { PlatformError } from "#api/base/index.ts";
 
-/** Codes of this unit. */
+/** The error codes of the Kubernetes client. */
 export type KubeErrorCode =
   | "KUBE_BAD_REQUEST"
   | "KUBE_UNAUTHORIZED"

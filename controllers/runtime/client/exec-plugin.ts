@@ -20,8 +20,8 @@ export interface ExecConfig {
   /** The directory against which a relative command path is resolved. */
   readonly directory: string;
   /**
-   * Set if a person runs the command: the program writes to our stderr, has no time limit and, if
-   * interactive, reads our stdin.
+   * The terminal, which is set if a person runs the command. The program then writes to our stderr,
+   * has no time limit and, if interactive, reads our stdin.
    */
   readonly terminal?: {
     readonly isInteractive: boolean;
@@ -102,7 +102,7 @@ export class ExecPlugin {
       },
     };
     const added = Object.fromEntries(env.map(({ name, value }) => [name, value]));
-    // As client-go: a path is relative to the kubeconfig, a bare name is looked up.
+    // As in client-go, a path is relative to the kubeconfig and a bare name is looked up.
     const program =
       command.includes("/") && !isAbsolute(command) ? join(directory, command) : command;
     const environment = { ...process.env, ...added, KUBERNETES_EXEC_INFO: JSON.stringify(info) };

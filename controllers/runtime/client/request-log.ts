@@ -7,7 +7,7 @@ export interface RequestLogEntry {
   readonly method: string;
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;
-  /** 0 if there was no answer. */
+  /** The HTTP status; 0 if there was no response. */
   readonly status: number;
   readonly watch: boolean;
 }

@@ -7,7 +7,7 @@ import type { RequestLogEntry } from "./request-log.ts";
 export interface ResourceUse {
   /** The manager's name for the requested cluster; empty for its own cluster. */
   readonly cluster: string;
-  /** Empty for the core group. */
+  /** The API group; empty for the core group. */
   readonly apiGroup: string;
   /** The resource with its subresource, as RBAC names it: `widgets` or `widgets/status`. */
   readonly resource: string;
@@ -15,9 +15,9 @@ export interface ResourceUse {
    * Lower-case RBAC verbs. A server-side apply that creates an object uses `patch` and `create`.
    */
   readonly verbs: readonly string[];
-  /** Empty for cluster-scoped objects and for all namespaces. */
+  /** The namespace; empty for cluster-scoped objects and for requests across all namespaces. */
   readonly namespace: string;
-  /** Empty where no single object was named. */
+  /** The object's name; empty if the request named no single object. */
   readonly name: string;
 }
 

@@ -31,7 +31,7 @@ export interface RestClientOptions {
   readonly cluster?: string;
   /** The timeout of attempts that set none themselves; the transport's by default. */
   readonly timeoutMs?: number;
-  /** Applied to every method but GET. */
+  /** The write fence, which applies to every method except GET. */
   readonly fence?: WriteFence;
   /** Called for every request after its response. */
   readonly onRequest?: (entry: RequestLogEntry) => void;

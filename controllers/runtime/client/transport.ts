@@ -3,7 +3,7 @@ export interface ApiRequest {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
-  /** Sent as JSON; absent for GET. */
+  /** The request body, which is sent as JSON; absent for GET. */
   readonly body?: unknown;
   /** Media type of `body`; `application/json` if not given. */
   readonly contentType?: string;
@@ -22,7 +22,7 @@ export interface ApiResponse {
   readonly retryAfterMs?: number;
   /** Decoded JSON; a string where it was no JSON. */
   readonly body: unknown;
-  /** Bytes of the body as received. */
+  /** The size of the received body in bytes. */
   readonly bytes: number;
   /** Bytes of the body as sent; 0 without one. */
   readonly sentBytes: number;
@@ -44,7 +44,7 @@ export interface WatchResponse {
 export interface WatchLine {
   readonly type: string;
   readonly object: unknown;
-  /** Bytes of the line. */
+  /** The length of the line in bytes. */
   readonly bytes: number;
   /** The monotonic time at which the line's last byte arrived, if known. */
   readonly receivedAtMs?: number;

@@ -11,7 +11,7 @@ import { kindId } from "../kinds/kind.ts";
 
 interface Line {
   readonly labels: Readonly<Record<string, string>>;
-  /** 1: the condition is True. */
+  /** The gauge's value, which is 1 if the condition is True. */
   readonly value: 0 | 1;
 }
 

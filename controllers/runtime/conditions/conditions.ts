@@ -9,7 +9,7 @@ import { conditions as types, REASONS } from "#api/meta/index.ts";
 
 import type { Outcome } from "../controller/types.ts";
 
-/** Longest message; the schema of a condition allows 32,768 and ours 4,096. */
+/** The maximum length of a message. Kubernetes allows 32,768 characters, and our schema 4,096. */
 const MESSAGE_MAX = 4_096;
 
 /** The inputs from which conditions are computed. */
@@ -130,7 +130,7 @@ function rank(type: string): number {
   return type === types.READY ? 0 : type === types.RECONCILING || type === types.STALLED ? 2 : 1;
 }
 
-/** `metav1.Time`: whole seconds in UTC. */
+/** Formats a time as `metav1.Time`, in whole seconds and UTC. */
 export function rfc3339(time: Date): string {
   return `${time.toISOString().slice(0, 19)}Z`;
 }

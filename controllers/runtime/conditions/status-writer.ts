@@ -38,7 +38,7 @@ export interface StatusWrite {
   readonly outcome: Outcome["kind"];
 }
 
-/** How a status is written. */
+/** The options for writing a status. */
 export interface StatusWriteOptions {
   readonly signal: AbortSignal;
   readonly outcome: Outcome["kind"];

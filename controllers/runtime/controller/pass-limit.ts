@@ -5,7 +5,7 @@
 
 import type { Timers } from "../base/timers.ts";
 
-/** Limits of a pass. */
+/** The time limits of a reconcile pass. */
 export interface PassLimit {
   readonly timers: Timers;
   readonly timeoutMs: number;

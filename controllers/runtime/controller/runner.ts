@@ -42,7 +42,7 @@ export interface RunnerOptions {
   readonly informers: Informers;
   /** The manager's own cluster, to which `client` and `informers` belong, and the remote ones. */
   readonly clusters: Clusters;
-  /** False for objects of other shards. */
+  /** Whether this shard is responsible for the object. */
   readonly serves: (object: Live) => boolean;
   /** If true, a status that violates the API conventions ends the term with an error. */
   readonly checks: boolean;

@@ -35,13 +35,13 @@ export interface StepsOptions {
   readonly teller: Teller;
   readonly world: World;
   readonly logger: Logger;
-  /** False for objects of other shards. */
+  /** Whether this shard is responsible for the object. */
   readonly serves: (object: Live) => boolean;
   /** Called when a pass has reverted another client's change to a child. */
   readonly contested: (key: ObjectKey) => void;
 }
 
-/** How a pass ended. */
+/** The result of a reconcile pass. */
 export interface PassResult {
   /** `refused` waits for an edit, or for `retryAfterMs` where that is given. */
   readonly kind: "done" | "gone" | "refused" | "failed";

@@ -25,7 +25,10 @@ export interface Reader {
   owned<T extends object>(kind: Kind<T>, ownerUid: string): readonly Live<T>[];
   /** The sums of a tally by key. The first call reads all objects; later calls read none. */
   sums<T extends object>(tally: Tally<T>): ReadonlyMap<string, number>;
-  /** False while an optional kind has no CRD. A change wakes all objects of the controller. */
+  /**
+   * Whether the kind is installed; false while an optional kind has no CRD. A change wakes all
+   * objects of the controller.
+   */
   isInstalled(kind: Kind): boolean;
   /**
    * The caches of a remote cluster, which hold the child kinds declared with `clusters: "Any"`.
@@ -67,7 +70,7 @@ export interface Index<T extends object = object> {
  */
 export interface Tally<T extends object = object> {
   readonly kind: Kind<T>;
-  /** Unique per kind. */
+  /** The name of the tally, which is unique for its kind. */
   readonly name: string;
   /** The keys that an object adds to, each with its amount. Pure. */
   readonly amounts: (object: Live<T>) => readonly (readonly [string, number])[];
@@ -312,7 +315,10 @@ export interface Finalizer<Observed, Call, Defaults> {
   /** Whether an object needs the finalizer. Evaluated on every pass; true by default. */
   readonly needed?: (observed: Observed) => boolean;
   readonly finalize: (observed: Observed, now: Date, defaults: Defaults) => Finalization<Call>;
-  /** After this long in deletion the object is `Stalled`, naming the annotation. */
+  /**
+   * After this time in deletion, the object becomes `Stalled` with a message that names the
+   * annotation.
+   */
   readonly timeoutMs: number;
   /** The annotation that a user sets to `"true"` to delete the object without the cleanup. */
   readonly escapeAnnotation: string;
@@ -357,7 +363,7 @@ export interface Controller<
   readonly unserved?: FieldTable;
   /** Served fields that are switched off; see {@link refuseFields}. */
   readonly gated?: { readonly paths: readonly string[]; readonly message: string };
-  /** Handed to `observe` and `act`. */
+  /** The port that is passed to `observe` and `act`. */
   readonly port: Port;
   /** Handed to `plan`, `render` and `finalize`. */
   readonly defaults: Defaults;

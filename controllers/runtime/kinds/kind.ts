@@ -11,7 +11,7 @@ declare const objectType: unique symbol;
 
 /** A kind whose objects have the type `T`. Compared by {@link kindId}, never by identity. */
 export interface Kind<out T extends object = object> extends KindId {
-  /** Never present; carries the type of the objects. */
+  /** This property never exists at runtime. It only carries the type of the objects. */
   readonly [objectType]?: T;
 }
 
@@ -91,7 +91,7 @@ export function parseKey(text: string): ObjectKey {
   return { namespace: text.slice(0, slash), name: text.slice(slash + 1) };
 }
 
-/** `Kind namespace/name`, for messages. */
+/** Describes an object as `Kind namespace/name`, for messages. */
 export function describeObject(object: KubeObject): string {
   return `${object.kind} ${keyText(keyOf(object))}`;
 }

@@ -11,7 +11,7 @@ import { inShop, WIDGET, widget, widgetWorld } from "../testing/widgets.ts";
 
 /** Longer than every period in the runtime, including the hourly relist. */
 const LONG_MS = 3_900_000;
-/** In a stack: the first line of the runtime. */
+/** Matches the first frame of a stack trace that lies in the runtime and not in a test. */
 const MAKER = /controllers\/runtime\/((?![-\w/]+\.test\.ts)[-\w/]+\.ts:\d+)/;
 const finalizer = {
   name: "example.io/widget",
@@ -81,7 +81,7 @@ async function generation(world: WidgetWorld, born: number): Promise<void> {
   await world.clock.advance(2_000);
   world.server.userDelete(WIDGET, inShop(failing));
   world.port.fail = false;
-  // Gone before its first pass is over.
+  // This widget is deleted before its first pass ends.
   world.server.userApply(WIDGET, widget(late, { text: "a" }));
   world.server.userDelete(WIDGET, inShop(late));
   for (const name of [well, refused, fought]) world.server.userDelete(WIDGET, inShop(name));

@@ -12,7 +12,7 @@ const PERIODS = 10;
 /** Measures the event loop's lag, from the call of {@link start} on. */
 export class LoopWatch {
   readonly #world: World;
-  /** How late the last periods ended, newest last. */
+  /** The delays with which the last periods ended, newest last. */
   readonly #late: number[] = [];
   #cancel: CancelTimer | undefined;
 

@@ -23,7 +23,7 @@ interface Scene {
   readonly clock: FakeClock;
   readonly manager: Manager;
   readonly logger: ReturnType<typeof memoryLogger>;
-  /** Runs it; how it ended, once it has. */
+  /** Runs the process. `outcome` tells how it ended, once it has. */
   run(signal?: AbortSignal): { readonly outcome: string };
   /** Writes so far: the holder of a Lease, the subresource or the plural of anything else. */
   readonly writes: string[];

@@ -154,7 +154,7 @@ export class Manager {
     return this;
   }
 
-  /** Adds something that runs beside the controllers. */
+  /** Adds a task that runs beside the controllers. */
   addRunnable(runnable: Runnable): this {
     assert(this.#startedAtMs === undefined, "runnables are added before run");
     this.#runnables.push(runnable);

@@ -48,7 +48,7 @@ export interface ManagerOptions {
   readonly health?: { readonly host?: string; readonly port: number };
   /** How long a stop waits for running reconciles; 20,000 if not given. */
   readonly shutdownTimeoutMs?: number;
-  /** How long the first fill of the caches may take before `/readyz` turns bad; 120,000. */
+  /** How long the first fill of the caches may take before `/readyz` fails; 120,000 by default. */
   readonly cacheSyncTimeoutMs?: number;
   /** Called for every request after its response; for tests and recordings. */
   readonly onRequest?: (entry: RequestLogEntry) => void;

@@ -57,7 +57,7 @@ export function shardLeaseName(leaseName: string, shard: ShardOptions | undefine
   return shard === undefined || shard.count === 1 ? leaseName : `${leaseName}-${shard.index}`;
 }
 
-/** FNV-1a, 32 bits, over UTF-16 units. */
+/** Computes the 32-bit FNV-1a hash of the text's UTF-16 code units. */
 function fnv1a(text: string): number {
   let hash = 0x811c9dc5;
   for (let at = 0; at < text.length; at++) {

@@ -9,7 +9,7 @@ import type { Sampler, SpanExporter } from "@opentelemetry/sdk-trace";
 import type { Logger } from "#api/base/index.ts";
 import type { TracingConfig, TracingEnv } from "#api/workload/tracing.ts";
 
-/** Longest wait for the last export. */
+/** The maximum time to wait for the last export. */
 const FLUSH_MS = 2_000;
 /** A user's correlation id may have 256 KiB, and collectors refuse a batch that is too large. */
 const TEXT_LENGTH_MAX = 1_024;

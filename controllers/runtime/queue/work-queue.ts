@@ -90,7 +90,7 @@ export class WorkQueue {
     return LEVELS.reduce((sum, level) => sum + this.#levels[level].size, 0);
   }
 
-  /** True if nothing waits, runs or is due later. */
+  /** True if no key is waiting, running or scheduled for later. */
   get isQuiet(): boolean {
     return this.depth === 0 && this.#running.size === 0 && this.#later.size === 0;
   }

@@ -28,7 +28,10 @@ export class NamespaceCache {
     informers.start(this.#stop.signal);
   }
 
-  /** Undefined once every kind is listed, unless the server has since refused a watch. */
+  /**
+   * The current problem; undefined once every kind is listed, unless the server has since refused a
+   * watch.
+   */
   get problem(): RemoteProblem | undefined {
     const isSynced = this.#informers.every(({ synced }) => synced);
     const problems = this.#informers.flatMap(({ failures }) => failures.map(remoteProblemOf));
@@ -38,7 +41,7 @@ export class NamespaceCache {
     return { reason: REASONS.Pending, message: "waiting for the first list" };
   }
 
-  /** Throws what the client throws. */
+  /** Performs the write. Errors of the client are passed on. */
   async write({ op, object, uid }: RemoteWrite, signal: AbortSignal): Promise<void> {
     const { client } = this.#caches;
     const kind = this.#use.watches.find((one) => isOfKind(object, one.kind))?.kind;

@@ -51,7 +51,7 @@ export function unknownCluster(name: string): RemoteProblem {
   return { reason: REASONS.Unreachable, message: `no connection to ${name} is configured` };
 }
 
-/** For a controller that is only listed or dry-run: no other cluster can be reached. */
+/** A port that reaches no other cluster, for a controller that is only listed or dry-run. */
 export const NO_REMOTES: RemoteClusters = {
   open: () => ({
     start: () => () => undefined,

@@ -38,7 +38,7 @@ function open() {
     end();
     await stop();
   };
-  /** By cluster: the reason of its problem, or the names of its ConfigMaps. */
+  /** Returns, for each cluster, the reason of its problem or the names of its ConfigMaps. */
   const look = async (): Promise<Record<string, unknown>> => {
     port.observe(KEY, CLUSTERS);
     await clock.advance(1_000);

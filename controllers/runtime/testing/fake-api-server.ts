@@ -46,7 +46,7 @@ export interface FakeApiServerOptions {
   readonly clock: FakeClock;
   /** Custom kinds to serve besides Kubernetes' own. */
   readonly kinds?: readonly KindId[];
-  /** False: behaves like a server without streaming lists; true if not given. */
+  /** Whether the server supports streaming lists. The default is true. */
   readonly streamingLists?: boolean;
   /** Field of spec behind the scale subresource, by {@link kindId}; `replicas` if not given. */
   readonly scaleFields?: Readonly<Record<string, string>>;
@@ -54,7 +54,7 @@ export interface FakeApiServerOptions {
   readonly collectorDelayMs?: () => number;
 }
 
-/** A request as the log has it. */
+/** A request as it is recorded in the log. */
 export interface LoggedRequest {
   readonly method: string;
   readonly path: string;
@@ -185,7 +185,7 @@ export class FakeApiServer implements Transport {
     return Promise.resolve();
   }
 
-  /** Watches that are open now. */
+  /** The number of open watches. */
   get openWatches(): number {
     return this.#watches.size;
   }
@@ -278,7 +278,7 @@ export class FakeApiServer implements Transport {
     this.storage.as(manager, () => this.#writes.mergePatch(write));
   }
 
-  /** A user's `kubectl delete`. */
+  /** Deletes an object as a user's `kubectl delete` does. */
   userDelete(
     kind: KindId,
     key: ObjectKey,

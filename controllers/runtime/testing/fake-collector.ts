@@ -35,7 +35,7 @@ export class FakeCollector {
     });
   }
 
-  /** True if there may be something to do. */
+  /** True if the collector may have work to do. */
   get isBusy(): boolean {
     return this.#suspects.size > 0;
   }

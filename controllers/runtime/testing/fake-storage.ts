@@ -17,7 +17,7 @@ export interface StoredMeta {
   readonly namespace?: string;
   readonly uid: string;
   readonly resourceVersion: string;
-  /** Absent for kinds that the real server does not count. */
+  /** The generation; absent for kinds whose generations the real server does not count. */
   readonly generation?: number;
   readonly creationTimestamp: string;
   readonly deletionTimestamp?: string;
@@ -40,7 +40,7 @@ export interface Stored {
   readonly managers: readonly ManagerFields[];
 }
 
-/** A change, as the history has it. */
+/** A change as it is recorded in the history. */
 export interface HistoryEntry {
   readonly version: number;
   readonly kind: KindId;
@@ -112,7 +112,7 @@ export class FakeStorage {
     return this.#compacted;
   }
 
-  /** Objects of all kinds together. */
+  /** The number of objects of all kinds. */
   get size(): number {
     return this.#byUid.size;
   }

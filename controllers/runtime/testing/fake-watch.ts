@@ -86,7 +86,7 @@ export class FakeWatch {
     this.end();
   }
 
-  /** The server ends the stream cleanly. */
+  /** Ends the stream cleanly from the server's side. */
   end(): void {
     if (this.#state === "ended") return;
     this.#state = "ended";
@@ -95,7 +95,7 @@ export class FakeWatch {
     this.#wake();
   }
 
-  /** The connection breaks. */
+  /** Ends the watch with an error, as if the connection had broken. */
   fail(error: Error): void {
     if (this.#state === "ended") return;
     this.#failure = error;

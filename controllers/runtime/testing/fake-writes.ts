@@ -97,7 +97,7 @@ export class FakeWrites {
     const version = body.metadata.resourceVersion;
     const live = this.#storage.get(write.kind, write.key);
     if (live === undefined) {
-      // A Lease may be made by PUT.
+      // A PUT may create a Lease.
       const mayCreate = write.kind.group === "coordination.k8s.io" && (version ?? "") === "";
       if (mayCreate) return this.create(write);
       throw notFound(write);
@@ -505,7 +505,7 @@ function withMetadata(stored: Stored, metadata: StoredMeta): Stored {
   return { ...stored, object: frozen({ ...stored.object, metadata }) };
 }
 
-/** Empty maps and lists of metadata are not stored. */
+/** Drops empty maps and lists from the metadata, because they are not stored. */
 function withoutEmpty<T extends object>(metadata: T): T {
   const kept = Object.entries(metadata).filter(
     ([, part]) => typeof part !== "object" || part === null || Object.keys(part).length > 0,

@@ -12,12 +12,12 @@ export const LEAF: FieldSet = { self: true, parts: NOTHING };
 /** The empty set. */
 export const EMPTY: FieldSet = { self: false, parts: NOTHING };
 
-/** True if nothing is owned. */
+/** True if the set contains no field. */
 export function isEmpty(fields: FieldSet): boolean {
   return !fields.self && fields.parts.size === 0;
 }
 
-/** True if both own the same places. */
+/** True if both sets contain the same fields. */
 export function sameFields(a: FieldSet, b: FieldSet): boolean {
   if (a === b) return true;
   if (a.self !== b.self || a.parts.size !== b.parts.size) return false;

@@ -2,7 +2,7 @@
 // with the old one. So a stored object is handed out without a copy, and most comparisons end at the
 // first identity.
 
-/** Plain JSON. */
+/** A plain JSON object. */
 export type Json = Readonly<Record<string, unknown>>;
 
 /** The values that {@link frozen} created. Objects that others froze shallowly are not included. */

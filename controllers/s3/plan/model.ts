@@ -20,7 +20,7 @@ export type Stored<T> = T & {
   };
 };
 
-/** Why something is not ready. */
+/** The reason why an object is not ready. */
 export interface Trouble {
   readonly reason: string;
   readonly message: string;

@@ -15,7 +15,9 @@ import type { S3Call, Stored } from "./model.ts";
 const SEGMENT_NAME = /^([a-z][-a-z0-9]{0,31})-[0-9a-f]+$/;
 const ADOPTIONS_PER_PASS = 50;
 const KIB = 1024;
-/** For a store that no longer names the Secret. Only gateways read the passphrase. */
+/**
+ * The placeholder for a store that no longer names the Secret. Only gateways read the passphrase.
+ */
 const UNKNOWN_ENCRYPTION = { secretRef: { name: "passphrase" } };
 
 /** A segment that exists only as a map. */

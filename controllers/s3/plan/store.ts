@@ -46,7 +46,7 @@ export interface ObservedStore {
   readonly restore: Stored<OdgmRestore> | undefined;
   readonly deployment: Deployment | undefined;
   readonly pods: readonly Pod[];
-  /** Includes `retained`. */
+  /** The segment counts, which include the segments in `retained`. */
   readonly segments: Required<Omit<SegmentCounts, "unknown" | "missing">>;
   readonly retained: readonly RetainedSegment[];
   readonly report: Asked<S3StoreReport>;

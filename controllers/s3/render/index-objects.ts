@@ -15,7 +15,7 @@ import { storeNames } from "../plan/model.ts";
 import type { ObservedStore, StorePlan } from "../plan/store.ts";
 import { isIndexEmpty } from "../plan/store.ts";
 
-/** Raft replicas of every index. */
+/** The number of Raft replicas of every index. */
 export const INDEX_REPLICAS = 3;
 
 /** A replica that was away catches up from a log of this size, instead of copying the index. */

@@ -4,7 +4,7 @@ import { conditions, REASONS } from "#api/meta/index.ts";
 
 import type { Trouble } from "../plan/model.ts";
 
-/** How the pass went, as far as it matters here. */
+/** The part of a pass's outcome that the status depends on. */
 export type PassOutcome =
   | { readonly kind: "applied" }
   | { readonly kind: "refused"; readonly refusal: Trouble }

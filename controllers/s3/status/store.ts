@@ -16,7 +16,7 @@ import type { Draft } from "./tenant.ts";
 
 const CHILD_MESSAGE_MAX = 2_000;
 
-/** Computes the status. */
+/** Computes the status of the S3Store. */
 export function storeStatus(
   observed: ObservedStore,
   plan: StorePlan,

@@ -21,7 +21,7 @@ export interface Draft<Status> {
   readonly events?: readonly (Trouble & { readonly type: "Warning" })[];
 }
 
-/** The status of a bucket. */
+/** Computes the status of an S3Bucket. */
 export function bucketStatus(
   { bucket, recorded }: ObservedBucket,
   { own, calls }: BucketPlan,
@@ -45,7 +45,7 @@ export function bucketStatus(
   };
 }
 
-/** The status of a key. */
+/** Computes the status of an S3Key. */
 export function keyStatus(
   { key }: ObservedKey,
   plan: KeyPlan,

@@ -64,7 +64,10 @@ export class Measurements implements GoalsPort {
    * previous snapshot beside the error. `#measure` removes the sources that no runtime uses.
    */
   readonly #results = new Map<string, QueryResult>();
-  /** Set by `#findMetricsApi` and never reset; undefined until the API server first answers. */
+  /**
+   * Whether the cluster has a metrics API. `#findMetricsApi` sets it and it is never reset. It is
+   * undefined until the API server first answers.
+   */
   #hasMetricsApi: boolean | undefined;
 
   constructor(options: MeasurementsOptions) {

@@ -78,7 +78,10 @@ export class MemberClient {
   readonly #onChange: () => void;
   readonly #stopFollowingPeers: () => void;
   #way: MemberWay;
-  /** Set by `#watch`, reset by `#disconnect`. There is none while the way is refused. */
+  /**
+   * The client, set by `#watch` and reset by `#disconnect`. There is none while the connection is
+   * refused.
+   */
   #client: Client | undefined;
   /** The current watch. Events of earlier ones are ignored. */
   #stream: ClientReadableStream<MemberStatus> | undefined;

@@ -58,7 +58,7 @@ export class MemberPool<Member extends PooledMember> {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Newest view per ordinal; see the controller's port. */
+  /** Returns the newest view of each member, by ordinal. See the controller's port. */
   views(key: CollectionKey, targets: readonly MemberTarget[]): ReadonlyMap<number, MemberView> {
     const clients = this.#clientsOf(key);
     const wanted = new Set(targets.map(targetId));

@@ -50,7 +50,7 @@ export interface LinkOptions {
   readonly joined: () => readonly Joined[];
   /** The other clusters that this one trusts or has revoked. */
   readonly known: () => readonly KnownCluster[];
-  /** Undefined until this cluster's CA is known. */
+  /** Returns this cluster's offer, or undefined until its CA is known. */
   readonly offer: () => PeersOffer | undefined;
   /** Called when a public field of a link may have changed. */
   readonly onChange: () => void;
@@ -107,7 +107,7 @@ export class Link {
     return systemClock.monotonicMs() - this.#renewed.atMs > 3 * HEARTBEAT_MS;
   }
 
-  /** Probes at once. */
+  /** Starts a probe immediately. */
   wake(): void {
     this.#alarm.ring();
   }

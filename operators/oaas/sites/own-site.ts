@@ -32,7 +32,7 @@ export interface OwnSiteOptions {
   readonly manager: Manager;
   readonly namespace: string;
   readonly clusterUid: string;
-  /** Undefined until the CA is known. */
+  /** Returns the CA bundle, or undefined until the CA is known. */
   readonly caBundle: () => string | undefined;
   readonly log: Logger;
 }
@@ -45,9 +45,12 @@ export class OwnSite {
   readonly #options: OwnSiteOptions;
   readonly #view: CacheView;
   readonly #listeners = new Set<() => void>();
-  /** Set once the caches are filled. Until then the ConfigMaps only seem to be absent. */
+  /** Whether the caches are filled. Until then, the ConfigMaps only seem to be absent. */
   #isSynced = false;
-  /** Kept here, too, so that deleting or damaging oaas-site ends no trust. */
+  /**
+   * The known clusters are also kept here, so that they stay trusted if oaas-site is deleted or
+   * damaged.
+   */
   #known: readonly KnownCluster[] = [];
   #peers: readonly Peer[] = [];
   /** This cluster's own offer; set while this replica leads a hub. */
@@ -79,7 +82,7 @@ export class OwnSite {
     return named === undefined ? this.#options.clusterUid : (named.data?.[HUB_KEY]?.trim() ?? "");
   }
 
-  /** Undefined until the CA is known. */
+  /** This cluster's identity; undefined until the CA is known. */
   get identity(): ClusterIdentity | undefined {
     const { clusterUid: cluster, namespace } = this.#options;
     const caBundle = this.#options.caBundle();
@@ -90,7 +93,7 @@ export class OwnSite {
     return this.#known;
   }
 
-  /** Undefined until the ConfigMaps are read. */
+  /** The peer clusters; undefined until the ConfigMaps have been read. */
   get peers(): readonly Peer[] | undefined {
     return this.#isSynced ? this.#peers : undefined;
   }

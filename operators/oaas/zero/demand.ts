@@ -8,7 +8,7 @@ import type { Caller } from "./step.ts";
 export interface LoadSample {
   readonly atMs: number;
   readonly inFlight: number;
-  /** False if a caller has not reported: the true number may be higher. */
+  /** Whether every caller has reported. If not, the true number may be higher. */
   readonly isComplete: boolean;
 }
 

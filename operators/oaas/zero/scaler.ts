@@ -33,7 +33,7 @@ import type { Caller, Sleeper, Step } from "./step.ts";
 import { planStep } from "./step.ts";
 import { UseWatch } from "./use-watch.ts";
 
-/** Between two passes: at most, and at least. */
+/** The longest and the shortest interval between two passes. */
 const TICK_MS = 1_000;
 const PAUSE_MS = 50;
 const WRITE = { fieldManager: FIELD_MANAGERS.scaleToZero, timeoutMs: 5_000 };
@@ -254,7 +254,7 @@ function functionOf({ metadata: { namespace, labels = {} } }: Live<object>): str
   return [namespace, labels[LABELS.runtime], labels[LABELS.function]].join("/");
 }
 
-/** Undefined unless the pod is ready and stays. */
+/** The time at which the pod became ready; undefined if it is not ready or is terminating. */
 function readyAtMs({ metadata, status }: Pod): number | undefined {
   const ready = status?.conditions?.find(({ type }) => type === "Ready");
   const isReady = ready?.status === "True" && metadata?.deletionTimestamp === undefined;

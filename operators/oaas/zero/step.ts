@@ -24,12 +24,14 @@ export type Caller =
 /** The observed state of a function that can scale to zero. */
 export interface Sleeper {
   readonly idleMs: number;
-  /** Undefined: its Service is open. */
+  /** The time at which the function's Service was closed; undefined while it is open. */
   readonly closedAtMs: number | undefined;
   readonly replicas: number;
   /** Every wanted pod runs the present version and is ready. */
   readonly isSettled: boolean;
-  /** When its youngest ready pod became ready; undefined: none is. */
+  /**
+   * The time at which the function's youngest ready pod became ready; undefined if none is ready.
+   */
   readonly readyAtMs: number | undefined;
   readonly callers: readonly Caller[];
 }
@@ -40,7 +42,7 @@ export type Step = "close" | "stop" | "start" | "open";
 /** Time for the nodes to learn that a Service is closed. */
 export const DRAIN_MS = 3_000;
 
-/** Undefined: nothing to do now. */
+/** Returns the next step, or undefined if there is nothing to do now. */
 export function planStep(sleeper: Sleeper): Step | undefined {
   const { closedAtMs, replicas, readyAtMs } = sleeper;
   const idleUntilMs = provenIdleUntilMs(sleeper);

@@ -16,10 +16,10 @@ export const LOST_MS = 15_000;
 
 /** Settings and ports of a {@link UseWatch}. */
 export interface UseWatchOptions {
-  /** host:port of the pod's health port. */
+  /** The address of the pod's health port, as host:port. */
   readonly address: string;
   readonly nowMs: () => number;
-  /** Calls have begun to wait there. */
+  /** Called when calls have begun to wait at the pod. */
   readonly onWait: () => void;
   readonly log: Logger;
 }

@@ -37,12 +37,12 @@ export interface Measurement {
   readonly goals: Goals;
   /** The call metrics; undefined if there are no fresh ones. */
   readonly seen: CallFigures | undefined;
-  /** The sum over `readyPods` pods. */
+  /** The total resource usage of the `readyPods` ready pods. */
   readonly usage: PodFigures;
   readonly readyPods: number;
   /** One verdict per goal, the worst first; empty without call metrics. */
   readonly verdicts: readonly Verdict[];
-  /** Absent for the data and for functions without a Deployment. */
+  /** The state of the pods; absent for the data and for functions without a Deployment. */
   readonly state?: PodState;
   /** The scaling decision; absent for the data and for functions without a Deployment. */
   readonly decision?: ReplicaDecision;

@@ -128,8 +128,8 @@ function nodeBound(readyNodes: number | undefined): Bound {
 }
 
 /**
- * Since when the collection has had the planned shape with every replica in place; undefined while
- * it has not.
+ * The time since which the collection has had the planned shape with every replica in place;
+ * undefined while it has not.
  */
 export function dataSteadySinceMs(
   collection: OdgmCollection | undefined,

@@ -13,7 +13,7 @@ import type { ObservedRuntime } from "../observed.ts";
 
 /** The name under which status lists the class's data beside its functions. */
 export const DATA_NAME = "collection";
-/** Most data pods of one collection. */
+/** The maximum number of data pods of one collection. */
 export const DATA_NODES_MAX = 256;
 
 /** The dimensions whose values are kept in the record. */

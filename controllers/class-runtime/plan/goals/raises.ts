@@ -160,7 +160,10 @@ function lackOfRoom(
   return trouble !== undefined && NO_ROOM.has(trouble.reason) ? trouble.message : undefined;
 }
 
-/** When the class last changed; undefined during an edit, a rollout, a trial or a move of data. */
+/**
+ * The time of the class's last change; undefined during an edit, a rollout, a trial or a move of
+ * data.
+ */
 function steadySinceMs(
   { runtime, collection }: ObservedRuntime,
   { functions, data, goals }: RaiseInput,

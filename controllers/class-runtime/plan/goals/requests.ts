@@ -102,16 +102,16 @@ export interface RequestInput {
   readonly nowMs: number;
   /** Average usage of the ready pods; undefined if it is unknown. */
   readonly usage: number | undefined;
-  /** The request in force. */
+  /** The resource request that currently applies. */
   readonly current: number;
-  /** The request of the spec. */
+  /** The resource request that the spec states. */
   readonly min: number;
   readonly limit: number;
   /** The remaining budget for each pod. */
   readonly room: number;
   /** Largest step in each direction, in percent of the current request. */
   readonly deltaPercent: { readonly up: number; readonly down: number };
-  /** The last step of this request. */
+  /** The last step that changed this resource request. */
   readonly last: NfrDecision | undefined;
   /** Why new pods find no room in the cluster or the quota; undefined if they do. */
   readonly noRoom: string | undefined;

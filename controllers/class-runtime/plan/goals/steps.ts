@@ -15,7 +15,7 @@ import { SETTLE_MS } from "./replicas.ts";
 export interface Proposal {
   readonly name: string;
   readonly dimension: RaisedDimension;
-  /** The value in force. */
+  /** The value that currently applies. */
   readonly current: number;
   /** The recommended value. */
   readonly wanted: number;
@@ -35,7 +35,7 @@ export interface StepInput {
   readonly proposals: readonly Proposal[];
   /** The steps that the last pass left pending. */
   readonly pending: readonly NfrDecision[];
-  /** When the class last changed in any dimension; undefined while it is still changing. */
+  /** The time of the class's last change in any dimension; undefined while it is still changing. */
   readonly steadySinceMs: number | undefined;
 }
 

@@ -18,9 +18,12 @@ export interface ObservedClass {
 
 /** All observations of one pass. Neither field is set for a collection with pods of its own. */
 export interface ObservedShared extends Observed {
-  /** For a grid: the collections that name it. */
+  /** The collections that name this grid; set only for a grid. */
   readonly classes?: readonly ObservedClass[];
-  /** For a class of a grid. `grid` is undefined while that OdgmCollection does not exist. */
+  /**
+   * The class and its grid; set only for a class of a grid. `grid` is undefined while that
+   * OdgmCollection does not exist.
+   */
   readonly inGrid?: { readonly self: ObservedClass; readonly grid: Observed | undefined };
 }
 

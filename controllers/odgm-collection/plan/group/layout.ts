@@ -11,10 +11,10 @@ import { counted, invalid } from "#controllers/objects/index.ts";
 import type { NumberedSite } from "./numbers.ts";
 import { isActive } from "./observed.ts";
 
-/** What the layout needs to know about a site. */
+/** The properties of a site that the layout depends on. */
 export type LayoutSite = Pick<NumberedSite, "spec" | "index" | "number">;
 
-/** By partition, the site of each replica, the leader's first. */
+/** The site of each replica of each partition, with the leader's site first. */
 export type Layout = readonly (readonly LayoutSite[])[];
 
 /** Plans the layout. It must not be used if `problems` is not empty. */

@@ -16,7 +16,7 @@ export class Dice {
     return min + Math.floor(this.rng.next() * (max - min + 1));
   }
 
-  /** True with this probability. */
+  /** Returns true with the given probability. */
   chance(probability: number): boolean {
     return this.rng.next() < probability;
   }

@@ -17,7 +17,7 @@ export type RequestWitness = (process: SimProcess, request: ApiRequest) => void;
 
 /** The server's response to a process's last write of an object. */
 export interface OwnWrite {
-  /** Undefined if the server has confirmed that the object is gone. */
+  /** The object's version; undefined if the server has confirmed that the object is gone. */
   readonly version: string | undefined;
   readonly atMs: number;
 }
@@ -62,7 +62,7 @@ export class SimProcess implements Transport, Timers, Clock {
     this.#witness = options.witness;
   }
 
-  /** False once it was killed. */
+  /** Whether the process is alive; false once it has been killed. */
   get isAlive(): boolean {
     return this.#state !== "dead";
   }

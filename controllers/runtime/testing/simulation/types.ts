@@ -36,7 +36,7 @@ export interface Hand {
   drawWeather(): void;
   /** Injects one random fault of the network or of a process. */
   strike(): void;
-  /** A line for the trace. */
+  /** Adds a line to the trace. */
   note(what: string): void;
 }
 
