@@ -9,12 +9,12 @@ import { concat } from "./testing/frames.ts";
 
 const TRAILERS = encodeFields(["grpc-status", "0"]);
 const STEPS_MAX = 10_000;
-/** More than a window. */
+/** The size of a piece, which is larger than a flow-control window. */
 const PIECE_BYTES = 90_000;
 const PATTERN = Uint8Array.from({ length: PIECE_BYTES + 10 }, (_, at) => (at * at) >> 3);
 
 interface Request {
-  /** Bytes of each piece of the body. */
+  /** The size in bytes of each piece of the body. */
   readonly pieces: readonly number[];
   readonly isCancelled: boolean;
 }
@@ -23,7 +23,9 @@ interface World {
   readonly requests: readonly Request[];
   /** A repeating pattern of how many bytes are delivered at once, and in which direction. */
   readonly cuts: readonly number[];
-  /** When a side is congested, or the server holds a stream: every so many steps. */
+  /**
+   * The number of steps between the times when a side is congested or the server holds a stream.
+   */
   readonly trouble: number;
   readonly closesAt: number;
 }

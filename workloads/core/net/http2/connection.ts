@@ -81,7 +81,7 @@ export class Connection {
     return this.#streams.outgoing;
   }
 
-  /** Streams that are open. */
+  /** The number of open streams. */
   get streamCount(): number {
     return this.#streams.count;
   }
@@ -166,7 +166,7 @@ export class Connection {
     this.#endIfDone();
   }
 
-  /** For a server: resets the streams whose request is not being carried out. */
+  /** Resets the streams whose request is not being carried out. Only a server calls it. */
   resetUnserved(): void {
     this.#streams.resetUnserved();
   }

@@ -12,7 +12,7 @@ export function writeSettings(writer: FrameWriter, values: readonly number[]): v
   }
 }
 
-/** The answer to the peer's settings. */
+/** Writes the acknowledgement of the peer's settings. */
 export function writeSettingsAck(writer: FrameWriter): void {
   writer.head(FrameType.settings, Flag.ack, 0, 0);
 }
@@ -24,7 +24,7 @@ export function writePing(writer: FrameWriter, mark: number): void {
   writer.uint32(mark);
 }
 
-/** The answer to a PING. */
+/** Writes the acknowledgement of a PING. */
 export function writePong(writer: FrameWriter, payload: Uint8Array): void {
   writer.head(FrameType.ping, Flag.ack, 0, payload.length);
   writer.payload(payload);

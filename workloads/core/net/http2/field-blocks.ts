@@ -48,7 +48,7 @@ export class FieldBlocks {
     return this.isInside ? this.#heldBytes : 0;
   }
 
-  /** Takes a HEADERS frame. */
+  /** Processes a received HEADERS frame. */
   headers(flags: number, id: number, payload: Uint8Array): void {
     const block = blockOf(flags, id, payload);
     if (id === 0 || block === undefined) {

@@ -94,7 +94,7 @@ export class FrameReader {
   }
 }
 
-/** Big-endian, unsigned. */
+/** Reads an unsigned big-endian 32-bit integer. */
 export function uint32(bytes: Uint8Array, at: number): number {
   return (
     (bytes[at] ?? 0) * 0x100_0000 +
@@ -106,7 +106,7 @@ function uint24(bytes: Uint8Array, at: number): number {
   return ((bytes[at] ?? 0) << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
 }
 
-/** All parts in one piece. */
+/** Concatenates the parts into one array. */
 export function concat(parts: readonly Uint8Array[]): Uint8Array {
   let size = 0;
   for (const part of parts) size += part.length;

@@ -47,7 +47,7 @@ export class FrameWriter {
     this.#block.set(bytes, at);
   }
 
-  /** Payload of one number, big-endian. */
+  /** Writes a big-endian 32-bit number as payload. */
   uint32(value: number): void {
     const at = this.#room(4);
     this.#block[at] = value >>> 24;
@@ -56,7 +56,7 @@ export class FrameWriter {
     this.#block[at + 3] = value;
   }
 
-  /** Payload of one number in two bytes. */
+  /** Writes a 16-bit number as payload. */
   uint16(value: number): void {
     const at = this.#room(2);
     this.#block[at] = value >>> 8;

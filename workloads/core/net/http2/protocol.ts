@@ -6,7 +6,7 @@ export const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 /** Bytes in front of each frame's payload (4.1). */
 export const FRAME_HEAD_BYTES = 9;
 
-/** Frame types (6). */
+/** The frame types (RFC 9113, section 6). */
 export const FrameType = {
   data: 0,
   headers: 1,

@@ -30,7 +30,7 @@ export class Sender {
     return this.#isHeld;
   }
 
-  /** Bytes that wait for the peer. */
+  /** The number of bytes that are waiting to be sent to the peer. */
   get unsentBytes(): number {
     let bytes = 0;
     for (const stream of this.#waiting) bytes += stream.unsentBytes;
@@ -56,7 +56,7 @@ export class Sender {
     this.#waiting.delete(stream);
   }
 
-  /** While held, data waits here instead of with the transport. */
+  /** Pauses or resumes sending. While paused, data waits here instead of in the transport. */
   hold(isHeld: boolean): void {
     this.#isHeld = isHeld;
     this.#pump();

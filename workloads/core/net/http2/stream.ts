@@ -48,9 +48,9 @@ export class Stream {
 
   // This field and the following ones are managed by the connection.
   listener: StreamListener | undefined;
-  /** The peer's END_STREAM has come. */
+  /** Whether the peer's END_STREAM has arrived. */
   remoteEnded = false;
-  /** Our END_STREAM has left. */
+  /** Whether this side has sent its END_STREAM. */
   localEnded = false;
   closed = false;
   /** The bytes that we may send now. Negative if the peer has shrunk its initial window. */
@@ -65,7 +65,7 @@ export class Stream {
   missingBytes: number | undefined;
   /** Whether the message's initial header fields have arrived. */
   hasHead: boolean;
-  /** Both are kept by stream-load.ts. */
+  /** `isServed` and `costBytes` are maintained by stream-load.ts. */
   isServed = false;
   costBytes = 0;
   #ending = false;
@@ -115,7 +115,7 @@ export class Stream {
     if (!this.closed) this.#host.reset(this, code);
   }
 
-  /** For a server: whether it is carrying out the request. The end of the response resets it. */
+  /** Records whether a server is carrying out the request. The end of the response resets it. */
   setServed(isServed: boolean): void {
     if (this.isWritable) this.#host.load.setServed(this, isServed);
   }

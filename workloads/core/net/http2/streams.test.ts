@@ -192,7 +192,7 @@ describe("outgoing data", () => {
     expect(server.said()).toEqual(["HEADERS 1 :status=200", "DATA 1 10"]);
     expect(server.stream(1).unsentBytes).toBeGreaterThan(15);
     expect(server.receive(settings(Setting.initialWindowSize, 4))).toEqual(["SETTINGS ack"]);
-    // Six below zero.
+    // The stream's window is now -6.
     expect(server.receive(windowUpdate(1, 6))).toEqual([]);
     expect(server.receive(windowUpdate(1, 1))).toEqual(["DATA 1 1"]);
     expect(server.receive(settings(Setting.initialWindowSize, 100))).toEqual([

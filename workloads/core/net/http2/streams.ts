@@ -73,7 +73,7 @@ export class Streams implements StreamHost {
     this.#sender = new Sender(parts.writer, (stream) => this.#sentEnd(stream));
   }
 
-  /** How many are open. */
+  /** The number of open streams. */
   get count(): number {
     return this.#open.size;
   }
@@ -106,7 +106,7 @@ export class Streams implements StreamHost {
     return stream;
   }
 
-  /** While held, data waits in its stream. */
+  /** Pauses or resumes sending. While sending is paused, data waits in its stream. */
   hold(isHeld: boolean): void {
     this.#sender.hold(isHeld);
   }
@@ -182,7 +182,7 @@ export class Streams implements StreamHost {
     stream.usedBytes = 0;
   }
 
-  /** Takes a DATA frame. */
+  /** Processes a received DATA frame. */
   data(flags: number, id: number, payload: Uint8Array): void {
     const bytes = unpadded(flags, payload);
     if (id === 0 || bytes === undefined) {

@@ -34,7 +34,7 @@ export interface ApiDocument {
 /** `info.version`: that of the API group oaas.io. */
 export const API_VERSION = "v1alpha1";
 
-/** The one way to authenticate. */
+/** The only supported authentication scheme. */
 export const SECURITY_SCHEMES: Parts = {
   bearer: {
     type: "http",

@@ -19,7 +19,7 @@ export interface InputSchema {
 
 /** A function that the reader of the document may see. */
 export interface DescribedFunction {
-  /** Wire id "package.Class". */
+  /** The wire id of the class, "package.Class". */
   readonly cls: string;
   readonly name: string;
   readonly isProtected: boolean;

@@ -4,13 +4,13 @@ import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspectio
 import type { Part, Parts } from "./model.ts";
 import { schemaRef } from "./model.ts";
 
-/** Any string. */
+/** The schema of any string. */
 export const TEXT: Part = { type: "string" };
-/** A string that is not empty. */
+/** The schema of a non-empty string. */
 export const NAME: Part = { type: "string", minLength: 1 };
-/** True or false. */
+/** The schema of a boolean. */
 export const FLAG: Part = { type: "boolean" };
-/** An integer from 0 on. */
+/** The schema of a non-negative integer. */
 export const COUNT: Part = { type: "integer", minimum: 0 };
 
 const TIME = { type: "string", format: "date-time" };

@@ -7,7 +7,7 @@ import type { RestScope } from "./routes.ts";
 
 /** The web pages of other origins that may call. */
 export interface CorsPolicy {
-  /** `https://host[:port]`, or "*" alone. */
+  /** The allowed origins, each as `https://host[:port]`, or "*" alone. */
   readonly origins: readonly string[];
   /** Whether their calls may carry credentials such as cookies. Never true with "*". */
   readonly credentials: boolean;

@@ -10,7 +10,7 @@ export interface RestFault {
   readonly code: string;
   readonly message: string;
   readonly retryAfterSeconds?: number;
-  /** Methods of a known path, for 405. */
+  /** The methods that a known path allows, for a 405 response. */
   readonly allow?: string;
 }
 

@@ -15,7 +15,10 @@ export const RESULT_PREFIX = "x-oprc-h-";
 export const TIMEOUT_HEADER = "x-oprc-timeout-ms";
 /** Id of the invocation: on the response, and on the call that a function gets. */
 export const INVOCATION_HEADER = "x-oprc-invocation-id";
-/** How far an invocation has got whose caller does not wait: queued, running, done or failed. */
+/**
+ * The header with the state of an invocation whose caller does not wait: queued, running, done or
+ * failed.
+ */
 export const INVOCATION_STATE_HEADER = "x-oprc-invocation-state";
 /** Names the function in the response that accepts an asynchronous invocation. */
 export const FUNCTION_HEADER = "x-oprc-function";
@@ -29,7 +32,7 @@ const HEADER_NAME = /^[a-z0-9!#$%&'*+.^_`|~-]{1,256}$/;
 // Visible ASCII, space and tab, which an HTTP/1.1 header may carry without encoding.
 const HEADER_VALUE = /^[\t\x20-\x7e]{0,8192}$/;
 
-/** Longest wait that a caller may ask for. */
+/** The maximum timeout that a caller may ask for. */
 export const TIMEOUT_MS_MAX = 3_600_000;
 
 function single(value: string | readonly string[] | undefined): string | undefined {

@@ -59,7 +59,7 @@ export function httpFunctionRequest(
   const call = fromBinary(ObjectInvocationRequestSchema, invocationWithNumber(request));
   const headers: Record<string, string> = { "content-type": "application/octet-stream" };
   for (const [name, value] of Object.entries(call.options)) {
-    // Only classes read it, and it can exceed the header limit of a server.
+    // Only classes read this note, and it can exceed the header limit of a server.
     if (name === TYPE_NOTE) continue;
     headers[OWN_HEADERS.has(name) ? name : OPTION_PREFIX + headerName(name)] = headerText(value);
   }

@@ -30,7 +30,7 @@ import {
 export interface Base64 {
   /** Encodes bytes as base64 with padding. */
   encode(bytes: Uint8Array): string;
-  /** Undefined unless the text is standard base64 with padding. */
+  /** Decodes the text. Returns undefined unless it is standard base64 with padding. */
   decode(text: string): Uint8Array<ArrayBuffer> | undefined;
 }
 
@@ -73,7 +73,7 @@ function isList(value: JsonOut): value is readonly JsonOut[] {
   return Array.isArray(value);
 }
 
-/** One value as `{"data","type"}`. */
+/** Converts one value to `{"data","type"}`. */
 export function valDataToJson(value: ValData, base64: Base64): JsonOut {
   return { data: base64.encode(value.data), type: value.type };
 }
@@ -92,7 +92,7 @@ function mapJson<T>(map: Readonly<Record<string, T>>, each: (value: T) => JsonOu
   return Object.fromEntries(Object.entries(map).map(([key, value]) => [key, each(value)]));
 }
 
-/** `event` of an object. */
+/** Converts the `event` field of an object to JSON. */
 export function eventToJson(event: ObjectEvent): JsonOut {
   return {
     func_trigger: mapJson(event.funcTrigger, (trigger) => ({

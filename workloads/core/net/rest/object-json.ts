@@ -19,7 +19,7 @@ import { eventToJson, field, fieldsOf, readEvent, readMeta, readValue } from "./
 import type { ObjectPlace } from "./place.ts";
 import type { EntityTag } from "./query.ts";
 
-/** Fields of oprc.ObjData. */
+/** The field numbers of oprc.ObjData. */
 const [METADATA, EVENT, ENTRIES] = [1, 3, 4];
 const INT32_MAX = 2_147_483_647;
 
@@ -48,7 +48,7 @@ export function writeJsonObject(to: WireWriter, value: unknown, base64: Base64):
 
 /** An object as the data service answers it, and its content's name if it has one. */
 export interface FoundObject {
-  /** Encoded oprc.ObjData. */
+  /** The object, encoded as oprc.ObjData. */
   readonly object: Uint8Array;
   readonly tag: EntityTag | undefined;
 }

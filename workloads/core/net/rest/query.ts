@@ -150,9 +150,9 @@ export function formatEtag({ version, digest }: EntityTag): string {
 /** The condition that a conditional header places on the object. */
 export type Precondition =
   | { readonly kind: "none" }
-  /** If-Match: "v" */
+  /** The condition of the header `If-Match: "v"`. */
   | { readonly kind: "content"; readonly tag: EntityTag }
-  /** If-None-Match: * */
+  /** The condition of the header `If-None-Match: *`. */
   | { readonly kind: "absent" };
 
 const U64_MAX = (1n << 64n) - 1n;

@@ -9,10 +9,10 @@ import type { EntityTag } from "./query.ts";
 
 /** Room for the numbers of a request, and for the sizes in it. */
 const FIELDS_BYTES = 96;
-/** Fields of oprc.SetObjectRequest. */
+/** The field numbers of oprc.SetObjectRequest. */
 const [OBJECT, OBJECT_ID] = [4, 5];
 
-/** oprc.SingleObjectRequest */
+/** Encodes an oprc.SingleObjectRequest. */
 export function encodeObjectRequest(place: ObjectPlace, withoutRows = false): Uint8Array {
   const { cls, object, partition } = place;
   const request = new WireWriter(cls.length + object.length + FIELDS_BYTES);

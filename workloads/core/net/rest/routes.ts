@@ -51,7 +51,9 @@ export type RestRoute = { readonly template: string; readonly verb: RestVerb } &
       readonly scope: RestScope;
       /** The function's name; empty for the class's default function. */
       readonly fn: string;
-      /** Given in the path: the caller does not wait, and will ask for the result by it. */
+      /**
+       * The id given in the path. The caller does not wait, and will ask for the result by this id.
+       */
       readonly id?: string;
     }
   | {
@@ -223,7 +225,7 @@ function matchCall({ method, scope, base, rest }: ClassPath, object: string): Ro
   return route({ ...named, kind: "invoke-object", object });
 }
 
-/** `rest` begins with "calls". */
+/** Matches a path whose `rest` begins with "calls". */
 function matchStoredCalls({ method, scope, base, rest }: ClassPath, object: string): RouteMatch {
   const [, call, action] = rest;
   const isAction = action === "cancel" || action === "retry";

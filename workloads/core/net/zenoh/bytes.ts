@@ -18,7 +18,7 @@ export class Writer {
     this.#length += 1;
   }
 
-  /** `value` is an integer in 0..2^53-1. */
+  /** Writes `value`, which must be an integer in 0..2^53-1. */
   integer(value: number): void {
     assert(Number.isSafeInteger(value) && value >= 0, `${value} is not an unsigned 53-bit number`);
     let rest = value;
@@ -115,7 +115,7 @@ export class Reader {
     return value;
   }
 
-  /** A view of a byte string. */
+  /** Reads a byte string and returns a view of it. */
   bytes(): Uint8Array {
     return this.raw(this.integer());
   }
@@ -127,7 +127,7 @@ export class Reader {
   }
 }
 
-/** Set in the header of a message: extensions follow. */
+/** The flag in a message's header which says that extensions follow. */
 export const HAS_EXTENSIONS = 0x80;
 
 const MANDATORY = 0x10;

@@ -83,7 +83,7 @@ const WIRE_KEY = 0x0f;
 const CONTROL: Extension = { id: QOS, value: 8 | 0 };
 const DATA: Extension = { id: QOS, value: 8 | 5 };
 
-/** The bytes of a message. */
+/** Encodes a message as bytes. */
 export function encodeMessage(message: NetworkMessage): Uint8Array {
   const writer = new Writer();
   switch (message.kind) {

@@ -48,7 +48,7 @@ export type ClientEvent =
       readonly id: number;
       readonly key: string;
       readonly payload: Uint8Array | undefined;
-      /** How long the asker waits. */
+      /** How long the sender of the query waits for replies. */
       readonly timeoutMs: number | undefined;
     };
 

@@ -6,7 +6,7 @@
 export const REQUEST_HEAD_BYTES = 40;
 /** The size of the header of every reply. */
 export const REPLY_HEAD_BYTES = 16;
-/** The largest READ and WRITE. */
+/** The maximum size of a READ or a WRITE. */
 export const TRANSFER_BYTES_MAX = 1 << 20;
 /** The kernel asks for a buffer that takes the largest request. */
 export const REQUEST_BYTES_MAX = TRANSFER_BYTES_MAX + 4096;

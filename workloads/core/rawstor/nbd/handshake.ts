@@ -48,7 +48,7 @@ export interface EnterStep {
   readonly clientName?: string;
 }
 
-/** The server's first message. */
+/** Encodes the server's first message. */
 export function encodeGreeting(): Uint8Array {
   const [bytes, view] = messageOf(18);
   view.setBigUint64(0, SERVER_MAGIC);
@@ -57,7 +57,10 @@ export function encodeGreeting(): Uint8Array {
   return bytes;
 }
 
-/** Undefined if the client sets an unknown flag, or is too old to start TLS. */
+/**
+ * Decodes the client's flags. Returns undefined if the client sets an unknown flag or is too old to
+ * start TLS.
+ */
 export function decodeClientFlags(
   bytes: Uint8Array,
 ): { readonly wantsPadding: boolean } | undefined {
@@ -66,7 +69,10 @@ export function decodeClientFlags(
   return { wantsPadding: (flags & NO_ZEROES) === 0 };
 }
 
-/** Undefined if the magic number is wrong or the data is too long. */
+/**
+ * Decodes an option's header. Returns undefined if the magic number is wrong or the data is too
+ * long.
+ */
 export function decodeOptionHead(
   bytes: Uint8Array,
 ): { readonly option: number; readonly lengthBytes: number } | undefined {
@@ -146,7 +152,7 @@ export function encodeRefusal(option: number, message: string): readonly Uint8Ar
   return option === nbdOption.go ? [encodeReply(option, nbdReply.policy, utf8Encode(message))] : [];
 }
 
-/** Undefined if the requested name is not that of this export. */
+/** Returns the step that enters the export, or undefined if the requested name is not its name. */
 function enterStepOf({ name }: NbdExportInfo, requested: Uint8Array): EnterStep | undefined {
   const text = utf8Decode(requested);
   if (text === name) return { kind: "enter" };

@@ -4,22 +4,22 @@ import { OFFSET_NEGATIVE } from "./protocol.ts";
 
 const WORD = 0x1_0000_0000;
 
-/** u16 at `at`. */
+/** Reads the u16 at offset `at`. */
 export function readU16(bytes: Uint8Array, at: number): number {
   return (bytes[at] ?? 0) | ((bytes[at + 1] ?? 0) << 8);
 }
 
-/** i32 at `at`. */
+/** Reads the i32 at offset `at`. */
 export function readI32(bytes: Uint8Array, at: number): number {
   return readU16(bytes, at) | (readU16(bytes, at + 2) << 16);
 }
 
-/** u32 at `at`. */
+/** Reads the u32 at offset `at`. */
 export function readU32(bytes: Uint8Array, at: number): number {
   return readI32(bytes, at) >>> 0;
 }
 
-/** u64, clamped to 2^53-1. */
+/** Reads a u64 and clamps it to 2^53-1. */
 export function readSize(bytes: Uint8Array, at: number): number {
   const value = readU32(bytes, at) + readU32(bytes, at + 4) * WORD;
   return Math.min(value, Number.MAX_SAFE_INTEGER);
@@ -30,7 +30,7 @@ export function readOffset(bytes: Uint8Array, at: number): number {
   return (bytes[at + 7] ?? 0) >= 0x80 ? OFFSET_NEGATIVE : readSize(bytes, at);
 }
 
-/** u64 at `at`, exact. */
+/** Reads the u64 at offset `at` without loss of precision. */
 export function readU64(bytes: Uint8Array, at: number): bigint {
   return (BigInt(readU32(bytes, at + 4)) << 32n) | BigInt(readU32(bytes, at));
 }

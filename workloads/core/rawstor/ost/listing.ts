@@ -29,7 +29,7 @@ export function decodeListPage(payload: Uint8Array): ListPage | undefined {
   return next === ID_ZERO ? { ids } : { ids, next };
 }
 
-/** SPEC payload: size u64. */
+/** Encodes the payload of SPEC, which is the size as a u64. */
 export function encodeSpec(sizeBytes: number): Uint8Array {
   const bytes = new Uint8Array(8);
   writeSize(bytes, 0, sizeBytes);

@@ -18,7 +18,7 @@ export const ID_BYTES = 16;
 
 /** The largest payload of one READ or WRITE, 64 MiB, as upstream. */
 export const PAYLOAD_BYTES_MAX = 1 << 26;
-/** `cid` is a u16. */
+/** The number of possible `cid` values, as `cid` is a u16. */
 export const CID_COUNT = 65536;
 
 /** Command names by their number on the wire. */
@@ -38,7 +38,7 @@ export const commandNames = [
 /** One of the ten commands of the published protocol. */
 export type CommandName = (typeof commandNames)[number];
 
-/** Number on the wire by command name. */
+/** The wire number of each command, by name. */
 export const commandNumbers: Readonly<Record<CommandName, number>> = {
   "set-object": 0,
   read: 1,

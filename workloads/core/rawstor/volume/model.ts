@@ -64,7 +64,7 @@ export type VolumeInput =
       readonly kind: "request";
       readonly id: OpId;
       readonly request: VolumeRequest;
-      /** When the request fails with `timeout`. Infinity means that it never times out. */
+      /** The time at which the request fails with `timeout`; Infinity if it never times out. */
       readonly deadlineAtMs: number;
     }
   /** Releases the range lock that was granted to request `id`. */

@@ -6,7 +6,7 @@ const NONE: readonly never[] = [];
 
 /** A set whose operations take time linear in its size. */
 export class ShortSet<T> {
-  /** Allocated by the first `add`. */
+  /** The items. The array is allocated by the first `add`. */
   #items: T[] | undefined;
 
   get size(): number {

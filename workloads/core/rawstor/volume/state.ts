@@ -56,7 +56,7 @@ export interface Op {
    * each entry is deleted when that request finishes.
    */
   readonly blockedBy: ShortSet<OpId>;
-  /** Set once the request has passed the ordering and `minCopies` checks. Never reset. */
+  /** Whether the request has passed the ordering and `minCopies` checks. It is never reset. */
   isStarted: boolean;
   /**
    * Set once the caller has a result, so that it never gets a second one. A write that timed out is
@@ -99,9 +99,12 @@ export interface VolumeState {
    * last replica returns without its unflushed writes; reset by the next flush, which fails.
    */
   isInDoubt: boolean;
-  /** Set when another client has taken the volume over. Never reset: all requests fail. */
+  /**
+   * Whether another client has taken the volume over. It is never reset, and all requests then
+   * fail.
+   */
   isFenced: boolean;
-  /** Set when the volume is closed. Never reset: all requests fail. */
+  /** Whether the volume has been closed. It is never reset, and all requests then fail. */
   isAborted: boolean;
 }
 

@@ -20,10 +20,13 @@ export const PREFIX = {
 export const STORE_KEY = "m/store";
 /** The check value of the passphrase, set before the first encrypted segment. It never changes. */
 export const KEY_CHECK_KEY = "m/key-check";
-/** Set while compaction finds no room for a segment. No other segment is created meanwhile. */
+/**
+ * This key is set while compaction finds no room for a segment. No other segment is created
+ * meanwhile.
+ */
 export const RESERVE_WANTED_KEY = "sweeper/reserve-wanted";
 
-/** Hexadecimal digits in a bucket's id. */
+/** The number of hexadecimal digits in a bucket's id. */
 export const BUCKET_ID_LENGTH = 16;
 /** Hexadecimal digits in an upload's id, and in that of any other set of parts. */
 export const UPLOAD_ID_LENGTH = 32;
@@ -31,17 +34,17 @@ export const UPLOAD_ID_LENGTH = 32;
 const PART_NUMBER_LENGTH = 5;
 const NAME_START = PREFIX.object.length + BUCKET_ID_LENGTH + 1;
 
-/** A bucket's settings. */
+/** The index key of a bucket's settings. */
 export const bucketKey = (name: string): string => PREFIX.bucket + name;
 /** Exists as long as the bucket does and never changes, so commits are conditional on it. */
 export const liveBucketKey = (bucketId: string): string => PREFIX.liveBucket + bucketId;
-/** A bucket's usage. */
+/** The index key of a bucket's usage. */
 export const usageKey = (bucketId: string): string => PREFIX.usage + bucketId;
 /** The index key of an access key's grants. */
 export const accessKeyKey = (accessKeyId: string): string => PREFIX.accessKey + accessKeyId;
-/** A segment's state. */
+/** The index key of a segment's state. */
 export const segmentKey = (name: string): string => PREFIX.segment + name;
-/** A gateway's heartbeat. */
+/** The index key of a gateway's heartbeat. */
 export const gatewayKey = (gatewayId: string): string => PREFIX.gateway + gatewayId;
 /** Starts the keys of a gateway's receipts. Removing a receipt is always safe. */
 export const receiptPrefix = (gatewayId: string): string => `${PREFIX.receipt}${gatewayId}/`;
@@ -51,7 +54,7 @@ export const receiptKey = (gatewayId: string, lane: number): string =>
 
 /** Starts the keys of a bucket's objects. */
 export const objectPrefix = (bucketId: string): string => `${PREFIX.object}${bucketId}/`;
-/** An object. */
+/** The index key of an object. */
 export const objectKey = (bucketId: string, key: string): string => objectPrefix(bucketId) + key;
 
 /** The inverse of {@link objectKey}. */

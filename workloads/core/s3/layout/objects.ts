@@ -8,7 +8,7 @@ export interface Chunk {
   readonly segment: { readonly name: string; readonly id: string };
   readonly offset: number;
   readonly storedBytes: number;
-  /** Length within the body. */
+  /** The number of bytes that the chunk contributes to the body. */
   readonly bytes: number;
   readonly hash: bigint;
   readonly encoding: number;
@@ -37,13 +37,16 @@ export type Content =
       readonly kind: "parts";
       /** The id in the keys of the part entries. */
       readonly uploadId: string;
-      /** False for a single PUT whose list of chunks is too long for the object's entry. */
+      /**
+       * Whether the object came from a multipart upload. It is false for a single PUT whose list of
+       * chunks is too long for the object's entry.
+       */
       readonly multipart: boolean;
       /** The parts that the object consists of, in order. Other parts of that id are garbage. */
       readonly runs: readonly PartRun[];
     };
 
-/** An object. */
+/** The index entry of an object. */
 export interface ObjectEntry {
   /** Random, and new whenever the bytes are. Compaction and new headers keep it. */
   readonly version: string;
@@ -107,7 +110,7 @@ type PackedPart = readonly [
   chunks: PackedChunks,
 ];
 
-/** The value under `objectKey`. */
+/** The codec of the value under `objectKey`. */
 export const OBJECT: Codec<ObjectEntry> = packedCodec<ObjectEntry, PackedObject>(
   "object",
   ({ version, sizeBytes, modifiedMs, etag, checksum, headers, content }) => [
@@ -135,7 +138,7 @@ export const OBJECT: Codec<ObjectEntry> = packedCodec<ObjectEntry, PackedObject>
   }),
 );
 
-/** The value under `partKey`. */
+/** The codec of the value under `partKey`. */
 export const PART: Codec<PartEntry> = packedCodec<PartEntry, PackedPart>(
   "part",
   ({ bucketId, key, sizeBytes, modifiedMs, etag, checksum, chunks }) => [
@@ -158,7 +161,7 @@ export const PART: Codec<PartEntry> = packedCodec<PartEntry, PackedPart>(
   }),
 );
 
-/** The value under `uploadKey`. */
+/** The codec of the value under `uploadKey`. */
 export const UPLOAD: Codec<UploadEntry> = plainCodec("upload");
 
 /** The same object with other chunks, for compaction. */

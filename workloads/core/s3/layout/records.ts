@@ -64,7 +64,7 @@ export interface SegmentEntry {
   /** The id of the segment's volume; absent if the segment was never open. */
   readonly id?: string | undefined;
   readonly sealedMs?: number | undefined;
-  /** When the first complete scan ended that began after sealing and found no reference. */
+  /** The end time of the first complete scan that began after sealing and found no reference. */
   readonly unreferencedMs?: number | undefined;
 }
 
@@ -93,17 +93,17 @@ export interface UsageEntry {
   readonly scannedMs: number;
 }
 
-/** The value under `STORE_KEY`. */
+/** The codec of the value under `STORE_KEY`. */
 export const STORE: Codec<StoreEntry> = plainCodec("store");
-/** The value under `bucketKey`. */
+/** The codec of the value under `bucketKey`. */
 export const BUCKET: Codec<BucketEntry> = plainCodec("bucket");
-/** The value under `accessKeyKey`. */
+/** The codec of the value under `accessKeyKey`. */
 export const ACCESS_KEY: Codec<AccessKeyEntry> = plainCodec("key");
-/** The value under `segmentKey`. */
+/** The codec of the value under `segmentKey`. */
 export const SEGMENT: Codec<SegmentEntry> = plainCodec("segment");
-/** The value under `gatewayKey`. */
+/** The codec of the value under `gatewayKey`. */
 export const GATEWAY: Codec<GatewayEntry> = plainCodec("gateway");
-/** The value under `usageKey`. */
+/** The codec of the value under `usageKey`. */
 export const USAGE: Codec<UsageEntry> = plainCodec("usage");
 /** The value under `uploadTokenKey` and of a receipt: random text. */
 export const TOKEN: Codec<string> = plainCodec("token");

@@ -41,7 +41,7 @@ export function parseCopySource(value: string): Address | Refusal {
   return refuse("InvalidArgument", "x-amz-copy-source must be BUCKET/KEY, percent-encoded.");
 }
 
-/** Undefined if `key` is short enough; `name` says where it stands in the request. */
+/** Returns a refusal if `key` is too long. `name` says where the key stands in the request. */
 export function checkKeyLength(key: string, name: string): Refusal | undefined {
   if (key.length * 3 <= KEY_BYTES_MAX || utf8Encode(key).length <= KEY_BYTES_MAX) return undefined;
   return refuse("KeyTooLongError", `${name} may have at most ${KEY_BYTES_MAX} bytes of UTF-8.`);

@@ -7,7 +7,7 @@ import { refuse } from "./refusal.ts";
 import type { Signer, SigningHashes } from "./signature.ts";
 import { isSameSignature, signLines } from "./signature.ts";
 
-/** SHA-256 of no bytes. */
+/** The SHA-256 digest of empty input. */
 export const EMPTY_SHA256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
 const SIZE_LINE_BYTES_MAX = 100;
@@ -23,7 +23,7 @@ export interface ChunkedOptions {
   readonly decodedBytes: number;
   /** The lower-case name of the one trailer that must follow, if any. */
   readonly trailer: string | undefined;
-  /** Absent for unsigned chunks. `seed` is the signature of the request. */
+  /** The signing parameters; absent for unsigned chunks. `seed` is the request's signature. */
   readonly signing:
     { readonly signer: Signer; readonly seed: string; readonly hashes: SigningHashes } | undefined;
 }
@@ -58,7 +58,7 @@ export class ChunkedDecoder {
     this.#previous = options.signing?.seed ?? "";
   }
 
-  /** The data in `bytes`, as views of it. */
+  /** Consumes `bytes` and returns the data in them as views, without copying. */
   push(bytes: Uint8Array): Uint8Array[] | Refusal {
     const data: Uint8Array[] = [];
     let at = 0;

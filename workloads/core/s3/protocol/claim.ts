@@ -148,7 +148,7 @@ function parseFields(fields: ClaimFields): Claim | Refusal {
   return { presigned, accessKeyId, scope, timestamp, signedHeaders, signature, payloadHash };
 }
 
-/** NaN unless the timestamp is a time. */
+/** Parses a timestamp. Returns NaN if it is not a valid time. */
 function timeOf(timestamp: string): number {
   if (!TIMESTAMP.test(timestamp)) return NaN;
   return Date.parse(timestamp.replace(TIMESTAMP, "$1-$2-$3T$4:$5:$6Z"));

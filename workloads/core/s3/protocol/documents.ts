@@ -8,7 +8,7 @@ import type { Refusal } from "./refusal.ts";
 import { isRefusal, refuse } from "./refusal.ts";
 import type { XmlNode } from "./xml.ts";
 
-/** Keys of one DeleteObjects. */
+/** The maximum number of keys in one DeleteObjects request. */
 export const DELETE_KEYS_MAX = 1000;
 /** The highest part number. */
 export const PART_NUMBER_MAX = 10_000;
@@ -19,7 +19,7 @@ export interface DeleteDocument {
   readonly objects: readonly {
     readonly key: string;
     readonly versionId: string | undefined;
-    /** Without quotes. The object is deleted only if it has this entity tag. */
+    /** The entity tag without quotes. The object is deleted only if it has this tag. */
     readonly etag: string | undefined;
   }[];
 }

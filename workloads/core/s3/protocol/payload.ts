@@ -17,15 +17,15 @@ export interface Payload {
   readonly framing: "plain" | "signedChunks" | "unsignedChunks";
   /** The size after decoding; absent only for a plain body with Transfer-Encoding: chunked. */
   readonly bytes: number | undefined;
-  /** Lower-case hexadecimal. */
+  /** The SHA-256 digest in lower-case hexadecimal. */
   readonly sha256: string | undefined;
-  /** Base64. */
+  /** The MD5 digest in base64. */
   readonly md5: string | undefined;
   /** The checksum to compute. */
   readonly algorithm: ChecksumAlgorithm | undefined;
   /** The checksum in base64, if a header states it. */
   readonly checksum: string | undefined;
-  /** The trailer that states its value. */
+  /** The trailer that states the checksum's value. */
   readonly trailer: string | undefined;
 }
 

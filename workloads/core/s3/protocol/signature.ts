@@ -24,9 +24,9 @@ export const PRESIGNED_SECONDS_MAX = 604_800;
 /** The key and time of a signature. */
 export interface Signer {
   readonly key: Uint8Array;
-  /** `YYYYMMDDTHHMMSSZ`. */
+  /** The timestamp in the form `YYYYMMDDTHHMMSSZ`. */
   readonly timestamp: string;
-  /** `YYYYMMDD/region/s3/aws4_request`. */
+  /** The credential scope, in the form `YYYYMMDD/region/s3/aws4_request`. */
   readonly scope: string;
 }
 
@@ -47,7 +47,7 @@ export function signingKeyOf(secret: string, scope: string, hashes: SigningHashe
   return key;
 }
 
-/** `YYYYMMDDTHHMMSSZ`. */
+/** Formats a time as `YYYYMMDDTHHMMSSZ`. */
 export function timestampOf(timeMs: number): string {
   return new Date(timeMs).toISOString().replace(/[-:]|\.\d+/g, "");
 }

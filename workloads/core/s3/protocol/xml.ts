@@ -17,7 +17,7 @@ export interface XmlNode {
   readonly children: readonly XmlNode[];
 }
 
-/** Begins every document. */
+/** The declaration at the start of every XML document. */
 export const XML_DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n';
 
 const ENTITIES: Readonly<Record<string, string>> = {
@@ -57,7 +57,7 @@ export function renderTextDocument(root: string, text: string): string {
   return renderDocument(root, [text as Xml]);
 }
 
-/** The body of an error. */
+/** Renders the XML body of an error response. */
 export function renderError({ refused, message }: Refusal, requestId: string): string {
   const fields = [field("Code", refused), field("Message", message), field("RequestId", requestId)];
   return XML_DECLARATION + element("Error", fields);

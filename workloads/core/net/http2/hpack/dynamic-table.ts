@@ -19,7 +19,7 @@ export class DynamicTable {
   #bytes = 0;
   #bytesMax = TABLE_BYTES_DEFAULT;
 
-  /** Fields in the table. */
+  /** The number of fields in the table. */
   get count(): number {
     return this.#names.length - this.#oldest;
   }

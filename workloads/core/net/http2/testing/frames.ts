@@ -12,7 +12,7 @@ const NAMES = [
 ];
 const CODES = Object.keys(Http2Code);
 
-/** Any frame. */
+/** Builds a frame of any type. */
 export function frame(
   type: number,
   flags: number,
@@ -34,7 +34,7 @@ export function settings(...pairs: readonly number[]): Uint8Array {
   return frame(FrameType.settings, Flag.none, 0, payload);
 }
 
-/** A whole list of fields. */
+/** Builds a HEADERS frame with a complete list of fields. */
 export function headers(id: number, fields: FieldList, end?: "end"): Uint8Array {
   const flags = Flag.endHeaders | (end === undefined ? Flag.none : Flag.endStream);
   return frame(FrameType.headers, flags, id, encodeFields(fields));

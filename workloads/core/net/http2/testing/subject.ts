@@ -33,7 +33,7 @@ export class Subject {
     });
   }
 
-  /** One whose greetings are over. */
+  /** Creates a connection whose initial handshake is complete. */
   static greeted(role: "server" | "client", options: Partial<ConnectionOptions> = {}): Subject {
     const subject = new Subject(role, options);
     const preface = Uint8Array.from(PREFACE, (char) => char.charCodeAt(0));

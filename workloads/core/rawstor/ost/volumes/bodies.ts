@@ -8,7 +8,7 @@ import { CHECKPOINT_ID_BYTES_MAX } from "./port.ts";
 
 /** Version of the protocol that HELLO names on both sides. */
 export const VOLUME_PROTOCOL_VERSION = 1;
-/** Longest JSON of a volume's map. */
+/** The maximum size of a volume's map as JSON. */
 export const MAP_BYTES_MAX = 64 << 10;
 
 /** HELLO: which volume, by which client, and 16 random bytes or more as hex. */
@@ -18,11 +18,11 @@ export interface HelloBody {
   /** Names the client for ALLOCATE; the same after its restart. */
   readonly client: string;
   readonly nonce: string;
-  /** The client understands STOPPING. */
+  /** Whether the client understands STOPPING. */
   readonly wantsStopNotice?: boolean;
 }
 
-/** HELLO's answer. */
+/** The body of the response to HELLO. */
 export interface HelloAnswer {
   readonly version: number;
   readonly cluster: string;
@@ -65,7 +65,7 @@ export interface RefusalBody {
   readonly epoch?: number;
 }
 
-/** A JSON payload. */
+/** Encodes a body as a JSON payload. */
 export function encodeBody(body: object): Uint8Array {
   return utf8Encode(JSON.stringify(body));
 }
@@ -125,7 +125,7 @@ export function parseInstall(payload: Uint8Array): InstallBody | string {
   return isRecord(map) ? { map } : "map: not an object";
 }
 
-/** Whether it is a JSON object. */
+/** Whether the value is a JSON object. */
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }

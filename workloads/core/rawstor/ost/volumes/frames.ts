@@ -24,9 +24,9 @@ import { PAYLOAD_BYTES_MAX } from "../protocol.ts";
 
 /** First four bytes of every frame, `76 72 73 74`. */
 export const VOLUME_MAGIC = 0x74737276;
-/** A request without its payload. */
+/** The size of a request without its payload. */
 export const VOLUME_REQUEST_BYTES = 56;
-/** A response without its payload. */
+/** The size of a response without its payload. */
 export const VOLUME_RESPONSE_BYTES = 32;
 
 /** Commands by their number on the wire. */
@@ -53,12 +53,12 @@ export const volumeCommands = {
   "fill-end": 25,
   /** Sent by the target without a request, and only if HELLO asked for it. */
   stopping: 26,
-  /** Only for a target that names the feature "data-regions", as is LAYER_REGIONS. */
+  /** This command and LAYER_REGIONS need a target with the feature "data-regions". */
   "data-regions": 28,
   // Only for a target that names the feature "checkpoints". CHANGED answers a bitmap of regions.
   checkpoint: 27,
   changed: 29,
-  /** Only for a target that names the feature "known-bad", as is LAYER_MARK_DAMAGED. */
+  /** This command and LAYER_MARK_DAMAGED need a target with the feature "known-bad". */
   "mark-damaged": 31,
   // Only for a target that names the feature "layers"; an older one would end the connection.
   "layer-list": 32,
@@ -91,7 +91,7 @@ export interface VolumeRequest {
   readonly sync: boolean;
   readonly object: number;
   readonly epoch: number;
-  /** Negative if it is 2^63 or above. */
+  /** The offset, which is negative if the wire value is 2^63 or above. */
   readonly offset: number;
   readonly lengthBytes: number;
   readonly token: number;

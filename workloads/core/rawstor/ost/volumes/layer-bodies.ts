@@ -6,7 +6,7 @@ import type { NewLayer } from "./layer-port.ts";
 import { LAYER_NAME_PATTERN } from "./layer-port.ts";
 import { CHECKSUM_BLOCK_BYTES } from "./port.ts";
 
-/** LAYER_OPEN and LAYER_DELETE. */
+/** The body of LAYER_OPEN and LAYER_DELETE. */
 export interface LayerNameBody {
   readonly id: ObjectId;
   readonly name: string;

@@ -92,7 +92,10 @@ export interface TargetLayers {
    * also if there is no such layer.
    */
   delete(id: ObjectId, name: string): Promise<void>;
-  /** Undefined if the object or layer is missing, or the layer is being deleted. Needs no epoch. */
+  /**
+   * Opens a layer, which needs no epoch. Returns undefined if the object or layer is missing, or
+   * the layer is being deleted.
+   */
   open(id: ObjectId, name: string): Promise<TargetLayer | undefined>;
 }
 
@@ -133,7 +136,10 @@ export interface TargetLayer extends LayerIdentity {
    * checksum of its new content; compare again. May reject with RAWSTOR_NO_SPACE.
    */
   fill(offset: number, payload: Uint8Array): Promise<void>;
-  /** As `TargetObject.markDamaged`, for a filling layer. It is durable when it resolves. */
+  /**
+   * Works like `TargetObject.markDamaged` on a filling layer. The marks are durable when the
+   * promise resolves.
+   */
   markDamaged(offset: number, checksums: BigUint64Array): Promise<void>;
   /** Makes the content durable and then marks the layer as complete. Harmless to repeat. */
   complete(): Promise<void>;

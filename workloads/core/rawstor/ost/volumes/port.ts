@@ -9,16 +9,16 @@ import type { LayerInfo, TargetLayers } from "./layer-port.ts";
 /** Id of a volume: a UUID, as that of an object. */
 export type VolumeId = ObjectId;
 
-/** Bytes under one dirty mark. */
+/** The number of bytes that one dirty mark covers. */
 export const REGION_BYTES = 2 << 20;
-/** Bytes under one checksum. */
+/** The number of bytes that one checksum covers. */
 export const CHECKSUM_BLOCK_BYTES = 4096;
 /** Data bytes whose checksums one request lists at most. */
 export const CHECKSUMS_RANGE_BYTES_MAX = 1 << 30;
 
 /** Names the time in which answered writes survive restarts of the target's process. */
 export interface Incarnation {
-  /** Kernel boot id. */
+  /** The boot id of the kernel. */
   readonly boot: string;
   readonly failedSyncs: number;
 }
@@ -64,12 +64,12 @@ export interface VolumeRecord {
   readonly objects: readonly {
     readonly id: ObjectId;
     readonly sizeBytes: number;
-    /** Oldest first. Absent if the object has none. */
+    /** The object's layers, oldest first; absent if it has none. */
     readonly layers?: readonly LayerInfo[];
   }[];
 }
 
-/** Room on a target. */
+/** The storage space of a target. */
 export interface TargetSpace {
   readonly capacityBytes: number;
   /** The largest object that ALLOCATE takes now. */
@@ -96,7 +96,7 @@ export interface VolumeTarget {
    * `flushed`, also after `close`, when the target has made every answered change durable.
    */
   readonly stop?: "announced" | "flushed" | undefined;
-  /** Sent with every call; `install` raises it. */
+  /** The epoch that is sent with every call. `install` raises it. */
   readonly epoch: number;
   /** Undefined if the target does not name {@link FEATURE_LAYERS}. */
   readonly layers?: TargetLayers | undefined;
@@ -123,7 +123,7 @@ export interface VolumeTarget {
  */
 export interface BlockRequest {
   readonly kind: "read" | "write" | "discard" | "flush";
-  /** 0 for a flush, like `lengthBytes`. */
+  /** The offset; 0 for a flush, as is `lengthBytes`. */
   readonly offset: number;
   readonly lengthBytes: number;
   /** The `lengthBytes` bytes of a write; empty otherwise. */
