@@ -50,7 +50,7 @@ export interface DriverOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
-/** A driver that answers. */
+/** A running CSI driver. */
 export interface RunningDriver {
   /** Why it is not ready: it has yet to adopt some volumes. Undefined if it is ready. */
   readonly notReady: () => string | undefined;

@@ -44,7 +44,7 @@ function stateOf(state: State): CopyState {
 /** The node of each target, by name. */
 export type NodeOf = (target: string) => string;
 
-/** The copies of a map. */
+/** Converts the copies of a map to protobuf messages. */
 export function copyMessages(
   { copies }: RawstorMapSpec,
   nodeOf: NodeOf,
@@ -101,14 +101,14 @@ function encryptionMessage({ wrappedKey = "", keyGeneration = 0, secretRef }: Ma
   return { wrappedKey, keyGeneration, ...secret };
 }
 
-/** An attachment. */
+/** Converts an attachment to its protobuf message. */
 export function attachmentMessage(
   attachment: MapAttachment,
 ): MessageInitShape<typeof AttachmentSchema> {
   return { ...attachment, number: BigInt(attachment.number) };
 }
 
-/** A target with its room. */
+/** Converts a target and its storage space to a protobuf message. */
 export function targetMessage(target: OstTarget): MessageInitShape<typeof TargetSchema> {
   const { metadata, spec, status } = target;
   const { weight, maintenance } = effectiveOstTarget(spec);

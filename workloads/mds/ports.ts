@@ -33,7 +33,7 @@ export interface Repairs {
 
 /** Fills the volumes whose maps have a `source`. */
 export interface Clones {
-  /** How long to wait for the snapshot or for another instance of mds; 0 or less: not at all. */
+  /** How long to wait for the snapshot or for another instance of mds; 0 or less means no wait. */
   dueInMs(map: RawstorMap, nowMs: number): number;
   /** Copies until the clone is complete, is deleted or is taken over. Throws why it is blocked. */
   run(map: RawstorMap): Promise<void>;

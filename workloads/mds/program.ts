@@ -26,7 +26,7 @@ import { SnapshotWorker } from "./snapshot-worker.ts";
 import { targetObjects } from "./target-objects.ts";
 import { Worker } from "./worker.ts";
 
-/** Host and port. */
+/** A host and a port. */
 export interface Endpoint {
   readonly host: string;
   readonly port: number;
@@ -38,13 +38,16 @@ export interface MdsConfig {
   readonly healthListen: Endpoint;
   /** The kubeconfig file. If absent, the pod's ServiceAccount is used. */
   readonly kubeconfig?: string;
-  /** Folder with its certificates and the identity of its clients; absent: clear text. */
+  /**
+   * The folder with the certificates of mds and the identity of its clients. If absent, connections
+   * are not encrypted.
+   */
   readonly tlsFolder?: string;
   /** Clients without a certificate are refused. */
   readonly requireTls?: boolean;
   /** File with the key of the cluster's targets. */
   readonly keyFile: string;
-  /** Node that it runs on. */
+  /** The node on which this mds runs. */
   readonly node: string;
   /** ServiceAccounts that may use all volumes, as NAMESPACE/NAME. */
   readonly admit: readonly string[];
@@ -52,7 +55,7 @@ export interface MdsConfig {
   readonly admitOwnNamespace?: readonly string[];
 }
 
-/** An mds that serves. */
+/** A running mds. */
 export interface RunningMds {
   readonly port: number;
   close(graceMs: number): Promise<void>;

@@ -203,7 +203,10 @@ class LocalMaps implements MapService {
   readonly #id: string;
   /** The map after the client's last change, which the watch cache may not have yet. */
   #changed: RawstorMapSpec | undefined;
-  /** When the client first reported a failure. Reset when a rebuild starts or advances. */
+  /**
+   * The time at which the client first reported a failure. It is reset when a rebuild starts or
+   * advances.
+   */
   #failingSinceMs: number | undefined;
 
   constructor(maps: MapStore, id: string) {

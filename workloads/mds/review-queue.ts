@@ -19,7 +19,10 @@ export class ReviewQueue {
   readonly #queues = new Map<string, Waiting[]>();
   #waiting = 0;
   #running = 0;
-  /** Set by `#startNext` while the rate allows no review, and reset when it fires. */
+  /**
+   * The timer that `#startNext` sets while the rate limit allows no review. It is reset when it
+   * fires.
+   */
   #timer: NodeJS.Timeout | undefined;
 
   /** Runs `review` in the turn of its address. Rejects with UNAVAILABLE if too many wait. */
@@ -52,7 +55,7 @@ export class ReviewQueue {
     }
   }
 
-  /** False if the rate allows no review now; a timer then tries again. */
+  /** Takes a token. Returns false if the rate limit allows no review now; a timer then retries. */
   #takeToken(): boolean {
     const waitMs = this.#bucket.waitMs(reviewLimits.perSecond, performance.now());
     if (waitMs === 0) {

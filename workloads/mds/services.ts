@@ -45,7 +45,7 @@ export interface MdsParts {
   readonly keyOf: (volumeId: string) => Uint8Array;
 }
 
-/** Registers the service. */
+/** Registers the gRPC service of mds. */
 export function addMds(services: GrpcServices, parts: MdsParts): void {
   addService(services, Mds, new MdsHandlers(parts).handlers);
 }

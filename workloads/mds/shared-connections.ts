@@ -16,7 +16,7 @@ export function sharedApiOf<T extends object>(
   timeoutMs?: number,
 ): T {
   const server = config.getCurrentCluster()?.server;
-  // Without a cluster, the library throws its own error.
+  // If no cluster is configured, the library throws its own error.
   if (server === undefined) return config.makeApiClient(Api);
   let pool: ReturnType<RequestContext["getDispatcher"]>;
   let poolUntilMs = 0;

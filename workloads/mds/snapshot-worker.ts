@@ -50,7 +50,7 @@ interface Waiting {
   readonly sinceMs: number;
   failureCount: number;
   retryAtMs: number;
-  /** When this instance last opened the volume for this work. */
+  /** The time at which this instance last opened the volume for this work. */
   openedAtMs?: number;
   /** The lease of another instance's snapshot worker, and when it was first seen. */
   peer?: { readonly holder: string; readonly sinceMs: number };

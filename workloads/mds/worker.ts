@@ -32,7 +32,7 @@ const STEPS_MAX = 32;
 /** Work on one volume, and the lane in which it waits for its turn. */
 interface Step {
   readonly lane: Lane;
-  /** Lower ranks start first. Default 0. */
+  /** The priority of the work. Lower ranks start first, and the default is 0. */
   readonly rank?: number;
   /** The share of the lane's capacity that the step takes. Default 1. */
   readonly weight?: number;

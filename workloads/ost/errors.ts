@@ -39,7 +39,7 @@ export type OstErrorCode =
   | "OST_TOO_LARGE"
   | "OST_CLOSED";
 
-/** An operation of the store failed. */
+/** The error of a failed operation of the store. */
 export class OstError extends PlatformError {
   override readonly name = "OstError";
   override readonly code: OstErrorCode;

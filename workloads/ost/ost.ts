@@ -20,7 +20,7 @@ const END_GRACE_MS = 5000;
 /** READ bytes in flight per connection: a few of the largest. */
 const READ_BACKLOG_BYTES_MAX = 128 << 20;
 
-/** A target that serves. */
+/** A running storage target. */
 export interface RunningOst {
   /** The bound port of the Rawstor protocol, even if 0 was requested. */
   readonly port: number;

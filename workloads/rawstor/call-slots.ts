@@ -13,7 +13,7 @@ interface Slot {
   cid: number;
   command: VolumeCommand;
   deadlineAtMs: number;
-  /** Undefined while the slot is vacant; the other fields then have no meaning. */
+  /** The receiver; undefined while the slot is vacant, when the other fields have no meaning. */
   receiver: Receiver | undefined;
 }
 
@@ -42,7 +42,7 @@ export class CallSlots {
     return cid;
   }
 
-  /** Undefined if no unanswered call has this id. */
+  /** Returns the command of the unanswered call with this id, or undefined if there is none. */
   commandOf(cid: number): VolumeCommand | undefined {
     const slot = this.#slotOf(cid);
     return slot.receiver !== undefined && slot.cid === cid ? slot.command : undefined;

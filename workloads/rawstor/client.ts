@@ -88,14 +88,17 @@ export class OstClient {
     return this.#decode(`spec ${id}`, response, decodeSpec);
   }
 
-  /** A page of ids after `after` (absent: from the start); `limit` 0 = the target's own. */
+  /**
+   * Returns a page of the ids after `after`, or from the start if it is absent. A `limit` of 0
+   * means the target's own limit.
+   */
   async list(options?: { readonly after?: ObjectId; readonly limit?: number }): Promise<ListPage> {
     const { after = ID_ZERO, limit = 0 } = options ?? {};
     const response = await this.#ask({ command: "list", after, limit });
     return this.#decode("list", response, decodeListPage);
   }
 
-  /** All ids, ascending, page by page. */
+  /** Yields all object ids in ascending order, fetching them page by page. */
   async *listAll(): AsyncGenerator<ObjectId> {
     let after: ObjectId | undefined = ID_ZERO;
     while (after !== undefined) {

@@ -40,7 +40,7 @@ export type CallOutcome =
   | { readonly kind: "response"; readonly response: OstResponse }
   | { readonly kind: "failed"; readonly failure: CallFailure };
 
-/** How often deadlines are looked at; they are late by this at most. */
+/** The interval at which deadlines are checked, and thus the most by which they are late. */
 const TICK_MS = 50;
 
 /** One connection, opened by {@link Connection.open}. It is unusable once it is `broken`. */

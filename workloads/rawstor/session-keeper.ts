@@ -29,7 +29,7 @@ export class SessionKeeper {
   #connection: Connection | undefined;
   #opening: Promise<Connection | RawstorError> | undefined;
   #closed = false;
-  /** Tries per call, the first included. */
+  /** The number of attempts per call, including the first. */
   attempts: number;
 
   constructor(options: KeeperOptions) {

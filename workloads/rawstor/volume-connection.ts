@@ -32,7 +32,7 @@ export type VolumeCall = Pick<VolumeRequest, "command"> &
 /** Sends a call and resolves with its answer; see {@link VolumeConnection.call}. */
 export type Ask = (call: VolumeCall) => Promise<VolumeResponse>;
 
-/** How often deadlines are looked at; they are late by this at most. */
+/** The interval at which deadlines are checked, and thus the most by which they are late. */
 const TICK_MS = 50;
 /** How long a stopping target may take to report its last flush. */
 const STOP_LINGER_MS = 60_000;

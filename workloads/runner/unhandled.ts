@@ -24,7 +24,7 @@ export function logUnhandledErrors(): void {
     log.error("unhandled promise rejection", { ...origin.getStore(), error });
   });
   process.on("uncaughtException", (error: NodeJS.ErrnoException) => {
-    // Without a reader of the log, logging this would raise it again.
+    // If the log has no reader, logging this error would raise it again.
     if (error.code === "EPIPE" && !process.stdout.writable) process.exit(1);
     log.error("uncaught exception", { ...origin.getStore(), error });
   });

@@ -8,7 +8,7 @@ import { hostToBind } from "#api/base/index.ts";
 
 import { attachS3Handler } from "./http/index.ts";
 
-/** Port 0 picks a free one. */
+/** An address to listen on. Port 0 picks a free port. */
 export interface Endpoint {
   readonly host: string;
   readonly port: number;

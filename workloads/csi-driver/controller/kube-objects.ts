@@ -49,12 +49,12 @@ export type Stored<T> = T & {
   };
 };
 
-/** Path of a RawstorVolume. */
+/** The API path of a RawstorVolume. */
 export function volumePath(key: { readonly namespace?: string; readonly name: string }): string {
   return `${GROUP}/namespaces/${key.namespace ?? ""}/rawstorvolumes/${key.name}`;
 }
 
-/** Path of a RawstorMap. */
+/** The API path of a RawstorMap. */
 export function mapPath(id: string): string {
   return `${GROUP}/rawstormaps/${encodeURIComponent(id)}`;
 }

@@ -40,7 +40,7 @@ export class LeftoverSweeper {
     return () => clearInterval(timer);
   }
 
-  /** One sweep. Rejects with GrpcFailure. */
+  /** Runs one sweep. Rejects with GrpcFailure. */
   async sweep(): Promise<void> {
     const unbound = this.#unbound;
     this.#unbound = [];

@@ -128,7 +128,7 @@ function obstacleOf(
 ): string | undefined {
   if (state === "Lost") return `it is lost: ${failure ?? "no copy has it"}`;
   if (failure !== undefined && (isLate || isNoRoomFailure(failure))) return failure;
-  // Its targets may be lost for good, and the request would keep the map forever.
+  // The map's targets may be lost for good, and the request would keep the map forever.
   const isOrphan = isLate && metadata.deletionTimestamp !== undefined;
   return isOrphan ? "its volume has been deleted" : undefined;
 }

@@ -10,7 +10,7 @@ import { parseLayout } from "./layout-parameters.ts";
 
 /** Added by external-provisioner with --extra-create-metadata. */
 export const CLAIM_NAMESPACE = "csi.storage.k8s.io/pvc/namespace";
-/** The claim's name, likewise. */
+/** The parameter with the claim's name, which external-provisioner adds in the same way. */
 export const CLAIM_NAME = "csi.storage.k8s.io/pvc/name";
 
 const METADATA = "csi.storage.k8s.io/";

@@ -4,7 +4,7 @@ import { parseQuantity } from "#api/meta/index.ts";
 const MIB = 1 << 20;
 const NANO = 1_000_000_000n;
 
-/** Whole MiB. */
+/** Formats a size, which is a whole number of MiB, as a Kubernetes quantity. */
 export function quantityOf(sizeBytes: number): string {
   return `${String(sizeBytes / MIB)}Mi`;
 }

@@ -20,7 +20,7 @@ import { failureOf, GROUP, listAll, mapPath, orMissing } from "./kube-objects.ts
 const ATTEMPTS_MAX = 20;
 const AGAIN_MS = 50;
 
-/** Where a snapshot's entry is. */
+/** The location of a snapshot's entry. */
 export interface SnapshotKey {
   /** The name of the RawstorMap. */
   readonly mapId: string;
@@ -32,7 +32,7 @@ export function snapshotIdOf({ mapId, id }: SnapshotKey): string {
   return `${mapId}/${id}`;
 }
 
-/** Undefined for an id that this driver has not given out. */
+/** Parses a snapshot id. Returns undefined for an id that this driver has not issued. */
 export function parseSnapshotId(text: string): SnapshotKey | undefined {
   const [, mapId, id] = /^([a-z0-9-]{1,63})\/([0-9a-f-]{36})$/.exec(text) ?? [];
   return mapId === undefined || id === undefined ? undefined : { mapId, id };

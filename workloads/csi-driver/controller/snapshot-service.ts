@@ -21,7 +21,7 @@ import type { KnownSnapshot, Snapshots } from "./volumes.ts";
 const METADATA = "csi.storage.k8s.io/";
 const CONTENT_NAME = `${METADATA}volumesnapshotcontent/name`;
 
-/** The handlers. */
+/** Creates the handlers of the CSI snapshot calls. */
 export function snapshotService(
   snapshots: Snapshots,
   serial: KeyedSerialQueue,

@@ -31,7 +31,7 @@ import { withoutSpawns } from "./spawn-gate.ts";
 export interface AttachmentOptions {
   readonly readiness: Readiness;
   readonly log: Logger;
-  /** Longest time for one request, then it fails with EIO. Absent: requests wait. */
+  /** The time after which a request fails with EIO. If absent, requests wait indefinitely. */
   readonly requestMs?: number | undefined;
   /** Called once, when a request fails in a way that ends the device. */
   readonly onFailure?: ((reason: string) => void) | undefined;

@@ -19,7 +19,7 @@ export function replyEncoded(fuse: number, reply: Uint8Array): void {
   send(fuse, reply, reply.byteLength);
 }
 
-/** Fails a request. */
+/** Replies to a request with an error. */
 export function replyError(fuse: number, unique: bigint, errno: number): void {
   writeHead(view, unique, errno, 0);
   send(fuse, bytes, REPLY_HEAD_BYTES);

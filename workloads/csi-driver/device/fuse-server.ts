@@ -36,7 +36,7 @@ export interface FuseServerOptions {
   readonly device: BlockDevice;
   readonly readiness: Readiness;
   readonly log: Logger;
-  /** Longest time for one request, then it fails with EIO. Absent: requests wait. */
+  /** The time after which a request fails with EIO. If absent, requests wait indefinitely. */
   readonly requestMs?: number | undefined;
   /** Called once, when the device fails. */
   readonly onFailure?: ((reason: string) => void) | undefined;

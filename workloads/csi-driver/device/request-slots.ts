@@ -40,14 +40,14 @@ export class Slot implements BlockRequest {
   }
 }
 
-/** Has as many slots as requests have run at a time. */
+/** A pool with as many slots as the highest number of requests that have run at a time. */
 export class RequestSlots {
   readonly #requestMs: number | undefined;
   readonly #onResult: OnResult;
   /** All slots that are not abandoned. */
   readonly #slots = new Set<Slot>();
   readonly #free: Slot[] = [];
-  /** While a request has a deadline, this is set and fires no later than the earliest one. */
+  /** While a request has a deadline, this timer is set and fires no later than the earliest one. */
   #timer: NodeJS.Timeout | undefined;
 
   /** A request that takes longer than `requestMs` gets an error as its result. */

@@ -21,7 +21,7 @@ export interface KeeperOptions {
   readonly log: Logger;
 }
 
-/** A keeper that answers. */
+/** A running keeper. */
 export interface RunningKeeper {
   /** Lets go of everything: volumes whose driver is away as well end with it. */
   close(): Promise<void>;

@@ -40,7 +40,10 @@ export interface AdoptionParts {
   readonly isStopped: () => boolean;
 }
 
-/** Undefined if the driver ends first: the keeper then holds the device for the next one. */
+/**
+ * Adopts a held device. Returns undefined if the driver ends first; the keeper then holds the
+ * device for the next driver.
+ */
 export async function adopt(held: Held, parts: AdoptionParts): Promise<Served | Lost | undefined> {
   const { keeper, settings } = parts;
   const { name, path, isIdle = false } = held;

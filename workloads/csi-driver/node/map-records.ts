@@ -34,7 +34,7 @@ export class MapRecords {
     const { [VOLUME_ID_KEY]: id } = context;
     if (id === undefined) return;
     const isDone = await this.#tell(() => this.#attachments.detach(id, attachmentNumber));
-    // Without a number, mds may have answered from a cache that lacked the attachment.
+    // If the attachment has no number, mds may have answered from a cache that lacked it.
     if (!isDone || attachmentNumber === undefined) this.#sweepAtMs = 0;
   }
 

@@ -32,7 +32,10 @@ export async function mountsOf(device: string): Promise<readonly MountPoint[]> {
   return (await readMounts()).filter(({ source }) => source === device);
 }
 
-/** Where else than at these paths a block device is mounted, or itself bound to. */
+/**
+ * Returns the mounts of a block device, including binds of the device itself, other than those at
+ * these paths.
+ */
 export async function otherMounts(
   device: string,
   paths: readonly string[],

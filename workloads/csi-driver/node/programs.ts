@@ -8,7 +8,7 @@ export class FileSystemError extends Error {
   override readonly name = "FileSystemError";
 }
 
-/** How a program has ended. */
+/** The result of a program that has exited. */
 export interface ProgramResult {
   readonly code: number;
   readonly stdout: string;

@@ -147,7 +147,7 @@ async function unpublish(request: NodeUnpublishVolumeRequest): Promise<void> {
   const target = required(request.targetPath, "target_path");
   if ((await mountAt(target)) !== undefined) await unmount(target);
   const found = await stat(target).catch(ignoreMissing);
-  // Never recursive: should it still be mounted, the data is behind it.
+  // The removal is not recursive, because a folder that is still mounted holds the data.
   if (found?.isDirectory() === true) await rmdir(target);
   else await rm(target, { force: true });
 }

@@ -43,7 +43,7 @@ export class VolumeStore {
   #bootId = "";
   readonly #saves = new SerialQueue();
 
-  /** Without a file, the next driver learns nothing. */
+  /** If `file` is undefined, no state is saved for the next driver process. */
   constructor(file: string | undefined, log: Logger) {
     this.#file = file;
     this.#log = log;
@@ -105,7 +105,10 @@ export class VolumeStore {
   }
 }
 
-/** Where the volume is staged. Without a stored path, the kubelet's name for such a mount tells. */
+/**
+ * Returns the volume's staging path. If none is stored, it is recognized by the kubelet's name for
+ * such a mount.
+ */
 export function stagingPathOf(volume: StoredVolume, mounts: readonly MountPoint[]): string {
   const paths = volume.hasEnded === true ? [] : pathsOfDevice(mounts, volume.held.path);
   return volume.stagingPath ?? paths.find((path) => path.endsWith("/globalmount")) ?? "";

@@ -47,9 +47,15 @@ export interface NodeVolumesOptions {
   readonly log: Logger;
   /** The file in which the next driver finds the state that the keeper does not hold, if any. */
   readonly storeFile?: string;
-  /** Least time that the map shows a failure, for the operator's Event. Default: five seconds. */
+  /**
+   * The minimum time for which the map shows a failure, so that the operator can record an Event.
+   * The default is five seconds.
+   */
   readonly shownMs?: number;
-  /** Longest wait of a call for a volume whose copies do not answer. Default: ten seconds. */
+  /**
+   * The maximum time that a call waits for a volume whose copies do not answer. The default is ten
+   * seconds.
+   */
   readonly patienceMs?: number;
   /** How often failures and attachments are compared with the maps. Default: five seconds. */
   readonly lookMs?: number;
@@ -85,7 +91,7 @@ export class NodeVolumes {
   readonly #looks = new KeyedSerialQueue();
   readonly #records: MapRecords | undefined;
   readonly #store: VolumeStore;
-  /** When each volume was last staged, or seen in a pod. */
+  /** The time at which each volume was last staged or seen in a pod. */
   readonly #usedAtMs = new Map<string, number>();
   readonly #timers: NodeJS.Timeout[];
   #isLooking = false;
@@ -244,7 +250,7 @@ export class NodeVolumes {
     this.#options.log.error(`the mount has failed: ${UNSYNCED}`, { volumeId, reason: failure });
     const shownMs = this.#options.shownMs ?? 5000;
     const isShown = await this.#records?.show(held, `${failure}; ${UNSYNCED}`, shownMs);
-    // Without a number, mds may be too old to store failures.
+    // If the attachment has no number, mds may be too old to store failures.
     return isShown !== false || held.attachmentNumber === undefined;
   }
 

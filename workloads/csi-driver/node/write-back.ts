@@ -11,7 +11,10 @@ import { isDoneWithin } from "./within.ts";
 const PROBE_BYTES = 4096;
 const PROBE_MS = 1000;
 
-/** False if requests to the volume wait. An error is an answer too: nothing is left to wait for. */
+/**
+ * Returns false if requests to the volume are waiting. An error counts as an answer, because it
+ * ends the wait.
+ */
 export async function isAnswering({ device }: Served, limitMs: number): Promise<boolean> {
   // An earlier probe may still wait.
   if (device.health?.kind === "waiting") return false;

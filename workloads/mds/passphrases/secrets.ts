@@ -16,7 +16,7 @@ import { sharedApiOf } from "../shared-connections.ts";
 
 const READ_MS = 10_000;
 
-/** Where a passphrase is. */
+/** The location of a passphrase. */
 export interface SecretPlace {
   readonly namespace: string;
   readonly name: string;
@@ -26,7 +26,10 @@ export interface SecretPlace {
 /** Rejects with a message for the Secret's owner. */
 export type ReadSecret = (place: SecretPlace) => Promise<SecretEntries>;
 
-/** Undefined for a map that holds no key, or whose Secret is not recorded. */
+/**
+ * Returns the location of the passphrase, or undefined if the map holds no key or its Secret is not
+ * recorded.
+ */
 export function secretPlaceOf({ metadata, spec }: RawstorMap): SecretPlace | undefined {
   const { encryption, volume } = spec;
   if (encryption?.secretRef === undefined || isLaterStripe(spec)) return undefined;

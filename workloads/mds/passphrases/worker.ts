@@ -32,7 +32,7 @@ export interface PassphraseParts extends KeyChangeParts {
 /** A request that is not done. `#look` adds it, and deletes it with its passphrases. */
 interface Pending {
   attempts: number;
-  /** Infinity while an attempt runs. */
+  /** The time at which the next attempt is due; Infinity while an attempt runs. */
   dueMs: number;
   change?: KeyChange;
 }

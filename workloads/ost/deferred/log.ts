@@ -111,7 +111,10 @@ export class DeferredLog {
   #sequence: number;
   /** The boot id of the kernel. Set by `#enable`. */
   #boot = "";
-  /** Set by `#enable`, once an older release would no longer claim to have the logged writes. */
+  /**
+   * Whether the log is enabled. `#enable` sets it once an older release would no longer claim to
+   * have the logged writes.
+   */
   #isEnabled = false;
   #enabling: Promise<void> = Promise.resolve();
   /** The earliest time of the next attempt to enable the log; Infinity during an attempt. */

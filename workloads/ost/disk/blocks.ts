@@ -4,7 +4,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { BLOCK_BYTES, ZERO_BLOCK_HASH } from "./layout.ts";
 
-/** Entry of a whole block. */
+/** Computes the checksum entry of a whole block. */
 export function sumOf(block: Uint8Array): bigint {
   return xxh3(block) ^ ZERO_BLOCK_HASH;
 }

@@ -21,7 +21,7 @@ export class Continuity {
   readonly folder: string;
   readonly #dataDir: string;
   readonly #proofPath: string;
-  /** Set by `establish`; reset if that fails, and by `discard`. */
+  /** The promise that `establish` sets. It is reset if that fails, and by `discard`. */
   #established: Promise<void> | undefined;
 
   private constructor(dataDir: string) {

@@ -35,7 +35,7 @@ export class DiskState {
     return this.#state;
   }
 
-  /** Newest first. */
+  /** The recorded disk errors, newest first. */
   get errors(): readonly OstDiskError[] {
     return this.#errors;
   }
@@ -49,7 +49,7 @@ export class DiskState {
     return this.#suspicion.announceDeferring(isOn);
   }
 
-  /** Undefined while writes are taken, else why not, in a few words. */
+  /** Returns a short reason why writes are refused, or undefined while they are accepted. */
   problem(): string | undefined {
     if (this.#state === "Serving") return undefined;
     return this.#suspicion.reason ?? this.#state;

@@ -31,7 +31,7 @@ export interface GroupName {
   readonly group: number;
 }
 
-/** (handle, group) as one number. */
+/** A pair of a handle and a group, packed into one number. */
 export type GroupKey = number;
 
 /** Key of a group; unique among all objects of this run of the process. */
@@ -47,7 +47,7 @@ interface Entry {
   touchedAtMs: number;
 }
 
-/** A table with no group announced. */
+/** Writes a table in which no group is announced. */
 export async function writeBlankIntents(path: string): Promise<void> {
   await writeFile(path, Buffer.alloc(TABLE_BYTES), { flush: true, mode: 0o600 });
 }
@@ -158,7 +158,7 @@ export class Intents {
     return byHandle;
   }
 
-  /** When the group was last written, or undefined if it is not announced. */
+  /** Returns the time of the group's last write, or undefined if the group is not announced. */
   touchedAtMs(key: GroupKey): number | undefined {
     return this.#entries.get(key)?.touchedAtMs;
   }

@@ -47,7 +47,7 @@ export const FORMAT_VERSION_LAYERS = 3;
 
 /** The size of the block that one checksum covers. */
 export const BLOCK_BYTES = 4096;
-/** Checksums in one page. */
+/** The number of blocks in a group, whose checksums fill one page. */
 export const GROUP_BLOCKS = 512;
 /** Data under one checksum page; also the unit in which writes are announced in `intents`. */
 export const GROUP_BYTES = BLOCK_BYTES * GROUP_BLOCKS;
@@ -55,13 +55,13 @@ export const GROUP_BYTES = BLOCK_BYTES * GROUP_BLOCKS;
 export const HEADER_BYTES = 4096;
 /** Where the header names the newest checkpoint: in a sector of its own, outside the hash. */
 export const CHECKPOINT_POSITION = 512;
-/** A checksum page. */
+/** The size of a checksum page. */
 export const SUMS_BYTES = GROUP_BLOCKS * 8;
 const STRIDE_BYTES = SUMS_BYTES + GROUP_BYTES;
 
 /** Groups per object at most, so that (handle, group) fits a number exactly. */
 export const GROUP_COUNT_MAX = 2 ** 21;
-/** 4 TiB. */
+/** The maximum size of an object, which is 4 TiB. */
 export const OBJECT_BYTES_MAX = GROUP_COUNT_MAX * GROUP_BYTES;
 
 /** XXH3 of 4096 zero bytes (reference A.3). */

@@ -26,7 +26,7 @@ export interface Superblock {
   readonly formatVersion: number;
   readonly cluster: string;
   readonly target: string;
-  /** UUID drawn at format. */
+  /** A random UUID that is chosen when the disk is formatted. */
   readonly incarnation: string;
 }
 

@@ -57,7 +57,10 @@ interface Gathered extends Blocks {
 export class Chain implements ChangeGuard {
   readonly live: StoredObject;
   readonly locks = new SpanLocks();
-  /** Oldest first. It changes, as do the states of its layers, only under the exclusive lock. */
+  /**
+   * The layers, oldest first. The list and the states of its layers change only under the exclusive
+   * lock.
+   */
   layers: readonly Layer[] = [];
   readonly #context: ChainContext;
   /** The block after the last change of the live object. */
@@ -332,7 +335,7 @@ export class Chain implements ChangeGuard {
     }
   }
 
-  /** As `#eachSpan`, but several spans wait for the disk at a time. */
+  /** Works like `#eachSpan`, but several spans wait for the disk at a time. */
   async #eachSpanAtOnce(
     layer: Layer,
     first: number,
@@ -388,7 +391,10 @@ async function splitAll(layer: Layer, spans: readonly Span[]) {
   return all;
 }
 
-/** As `Promise.all`, but it fails only when all have ended, so that none outlives its lock. */
+/**
+ * Works like `Promise.all`, but fails only after all work has ended, so that no work outlives its
+ * lock.
+ */
 async function allOf(work: readonly Promise<void>[]): Promise<void> {
   if (work.length > 1) await Promise.allSettled(work);
   await Promise.all(work);

@@ -36,7 +36,7 @@ export interface DeletionParts {
 export class Deletions {
   readonly #parts: DeletionParts;
   readonly #stop = new AbortController();
-  /** Defined while `#run` is working. */
+  /** The promise of `#run`, defined only while it is working. */
   #running: Promise<void> | undefined;
 
   constructor(parts: DeletionParts) {

@@ -18,15 +18,15 @@ import { decodeSealed, encodeSealed } from "../volumes/sealed.ts";
 import { SECTOR_BYTES } from "./layer-format.ts";
 import type { Span } from "./spans.ts";
 
-/** The header page of a half. */
+/** The size of the header page of a journal half. */
 export const HALF_HEADER_BYTES = 4096;
 const HEAD_BYTES = 48;
 
-/** The header of a half. */
+/** The header of one half of the journal. */
 export interface HalfHeader {
   /** The half with the lower number has the older records. */
   readonly order: number;
-  /** Eight random bytes as hex. */
+  /** The salt, which is eight random bytes in hexadecimal. */
   readonly salt: string;
   /** True: the program stopped with both halves empty. A start removes it from both headers. */
   readonly isClosed?: boolean;
@@ -37,16 +37,16 @@ export interface JournalRecord {
   readonly layer: ObjectId;
   readonly span: Span;
   readonly entries: BigUint64Array;
-  /** Empty if the blocks are zeros, or are durable in the layer's file already. */
+  /** The data; empty if the blocks are zeros or are already durable in the layer's file. */
   readonly data: Uint8Array;
 }
 
-/** A header with a new salt. */
+/** Creates a header with a new salt. */
 export function newHalfHeader(order: number): HalfHeader {
   return { order, salt: randomBytes(8).toString("hex") };
 }
 
-/** The first sector of a half. */
+/** Encodes the first sector of a journal half. */
 export function encodeHalfHeader(header: HalfHeader): Buffer {
   const sector = Buffer.alloc(SECTOR_BYTES);
   sector.set(encodeSealed({ ...header }));
@@ -92,7 +92,10 @@ export function encodeHalf(records: readonly JournalRecord[]): Buffer {
 /** The header and records of one half of the journal. */
 export interface HalfContent extends HalfHeader {
   readonly records: readonly JournalRecord[];
-  /** False if the records end at one that is known to have been durable. */
+  /**
+   * Whether no record is missing; false if the records end at one that is known to have been
+   * durable.
+   */
   readonly isWhole: boolean;
   /** The bytes in which a further record was looked for. */
   readonly next: { readonly from: number; readonly to: number };

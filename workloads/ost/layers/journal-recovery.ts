@@ -11,7 +11,7 @@ export const PAGE_BYTES = HALF_HEADER_BYTES;
 
 /** The journal's content that must be replayed at a start. */
 export interface Recovered {
-  /** Oldest first. */
+  /** The records, oldest first. */
   readonly records: readonly JournalRecord[];
   /** Whether damage may hide a record of this layer. */
   readonly mayLack: (layer: ObjectId) => boolean;

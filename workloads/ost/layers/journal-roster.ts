@@ -15,7 +15,7 @@ export const ROSTER_AT = SECTOR_BYTES;
 const BITS_AT = 16;
 const CLASSES = (SECTOR_BYTES - BITS_AT) * 8;
 
-/** The roster of a half with this salt. */
+/** Encodes the roster of the journal half with this salt. */
 export function encodeRoster(salt: string, layers: Iterable<{ readonly id: ObjectId }>): Buffer {
   const sector = Buffer.alloc(SECTOR_BYTES);
   sector.write(salt, 8, "hex");
@@ -27,7 +27,10 @@ export function encodeRoster(salt: string, layers: Iterable<{ readonly id: Objec
   return sector;
 }
 
-/** False if the half certainly has no record of the layer. `salt` is unknown without a header. */
+/**
+ * Returns false if the journal half certainly has no record of the layer. `salt` is unknown if the
+ * half has no header.
+ */
 export function mayName(half: Buffer, salt: string | undefined, layer: ObjectId): boolean {
   const sector = half.subarray(ROSTER_AT, ROSTER_AT + SECTOR_BYTES);
   if (salt === undefined || sector.toString("hex", 8, BITS_AT) !== salt) return true;

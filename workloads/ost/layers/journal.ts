@@ -52,7 +52,7 @@ interface Half {
   syncedBytes: number;
   /** Starts with the used bytes of the page in which the next record begins. */
   readonly tail: Buffer;
-  /** The layers that its records name. */
+  /** The layers that the records of this half name. */
   readonly layers: Set<Journaled>;
   /** The records that are written but not yet applied. */
   readonly applying: Running;
@@ -81,7 +81,7 @@ export class Journal {
   #other: Half;
   /** Defined while `#other` has records. `#rotate` sets it, and the checkpoint's end resets it. */
   #checkpoint: Promise<void> | undefined;
-  /** Defined while `#active` has records. */
+  /** The timer, which is defined while `#active` has records. */
   #timer: NodeJS.Timeout | undefined;
 
   private constructor(fd: number, disk: DiskContext) {

@@ -27,11 +27,14 @@ export interface LayerHeader extends ChainLayer {
   readonly absent: string;
   /** The disk space that the file may grow to without asking for more. */
   readonly reservedBytes: number;
-  /** When the layer was set back to `filling`, RFC 3339. It has no meaning in other states. */
+  /**
+   * The time at which the layer was set back to `filling`, in RFC 3339 format. It has no meaning in
+   * other states.
+   */
   readonly refusedSince?: string;
 }
 
-/** The first sector of a header. */
+/** Encodes the first sector of a layer's header. */
 export function encodeLayerHeader(header: LayerHeader): Buffer {
   const sector = Buffer.alloc(SECTOR_BYTES);
   sector.set(encodeSealed({ ...header }));

@@ -130,7 +130,7 @@ export class Layer implements ChainLayer, Journaled {
     return true;
   }
 
-  /** False if the layer certainly holds no block of the group. */
+  /** Whether the layer may hold a block of the group. False means that it certainly holds none. */
   hasGroup(group: number): boolean {
     return this.#groups.has(group) && group * GROUP_BLOCKS * BLOCK_BYTES < this.sizeBytes;
   }
@@ -244,7 +244,7 @@ export class Layer implements ChainLayer, Journaled {
     await this.apply(record);
   }
 
-  /** From now on the layer holds no block of the group. `punch` then gives the space back. */
+  /** Drops the layer's blocks of the group. `punch` then frees their space. */
   drop(group: number): void {
     this.#groups.set(group, false);
     this.#lostPages.delete(group);
@@ -262,7 +262,7 @@ export class Layer implements ChainLayer, Journaled {
       try {
         punchHole(this.#open(), sumsPosition(group), lengthBytes);
       } catch (cause: unknown) {
-        // Without holes, the space comes back when the file is removed.
+        // If the file system cannot punch holes, the space is freed when the file is removed.
         if (!(cause instanceof FilesError) || cause.code !== "FILES_UNSUPPORTED") throw cause;
       }
     }

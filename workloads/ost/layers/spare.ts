@@ -46,7 +46,7 @@ export class Spare {
     });
   }
 
-  /** As `keep`, but a full disk is no error: the next use of the file tries again. */
+  /** Works like `keep`, but a full disk is not an error: the next use of the file tries again. */
   refill(): void {
     if (statSync(this.#path, { throwIfNoEntry: false })?.size === this.#sizeBytes) return;
     try {
@@ -67,7 +67,10 @@ export class Spare {
     }
   }
 
-  /** As `spendOn`, for replacing a small file: it lends only the room that no deletion needs. */
+  /**
+   * Works like `spendOn` for replacing a small file, but lends only the room that no deletion
+   * needs.
+   */
   async lendTo(work: () => Promise<void>): Promise<void> {
     try {
       await work();

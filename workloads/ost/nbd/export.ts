@@ -18,7 +18,7 @@ export interface ExportConfig extends NodeAttachmentsOptions {
   readonly name: string;
   readonly readOnly: boolean;
   readonly requireClientName: boolean;
-  /** Lines of the form USER:HEX. */
+  /** The file of pre-shared keys, with lines of the form USER:HEX. */
   readonly pskFile: string;
   readonly listen: NbdServerOptions["listen"];
 }
@@ -38,7 +38,7 @@ export async function readKeys(file: string): Promise<ReadonlyMap<string, Uint8A
   return new Map(keys.map((one) => [one?.[1] ?? "", Buffer.from(one?.[2] ?? "", "hex")]));
 }
 
-/** An export from its start to its end. */
+/** Runs the export of a volume from its start to its end. */
 export class VolumeExport {
   readonly #config: ExportConfig;
   readonly #log: Logger;

@@ -22,7 +22,7 @@ import { clientIdOf, lossRefusalOf, Writers } from "./writers.ts";
 /** The export to serve, its address and its clients. */
 export interface NbdServerOptions {
   readonly listen: { readonly host: string; readonly port: number };
-  /** Stays the caller's. */
+  /** The device to serve. The caller keeps ownership of it. */
   readonly device: RemoteDevice;
   readonly record: ExportRecord;
   readonly name: string;
@@ -44,9 +44,9 @@ export interface NbdServerOptions {
 
 /** A further connection replaces one that has not finished its handshake. */
 export const HANDSHAKES_MAX = 64;
-/** Connections of a read-only export. */
+/** The maximum number of connections to a read-only export. */
 export const READERS_MAX = 4;
-/** After this silence TCP probes a client, so that a lost machine frees the export. */
+/** The idle time after which TCP probes a client, so that a lost machine frees the export. */
 const KEEP_ALIVE_MS = 10_000;
 /** TCP sends no probes while replies are unacknowledged, and would resend them for 15 minutes. */
 const SILENCE_MS = 20_000;
@@ -56,12 +56,15 @@ const GRACE_MS = 60_000;
 const MDS_MS = 2000;
 const POLL_MS = 50;
 
-/** A server that listens. */
+/** A listening NBD server. */
 export class NbdServer {
   readonly #options: NbdServerOptions;
   readonly #server: Server;
   readonly #handshaking: PendingConnections;
-  /** Undefined for a read-only export, whose clients cannot outdate each other's caches. */
+  /**
+   * The writers; undefined for a read-only export, whose clients cannot outdate each other's
+   * caches.
+   */
   readonly #writers: Writers | undefined;
   readonly #admitted = new Set<Socket>();
   readonly #sessions = new Set<Promise<void>>();
@@ -95,7 +98,7 @@ export class NbdServer {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** The clients that use the export. */
+  /** The number of clients that use the export. */
   get clientCount(): number {
     return this.#admitted.size;
   }

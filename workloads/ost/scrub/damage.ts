@@ -17,7 +17,7 @@ export interface BlockRange {
 /** The damage of one object. */
 export interface DamagedObject {
   readonly id: ObjectId;
-  /** RFC 3339. */
+  /** The time since which the damage is known, in RFC 3339 format. */
   readonly since: string;
   readonly blocks: readonly number[];
 }
@@ -32,12 +32,12 @@ export class Damage {
   /** The range that `verify` is reading, and its blocks that were changed meanwhile. */
   #reading: { readonly range: BlockRange; readonly changed: Set<number> } | undefined;
 
-  /** Damaged blocks of all objects. */
+  /** The number of damaged blocks in all objects. */
   get count(): number {
     return this.#count;
   }
 
-  /** Oldest first. A layer has an entry under its own id. */
+  /** The damaged objects, oldest first. A layer has an entry under its own id. */
   get summary(): readonly OstDamage[] {
     return [...this.#objects].map(([id, { since, blocks }]) => ({
       id,
@@ -46,7 +46,10 @@ export class Damage {
     }));
   }
 
-  /** As `summary`, but the damage of a layer counts for the object that `objects` names for it. */
+  /**
+   * Works like `summary`, but the damage of a layer counts for the object that `objects` names for
+   * it.
+   */
   summaryByObject(objects: ReadonlyMap<string, ObjectId>): readonly OstDamage[] {
     const merged = new Map<string, OstDamage>();
     for (const one of this.summary) {
@@ -121,7 +124,7 @@ export class Damage {
     }
   }
 
-  /** The object is gone. */
+  /** Forgets the damage of an object that no longer exists. */
   forget(id: ObjectId): void {
     const range = this.#reading?.range;
     if (range?.id === id) this.changed(id, range.first, range.count);

@@ -8,14 +8,14 @@ import { BLOCK_BYTES, ZERO_BLOCK_HASH } from "../disk/layout.ts";
 import type { ObjectTable } from "../store/object-table.ts";
 import type { Compare } from "./group-reader.ts";
 
-/** An object or a layer. */
+/** The file of an object or a layer that is scrubbed. */
 export interface ScrubbedFile {
   readonly id: ObjectId;
   /** The file's name in messages. */
   readonly title: string;
   readonly path: string;
   readonly sizeBytes: number;
-  /** Absent for an object. */
+  /** The comparison for a layer; absent for an object. */
   readonly compare?: Compare;
   readonly isThere: () => boolean;
   readonly hasGroup: (group: number) => boolean;

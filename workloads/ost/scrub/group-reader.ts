@@ -29,7 +29,7 @@ export type ReadAt = (buffer: Uint8Array, position: number) => Promise<number>;
 /** The indexes of the blocks of a group that do not match the page in front of them. */
 export type Compare = (data: Uint8Array, page: BigUint64Array) => readonly number[];
 
-/** Room for one group. */
+/** Allocates a buffer for one group. */
 export function groupBuffer(): Uint8Array {
   return alignedBuffer(SUMS_BYTES + GROUP_BYTES);
 }

@@ -19,11 +19,11 @@ export interface ScrubPosition {
   readonly group: number;
 }
 
-/** Content of the file. */
+/** The content of the scrub record's file. */
 export interface ScrubRecord {
   /** End of the last whole scrub, RFC 3339. */
   readonly completedAt?: string | undefined;
-  /** Present while a scrub is under way. */
+  /** The next position to scrub; present only while a scrub is under way. */
   readonly next?: ScrubPosition | undefined;
   readonly damaged: readonly DamagedObject[];
 }

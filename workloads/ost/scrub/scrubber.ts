@@ -24,7 +24,7 @@ const FIRST_MS = 3_600_000;
 /** A crash loses the progress of at most this time. */
 const SAVE_MS = 60_000;
 
-/** How often and how fast. */
+/** The settings for how often and how fast the disk is scrubbed. */
 export interface ScrubSettings {
   /** The pause from the end of one scrub to the start of the next; 0 disables scrubs. */
   readonly intervalSeconds: number;
@@ -43,7 +43,7 @@ export interface ScrubParts {
   readonly logger: Logger;
 }
 
-/** Runs from `start` to `stop`. */
+/** The scrubber of a disk, which runs from `start` until `stop`. */
 export class Scrubber {
   readonly #parts: ScrubParts;
   readonly #stop = new AbortController();

@@ -24,7 +24,7 @@ export interface HealthOptions {
   readonly status: () => Promise<OstStatus | undefined>;
   /** Returns the allocation gate; undefined unless the disk is open. */
   readonly allocationGate: () => AllocationGate | undefined;
-  /** Present if `/closed` needs mutual TLS on this port. */
+  /** The port on which `/closed` is served with mutual TLS; present only if it needs TLS. */
   readonly adminPort?: number | undefined;
 }
 

@@ -19,7 +19,7 @@ export class PendingConnections<Socket extends PendingSocket = PendingSocket> {
   readonly #deadlineMs: number;
   /** The address of each socket, which a closed socket no longer tells. */
   readonly #addresses = new Map<Socket, string>();
-  /** By address, the sockets with their deadlines, oldest first. No inner map is empty. */
+  /** The sockets of each address with their deadlines, oldest first. No inner map is empty. */
   readonly #timers = new Map<string, Map<Socket, NodeJS.Timeout>>();
 
   constructor(deadlineMs = PENDING_MS) {
@@ -63,7 +63,7 @@ export class PendingConnections<Socket extends PendingSocket = PendingSocket> {
     return oldest;
   }
 
-  /** Closes all of them. */
+  /** Closes all pending connections. */
   closeAll(): void {
     for (const socket of this.#addresses.keys()) this.#close(socket);
   }

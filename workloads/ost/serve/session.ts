@@ -39,9 +39,11 @@ import type { Running } from "../volumes/running.ts";
 /** A connection and the components that serve it. */
 export interface SessionOptions {
   readonly socket: Socket;
-  /** Has the socket until the client opens an object, except while the store works for it. */
+  /**
+   * Holds the socket until the client opens an object, except while the store works for the client.
+   */
   readonly pending: PendingConnections;
-  /** False: the target has the published protocol turned off, and refuses the first request. */
+  /** Whether the published protocol is turned on. If not, the target refuses the first request. */
   readonly isServed: boolean;
   /** Counts the work of all sessions on the store, which may outlast their connections. */
   readonly requests: Running;
@@ -70,7 +72,7 @@ export class Session {
   #running = 0;
   #congested = false;
   #ending = false;
-  /** Set by `#step` when the first object is opened, and never reset. */
+  /** Whether an object has been opened. `#step` sets it, and it is never reset. */
   #hasOpened = false;
 
   constructor(options: SessionOptions) {

@@ -44,7 +44,7 @@ export interface HousekeepingOptions {
   readonly logger: Logger;
 }
 
-/** Begins to sweep with `start`. */
+/** The housekeeping of a disk. It begins to sweep when `start` is called. */
 export class Housekeeping implements DiskContext {
   readonly intents: Intents;
   readonly continuity: Continuity;
@@ -52,7 +52,7 @@ export class Housekeeping implements DiskContext {
   readonly sums = new LRUCache<GroupKey, BigUint64Array>({ max: SUMS_PAGES_MAX });
   readonly buffers: BufferPool;
   readonly damage = new Damage();
-  /** Set once, when the store has found the disk to be overcommitted. */
+  /** The write guard, which is set once, when the store finds the disk to be overcommitted. */
   guard: WriteGuard | undefined;
   readonly #options: HousekeepingOptions;
   /** Groups that a failed sync of an earlier run may have torn. */

@@ -79,7 +79,7 @@ export class ObjectBytes {
     this.#onOpen = onOpen;
   }
 
-  /** Grows with every change. */
+  /** A counter that grows with every change. */
   get changeCount(): number {
     return this.#changeCount;
   }
@@ -289,7 +289,10 @@ export class ObjectBytes {
     this.#disk.damage.add(this.#object.id, [offset / BLOCK_BYTES]);
   }
 
-  /** As `write`, but a damaged block that is partly kept becomes known-bad instead of refusing. */
+  /**
+   * Works like `write`, but a damaged block that is partly kept becomes known-bad instead of
+   * failing the write.
+   */
   writeAroundDamage(offset: number, payload: Uint8Array): void {
     try {
       this.write(segmentsOf(offset, payload.byteLength), payload);

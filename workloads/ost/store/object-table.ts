@@ -124,7 +124,10 @@ export class ObjectTable {
     return entry?.kind === "whole" ? entry.object : undefined;
   }
 
-  /** As `find`; throws OST_RELEASED, or OST_DAMAGED if it is there and cannot be read. */
+  /**
+   * Works like `find`, but throws OST_RELEASED, or OST_DAMAGED if the object exists and cannot be
+   * read.
+   */
   get(id: ObjectId): StoredObject {
     const entry = this.#entries.get(id);
     if (entry?.kind === "whole") return entry.object;

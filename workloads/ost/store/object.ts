@@ -42,7 +42,7 @@ export interface ChangeGuard {
 /** The kind of a change, which decides which records must be durable before it. */
 type Change = "write" | "discard" | "fill";
 
-/** Bytes read, and their XXH3. */
+/** The bytes that were read, and their XXH3 hash. */
 export interface ReadBytes {
   readonly payload: Uint8Array;
   readonly hash: bigint;
@@ -61,9 +61,12 @@ const LOADS_AT_ONCE = 16;
 export class StoredObject {
   readonly id: ObjectId;
   readonly handle: number;
-  /** Present if it belongs to a volume: it is served to that volume's client alone. */
+  /**
+   * The ownership of an object that belongs to a volume. Such an object is served only to that
+   * volume's client.
+   */
   readonly owned: Owned | undefined;
-  /** Set when the object gets its first layer, and never reset. */
+  /** The change guard, which is set when the object gets its first layer and is never reset. */
   changeGuard: ChangeGuard | undefined;
   readonly #identity: ObjectIdentity;
   readonly #bytes: ObjectBytes;
@@ -182,7 +185,10 @@ export class StoredObject {
     });
   }
 
-  /** As `flush`, without the deferred writes, which may be waiting for this sync to make room. */
+  /**
+   * Works like `flush`, but omits the deferred writes, which may be waiting for this sync to make
+   * room.
+   */
   syncApplied(): undefined | Promise<void> {
     this.#assertThere();
     this.#disk.assertWritable();
@@ -449,7 +455,10 @@ export class StoredObject {
     return bothOf(groups, kept);
   }
 
-  /** Undefined if the groups are announced, loaded and, if wanted, marked as dirty. */
+  /**
+   * Prepares the groups. Returns undefined if they are already announced, loaded and, if wanted,
+   * marked as dirty.
+   */
   #prepareGroups(segments: readonly Segment[], marked: boolean): Promise<void> | undefined {
     const nowMs = this.#disk.nowMs();
     const marks = marked ? this.owned?.marks : undefined;

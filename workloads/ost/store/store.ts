@@ -244,7 +244,7 @@ export class OstStore {
     };
   }
 
-  /** Undefined while writes are taken, else why not, in a few words. */
+  /** Returns a short reason why writes are refused, or undefined while they are accepted. */
   problem(): string | undefined {
     return this.#parts.state.problem();
   }

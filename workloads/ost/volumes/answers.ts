@@ -22,7 +22,7 @@ interface Sized {
 
 /** The most damaged blocks that one answer lists. */
 export const DAMAGED_LISTED_MAX = 256;
-/** Success without a payload. */
+/** A successful answer without a payload. */
 export const done: Answer = { result: 0 };
 
 /** The value of a parser that answers a text if there is none. */
@@ -48,7 +48,7 @@ export function assertWithin(object: Sized, offset: number, lengthBytes: number)
   throw new OstError("OST_NO_ROOM", `beyond the end at ${String(object.sizeBytes)}`);
 }
 
-/** As `assertWithin`, for a range that must consist of whole blocks. */
+/** Works like `assertWithin`, for a range that must consist of whole blocks. */
 export function assertBlocks(object: Sized, offset: number, lengthBytes: number): void {
   assertWithin(object, offset, lengthBytes);
   if (offset % CHECKSUM_BLOCK_BYTES === 0 && lengthBytes % CHECKSUM_BLOCK_BYTES === 0) return;

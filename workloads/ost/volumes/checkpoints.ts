@@ -43,7 +43,10 @@ export class Checkpoints {
   readonly #parts: CheckpointParts;
   readonly #path: string;
   readonly #changes = new SerialQueue();
-  /** Oldest first. Replaced only once the file has the same content, or was removed. */
+  /**
+   * The checkpoints, oldest first. The list is replaced only once the file has the same content or
+   * was removed.
+   */
   #list: readonly Checkpoint[] = [];
 
   private constructor(parts: CheckpointParts) {
@@ -61,7 +64,7 @@ export class Checkpoints {
     return this.#list.length === 0;
   }
 
-  /** Oldest first. */
+  /** The ids of the checkpoints, oldest first. */
   get ids(): readonly string[] {
     return this.#list.map(({ id }) => id);
   }

@@ -12,7 +12,7 @@ import { isNoSuchFile, syncDirectory, toFilesError } from "#workloads/platform/f
 import { readUnlessBad } from "../disk/read-blocks.ts";
 import { decodeSealed, encodeSealed } from "./sealed.ts";
 
-/** The page in front of the marks. */
+/** The size of the page in front of the marks. */
 export const OWNER_BYTES = 4096;
 
 /** Names a file in `marks` that belongs to no object, see ../disk/continuity.ts. */

@@ -43,7 +43,7 @@ import type { WriteGrant, WriteGrants } from "./write-grants.ts";
 /** A connection and the components that serve it. */
 export interface VolumeSessionOptions {
   readonly socket: Socket;
-  /** Has the socket until the client has proved its key. */
+  /** Holds the socket until the client has proved its key. */
   readonly pending: PendingConnections;
   /** Counts the work of all sessions on the store, which may outlast their connections. */
   readonly requests: Running;

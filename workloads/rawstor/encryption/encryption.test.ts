@@ -13,7 +13,7 @@ import { unwrapDataKey } from "./wrapped-key.ts";
 
 const BLOCK = 4096;
 const KEY = randomBytes(64);
-/** As the first release with encryption stores it, under the passphrase "open sesame". */
+/** A key as the first release with encryption stores it, under the passphrase "open sesame". */
 const STORED =
   "v1.ue_QOk9vHNMGIK8PnO77Pg.izGRarFuW6vNkudP.f5vrBOuBvoZ_l0fX-s4y2gpECQZOg3g7cK4angI7nsl6tqLiqfo60fRHjKE7mK_GfTaEBpkXjb10nHGiRBvODlkhKLibKoK0qpec_E30MGc.YFsF-eWMYnhsu26j0izliw";
 const STORED_KEY =

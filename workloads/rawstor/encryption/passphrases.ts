@@ -11,7 +11,7 @@ export type SecretEntries = Readonly<Record<string, string>>;
 /** The passphrases of a volume, without trailing line breaks. */
 export interface Passphrases {
   readonly present: string;
-  /** Set while the passphrase is being changed. */
+  /** The previous passphrase; set only while the passphrase is being changed. */
   readonly previous: string | undefined;
 }
 

@@ -13,7 +13,7 @@ export interface AppendDevice {
   readonly sizeBytes: number;
   /** True once no write can succeed any more. */
   hasFailed(): boolean;
-  /** Durable when it resolves. */
+  /** Writes the blocks. They are durable when the promise resolves. */
   write(offset: number, blocks: Uint8Array): Promise<void>;
   close(): Promise<void>;
 }
@@ -27,7 +27,7 @@ export class Appender {
   #tailBytes = 0;
   /** The most that the chunks which are still being encoded will add to `#tailBytes`. */
   #promisedBytes = 0;
-  /** Set by the first append that fails. Never reset. */
+  /** Whether an append has failed. The first failure sets it, and it is never reset. */
   #hasFailed = false;
   #closing: Promise<void> | undefined;
 

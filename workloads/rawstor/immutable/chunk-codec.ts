@@ -21,7 +21,7 @@ export const CHUNK_ALIGN_BYTES = 4096;
 /** Bits of `encoding`. A new format takes a new bit, which older releases refuse. */
 const ZSTD = 1;
 const AES_GCM = 2;
-/** Without it, the root key has the fixed salt, which the chunk omits. */
+/** Without this flag, the root key has the fixed salt, which the chunk omits. */
 const ROOT_SALT = 4;
 
 const TAG_BYTES = 16;

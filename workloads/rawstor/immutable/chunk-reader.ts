@@ -30,7 +30,7 @@ export type LocatedVolume = VolumeView & { readonly key: Uint8Array };
 export interface ChunkReaderOptions {
   /** Asks mds; undefined if there is no such volume. */
   readonly locate: (volumeId: string) => Promise<LocatedVolume | undefined>;
-  /** Copies on this node are read first. */
+  /** The reader's node. Copies on this node are read first. */
   readonly node: string;
   /** Maximum number of connections to all targets together. */
   readonly connectionsMax: number;
@@ -39,7 +39,7 @@ export interface ChunkReaderOptions {
 interface KnownMap {
   readonly id: string;
   readonly volume: LocatedVolume;
-  /** When the map was loaded, or when the last attempt to replace it began. */
+  /** The time at which the map was loaded, or at which the last attempt to replace it began. */
   askedAtMs: number;
 }
 
@@ -48,7 +48,7 @@ interface Failure {
   readonly cause: unknown;
 }
 
-/** Calls may run concurrently. */
+/** A reader of chunks, whose calls may run concurrently. */
 export class ChunkReader {
   readonly #options: ChunkReaderOptions;
   readonly #client = `reader-${randomUUID()}`;

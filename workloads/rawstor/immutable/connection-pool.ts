@@ -9,7 +9,7 @@ export interface PooledConnection {
 
 interface Entry<T> {
   readonly connecting: Promise<T>;
-  /** Set when `connecting` has resolved. */
+  /** The connection, which is set when `connecting` has resolved. */
   connection?: T;
   /** Calls that run on the connection or wait for it. */
   users: number;

@@ -28,7 +28,7 @@ const RETRY_MS = 250;
 
 /** The codec must be the one that the policy of each appended volume names. */
 export interface ImmutableClientOptions extends ChunkCodecOptions {
-  /** As for `openVolume`: host:port, the token and the folder with the certificates. */
+  /** The address of mds, the token and the folder with the certificates, as for `openVolume`. */
   readonly mds: {
     readonly address: string;
     readonly tokenFile?: string;

@@ -7,7 +7,7 @@ import { createHmac, randomBytes, scrypt } from "node:crypto";
 export const SALT_BYTES = 16;
 
 const FIXED_SALT = "rawstor-chunks/1";
-/** Its length differs from that of a salt, so the check value is no chunk's key. */
+/** This input differs in length from a salt, so the check value is never a chunk's key. */
 const CHECK_INPUT = Buffer.from("key check");
 const CHECK_SALT = /^[0-9a-f]{32}(?=:)/;
 const SCRYPT = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 << 20 };
@@ -37,7 +37,7 @@ export class RootKeys {
     this.#passphrase = passphrase;
   }
 
-  /** A key with a new salt. */
+  /** Derives a key with a new salt. */
   create(): Promise<RootKey> {
     return this.withSalt(randomBytes(SALT_BYTES));
   }

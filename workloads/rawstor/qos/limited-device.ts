@@ -22,9 +22,11 @@ export class LimitedDevice extends SubmittedBlocks implements RemoteDevice {
   readonly #time: VolumeTime;
   readonly #operations = new TokenBucket();
   readonly #bytes = new TokenBucket();
-  /** Oldest first. A timer for `#drain` runs whenever it is not empty. */
+  /** The waiting requests, oldest first. A timer for `#drain` runs whenever there are any. */
   readonly #waiting: BlockRequest[] = [];
-  /** Set by `close` and `abort`. The device below then answers or refuses all requests. */
+  /**
+   * Whether `close` or `abort` was called. The device below then answers or refuses all requests.
+   */
   #isEnding = false;
   /** The calls of `suspendLimits` that have not been ended. */
   #suspensions = 0;

@@ -63,7 +63,7 @@ export function compareAndCopy(job: CopyJob): Promise<void> {
 
 class CopyRun {
   readonly #job: CopyJob;
-  /** Once this has an entry, no further request starts. */
+  /** The errors so far. After the first one, no further request starts. */
   readonly #errors: unknown[] = [];
   /** The last answer of each side about its regions, with the region at which it starts. */
   readonly #known = new Map<Comparable, { first: number; found: DataRegions | undefined }>();

@@ -16,7 +16,7 @@ export function clientsMessage({ revision, clients }: Clients) {
   };
 }
 
-/** An absent message is the empty list. */
+/** Parses a list of clients. An absent message yields the empty list. */
 export function parseClients(message: ExportClients | undefined): Clients {
   const { revision = 0n, clients = [] } = message ?? {};
   return {
@@ -36,7 +36,7 @@ export function exportMessage(stored: MapExport) {
   };
 }
 
-/** Absent numbers become 0. */
+/** Parses the message of an export. Absent numbers become 0. */
 export function parseExport(message: Export): MapExport {
   const { revision: clientsRevision, clients } = parseClients(message.clients);
   return {

@@ -40,9 +40,9 @@ type ClientChange = HolderChange | NodeChange | SnapshotChange | SealChange;
 
 /** Where mds is, and for which volume it is asked. */
 export interface MdsClientOptions {
-  /** host:port */
+  /** The address as host:port. */
   readonly address: string;
-  /** Mutual TLS; absent: clear text. */
+  /** The settings for mutual TLS; if absent, the connection is not encrypted. */
   readonly tls?: NonNullable<DialTarget["tls"]>;
   readonly volumeId: string;
   readonly holder: string;

@@ -53,7 +53,7 @@ export interface StoredMap extends Pick<RawstorMapSpec, "features" | "snapshots"
   readonly sizeBytes: number;
   readonly stripe?: RawstorMapSpec["stripe"];
   readonly encryption?: RawstorMapSpec["encryption"];
-  /** Present while the volume is an incomplete clone. */
+  /** The source of the clone; present only while the volume is an incomplete clone. */
   readonly source?: RawstorMapSpec["source"];
   readonly policy: RawstorMapSpec["policy"];
   readonly copies: readonly Pick<MapCopy, "target" | "state">[];
@@ -94,7 +94,7 @@ export class Membership {
    * fails instead of waiting for mds. The next client finishes that work.
    */
   isClosing = false;
-  /** Set when the volume is aborted or closed, or its takeover fails. Map changes then throw. */
+  /** Whether the volume was aborted or closed, or its takeover failed. Map changes then throw. */
   isClosed = false;
   /** True while a map change is being retried because mds does not answer. Only for status text. */
   isMdsUnreachable = false;
@@ -142,7 +142,10 @@ export class Membership {
     return (this.#encryption = withStoredKey(this.spec.encryption, [...documents, last]));
   }
 
-  /** False after a change of the passphrase, until maintenance has begun a new epoch. */
+  /**
+   * Whether the key is stored. It is false after a change of the passphrase, until maintenance has
+   * begun a new epoch.
+   */
   get isKeyStored(): boolean {
     return this.encryption?.wrappedKey === this.#storedKey;
   }

@@ -31,7 +31,10 @@ export interface OpenVolumeOptions {
   readonly volumeId: string;
   /** Name of the node that the client runs on: copies there are read first. */
   readonly node: string;
-  /** A ServiceAccount's token for mds, read again for each call; absent: mds asks for none. */
+  /**
+   * The file with a ServiceAccount's token for mds, which is read again for each call. It is absent
+   * if mds asks for none.
+   */
   readonly tokenFile?: string;
   /**
    * Folder with the certificates for mds ({@link mdsTls}), read again when they change; absent or
@@ -65,7 +68,10 @@ export interface OpenVolumeOptions {
 
 /** A volume that {@link openVolume} has opened. */
 export interface OpenedVolume extends RemoteDevice, EncryptionFacts {
-  /** To resume or detach with; undefined without an attachment, as with an older mds. */
+  /**
+   * The number with which to resume or detach; undefined without an attachment, as with an older
+   * mds.
+   */
   readonly attachmentNumber: number | undefined;
   readonly exportRecord: ExportRecord;
   /** Suspends the limits of `qos` until the returned function is called once. */

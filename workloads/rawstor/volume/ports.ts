@@ -44,7 +44,7 @@ export interface VolumeTime extends Scheduler {
 
 /** Opens a connection to a target, or rejects with RawstorError. */
 export type Connect = (to: {
-  /** host:port */
+  /** The address as host:port. */
   readonly address: string;
   readonly volume: ObjectId;
   /** Identifies the client to the target, which lets only its newest connection write. */

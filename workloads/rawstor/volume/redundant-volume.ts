@@ -93,7 +93,9 @@ export class RedundantVolume extends SubmittedBlocks implements RemoteDevice {
   /** Ends the maintenance loop's idle sleep, so that `close` does not have to wait for it. */
   #wakeMaintenance: () => void = () => undefined;
   #isClosed = false;
-  /** Set when the last current replica returns without its unflushed writes. Never reset. */
+  /**
+   * Whether the last current replica has returned without its unflushed writes. It is never reset.
+   */
   #hasLostWrites = false;
   #isCheckingMap = false;
   /**

@@ -41,7 +41,7 @@ export class RegionSet {
     this.#size -= 1;
   }
 
-  /** Ascending. A region that is deleted before its turn is skipped. */
+  /** Yields the regions in ascending order. A region that is deleted before its turn is skipped. */
   *[Symbol.iterator](): Generator<number, void> {
     for (let region = 0; region < this.#bits.byteLength * 8; region += 1) {
       if (this.#bits[region >> 3] === 0) region |= 7;

@@ -18,7 +18,7 @@ import { halvesOf } from "./split-read.ts";
 /** The live object or a layer of a replica that has every acknowledged write. */
 export type BlockSource = Pick<CopyLink, "read" | "checksums">;
 
-/** Where copied blocks go. */
+/** The destination of copied blocks. */
 export interface BlockSink {
   write(offset: number, data: Uint8Array): Promise<void>;
   /** Stores blocks as known-bad, except those that have the given checksum already. */
@@ -66,7 +66,7 @@ export async function salvage(
   sources: readonly Pick<BlockSource, "read">[],
   { offset, lengthBytes }: Piece,
 ): Promise<readonly Run[]> {
-  // Without this, an empty list would declare every block lost.
+  // Without this check, an empty list would declare every block lost.
   if (sources.length === 0) {
     throw new RawstorError("RAWSTOR_UNREACHABLE", "there is no current copy to read from");
   }
@@ -131,7 +131,7 @@ export function fillSink(link: CopyLink, token: FillToken): BlockSink {
   };
 }
 
-/** A filling layer. */
+/** Returns a sink that writes blocks into a layer that is being filled. */
 export function layerSink(copy: LayerLink, name: string): BlockSink {
   return {
     write: (offset, data) => copy.runOn(name, (layer) => layer.fill(offset, data)),

@@ -34,7 +34,7 @@ export interface SnapshotTakerOptions {
 interface Retry {
   readonly count: number;
   readonly untilMs: number;
-  /** When the last attempt failed. */
+  /** The time at which the last attempt failed. */
   readonly failedAtMs: number;
 }
 

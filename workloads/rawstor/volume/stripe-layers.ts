@@ -58,7 +58,9 @@ export class StripeLayers {
   /** True once a regular review has succeeded. Reset by `reviewSoon`. */
   #isReviewed = false;
   #isReviewing = false;
-  /** Set by a review that left a refused layer unfilled. A later epoch may bring a source. */
+  /**
+   * The epoch in which a review left a refused layer unfilled. A later epoch may bring a source.
+   */
   #refillWaitsInEpoch: number | undefined;
   /** The space that was last reported, serialized; undefined before the first report. */
   #reportedSpace: string | undefined;

@@ -30,7 +30,7 @@ export interface ThrottleOptions {
 
 /** The cost of a request against the limits. */
 export interface Cost {
-  /** The data that it copies. */
+  /** The number of bytes that the request copies. */
   readonly bytes?: number;
   /** Defaults to the slots for `bytes`, and at least one. */
   readonly slots?: number;

@@ -86,7 +86,7 @@ async function route(target: Administered, { method, url, body }: AdminRequest):
       await admin.deleteKey(name);
       return DONE;
     default:
-      // Not 404, which tells the operator that a bucket or key does not exist.
+      // The status is not 404, which tells the operator that a bucket or key does not exist.
       throw new BadRequest("no such route");
   }
 }

@@ -19,7 +19,9 @@ export class Budget {
   #free: number;
   /** The bytes held by each key. A key that holds none has no entry. */
   readonly #held = new Map<string, number>();
-  /** In order of arrival. None of them fits, because every release grants all that do. */
+  /**
+   * The waiters in order of arrival. None of them fits, because every release grants all that do.
+   */
   readonly #waiters = new Set<Waiter>();
 
   constructor(total: number) {
@@ -34,7 +36,10 @@ export class Budget {
     return () => this.#release(key, amount);
   }
 
-  /** Undefined if the amount is not free within `waitMs`. More than a share counts as a share. */
+  /**
+   * Reserves an amount. Returns undefined if it is not free within `waitMs`. An amount larger than
+   * a share counts as one share.
+   */
   async take(key: string, wanted: number, waitMs: number): Promise<Release | undefined> {
     const amount = Math.min(wanted, this.share);
     return (

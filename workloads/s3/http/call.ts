@@ -64,7 +64,7 @@ export function accepted<Result>(outcome: Result | Refusal): Exclude<Result, Ref
   return outcome as Exclude<Result, Refusal>;
 }
 
-/** 200 with a document. */
+/** Builds a 200 response with an XML document. */
 export function documentAnswer(root: string, children: XmlChildren): Answer {
   return { status: 200, body: renderDocument(root, children) };
 }

@@ -32,7 +32,7 @@ export class Exchange implements Client {
   readonly #patience: Patience;
   /** Headers of every answer, errors included. */
   readonly #common: Record<string, string> = {};
-  /** Runs from `keepAlive` until `send`. */
+  /** The timer that runs from `keepAlive` until `send`. */
   #keepAlive: NodeJS.Timeout | undefined;
 
   constructor(request: IncomingMessage, response: ServerResponse, patience: Patience) {

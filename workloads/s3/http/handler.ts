@@ -60,7 +60,7 @@ export interface S3RequestReport {
   readonly sentBytes: number;
 }
 
-/** Bounds of the front. */
+/** The limits of the HTTP front end. */
 export interface S3Limits extends Patience {
   /** Requests in progress; further ones answer SlowDown. */
   readonly requestsMax: number;
@@ -102,11 +102,11 @@ interface Front extends S3HandlerOptions {
   readonly clock: Clock;
   readonly limits: S3Limits;
   readonly startDigest: StartDigest;
-  /** By access key id and scope; filled only by requests that were signed correctly. */
+  /** The signing keys by access key id and scope. Only correctly signed requests add entries. */
   readonly signingKeys: LRUCache<string, Uint8Array>;
   /** Requests in progress; `serve` raises and lowers it. */
   requests: number;
-  /** The signed ones among them, by key. */
+  /** The budget of signed requests, by access key. */
   readonly signedRequests: Budget;
   readonly memory: Budget;
   readonly unsigned: UnsignedLookups;

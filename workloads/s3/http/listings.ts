@@ -89,7 +89,7 @@ async function pageOf(call: Call, bucket: Bucket, asked: Asked): Promise<Listing
   return call.store.list(bucket, asked.request);
 }
 
-/** ListObjects. */
+/** Handles the S3 operation ListObjects. */
 export async function listObjects(call: Call, bucket: Bucket): Promise<Answer> {
   const asked = askedOf(call, "max-keys", call.head.query.get("marker"));
   const page = await pageOf(call, bucket, asked);
@@ -160,7 +160,7 @@ function uploaderElements({ settings }: Bucket): XmlChildren {
   return [element("Initiator", owner), element("Owner", owner), field("StorageClass", "STANDARD")];
 }
 
-/** ListMultipartUploads. */
+/** Handles the S3 operation ListMultipartUploads. */
 export async function listUploads(call: Call, bucket: Bucket): Promise<Answer> {
   const { query } = call.head;
   const asked = askedOf(call, "max-uploads", query.get("key-marker"));
@@ -186,7 +186,7 @@ export async function listUploads(call: Call, bucket: Bucket): Promise<Answer> {
   ]);
 }
 
-/** ListParts. */
+/** Handles the S3 operation ListParts. */
 export async function listParts(call: Call, bucket: Bucket): Promise<Answer> {
   const after = countOf(call, "part-number-marker", STORE_LIMITS.parts, 0);
   const limit = countOf(call, "max-parts", STORE_LIMITS.pageItems);

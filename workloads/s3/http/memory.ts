@@ -25,7 +25,7 @@ export function writingBytes(bodyBytes: number | undefined): number {
   return Math.min(bodyBytes ?? Infinity, STREAM_BYTES_MAX);
 }
 
-/** For reading a range of an object. The chunks at both of its ends are read whole. */
+/** The memory needed to read a range of an object. The chunks at both ends are read whole. */
 export function readingBytes(rangeBytes: number, objectBytes: number): number {
   return Math.min(rangeBytes + 2 * chunkBytes, objectBytes, STREAM_BYTES_MAX);
 }
@@ -35,7 +35,7 @@ export function copyingBytes(rangeBytes: number, objectBytes: number): number {
   return readingBytes(rangeBytes, objectBytes) + writingBytes(rangeBytes);
 }
 
-/** For a document: its bytes, its text, its elements and its echo in the answer. */
+/** The memory needed for a document: its bytes, text and elements, and its echo in the answer. */
 export function documentBytes(bodyBytes: number): number {
   return 8 * bodyBytes;
 }

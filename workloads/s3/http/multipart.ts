@@ -35,7 +35,7 @@ async function openUpload(call: Call, bucket: Bucket): Promise<UploadInfo> {
   throw new S3Error("NoSuchUpload", "The upload does not exist; it may have ended.");
 }
 
-/** CreateMultipartUpload. */
+/** Handles the S3 operation CreateMultipartUpload. */
 export async function createUpload(call: Call, bucket: Bucket): Promise<Answer> {
   const { key } = call.address;
   const headers = accepted(parseStoredHeaders(call.head.headers));
@@ -69,7 +69,7 @@ export async function uploadPart(call: Call, bucket: Bucket): Promise<Answer> {
   return { status: 200, headers: { etag: `"${part.etag}"`, ...checksumHeaders(part.checksum) } };
 }
 
-/** UploadPartCopy. */
+/** Handles the S3 operation UploadPartCopy. */
 export async function uploadPartCopy(call: Call, bucket: Bucket): Promise<Answer> {
   const number = accepted(parsePartNumber(call.head.query.get("partNumber")));
   const upload = await openUpload(call, bucket);
@@ -84,7 +84,7 @@ export async function uploadPartCopy(call: Call, bucket: Bucket): Promise<Answer
   ]);
 }
 
-/** AbortMultipartUpload. */
+/** Handles the S3 operation AbortMultipartUpload. */
 export async function abortUpload(call: Call, bucket: Bucket): Promise<Answer> {
   accepted(await call.store.abort(bucket, uploadRefOf(call)));
   return { status: 204 };

@@ -21,7 +21,7 @@ import { algorithmOf, checksumHeaders, digestFields } from "./digests.ts";
 import { copyingBytes, writingBytes } from "./memory.ts";
 import { openObject } from "./reads.ts";
 
-/** If-Match and If-None-Match of a write, each with one entity tag or `*`. */
+/** Parses If-Match and If-None-Match of a write, each with one entity tag or `*`. */
 export function writeConditionsOf({ head }: Call): WriteConditions {
   const conditionOf = (name: string): string | undefined => {
     const value = head.headers.get(name);
@@ -32,7 +32,7 @@ export function writeConditionsOf({ head }: Call): WriteConditions {
   return { ifMatch: conditionOf("if-match"), ifNoneMatch: conditionOf("if-none-match") };
 }
 
-/** PutObject. */
+/** Handles the S3 operation PutObject. */
 export async function putObject(call: Call, bucket: Bucket): Promise<Answer> {
   const headers = accepted(parseStoredHeaders(call.head.headers));
   const options = { headers, conditions: writeConditionsOf(call) };
@@ -106,7 +106,7 @@ export async function copyObject(call: Call, bucket: Bucket): Promise<Answer> {
   ]);
 }
 
-/** DeleteObject. */
+/** Handles the S3 operation DeleteObject. */
 export async function deleteObject(call: Call, bucket: Bucket): Promise<Answer> {
   accepted(await call.store.delete(bucket, call.address.key, writeConditionsOf(call)));
   return { status: 204 };

@@ -31,12 +31,15 @@ const BUSY: ReadonlySet<string> = new Set(["OVERLOADED", "LINK_BUSY", "WINDOW_FU
 /** The fields that differ between calls. */
 export type LeaderCall = Pick<StreamCall, "method" | "request" | "identity" | "demand">;
 
-/** How a call ended. `mayHaveRun`: some attempt was sent, and not known to be refused. */
+/**
+ * The result of a call. `mayHaveRun` is true if an attempt was sent and is not known to have been
+ * refused.
+ */
 export type LeaderAnswer =
   | { readonly kind: "answered"; readonly responses: readonly Uint8Array[] }
   | { readonly kind: "failed"; readonly failure: GrpcFailure; readonly mayHaveRun: boolean };
 
-/** How the members are reached. */
+/** The options for connecting to the members. */
 export interface LeaderLinkOptions {
   /** The addresses of the members, at least one. */
   readonly addresses: readonly string[];
@@ -49,7 +52,10 @@ export class LeaderLink {
   readonly #options: LeaderLinkOptions;
   /** The open links by address, oldest first. */
   readonly #links = new Map<string, StreamClient>();
-  /** Where calls go: the latest hint, or after a failure there the next configured address. */
+  /**
+   * The address that calls go to: the latest hint or, after a failure there, the next configured
+   * address.
+   */
   #address: string;
   /** Position of the configured address that was chosen last. */
   #position = 0;

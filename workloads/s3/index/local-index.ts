@@ -67,7 +67,7 @@ class LocalIndex implements Index {
   readonly #lockFd: number;
   /** The number of the latest commit that the engine was given. */
   #commits: number;
-  /** Set by the first `close`. */
+  /** The promise of closing the index, set by the first call of `close`. */
   #closing: Promise<void> | undefined;
 
   constructor(engine: KvEngine, lockFd: number) {

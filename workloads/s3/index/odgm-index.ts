@@ -30,7 +30,7 @@ import { WriteNumbers } from "./write-numbers.ts";
 const DEFAULT_TIMEOUT_MS = 20_000;
 const STRONG = demandOf("Strong", undefined);
 
-/** Where the index is. */
+/** The options for connecting to the index. */
 export interface OdgmIndexOptions {
   /** host:port of the link of each member, or of their Service. The leader is found from there. */
   readonly addresses: readonly string[];
@@ -71,7 +71,10 @@ class OdgmIndex implements Index {
   readonly #timeoutMs: number;
   readonly #link: LeaderLink;
   readonly #folder: TlsFolder;
-  /** Set by the first commit that needs one; unset when it cannot be opened or has expired. */
+  /**
+   * The session, which the first commit that needs one sets. It is unset when it cannot be opened
+   * or has expired.
+   */
   #session: Promise<Session> | undefined;
 
   constructor(options: OdgmIndexOptions, link: LeaderLink, folder: TlsFolder) {

@@ -9,7 +9,7 @@ import { batchBytes, IndexError } from "./port.ts";
 
 const OBJECT_ID = "index";
 
-/** oprc.SingleKeyRequest */
+/** Encodes an oprc.SingleKeyRequest. */
 export function encodeGet(collection: string, key: string): Uint8Array {
   return new WireWriter().text(1, collection).text(5, key).text(6, OBJECT_ID).finish();
 }
@@ -22,7 +22,7 @@ export function decodeGet(responses: readonly Uint8Array[]): Uint8Array | undefi
   return checked(fields, value);
 }
 
-/** oprc.ListValuesRequest */
+/** Encodes an oprc.ListValuesRequest. */
 export function encodeScan(collection: string, { prefix, after, limit }: IndexScan): Uint8Array {
   const writer = new WireWriter().text(1, collection).text(4, OBJECT_ID);
   writer.text(5, prefix).varint(6, limit);
@@ -48,7 +48,7 @@ export function decodeScan(responses: readonly Uint8Array[]): IndexPage {
   return { entries, more };
 }
 
-/** oaas.ConditionalBatchRequest */
+/** Encodes an oaas.ConditionalBatchRequest. */
 export function encodeCommit(collection: string, batch: IndexBatch): Uint8Array {
   const writer = new WireWriter(batchBytes(batch) + collection.length + 64);
   writer.text(1, collection).text(4, OBJECT_ID);
@@ -69,7 +69,7 @@ export function decodeCommit(responses: readonly Uint8Array[]): IndexOutcome {
   throw new IndexError("OUTCOME_UNKNOWN", "the index sent a malformed response to a batch");
 }
 
-/** oaas.SessionRequest */
+/** Encodes an oaas.SessionRequest. */
 export function encodeSession(collection: string, session: string): Uint8Array {
   return new WireWriter().text(1, collection).text(3, session).finish();
 }

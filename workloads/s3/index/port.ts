@@ -10,7 +10,7 @@ export const INDEX_LIMITS = {
   batchBytes: 960 * 1024,
   /** The overhead of each condition, entry and removal, in addition to its key and value. */
   itemBytes: 32,
-  /** Entries in one page of a scan. */
+  /** The maximum number of entries in one page of a scan. */
   scanEntries: 1024,
 } as const;
 
@@ -46,9 +46,9 @@ export type IndexOutcome =
 
 /** Asks for the entries whose keys start with `prefix`, in the order of their UTF-8 bytes. */
 export interface IndexScan {
-  /** May be empty. */
+  /** The prefix of the keys, which may be empty. */
   readonly prefix: string;
-  /** Only keys above this one. It need not exist or start with the prefix. */
+  /** Limits the scan to keys above this one, which need not exist or start with the prefix. */
   readonly after?: string | undefined;
   /** The maximum number of entries, at least 1. It is capped at `INDEX_LIMITS.scanEntries`. */
   readonly limit: number;

@@ -4,7 +4,7 @@ import { DEFAULT_SESSION_SETTINGS } from "#workloads/core/grid/raft/index.ts";
 
 /** The index refuses a number that is this far above the lowest unsettled one. */
 const WINDOW = DEFAULT_SESSION_SETTINGS.windowMax;
-/** Writes that may wait for a number. */
+/** The maximum number of writes that may wait for a number. */
 const WAITING_MAX = 16_384;
 
 /** A write's number, and the lowest number whose write had not ended when it was given out. */

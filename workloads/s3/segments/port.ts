@@ -14,7 +14,7 @@ export const SEGMENT_NAME = /^[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/u;
 
 /** All that is needed to read a chunk of a known segment. The index stores every field. */
 export interface ChunkPlace {
-  /** A multiple of CHUNK_ALIGNMENT_BYTES. */
+  /** The offset, which is a multiple of CHUNK_ALIGNMENT_BYTES. */
   readonly offset: number;
   /** Length in the segment, without padding: at most `bytes` + 48. */
   readonly storedBytes: number;
@@ -26,7 +26,7 @@ export interface ChunkPlace {
   readonly encoding: number;
 }
 
-/** A segment that exists. */
+/** A reference to an existing segment. */
 export interface SegmentRef {
   readonly name: string;
   /** A UUID in lower case. */

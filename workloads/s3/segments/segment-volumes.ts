@@ -94,14 +94,14 @@ export class SegmentVolumes {
     }
   }
 
-  /** Undefined if the store has no such volume, or it is being deleted. */
+  /** Returns the volume, or undefined if the store has no such volume or it is being deleted. */
   async get(name: string): Promise<SegmentVolume | undefined> {
     const volume = (await this.#send("GET", name)) as SegmentVolume | undefined;
     const isOurs = volume?.metadata.labels?.[LABELS.s3Store] === this.#options.store;
     return isOurs && volume.metadata.deletionTimestamp === undefined ? volume : undefined;
   }
 
-  /** Does nothing if the volume is gone. */
+  /** Marks the volume as sealed. Does nothing if the volume is gone. */
   async markSealed({ metadata: { name, uid } }: SegmentVolume): Promise<void> {
     await this.#send("PATCH", name, { metadata: { uid, labels: { [LABELS.sealed]: "true" } } });
   }

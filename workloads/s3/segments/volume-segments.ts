@@ -22,7 +22,7 @@ export interface VolumeSegmentsOptions
   extends
     SegmentVolumesOptions,
     Pick<ImmutableClientOptions, "mds" | "node" | "timeoutMs" | "connectionsMax"> {
-  /** Present exactly if the policy has encryption. */
+  /** The file with the passphrase; present exactly if the policy has encryption. */
   readonly passphraseFile?: string;
   readonly log: Logger;
 }

@@ -48,7 +48,7 @@ export function assertName(name: string): void {
   assert(SEGMENT_NAME.test(name), "the name of a segment is a DNS label");
 }
 
-/** The size of a new segment. */
+/** Checks the size of a new segment. */
 export function assertSize(sizeBytes: number): void {
   assert(sizeBytes > 0 && sizeBytes % 2 ** 20 === 0, "a segment has a multiple of 1 MiB");
 }

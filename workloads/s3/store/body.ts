@@ -18,7 +18,9 @@ export interface StoredBody {
 export interface BodyUse<Result> {
   /** Returns the size of the object that the body replaces, for the quota. */
   readonly replacedBytes: () => Promise<number>;
-  /** As in `transact`. The conditions on the segments are added to its batch. */
+  /**
+   * Works like the function of `transact`. The conditions on the segments are added to its batch.
+   */
   readonly decide: (
     stored: StoredBody,
     failed: string | undefined,

@@ -26,7 +26,7 @@ interface Lane {
 
 const QUEUE_MAX = 20_000;
 const GROUP_WRITES_MAX = 256;
-/** Leaves room for the receipt. */
+/** The size limit of a group, which leaves room for the receipt. */
 const GROUP_BYTES_MAX = INDEX_LIMITS.batchBytes - 1024;
 const ATTEMPTS = 6;
 const BACKOFF = { baseMs: 50, maxMs: 1000 };

@@ -1,3 +1,6 @@
+// The context that all parts of the object store share: its ports and its tuning. This file also
+// holds their common helpers, such as the translation of a port's failure into a StoreError.
+
 import { PlatformError } from "#api/base/index.ts";
 import type { Clock, Logger, Rng, Scheduler } from "#api/base/index.ts";
 import { LayoutError, SEGMENT_SIZES, STORE, STORE_KEY } from "#workloads/core/s3/layout/entries.ts";
@@ -112,7 +115,7 @@ export function translated<T>(promise: Promise<T>): Promise<T> {
   });
 }
 
-/** For background work that is retried later: logs a failure, but not a bug. */
+/** Awaits background work that is retried later. Logs a failure, but rethrows a bug. */
 export async function logged(log: Logger, message: string, work: Promise<unknown>): Promise<void> {
   try {
     await work;

@@ -129,15 +129,18 @@ export interface ListRequest {
   readonly limit: number;
 }
 
-/** A page in the order of UTF-8 bytes. */
+/** A page of a listing, in the order of UTF-8 bytes. */
 export interface Listing<Item> {
   readonly items: readonly Item[];
   readonly prefixes: readonly string[];
-  /** Present if more follows: the last key or prefix, and the id if that is an upload. */
+  /**
+   * The position of the next page, if there is one: the last key or prefix, and the id if that is
+   * an upload.
+   */
   readonly next?: { readonly after: string; readonly uploadId?: string | undefined } | undefined;
 }
 
-/** Names an upload. */
+/** Identifies a multipart upload. */
 export interface UploadRef {
   readonly key: string;
   readonly uploadId: string;
@@ -161,7 +164,7 @@ export interface PartInfo extends Digests {
   readonly modifiedMs: number;
 }
 
-/** Ends an upload. */
+/** A request to complete a multipart upload. */
 export interface CompleteRequest {
   /** The parts, in ascending order of their numbers. */
   readonly parts: readonly { readonly number: number; readonly etag: string }[];

@@ -16,7 +16,7 @@ interface Slot {
   holders: number;
   /** Monotonic time at which it became current, and later at which it was retired. */
   sinceMs: number;
-  /** Set by `#retire`, for good. */
+  /** Whether the segment is retired. `#retire` sets it, and it is never reset. */
   isRetired: boolean;
 }
 

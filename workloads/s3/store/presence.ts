@@ -10,7 +10,7 @@ export interface Holder {
   held(gatewayId: string): readonly string[];
   isShort(): boolean;
   writeProblem(): string | undefined;
-  /** The id has been lost. */
+  /** Drops all held segments. It is called when the gateway has lost its id. */
   dropAll(): void;
 }
 
@@ -36,7 +36,7 @@ const ID_LENGTH = 16;
  * segments of the old id get sealed. Nothing is written to an index without the store's marker.
  */
 export class Presence {
-  /** Set by the first heartbeat that commits, and reset when the id is lost. */
+  /** The identity, which the first committed heartbeat sets. It is reset when the id is lost. */
   identity: Identity | undefined;
   readonly #context: Context;
   readonly #holder: Holder;

@@ -26,9 +26,11 @@ interface Tally {
   readonly marks: { readonly atMs: number; readonly writtenBytes: number }[];
   /** Monotonic time of the last refresh. */
   refreshedMs: number;
-  /** Set when this gateway may have freed space, and reset by a refresh. */
+  /** Whether this gateway may have freed space. A refresh resets it. */
   mayHaveShrunk: boolean;
-  /** Set when the bucket is too large to count here, and reset by a small count of the sweeper. */
+  /**
+   * Whether the bucket is too large to count here. It is reset when the sweeper's count is small.
+   */
   isLarge: boolean;
   refreshing: Promise<void> | undefined;
 }

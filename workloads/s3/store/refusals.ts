@@ -26,7 +26,7 @@ export function isRefusal(result: unknown): result is Refusal {
   return typeof result === "object" && result !== null && "refused" in result;
 }
 
-/** Why no object can have this key. */
+/** Returns a refusal if no object can have this key. */
 export function keyRefusal(key: string): Refusal | undefined {
   if (key === "" || key.includes("\0") || !key.isWellFormed()) {
     const message = "the key must be Unicode text of at least one character, without NUL";
@@ -38,7 +38,7 @@ export function keyRefusal(key: string): Refusal | undefined {
   return { refused: "KeyTooLongError", message };
 }
 
-/** Why these headers cannot be stored. */
+/** Returns a refusal if these headers cannot be stored. */
 export function headersRefusal(headers: ObjectHeaders): Refusal | undefined {
   const bytes = headers.reduce((sum, [name, value]) => sum + Buffer.byteLength(name + value), 0);
   if (bytes <= STORE_LIMITS.headerBytes) return undefined;

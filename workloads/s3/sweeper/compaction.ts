@@ -20,7 +20,7 @@ import type { Term } from "./election.ts";
 import type { SweeperContext } from "./options.ts";
 import { commitProposals } from "./proposals.ts";
 
-/** How a round ended. */
+/** The result of a round of compaction. */
 export interface Compacted {
   readonly movedChunks: number;
   /** The disks had no room for the next chunk. */

@@ -25,7 +25,7 @@ export class TermEndedError extends PlatformError {
 
 /** The time during which this gateway is the sweeper. */
 export class Term {
-  /** Set by a batch that the index has refused for lack of room, reset by a successful renewal. */
+  /** Whether the index has refused a batch for lack of room. A successful renewal resets it. */
   isIndexFull = false;
   readonly #context: SweeperContext;
   /** Requires the store marker. A term that began on a full index may have no election entry. */

@@ -6,12 +6,12 @@ import type { Index } from "../index/port.ts";
 import type { Segments } from "../segments/port.ts";
 import type { Placements } from "../store/placement.ts";
 
-/** A day, as expiry counts it. */
+/** The length of a day for the purpose of expiry. */
 export const DAY_MS = 86_400_000;
 
 /** Times and bounds. Only `reclaimDelayMs` and `clockSkewMs` bear on the safety of data. */
 export interface SweeperSettings {
-  /** Least time between the scan that finds a segment unreferenced and its deletion. */
+  /** The minimum time between the scan that finds a segment unreferenced and its deletion. */
   readonly reclaimDelayMs: number;
   /** A backup counts as begun after a scan only if it began this much later. */
   readonly clockSkewMs: number;
@@ -27,7 +27,7 @@ export interface SweeperSettings {
   readonly silenceMs: number;
   /** An upload that is older than this is aborted. */
   readonly uploadAgeMs: number;
-  /** Entries in one page of a scan. */
+  /** The number of entries in one page of a scan. */
   readonly pageEntries: number;
   /** Memory for the keys that one round of compaction works on. */
   readonly compactionKeyBytes: number;

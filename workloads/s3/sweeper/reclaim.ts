@@ -15,7 +15,7 @@ import type { KnownSegment } from "./sealing.ts";
 export interface Waiting {
   readonly reclaimableBytes: number;
   readonly awaitingBackupBytes: number;
-  /** When the first delay ends; Infinity if none runs. */
+  /** The time at which the first delay ends; Infinity if no delay is running. */
   readonly dueMs: number;
 }
 

@@ -32,9 +32,9 @@ export interface SweepReport extends S3ScanReport {
 
 /** The value under `ELECTION_KEY`. The token is new at every beat. */
 export const ELECTION = plainCodec<{ readonly holder: string; readonly token: string }>("election");
-/** The value under `REPORT_KEY`. */
+/** The codec of the value under `REPORT_KEY`. */
 export const REPORT = plainCodec<SweepReport>("report");
-/** The value under `BACKUPS_KEY`. */
+/** The codec of the value under `BACKUPS_KEY`. */
 export const BACKUPS = plainCodec<S3BackupRecord>("backups");
 
 /** Reads the last report; undefined before the first sweep. Throws IndexError. */

@@ -38,7 +38,7 @@ export interface ScanResult {
   readonly entries: number;
   readonly objects: number;
   readonly bytes: number;
-  /** By segment: the space that its referenced chunks occupy, with padding. */
+  /** The space that each segment's referenced chunks occupy, including padding. */
   readonly liveBytes: ReadonlyMap<string, number>;
 }
 

@@ -16,7 +16,7 @@ import { GatewayWatch, readSegments, sealSegments } from "./sealing.ts";
 import { sweep } from "./sweep.ts";
 
 const HOUR_MS = 3_600_000;
-/** Four chunks. */
+/** The size of four chunks. */
 const SIZE = 16_384;
 const stores: Store[] = [];
 

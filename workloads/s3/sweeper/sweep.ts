@@ -16,7 +16,7 @@ export interface Swept {
   readonly movedChunks: number;
   /** Compaction found no room, so uploads create no segments until it has. */
   readonly wantsReserve: boolean;
-  /** When the next `reclaimDelay` ends; Infinity if none runs. */
+  /** The time at which the next `reclaimDelay` ends; Infinity if none is running. */
   readonly dueMs: number;
 }
 

@@ -48,7 +48,7 @@ export class MemoryDisks {
     return [...this.volumes.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   }
 
-  /** As `Segments.read`. */
+  /** Reads a chunk, as `Segments.read` does. */
   read({ name, id }: SegmentRef, place: ChunkPlace): Uint8Array {
     const volume = this.volumes.get(name);
     if (volume?.id !== id) throw new SegmentError("NOT_FOUND", `segment ${name} does not exist`);
@@ -65,7 +65,7 @@ export class MemorySegments implements Segments {
   readonly disks: MemoryDisks;
   /** A test sets it to play a passphrase. Nothing is encrypted. */
   keyCheck: string | undefined;
-  /** Every call passes through it. */
+  /** The gate through which every call passes. */
   gate: SegmentGate = (_call, effect) => Promise.resolve().then(effect);
 
   constructor(disks = new MemoryDisks()) {
@@ -143,7 +143,7 @@ class MemoryWriter implements SegmentWriter {
   readonly #name: string;
   readonly #volume: MemoryVolume;
   readonly #running = new Set<Promise<unknown>>();
-  /** Set by `close` and by an append that fails. */
+  /** Whether writing has ended. `close` and a failed append set it. */
   #hasEnded = false;
 
   constructor(segments: MemorySegments, name: string, volume: MemoryVolume) {

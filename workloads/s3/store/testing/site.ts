@@ -12,9 +12,9 @@ import { isRefusal, openStore } from "../index.ts";
 import type { Body, Bucket, ObjectInfo, Refusal, Store, StoreTuning } from "../index.ts";
 import type { WriteConditions } from "../object-store.ts";
 
-/** Bytes of a chunk. */
+/** The size of a chunk in bytes. */
 export const CHUNK = 4096;
-/** Bytes of a segment. */
+/** The size of a segment in bytes. */
 export const SEGMENT_BYTES = 8 * CHUNK;
 
 const TUNING: Partial<StoreTuning> = {
@@ -142,12 +142,12 @@ export function put(
   return objects.put(bucket, key, given, { headers: [], conditions });
 }
 
-/** All of these bytes as text. */
+/** Collects all of the bytes and returns them as text. */
 export async function collect(bytes: AsyncIterable<Uint8Array>): Promise<string> {
   return Buffer.concat(await Array.fromAsync(bytes)).toString();
 }
 
-/** The text of an object. */
+/** Reads an object as text. */
 export async function get(store: Store, bucket: Bucket, key: string): Promise<string | undefined> {
   const object = await store.objects.open(bucket, key);
   return object === undefined ? undefined : collect(object.read(0, object.info.sizeBytes));
