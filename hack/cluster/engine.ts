@@ -77,7 +77,7 @@ export interface PartStatus {
   readonly detail: string;
 }
 
-/** How to call kubectl. */
+/** Options of one kubectl call. */
 export interface KubectlOptions {
   /** Becomes stdin, for `apply -f -`. */
   readonly input?: string;

@@ -3,7 +3,7 @@ import { check } from "./run.ts";
 import type { CommandResult, CommandRunner } from "./run.ts";
 import type { KubectlOptions } from "./engine.ts";
 
-/** Which kubectl talks to which cluster. */
+/** The kubectl binary to run and the cluster that it talks to. */
 export interface KubectlTarget {
   readonly runner: CommandRunner;
   /** Program and fixed leading arguments. */

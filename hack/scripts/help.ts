@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** What each script of package.json is for. */
+/** The description of each script in package.json. */
 export const COMMANDS: Readonly<Record<string, string>> = {
   start: "a cluster with samples; where none can run, or with --embedded, the example shop",
   test: "the quick suites; -- --changed: also unproven ones; -- --all; -- --list",

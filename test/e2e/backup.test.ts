@@ -38,7 +38,7 @@ async function write(id: string, value: string): Promise<void> {
   if (!response.ok) throw new Error(`${id}: ${response.status} ${await response.text()}`);
 }
 
-/** What the gateway answers for it; undefined if it does not exist. */
+/** Reads the object through the gateway. Returns undefined if it does not exist. */
 async function read(id: string): Promise<string | undefined> {
   return await eventually(`an answer for ${id}`, 60_000, async () => {
     const response = await fetch(url(id));

@@ -72,7 +72,9 @@ async function volumeOf(pod: string): Promise<string> {
   return `pvc-${String((await world.kube.get("pvc", `data-${pod}`))?.metadata.uid)}`;
 }
 
-/** Loses something under load; database and fio go on, and have everything. */
+/**
+ * Injects a failure under load, and checks that the database and fio continue without data loss.
+ */
 async function lose(what: string, breakIt: () => Promise<void>): Promise<void> {
   await commits.more();
   commits.takeSilence();

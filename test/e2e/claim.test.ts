@@ -20,13 +20,13 @@ import { removeTargets } from "./support/targets.ts";
 import type { World } from "./support/world.ts";
 import { openWorld } from "./support/world.ts";
 
-/** Those of the guide. */
+/** The disks that the guide uses. */
 const DISKS: readonly TargetDisk[] = ["node-1", "node-2"].map((nodeName) => {
   return { name: `${nodeName}-disk-1`, nodeName, path: "/var/lib/rawstor/disks/disk-1" };
 });
 const MINUTES_2 = 120_000;
 const MIB = 1 << 20;
-/** How blocks of the guide begin. */
+/** The text with which the guide's code blocks begin. */
 const APPLY = "kubectl apply -f - <<EOF\n";
 const SLEEP = "exec sleep 86400";
 /** One line per acknowledged number; the first failure ends the pod. */

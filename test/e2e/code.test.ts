@@ -186,7 +186,7 @@ export default class Box extends OaaSObject {
   });
   afterAll(() => rm(folder, { recursive: true, force: true }));
 
-  /** What a user would commit to Git for this version. */
+  /** Prints the manifests that a user would commit to Git for this version. */
   async function print(version: number, more = "") {
     const module = `export const version = ${version};\nexport const padding = "${PADDING}";\n${more}`;
     await writeFile(join(folder, "version.ts"), module);

@@ -1,4 +1,5 @@
-// What goes and what stays when a package goes, in every way in which people delete things.
+// Tests which resources are removed and which stay when a package is deleted, for every way of
+// deleting it.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import type { AnyObject } from "./support/kube.ts";

@@ -72,7 +72,7 @@ async function call(world: World, id: string, method: string, input?: object): P
   return answer.text === "" ? null : JSON.parse(answer.text);
 }
 
-/** What a repository would hold for the namespace. */
+/** Applies the manifests that a repository would hold for the namespace. */
 async function applyManifests(world: World): Promise<void> {
   const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "s3" }, stringData: KEYS };
   await world.kube.apply(JSON.stringify(secret));

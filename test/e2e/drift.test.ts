@@ -1,4 +1,5 @@
-// What somebody changes by hand is put back; what is none of ours stays; what left the package goes.
+// Tests that manual changes are reverted, foreign additions are kept, and resources that left the
+// package are removed.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import type { AnyObject } from "./support/kube.ts";

@@ -28,7 +28,7 @@ import type { World } from "./support/world.ts";
 
 const CLASS = "grid.Account";
 const ODGM = "app.kubernetes.io/component=odgm";
-/** One for each member to lead. */
+/** The number of partitions, so that each member leads one. */
 const PARTITIONS = 3;
 /** The group behind a lost leader is told to have one again within this time. */
 const TARGET_MS = 2_000;
@@ -40,7 +40,7 @@ let traffic: Traffic;
 /** Silence of the partition whose leader was lost, for every loss. */
 const losses: { readonly what: string; readonly ms: number }[] = [];
 
-/** At once, not when the file is over. */
+/** Writes to stderr, so that the line appears at once rather than at the end of the test file. */
 const say = (line: string): void => void process.stderr.write(`grid: ${line}\n`);
 
 const places = (): Promise<readonly Place[]> => placesOf(world.kube, ODGM);
@@ -51,7 +51,10 @@ async function placeOf(ordinal: number): Promise<Place> {
   return found;
 }
 
-/** Breaks something that leads one partition of three, waits for the others, tells how long. */
+/**
+ * Breaks the leader of one of the three partitions, waits for the others to take over, and reports
+ * the time.
+ */
 async function lose(what: string, breakIt: () => Promise<void>): Promise<void> {
   await traffic.everywhere();
   traffic.takeSilences();

@@ -59,7 +59,7 @@ describe("a class without consistency and with two replicas", () => {
   it("is planned as Mst with a pod for each, and says so", async () => {
     const odgm = await collection();
     expect(odgm.spec).toMatchObject({ shardType: "Mst", replicas: 2 });
-    // It serves before its replicas have heard each other for the first time.
+    // The collection serves requests before its replicas have first heard from each other.
     const whole = await eventually("replicas that have heard each other", 30_000, async () => {
       const found = condition(await collection(), "FullyReplicated");
       return found?.status === "True" ? found : undefined;

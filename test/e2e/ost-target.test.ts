@@ -48,7 +48,7 @@ async function onNode(node: string, script: string): Promise<string> {
   return result.stdout;
 }
 
-/** Removes every target, whatever an earlier run left of it, and wipes the disks. */
+/** Removes every target, including the leftovers of earlier runs, and wipes the disks. */
 async function clean(): Promise<void> {
   for (const target of await world.kube.list("osttargets")) {
     await world.kube.run("annotate", "osttarget", target.metadata.name, "rawstor.io/abandon=true");
@@ -82,7 +82,10 @@ async function until(name: string, type: string, status: string, reason?: string
   }
 }
 
-/** For a failure: the next test replaces the pod, and its events are lost. */
+/**
+ * Describes the resources for a failure report, because the next test replaces the pod and its
+ * events are lost.
+ */
 async function described(name: string): Promise<string> {
   return await rawstor.run("describe", "pods,pvc,pv", "-l", `rawstor.io/target=${name}`);
 }
@@ -187,7 +190,10 @@ describe("a blank disk", () => {
   });
 });
 
-/** Mounts something else over the disk. Private, or the kubelet would unmount it with the old pod. */
+/**
+ * Mounts another file system over the disk. The mount is private, or the kubelet would unmount it
+ * with the old pod.
+ */
 async function swapDisk1(mount: string): Promise<void> {
   const path = `${DISKS}/disk-1`;
   await onNode("node-1", `mount --make-private ${path} && mount ${mount} ${path}`);

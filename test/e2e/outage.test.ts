@@ -1,5 +1,5 @@
-// What a user sees while something is lost: the data before the functions, every member that answers,
-// the reason itself, and operators that are missing.
+// Tests the status during an outage: data comes before functions, and it shows every member that
+// answers, the cause itself, and missing operators.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { emptyDisk, killProcess, placesOf } from "./support/faults.ts";
@@ -24,7 +24,10 @@ afterAll(async () => {
   await world.dispose();
 }, 300_000);
 
-/** Waits until Ready of this object says something; answers the condition. */
+/**
+ * Waits until the message of the object's Ready condition matches `words`, and returns that
+ * message.
+ */
 async function says(
   look: () => Promise<AnyObject | undefined>,
   words: RegExp,

@@ -21,7 +21,7 @@ let traffic: Traffic;
 
 const pods = () => world.kube.list("pods", ODGM);
 
-/** At once, not when the file is over. */
+/** Reports progress at once rather than at the end of the test file. */
 function tell(what: string): void {
   const silences = traffic.takeSilences().join(", ");
   const codes = traffic.takeCodes().join(", ") || "none";

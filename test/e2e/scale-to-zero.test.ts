@@ -154,7 +154,7 @@ describe("functions that scale to zero", () => {
       expect(counts.toSorted()).toEqual(numbers.toSorted());
       expect(await world.kube.list("pods", of("plain"))).toEqual([]);
       await asleep();
-      // With its lastTransitionTime.
+      // The condition is unchanged, including its lastTransitionTime.
       expect(await ready()).toEqual(before);
     },
     TEST_MS,

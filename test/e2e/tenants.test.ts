@@ -1,5 +1,5 @@
-// One package in two namespaces, as staging and production have it: each has objects, functions and
-// triggers of its own, and the address without a namespace never comes to the other one's.
+// Tests one package in two namespaces, such as staging and production. Each has its own objects,
+// functions and triggers, and an address without a namespace never reaches the other one.
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { GatewayClient } from "./support/gateway.ts";
@@ -63,7 +63,7 @@ const document = JSON.stringify({
 const isReady = (kube: Kube) =>
   waitCondition(kube, { kind: "opackage", name: PACKAGE }, READY, 240_000);
 
-/** How many writes triggers have counted. */
+/** Returns the number of writes that the triggers have counted. */
 async function heard(gateway: GatewayClient): Promise<string | undefined> {
   return (await gateway.entries(HEARD, "writes"))?.["count"];
 }

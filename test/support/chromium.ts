@@ -15,7 +15,7 @@ export const CHROMIUM_PROGRAM = (process.env["PATH"] ?? "")
   .map((place) => join(place, "chromium"))
   .find((program) => existsSync(program));
 
-/** For `describeOrSkip`: undefined if Chromium is installed. */
+/** The skip reason for `describeOrSkip`. Undefined if Chromium is installed. */
 export const CHROMIUM_SKIP_REASON = CHROMIUM_PROGRAM === undefined ? "needs Chromium" : undefined;
 
 /** With these flags, Chromium reaches only 127.0.0.1 and the given hosts. */
@@ -105,7 +105,7 @@ export class Chromium {
   }
 }
 
-/** One tab. */
+/** One browser tab. */
 export class Page {
   /** Sends any command of the protocol. */
   readonly send: Send;

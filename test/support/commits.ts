@@ -14,10 +14,10 @@ const AGAIN_MS = 200;
 /** Between two commits of a client: the load is to last, not to fill the volume. */
 const PAUSE_MS = 20;
 const MORE_MS = 180_000;
-/** What a row holds, so that a wrong one is found. */
+/** The SQL expression for a row's content, which makes a corrupted row detectable. */
 const BODY = "repeat(md5(client || '-' || n), 32)";
 
-/** Where the database answers now. */
+/** The current address of the database. */
 export interface DatabaseAddress {
   readonly psql: string;
   /** 5432 if not given. */
@@ -32,7 +32,7 @@ export interface DatabaseCopy {
   readonly after: readonly number[];
 }
 
-/** One connection. */
+/** One connection to the database. */
 class Session {
   readonly #process: ChildProcess;
   #said = "";
@@ -75,7 +75,7 @@ class Session {
 /** Load until {@link stop}. */
 export class Commits {
   readonly #address: DatabaseAddress;
-  /** Of each client: how many commits were acknowledged. */
+  /** The number of acknowledged commits of each client. */
   readonly #counts: number[] = Array.from({ length: CLIENTS }, () => 0);
   readonly #errors = new Set<string>();
   readonly #clients: Promise<void>[] = [];
@@ -105,7 +105,7 @@ export class Commits {
     return this.#counts.reduce((sum, one) => sum + one, 0);
   }
 
-  /** Of each client: how many commits have been acknowledged by now. */
+  /** The number of commits that have been acknowledged to each client so far. */
   get counts(): readonly number[] {
     return [...this.#counts];
   }
@@ -174,7 +174,7 @@ export class Commits {
     for (let n = 0; !this.#isStopped;) {
       try {
         session ??= new Session(this.#address, await this.#address.host());
-        // One whose answer was lost is tried again, and may be there.
+        // A commit whose answer was lost is retried, so its row may already exist.
         await session.ask(
           `insert into commits select client, n, ${BODY} from (select ${client} as client, ${n} as n) ` +
             "one on conflict (client, n) do update set body = excluded.body returning n;",

@@ -3,7 +3,7 @@
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 
-/** Where Debian and Ubuntu have it. */
+/** The path of fio on Debian and Ubuntu. */
 export const FIO = "/usr/bin/fio";
 
 /** Installs it unless it is there. */

@@ -17,12 +17,12 @@ export async function freePortRange(count: number): Promise<number> {
   }
 }
 
-/** So many different ports. */
+/** Returns `count` different free ports. */
 export function freePorts(count: number): Promise<readonly number[]> {
   return Promise.all(Array.from({ length: count }, freePort));
 }
 
-/** One port. */
+/** Returns one free port. */
 export function freePort(): Promise<number> {
   return freePortRange(1);
 }

@@ -7,9 +7,9 @@ import { cachesFolder } from "#hack/cluster/build/binaries.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
 
-/** What to build. */
+/** Describes the Go program to build. */
 export interface GoProgram {
-  /** Of the file that comes out. */
+  /** The name of the built binary. */
   readonly name: string;
   /** The folder of go.mod. */
   readonly module: string;

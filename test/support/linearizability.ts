@@ -17,7 +17,7 @@ export interface Operation<In, Out> {
   readonly told?: { readonly output: Out; readonly at: number } | undefined;
 }
 
-/** What the object is when nothing happens at the same time. */
+/** The sequential specification of an object: its behaviour without concurrent operations. */
 export interface Model<State, In, Out> {
   readonly initial: State;
   /** The state after, and the only result that this input can have. Changes nothing. */
@@ -27,10 +27,13 @@ export interface Model<State, In, Out> {
   isEqual(one: Out, two: Out): boolean;
 }
 
-/** What the search found. */
+/** The result of the search for a linearization. */
 export type Verdict<In, Out> =
   | { readonly kind: "linearizable" }
-  /** No order exists for this key; `best` is how far the best one got, `stuck` what cannot follow. */
+  /**
+   * No valid order exists for this key. `best` shows how far the best order got, and `stuck` the
+   * operations that cannot follow.
+   */
   | {
       readonly kind: "violation";
       readonly key: string;
@@ -194,7 +197,7 @@ function relink(event: Event): void {
   if (event.next !== undefined) event.next.previous = event;
 }
 
-/** What can be done to a register. */
+/** An operation on a register. */
 export type RegisterInput =
   { readonly kind: "read" } | { readonly kind: "write"; readonly value: string };
 

@@ -24,7 +24,7 @@ const OST = join(import.meta.dirname, "..", "..", "workloads", "ost", "main.ts")
 const REQUEST_MS = 60_000;
 const keyOf = (volumeId: string): Uint8Array => volumeKeyOf(KEY, volumeId);
 
-/** What a volume is made of. */
+/** Options of a local volume. */
 export interface LocalVolumeOptions {
   /** Empty; holds the disks of the targets. */
   readonly folder: string;
@@ -123,12 +123,12 @@ export class LocalVolume {
     return new LocalVolume([targets, maps, mds, readiness, attachment]);
   }
 
-  /** Of the block device. */
+  /** The path of the block device. */
   get path(): string {
     return this.#attachment.path;
   }
 
-  /** Of each copy. */
+  /** The state of each copy. */
   get states(): readonly string[] {
     return this.#maps.map.spec.copies.map(({ state }) => state);
   }
@@ -147,7 +147,7 @@ export class LocalVolume {
     return await openVolume({ mds, volumeId: ID, node: "elsewhere" });
   }
 
-  /** Nothing may be mounted any more. */
+  /** Stops the volume. The caller must unmount it first. */
   async stop(): Promise<void> {
     await this.#attachment.detach();
     await this.#readiness.close();

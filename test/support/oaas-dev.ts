@@ -6,7 +6,9 @@ import { delimiter, dirname, join } from "node:path";
 
 import { waitUntil } from "./wait.ts";
 
-/** For a busy machine; a save is live in a fraction of a second. */
+/**
+ * The deadline for a save to go live on a busy machine. Normally it takes a fraction of a second.
+ */
 const LIVE_MS = 60_000;
 
 /** The environment of a shell with this Node first. */

@@ -18,7 +18,7 @@ export interface ProviderOptions {
   readonly audience: string;
 }
 
-/** What may differ between tokens. */
+/** The options that may differ between tokens. */
 export interface TokenOptions {
   readonly audience?: string;
   /** 600 by default. */

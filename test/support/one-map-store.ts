@@ -12,7 +12,7 @@ import { MapRefusedError } from "#workloads/mds/maps.ts";
 
 /** The map of one volume in memory, as the map service has it in the cluster's API. */
 export class OneMapStore implements MapStore {
-  /** As it is now. */
+  /** The current map. */
   map: RawstorMap;
   readonly #id: string;
   readonly #nodes: Readonly<Record<string, string>>;

@@ -4,7 +4,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 
-/** Where Debian and Ubuntu have it, a folder for each version. */
+/** The folder in which Debian and Ubuntu install PostgreSQL, with a subfolder for each version. */
 const VERSIONS = "/usr/lib/postgresql";
 
 /** The folder of its programs, those of the newest version. */

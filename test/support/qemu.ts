@@ -2,7 +2,7 @@
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { ensureHostPrograms, QEMU_PROGRAMS } from "#hack/cluster/host-packages.ts";
 
-/** Where Debian and Ubuntu have it. */
+/** The path of qemu-img on Debian and Ubuntu. */
 export const QEMU_IMG = "/usr/bin/qemu-img";
 
 /** Installs qemu-img and qemu-io unless they are there. */

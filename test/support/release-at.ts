@@ -20,7 +20,7 @@ export const UPGRADE_FROM = process.env["OAAS_UPGRADE_FROM"] ?? ("28b0dd5a" sati
 
 /** Files and images of one commit. */
 export interface ReleaseAt {
-  /** Its repository root. */
+  /** The root of the release's repository. */
   readonly root: string;
   readonly images: readonly BuiltImage[];
 }
@@ -72,7 +72,7 @@ async function checkOut(commit: string, root: string): Promise<void> {
 async function lendPackages(root: string): Promise<void> {
   const packages = join(root, "node_modules");
   await check(hostRunner, ["cp", "-al", join(ROOT, "node_modules"), packages]);
-  // These are written in place, which must not reach ours.
+  // These files are written in place, and those writes must not change our own copies.
   for (const name of [".oaas-stamp", ".package-lock.json"]) {
     const path = join(packages, name);
     await copyFile(path, `${path}.own`);

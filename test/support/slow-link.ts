@@ -7,7 +7,7 @@ import { connect, createServer } from "node:net";
 
 import type { HostPort } from "#api/workload/host-port.ts";
 
-/** What a link does to the bytes of each direction. */
+/** The effects of a link on the bytes in each direction. */
 export interface LinkShape {
   /** Half of the round trip. */
   readonly oneWayMs: number;
@@ -17,7 +17,10 @@ export interface LinkShape {
   readonly bitsPerSecond?: number;
 }
 
-/** Which way a proxy's clients send. Proxies of one link may begin at either end. */
+/**
+ * The end of the link from which a proxy's clients send. Proxies of one link may begin at either
+ * end.
+ */
 export type LinkEnd = "near" | "far";
 
 /** A sender may queue this much time at a full link, like the buffer of a router. */
@@ -31,7 +34,7 @@ const WINDOW_BYTES = 4 * 1024 * 1024;
 interface Wire {
   shape: LinkShape;
   isCut: boolean;
-  /** By sending end: when the bytes that were accepted will have left. */
+  /** For each sending end, the time at which all accepted bytes will have been sent. */
   readonly busyUntilMs: Record<LinkEnd, number>;
   carriedBytes: number;
 }
@@ -75,7 +78,7 @@ export class SlowLink {
     this.#wire.shape = shape;
   }
 
-  /** Nothing arrives any more, and no side is told. */
+  /** Cuts the link silently: no more data arrives, and neither side is notified. */
   cut(): void {
     this.#wire.isCut = true;
   }
@@ -151,7 +154,7 @@ class Flow {
     sink.on("drain", () => this.deliver());
   }
 
-  /** Writes what is due. */
+  /** Writes the data whose delivery time has come. */
   deliver(): void {
     clearTimeout(this.#deliverTimer);
     while (!this.#wire.isCut && !this.#sink.writableNeedDrain) {

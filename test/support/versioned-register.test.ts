@@ -11,7 +11,10 @@ const put = (value: string): VersionedInput => ({ kind: "put", value });
 const cas = (version: number, value: string): VersionedInput => ({ kind: "cas", version, value });
 const read: VersionedInput = { kind: "read" };
 
-/** One after the other, but those of unknown outcome, which may still be carried out at any time. */
+/**
+ * Checks steps that run one after the other. A step of unknown outcome may take effect at any later
+ * time.
+ */
 function verdictOf(steps: readonly Step[]): string {
   const history = steps.map(
     ([input, output], index): Operation<VersionedInput, VersionedOutput> => ({

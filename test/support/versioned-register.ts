@@ -3,16 +3,19 @@
 // every effect shows in the version, a write that was carried out twice has no place in a history.
 import type { Model } from "./linearizability.ts";
 
-/** What can be asked of the object. */
+/** An operation on the versioned object. */
 export type VersionedInput =
   | { readonly kind: "read" }
   | { readonly kind: "put"; readonly value: string }
   | { readonly kind: "cas"; readonly version: number; readonly value: string };
 
-/** Of a read `version:value`, of a put "", of a conditional write whether it was carried out. */
+/**
+ * The result of an operation: `version:value` for a read, "" for a put, and for a conditional write
+ * whether it was applied.
+ */
 export type VersionedOutput = string | boolean;
 
-/** What the object is; version 0 before it exists. */
+/** The state of the object. Its version is 0 before it exists. */
 export interface Versioned {
   readonly version: number;
   readonly value: string;

@@ -2,7 +2,7 @@
 // was last seen. The one replacement for sleeping.
 import { setTimeout as delay } from "node:timers/promises";
 
-/** What is awaited, and for how long. */
+/** The description and the deadline of a wait. */
 export interface WaitOptions {
   /** Completes "waited 30 s for ...". */
   readonly what: string;
@@ -16,7 +16,7 @@ export class WaitTimeoutError extends Error {
   override readonly name = "WaitTimeoutError";
 }
 
-/** What a condition may answer for "not yet". */
+/** The values with which a condition reports that it does not hold yet. */
 type NotYet = false | null | undefined;
 
 /**

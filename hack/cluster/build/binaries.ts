@@ -27,7 +27,7 @@ export function cachesFolder(): string {
   return own ?? join(xdg ?? join(homedir(), ".cache"), "oaas-operator");
 }
 
-/** Where the programs are: absolute paths by program name. */
+/** Gives the absolute path of each program by its name. */
 export interface Binaries {
   readonly path: (program: Program) => string;
 }

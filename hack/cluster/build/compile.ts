@@ -110,7 +110,7 @@ async function upstreamGoMod(
   return readFileSync(path, "utf8");
 }
 
-/** One line every 15 seconds, so that a long compilation does not look dead. */
+/** Prints a line every 15 seconds, so that a long compilation does not seem to hang. */
 function compileProgress(say: Say, name: string): { seen(chunk: string): void; stop(): void } {
   let packages = 0;
   let last = "";

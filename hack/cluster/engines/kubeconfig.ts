@@ -137,7 +137,7 @@ async function push(
   }
 }
 
-/** All `repository:tag` of a docker archive. */
+/** Returns every `repository:tag` reference in a docker archive. */
 export async function archiveReferences(archive: string): Promise<readonly string[]> {
   if (!existsSync(archive)) throw new ClusterError("CLUSTER_USAGE", `no such file: ${archive}`);
   const entries = createReadStream(archive).pipe(extract());

@@ -20,7 +20,7 @@ export type Say = (line: string) => void;
 /** A folder of config/overlays for a throw-away cluster. */
 export type LocalOverlay = "local" | "local-s3";
 
-/** What {@link substituteImages} needs to know of an image. */
+/** The fields of an image that {@link substituteImages} needs. */
 export type ImageTag = Pick<BuiltImage, "repository" | "tag">;
 
 /**

@@ -18,7 +18,7 @@ const ROOT = join(import.meta.dirname, "..", "..", "..");
 /** Name of the instance. Every checkout has one of its own. */
 export const E2E_CLUSTER = nameInCheckout("e2e");
 
-/** As many as a Raft group needs to lose one and go on. */
+/** The number of nodes that a Raft group needs to survive the loss of one. */
 const NODES = 3;
 /** Remembers on the cluster what was installed there. */
 const MARKER = "e2e-installed";

@@ -11,7 +11,7 @@ const START_TIMEOUT_MS = 150_000;
 const STARTED = /^console: (\S+)|^warning: the console has not started/;
 const ERROR_LINES = 10;
 
-/** One life of the process. */
+/** One run of the dev process, from its start to its exit. */
 export class DevProcess {
   /** The console's address, once the classes are served. Rejects if the process ends first. */
   readonly started: Promise<string | undefined>;

@@ -12,7 +12,7 @@ import { assert } from "#api/base/index.ts";
 import { pathsOf, ROOT } from "./control.ts";
 
 const DEFAULT_PORT = 8080;
-/** What running the example in its own folder leaves behind. */
+/** Files and folders that are left behind when the example runs in its own folder. */
 const LEFTOVERS = ["node_modules", ".oaas", ".env"];
 /** Admits the default caller of `oaas dev`, which the console is. */
 const CONSOLE_RULE = "caller.namespace == object.namespace";

@@ -40,7 +40,7 @@ export function jestArguments(
     "--selectProjects",
     ...projects,
     ...(isGolden ? ["--ci=false", "--updateSnapshot"] : ["--ci"]),
-    // By itself it leaves a core free, which is half of them on a small machine.
+    // By default Jest leaves one core free, which is half of a small machine.
     isSerial ? serial : "--maxWorkers=100%",
     `--testTimeout=${timeoutMs}`,
     ...args.filter((arg) => arg !== "--golden"),

@@ -11,11 +11,11 @@ import { Signals } from "./signals.ts";
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 /** Node keys compiled code by its absolute path, so the cache belongs to the checkout. */
 const COMPILE_CACHE = join(ROOT, ".build", "cache", "compiled");
-/** What is not gone so long after it was told to end is killed. */
+/** A process that still runs this long after it was told to end is killed. */
 const GRACE_MS = 10_000;
 const LOOK_MS = 50;
 
-/** How to run it. */
+/** Options for running a child process. */
 export interface RunOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Output is told in one piece at the end. */
@@ -39,7 +39,7 @@ export async function runNode(
   if (stop?.aborted === true) return 128 + constants.signals.SIGTERM;
   const child = spawn(process.execPath, args, {
     cwd: ROOT,
-    // No terminal: a group in the background must not read from one.
+    // Give the child no stdin, because a background process group must not read from a terminal.
     stdio: isQuiet ? ["ignore", "pipe", "pipe"] : ["ignore", "inherit", "inherit"],
     env: { NODE_COMPILE_CACHE: COMPILE_CACHE, ...process.env, ...env },
     detached: true,
@@ -88,7 +88,7 @@ async function stopGroup({ pid }: ChildProcess): Promise<void> {
   }
 }
 
-/** False if nobody of the group is left. */
+/** Sends a signal to a process group. Returns false if the group has no process left. */
 function tell(pid: number, signal: NodeJS.Signals | 0): boolean {
   try {
     process.kill(-pid, signal);

@@ -9,7 +9,7 @@ export class Signals {
   readonly #ended = new AbortController();
   #first: NodeJS.Signals | undefined;
   readonly #listen = (signal: NodeJS.Signals): void => {
-    // A terminal and whoever started us may both tell; the first one counts.
+    // Both the terminal and the parent process may send a signal. The first one counts.
     this.#first ??= signal;
     this.#ended.abort(new Error(`ended by ${this.#first}`));
   };
@@ -33,7 +33,7 @@ export class Signals {
   }
 }
 
-/** What a program that this signal has ended exits with. */
+/** Returns the exit code of a program that was ended by this signal. */
 export function exitCodeOf(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal];
 }

@@ -13,7 +13,9 @@ import { followVerdicts, type FileVerdict, type Verdict } from "./verdicts.ts";
 /** The folder for the reports of programs. */
 export const REPORTS = join(ROOT, ".build", "reports");
 const REPORTERS = ["default", join(ROOT, "hack", "jest-file-reporter.mjs")];
-/** Jest waits for whatever a failed test has left open, perhaps for ever. */
+/**
+ * The time that Jest gets to exit. It could wait forever for handles that a failed test left open.
+ */
 const LINGER_MS = 30_000;
 const STOPPED = "stopped because it overran the budget; a later run makes it up";
 

@@ -5,11 +5,11 @@ import { ROOT } from "./tree.ts";
 
 const DEFAULT_AGE_HOURS = 8;
 
-/** What has changed. */
+/** The files that have changed, with a summary. */
 export interface Changes {
   /** Paths below the root; `everything` if there is no history to compare with. */
   readonly files: readonly string[] | "everything";
-  /** One line for the reader of the run. */
+  /** A one-line summary for the output of the run. */
   readonly summary: string;
 }
 

@@ -138,7 +138,7 @@ const OTHERS: readonly E2eSuite[] = [
   { name: "stock-kernel", minutes: 5.5, about: [DRIVER], cluster: "none" },
 ];
 
-/** All of them, in order. */
+/** All e2e suites, in order. */
 export const E2E_SUITES: readonly E2eSuite[] = [...SHORT_E2E, ...GUARDING_DATA, ...OTHERS];
 
 /** Everything that is installed for a suite. Suites about claims use no program of OaaS. */

@@ -48,7 +48,7 @@ export const COMPUTED_USES: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-/** What a file uses directly. */
+/** The direct dependencies of a file. */
 interface Uses {
   readonly files: readonly string[];
   /** Files that only re-export a used name. Their own change counts; their other imports do not. */
@@ -79,7 +79,9 @@ export class Graph {
     }
   }
 
-  /** These files and folders, and all that they use. `follows` filters what is added. */
+  /**
+   * Returns these files and folders with all their dependencies. `follows` filters the added files.
+   */
   reach(places: readonly string[], follows: (file: string) => boolean = () => true): Set<string> {
     const reached = new Set(places.flatMap((place) => this.#expand(place)));
     const indexes = new Set<string>();

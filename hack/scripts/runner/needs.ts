@@ -1,5 +1,5 @@
-// What suites need from the machine, and what happens to them when it is missing. prepare.ts tries
-// to provide each need before the first suite starts.
+// The prerequisites that suites need on the machine, and the handling of missing ones. prepare.ts
+// tries to provide each need before the first suite starts.
 import type { Graph } from "./graph.ts";
 import { testCodeOf, type Selected, type Selection } from "./select.ts";
 import type { Suite } from "./suite.ts";
@@ -23,10 +23,10 @@ export const NEEDS = {
   debian: "Debian 12 on x86-64",
 } as const;
 
-/** One of them. */
+/** The name of one prerequisite in {@link NEEDS}. */
 export type Need = keyof typeof NEEDS;
 
-/** For each need that could not be provided: why not. */
+/** The reason for each prerequisite that could not be provided. */
 export type Unmet = Readonly<Partial<Record<Need, string>>>;
 
 /** A suite has a need if its test code lies in, or directly imports, the file or folder. */

@@ -15,7 +15,7 @@ export interface RunPorts {
   readonly ended: AbortSignal;
 }
 
-/** What became of the suites. */
+/** The results of running the suites. */
 export interface Outcome {
   readonly results: readonly StepResult[];
   readonly skips: readonly Skip[];

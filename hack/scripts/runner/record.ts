@@ -7,7 +7,7 @@ import { errorMessage } from "#api/base/index.ts";
 
 import type { Verdict } from "./verdicts.ts";
 
-/** What the record knows of one suite. Empty if the suite has never run. */
+/** The recorded history of one suite. Empty if the suite has never run. */
 export interface Entry {
   /** The last pass: the hash of its inputs, and its number of tests. A failure removes it. */
   readonly pass?: { readonly inputs: string; readonly tests: number };

@@ -56,7 +56,7 @@ export function listLines(
   ];
 }
 
-/** One entry per reason, with its count and what it concerns. */
+/** Formats the skips as one entry per reason, with their count and names. */
 export function skipLines(skips: readonly Skip[]): readonly string[] {
   if (skips.length === 0) return [];
   const entries = [...Map.groupBy(skips, ({ reason }) => reason)].flatMap(([reason, some]) => {

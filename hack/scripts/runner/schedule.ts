@@ -11,7 +11,7 @@ export const CLUSTER_UP_SECONDS = 150;
 export const OVERRUN_SECONDS = 300;
 /** Test files share a Jest process up to this expected time, which saves its start for each. */
 const BATCH_SECONDS = 120;
-/** So many namespaced e2e suites run at the same time. */
+/** The number of namespaced e2e suites that run at the same time. */
 export const SIDE_BY_SIDE = 3;
 const OVER_BUDGET = "no time left in the budget; a later run makes it up";
 

@@ -31,7 +31,7 @@ export interface Selection {
   readonly skips: readonly Skip[];
 }
 
-/** What is known when a run begins. */
+/** The facts that are known when a run begins, from which suites are selected. */
 export interface Evidence {
   readonly changed: Changes["files"];
   readonly graph: Graph;

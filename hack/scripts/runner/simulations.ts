@@ -12,7 +12,7 @@ interface Simulation {
   /** The length of the fixed range and of the new one, and the expected time of either. */
   readonly seeds: number;
   readonly seconds: number;
-  /** So many seeds are part of every run. */
+  /** The number of seeds that every run includes. */
   readonly quickSeeds?: number;
 }
 

@@ -5,13 +5,16 @@
 export interface Import {
   readonly specifier: string;
   readonly isReexport: boolean;
-  /** From the name in this file to the name in the other one. Absent: the whole module. */
+  /**
+   * Maps each name in this file to its name in the imported module. Absent if the whole module is
+   * imported.
+   */
   readonly names?: ReadonlyMap<string, string>;
 }
 
-/** What the graph needs to know of a source file. */
+/** The facts about a source file that the dependency graph needs. */
 export interface Source {
-  /** Of modules of this repository. */
+  /** The file's imports of modules in this repository. */
   readonly imports: readonly Import[];
   /** The values that the file defines and exports. */
   readonly exports: ReadonlySet<string>;

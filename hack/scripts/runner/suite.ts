@@ -6,7 +6,7 @@ export type Command =
   | { readonly kind: "node"; readonly args: readonly string[] }
   | { readonly kind: "jest"; readonly project: JestProject; readonly file?: string };
 
-/** One suite. */
+/** A test suite that the runner can select and run. */
 export interface Suite {
   /** Unique. For a test file, its path without `test/` and `.test.ts`. */
   readonly name: string;
@@ -25,7 +25,7 @@ export interface Suite {
   readonly harness?: readonly string[];
   /** Further code that it runs. A change to them, or to what they use, outdates a pass. */
   readonly system?: readonly string[];
-  /** It shows that no data is lost, so it goes before equally urgent suites. */
+  /** Marks a suite that checks for data loss. Such a suite runs before equally urgent ones. */
   readonly guardsData?: boolean;
   /** For e2e suites: the shared cluster, clusters of its own, or none. */
   readonly cluster?: "shared" | "own" | "none";

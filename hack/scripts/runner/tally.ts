@@ -2,13 +2,13 @@
 // test file that did not run is one too, because only running it would count its tests.
 import { stripVTControlCharacters } from "node:util";
 
-/** Something that did not run. */
+/** A suite or test that did not run. */
 export interface Skip {
   readonly name: string;
   readonly reason: string;
 }
 
-/** What some suites came to. */
+/** The test counts of a group of suites. */
 export interface Counts {
   readonly passed: number;
   readonly failed: number;

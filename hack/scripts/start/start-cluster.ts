@@ -35,7 +35,7 @@ export interface StartOptions extends ClusterOptions {
   readonly nodes?: number;
 }
 
-/** One call through the gateway and how it is written for a person. */
+/** A call through the gateway, with its description for the user. */
 interface Call {
   readonly title: string;
   readonly path: string;

@@ -10,7 +10,7 @@ import { atLeastTimes, exactly, median } from "#test/bench/odgm/report.ts";
 
 import type { CounterMethod, Server } from "./server.ts";
 
-/** How long to measure. */
+/** Options of the measuring rounds. */
 export interface RoundOptions {
   /** Processes of each server that store the data. */
   readonly members: number;
@@ -50,7 +50,7 @@ const SINGLE_MEMBER_LOADS: readonly Load[] = [
 ];
 const WARM_UP = { keyed: true, callers: 32, objects: 200 };
 
-/** One run of wrk. Throws if a call failed. */
+/** Runs wrk once. Throws if a call failed. */
 export async function runLoad(server: Server, load: Load, runSeconds: number): Promise<Run> {
   const { method, callers, objects } = load;
   const flags = ["-t1", `-c${callers}`, `-d${runSeconds}s`, "--timeout=30s"];

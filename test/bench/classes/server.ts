@@ -21,9 +21,9 @@ export class Server {
   /** The path of a call. */
   readonly pathOf: (object: string, method: CounterMethod) => string;
   readonly #children: ChildProcess[] = [];
-  /** Its processes that others have started. */
+  /** The ids of the server's processes that were started by other processes. */
   readonly #otherPids: number[] = [];
-  /** The end of what the processes have printed. */
+  /** The most recent output of the processes. */
   #output = "";
 
   constructor(name: string, port: number, pathOf: Server["pathOf"]) {

@@ -43,7 +43,7 @@ export class Ledger {
   readonly unsettled = new Set<number>();
   lastVersion = 0;
 
-  /** What the volume must hold now. */
+  /** The range of versions that the volume may hold now. */
   get expected(): Expected {
     return { oldest: this.acknowledged, newest: this.lastVersion };
   }

@@ -25,7 +25,7 @@ const USAGE = `usage: npm run bench -- disks [PHASE...] [--gibibytes 1024] [--ti
 PHASE is one of ${[...PHASES.keys()].join(", ")}; all by default.
 --gibibytes (1 to 4096) is the size of the volume; --timeout-seconds limits the wait for a recovery.
 Exit code 1: data was lost. 2: a phase failed, or bad usage. A missed aim is only reported.`;
-/** For preparing, measuring and verifying; `--timeout-seconds` comes on top. */
+/** The time limit for preparing, measuring and verifying. `--timeout-seconds` is added to it. */
 const PHASE_LIMIT_MS = 480_000;
 /** Set for the process of a phase. */
 const PHASE_VARIABLE = "DISKS_PHASE";

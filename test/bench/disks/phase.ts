@@ -1,14 +1,14 @@
-// What all phases have in common.
+// Definitions that all phases of the disk benchmark share.
 import type { Verified } from "./verify.ts";
 
-/** From the command line. */
+/** The benchmark's settings, taken from the command line. */
 export interface Settings {
   readonly sizeBytes: number;
   /** How long a recovery is awaited. Absent: the phase's own limit. */
   readonly timeoutMs: number | undefined;
 }
 
-/** One measured figure against its aim. */
+/** A measured figure together with its target. */
 export interface Result extends Verified {
   readonly aim: string;
   readonly isMet: boolean;

@@ -16,7 +16,7 @@ import { say } from "./subject.ts";
 const VOLUME = objectIdOf(ID);
 const PROBLEMS_SHOWN = 5;
 
-/** What to read, and what it must hold. */
+/** The data to read, and its expected content. */
 export interface Check {
   /** The name of a snapshot's layer. Absent: the live object. */
   readonly layer?: string;
@@ -64,7 +64,7 @@ export async function verify(
   return { verifiedReplicas: replicas.length, verifiedBlocks, lostBlocks: problems.length };
 }
 
-/** For each block its version, or what is wrong with it. */
+/** Returns the version of each block, or a description of its fault. */
 async function readVersions(
   subject: Subject,
   address: string,

@@ -38,7 +38,7 @@ function parseOptions(): Options {
 const value = Buffer.alloc(200, "v").toString("base64");
 const body = JSON.stringify({ entries: { value: { data: value, type: 0 } } });
 
-/** One request; its status. */
+/** Sends one request and returns its HTTP status. */
 function once(agent: Agent, options: Options, method: "PUT" | "GET", key: number): Promise<number> {
   return new Promise((resolve, reject) => {
     const put = method === "PUT";

@@ -2,7 +2,7 @@
 import type { Sample } from "#test/e2e/support/goals/subject.ts";
 import { SAMPLE_SECONDS } from "#test/e2e/support/goals/subject.ts";
 
-/** One scenario. */
+/** The plotted data of one scenario. */
 export interface Row {
   readonly name: string;
   readonly goalMs: number;

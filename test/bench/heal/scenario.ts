@@ -24,7 +24,7 @@ interface Scenario {
   readonly segments?: boolean;
 }
 
-/** What happened between the loss of the target and the last healed volume. */
+/** Measurements from the loss of the target until the last volume has healed. */
 export interface Healing {
   /** Volumes that had a copy on the lost target. */
   readonly degraded: number;

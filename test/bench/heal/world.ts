@@ -21,7 +21,7 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 const ANY_PORT = "127.0.0.1:0";
-/** As in the images of both programs. */
+/** The heap flag that the images of both programs also use. */
 const HEAP_FLAG = "--max-semi-space-size=4";
 const MS_PER_TICK = 10;
 /** Longer than the operator waits before it replaces a target. */

@@ -56,7 +56,7 @@ function requestOf(side: Side, { method, suffix, body }: Operation, user: User):
   return `${head.join("\r\n")}\r\n\r\n${body}\f`;
 }
 
-/** One run of wrk. Throws if a call failed. */
+/** Runs wrk once. Throws if a call failed. */
 async function run(bed: Bed, side: Side, operation: Operation, load: PairOptions): Promise<Run> {
   await bed.switchTo(side);
   const file = join(scratch(), "requests");

@@ -55,7 +55,7 @@ function keyOf(n: number): Uint8Array {
   return Buffer.from(`\u0000\u0000\u0000\u0001object-${String(n).padStart(8, "0")}\u0000\u0000`);
 }
 
-/** Keys in an order without pattern, the same for everybody. */
+/** Yields the keys in a scattered order that is the same for every subject. */
 function* scattered(): Generator<Uint8Array> {
   for (let n = 0; ; n += 1) yield keyOf((n * 7_919) % KEYS);
 }

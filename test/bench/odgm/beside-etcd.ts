@@ -20,7 +20,7 @@ const REPLICAS = 3;
 const ETCD_CONNECTIONS = 8;
 const WARM_UP_SECONDS = 5;
 
-/** What is compared. */
+/** Options of the comparison with etcd. */
 export interface BesideEtcdOptions {
   readonly main: string;
   readonly sizes: readonly number[];

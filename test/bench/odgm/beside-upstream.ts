@@ -13,7 +13,7 @@ import type { Flags, Run } from "./surface.ts";
 import { buildTool, runTool, Surface } from "./surface.ts";
 import { failuresText, valueOf } from "./ycsb.ts";
 
-/** Where upstream's programs are. */
+/** The addresses of the upstream programs. */
 export interface Upstream {
   /** host:port of its gateway. */
   readonly gateway: string;
@@ -23,7 +23,7 @@ export interface Upstream {
   readonly cls: string;
 }
 
-/** What is compared. */
+/** Options of the comparison with the upstream programs. */
 export interface BesideUpstreamOptions {
   readonly odgm: string;
   readonly gateway: string;
@@ -44,7 +44,7 @@ interface Comparison {
   readonly name: string;
   readonly at: At;
   readonly flags: Kind;
-  /** What of upstream's it is beside, if not the same. */
+  /** The upstream operation to compare with, if it is of a different kind. */
   readonly reference?: Kind;
   /** Ours over `oaas.DataStream`, where many calls share a message. */
   readonly isBatched?: boolean;
@@ -96,7 +96,7 @@ export async function besideUpstream(
     const everything = { ...grpc("set"), all: true };
     await ours("gateway", everything);
     await theirs("gateway", everything);
-    // What is compared first must not meet cold programs.
+    // Warm up both sides, so that the first comparison does not run against cold programs.
     await ours("gateway", { ...rest("set", 64), seconds: WARM_UP_SECONDS });
     await theirs("gateway", { ...rest("set", 64), seconds: WARM_UP_SECONDS });
     for (const { name, at, flags, reference = flags, isBatched, target } of COMPARISONS) {

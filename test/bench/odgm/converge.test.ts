@@ -19,7 +19,7 @@ describe("two replicas", () => {
       expect(objectBytes).toBeGreaterThan(differing * 100);
       expect(bytes).toBeGreaterThan(objectBytes);
       expect(bytes - objectBytes).toBeLessThan(overheadBound(2000, differing));
-      // They are equal now.
+      // The two replicas are equal now.
       expect(pair.converge(0).rounds).toBe(1);
     }
   });

@@ -24,13 +24,13 @@ const EPOCH_MS = STAMP_EPOCH_MS + 1_000_000;
 /** Passes after which the two are not going to become equal. */
 const PASSES_MAX = 10_000;
 
-/** What it took; a round is a request with its answer. */
+/** The cost of converging. A round is one request with its answer. */
 export interface Converged {
   readonly objects: number;
   readonly differing: number;
   readonly rounds: number;
   readonly bytes: number;
-  /** Of `bytes`: the differing objects themselves, which have to cross anyway. */
+  /** The part of `bytes` taken by the differing objects, which must be transferred in any case. */
   readonly objectBytes: number;
 }
 
@@ -57,7 +57,7 @@ export class Pair {
   readonly #sides: readonly [Side, Side];
   readonly #count: number;
   readonly #value: Uint8Array;
-  /** What every object is at first. */
+  /** The initial state of every object. */
   readonly #founded: ObjectState;
   #nowMs = EPOCH_MS + 3_600_000;
   #stamp = 0;
@@ -95,7 +95,7 @@ export class Pair {
     return { objects: this.#count, differing, rounds, bytes, objectBytes };
   }
 
-  /** One pull to its end. */
+  /** Runs one pull to completion. */
   #pull(to: Side, from: Side, told: { requests: number; bytes: number }): void {
     this.#nowMs += 1000;
     const now = { wallMs: this.#nowMs, monotonicMs: this.#nowMs };
@@ -175,7 +175,7 @@ export function overheadBound(objects: number, differing: number): number {
   return differing === 0 ? 256 : differing * levels * PAGE_BYTES;
 }
 
-/** What to compare. */
+/** Options of the convergence benchmark. */
 export interface ConvergeOptions {
   readonly objects: readonly number[];
   readonly differing: readonly number[];

@@ -16,7 +16,7 @@ import { waitUntil } from "#test/support/wait.ts";
 
 const REQUEST_MS = 1_000;
 
-/** What one run of the Go client prints. */
+/** The output of one run of the Go client. */
 export interface EtcdLoad {
   readonly operations: number;
   readonly seconds: number;
@@ -113,7 +113,10 @@ export class EtcdSubject {
     return JSON.parse(stdout) as EtcdLoad;
   }
 
-  /** Writes one after the other at whoever takes them; `onAcknowledged` gets milliseconds. */
+  /**
+   * Sends sequential writes to any member that accepts them. `onAcknowledged` gets the time in
+   * milliseconds.
+   */
   probe(onAcknowledged: (atMs: number) => void): { stop(): Promise<void> } {
     const endpoints = this.#members.map(({ client }) => client).join(",");
     const argv = ["--mode=probe", `--endpoints=${endpoints}`];

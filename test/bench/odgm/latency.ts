@@ -1,5 +1,5 @@
-// How long operations took, in buckets that are 1/64 wide of what they hold: millions of
-// operations cost a few kilobytes, and a percentile is at most 1.6 % off.
+// A latency histogram whose buckets are 1/64 as wide as their values. Millions of operations take a
+// few kilobytes, and a percentile is at most 1.6 % off.
 
 const STEPS = 64;
 /** Buckets up to 2^36 microseconds, about 19 hours. */
@@ -50,7 +50,7 @@ function bucketOf(micros: number): number {
   return Math.min(BUCKETS - 1, (power - 5) * STEPS + step);
 }
 
-/** Where the bucket ends, in microseconds. */
+/** Returns the upper bound of a bucket, in microseconds. */
 function endOf(bucket: number): number {
   if (bucket < STEPS) return bucket + 1;
   const power = Math.floor(bucket / STEPS) + 5;

@@ -7,12 +7,15 @@ import { assertNever } from "#api/base/index.ts";
 import { LatencyRecorder } from "./latency.ts";
 import type { Operation } from "./mixes.ts";
 
-/** How operations follow each other. */
+/** The way in which the load generator paces its operations. */
 export type Loop =
   | { readonly kind: "closed"; readonly concurrency: number }
   | { readonly kind: "open"; readonly perSecond: number };
 
-/** How one ended. `missing`: the record is not there; a replica may not have it yet. */
+/**
+ * The outcome of one operation. `missing` means that the record was not found, perhaps because a
+ * replica does not have it yet.
+ */
 export type Outcome =
   | { readonly kind: "done" }
   | { readonly kind: "missing" }
@@ -21,18 +24,18 @@ export type Outcome =
 /** Begins an operation and tells once how it ended. */
 export type Execute = (operation: Operation, done: (outcome: Outcome) => void) => void;
 
-/** Where operations come from. */
+/** Supplies the operations of a load run. */
 export interface OperationSource {
   next(): Operation;
   /** The insert of this record was acknowledged. */
   inserted(record: number): void;
 }
 
-/** What a run found. */
+/** The result of a load run. */
 export interface LoadResult {
   /** Operations that were done. */
   readonly operations: number;
-  /** Until the last one ended. */
+  /** The time until the last operation ended. */
   readonly seconds: number;
   readonly missing: number;
   /** Failures by reason. */
@@ -40,14 +43,14 @@ export interface LoadResult {
   readonly latency: LatencyRecorder;
 }
 
-/** What to run, for how long. */
+/** The operations and the duration of a load run. */
 export interface LoadOptions {
   readonly source: OperationSource;
   readonly execute: Execute;
   readonly loop: Loop;
-  /** Nothing begins later than so many seconds, */
+  /** No operation begins after this number of seconds. */
   readonly seconds?: number;
-  /** or than so many operations, if given. */
+  /** If given, no operation begins after this number of operations. */
   readonly operationsMax?: number;
   readonly nowMs?: () => number;
 }
@@ -100,7 +103,8 @@ class Run {
       return;
     }
     this.#begin(nowMs, (outcome) => {
-      // What fails at once would be repeated for ever within one turn of the event loop.
+      // Without this yield, an operation that fails at once would repeat forever within one turn of
+      // the event loop.
       if (outcome.kind === "failed") setImmediate(() => this.#nextClosed());
       else this.#nextClosed();
     });

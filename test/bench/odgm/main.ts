@@ -167,7 +167,7 @@ async function etcdOptions(): Promise<BesideEtcdOptions> {
   return { main: await bundle("odgm"), kills: number("kills", values.kills), ...inTurns() };
 }
 
-/** What the parts need in which two take turns. */
+/** The options shared by the benchmarks in which two subjects take turns. */
 function inTurns() {
   return {
     sizes,

@@ -16,7 +16,7 @@ const LOAD_CONCURRENCY = 256;
 /** Targets are about so many objects. */
 const JUDGED_AT = 1_000_000;
 
-/** How many objects of which size, in which kind of shard. */
+/** The number and size of the objects, and the kind of shard that holds them. */
 export interface MillionOptions {
   readonly main: string;
   readonly shard: ShardType;
@@ -25,7 +25,7 @@ export interface MillionOptions {
   readonly say: (line: string) => void;
 }
 
-/** One replica. Targets are judged at a million objects or more. */
+/** Runs the benchmark on one replica. Targets are judged at a million objects or more. */
 export async function million(options: MillionOptions, reporter: Reporter): Promise<void> {
   const { shard, objects, valueBytes, say } = options;
   const of = { shard, objects, valueBytes };
@@ -95,7 +95,7 @@ function readOne(client: RecordClient, record: number): Promise<void> {
   });
 }
 
-/** How many ids there are, page by page, each behind the last of the page before. */
+/** Counts all ids by listing them page by page. */
 async function listAll(client: RecordClient): Promise<number> {
   let listed = 0;
   let after: string | undefined;
@@ -109,7 +109,9 @@ async function listAll(client: RecordClient): Promise<number> {
   }
 }
 
-/** Of the resident memory: the process's own, and pages of files (LMDB's map, programs), in MB. */
+/**
+ * Splits resident memory into the process's own pages and file pages (LMDB's map, programs), in MB.
+ */
 function partsOf(pid: number): { readonly ownMb: number; readonly fileMb: number } {
   const text = readFileSync(`/proc/${pid}/status`, "utf8");
   const field = (name: string): number => {
@@ -119,7 +121,7 @@ function partsOf(pid: number): { readonly ownMb: number; readonly fileMb: number
   return { ownMb: field("RssAnon"), fileMb: field("RssFile") };
 }
 
-/** Of the process's own memory: JavaScript's heap, what of it is used, and buffers beside it. */
+/** Reads the size of the JavaScript heap, its used part, and the buffers outside the heap. */
 async function heapOf(health: string): Promise<Readonly<Record<string, number>>> {
   const text = await (await fetch(`http://${health}/metrics`)).text();
   const field = (name: string): number => {

@@ -2,13 +2,13 @@
 import type { Draw, KeyChooser } from "./zipfian.ts";
 import { latest, scattered } from "./zipfian.ts";
 
-/** What is done to a record. `modify` reads it and then writes it. */
+/** The kind of operation on a record. `modify` reads it and then writes it. */
 export type Kind = "read" | "update" | "insert" | "scan" | "modify";
 
 /** The workloads by YCSB's letters. */
 export type MixName = "A" | "B" | "C" | "D" | "E" | "F";
 
-/** One operation. */
+/** One operation of a workload mix. */
 export interface Operation {
   readonly kind: Kind;
   /** The record; of an insert the new one. */

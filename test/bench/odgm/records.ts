@@ -82,7 +82,7 @@ export class RecordClient {
   readonly #requests: RecordRequests;
   #turn = 0;
 
-  /** One stream to each of `addresses`. */
+  /** Opens one stream to each of `addresses`. */
   constructor(addresses: readonly string[], requests: RecordRequests) {
     this.#requests = requests;
     this.#streams = addresses.map(

@@ -1,10 +1,10 @@
 // The lines that are printed: one JSON object per figure, with what it was measured on.
 
-/** One figure. */
+/** One measured figure in the report. */
 export interface Line {
-  /** Which figure, as `<benchmark>.<part>.<figure>`. */
+  /** The figure's name, as `<benchmark>.<part>.<figure>`. */
   readonly bench: string;
-  /** What it is of: shard, replicas, bytes of a value, and so on. */
+  /** The parameters of the measurement: shard, replicas, bytes of a value, and so on. */
   readonly of?: Readonly<Record<string, string | number>>;
   readonly value: number;
   readonly unit: string;
@@ -13,12 +13,12 @@ export interface Line {
   /** The smallest and the largest of them. */
   readonly ratioSpread?: readonly [number, number];
   readonly target?: string;
-  /** Only with a target. */
+  /** Whether the figure meets its target. Set only if it has a target. */
   readonly ok?: boolean;
   readonly versions: Readonly<Record<string, string>>;
 }
 
-/** What a figure has to be. */
+/** The requirement that a figure must meet. */
 export interface Target {
   readonly text: string;
   ok(figure: { readonly value: number; readonly ratio?: number }): boolean;
@@ -29,7 +29,7 @@ export function below(limit: number, unit: string): Target {
   return { text: `< ${limit} ${unit}`, ok: ({ value }) => value < limit };
 }
 
-/** At least so many times the reference. */
+/** A target that requires at least `factor` times the reference figure. */
 export function atLeastTimes(factor: number): Target {
   const ok = ({ ratio }: { readonly ratio?: number }): boolean =>
     ratio !== undefined && ratio >= factor;
@@ -64,10 +64,10 @@ export class Reporter {
     return this.#missed;
   }
 
-  /** One figure; a value that is no number misses any target. */
+  /** Reports one figure. A value that is not a number misses every target. */
   tell(
     figure: Pick<Line, "bench" | "of" | "value" | "unit"> & {
-      /** Of neighbouring runs: ours by the reference. */
+      /** Our figure divided by the reference, for each pair of neighbouring runs. */
       readonly ratios?: readonly number[];
       readonly target?: Target | undefined;
     },

@@ -26,7 +26,7 @@ export function removeBundles(): void {
   rmSync(BUNDLES, { recursive: true, force: true });
 }
 
-/** What has an image, by its folder below `workloads`. */
+/** A workload that has an image, named by its folder below `workloads`. */
 type Workload = "odgm" | "gateway" | "sdk/samples/echo";
 
 /** A workload's program as its image has it; the path of its main file. */
@@ -42,14 +42,14 @@ export async function bundle(workload: Workload): Promise<string> {
   return join(outdir, "main.mjs");
 }
 
-/** What the image tells Node before the program. */
+/** Returns the Node flags that the workload's image passes before the program. */
 export function nodeArgs(workload: Workload): readonly string[] {
   const path = join(ROOT, "workloads", workload, "Dockerfile");
   const { entrypoint } = parseDockerfile(readFileSync(path, "utf8"), path);
   return entrypoint.slice(1, entrypoint.indexOf(ENTRYPOINT[1]));
 }
 
-/** One partition, its replicas on as many members. */
+/** A grid with one partition, which has one replica on each member. */
 export class GridSubject {
   readonly #grid: Grid;
   readonly #isPlain: boolean;
@@ -121,21 +121,23 @@ export class GridSubject {
   }
 
   /**
-   * Waits until the first member leads, who shall: it takes over seconds after all have started, and
-   * calls at whoever led before would be forwarded from then on.
+   * Waits until the first member, the preferred leader, leads. It takes over seconds after startup,
+   * and calls to the previous leader would be forwarded from then on.
    */
   async whenSettled(): Promise<void> {
     const wait = { what: "the first member to lead", deadlineMs: 60_000, intervalMs: 100 };
     await waitUntil(async () => (await this.leader()).ordinal === 0, wait);
   }
 
-  /** Where calls go: the leader of a Raft group, every replica of the others. */
+  /**
+   * Returns the addresses to call: the leader for Raft, and every replica for other shard types.
+   */
   async addresses(): Promise<readonly string[]> {
     if (this.shard === "Raft") return [(await this.leader()).odgm.at("grpc")];
     return this.members.map(({ odgm }) => odgm.at("grpc"));
   }
 
-  /** Where a gateway reaches the members, and what it has to be told to be let in. */
+  /** The members' link addresses, and the arguments that a gateway needs to connect to them. */
   get gatewayAccess(): { readonly links: readonly string[]; readonly args: readonly string[] } {
     const members = this.#grid.spec(1).members;
     return {

@@ -20,7 +20,7 @@ export const WRK: HostProgram = { program: "wrk", package: "wrk", purpose: "make
 /** Connections of a gRPC client; a REST client has one for each call in flight. */
 const GRPC_CONNECTIONS = 8;
 
-/** What is called; of gRPC the flags of go/unary. */
+/** Describes the calls to make. For gRPC, these are the flags of go/unary. */
 export interface Flags {
   readonly protocol?: "grpc" | "rest";
   readonly operation: "set" | "get" | "invoke";
@@ -38,7 +38,7 @@ export interface Flags {
   readonly all?: boolean;
 }
 
-/** How one run of the tool went. */
+/** The result of one run of the load tool. */
 export interface Run {
   readonly operations: number;
   readonly perSecond: number;
@@ -46,12 +46,12 @@ export interface Run {
   readonly p99Ms: number;
 }
 
-/** Also calls by CPU seconds of odgm and gateway. */
+/** A run that also reports the calls per CPU second of odgm and the gateway. */
 export interface CountedRun extends Run {
   readonly perCpuSecond: number;
 }
 
-/** What one run of the tool prints. */
+/** The output of one run of the load tool. */
 interface Told {
   readonly operations: number;
   readonly seconds: number;
@@ -80,7 +80,7 @@ function grpcArgv(tool: string, address: string, { protocol: _, ...flags }: Flag
   return [tool, ...Object.entries(all).map(([name, is]) => `--${name}=${is}`)];
 }
 
-/** One thread; wrk takes whole seconds only. */
+/** Builds the wrk command line, with one thread. wrk accepts only whole seconds. */
 function restArgv(address: string, flags: Flags): string[] {
   const { operation, class: cls = COLLECTION, keys, size, concurrency = 1, seconds = 1 } = flags;
   const script = join(import.meta.dirname, "records.lua");

@@ -15,7 +15,7 @@ const WARM_UP_SECONDS = 1;
 const ECHO_PER_SECOND = 500;
 const ECHO = "echo";
 
-/** What is measured. */
+/** Options of the benchmark of unary calls. */
 export interface UnaryOptions {
   readonly odgm: string;
   readonly gateway: string;
@@ -39,7 +39,7 @@ interface Subjects {
 const PATHS = ["direct", "gateway", "gateway-rest"] as const;
 type Path = (typeof PATHS)[number];
 
-/** One Basic shard, one gateway before it and one echo function. */
+/** Measures unary calls with one Basic shard, a gateway in front of it and an echo function. */
 export async function unary(options: UnaryOptions, reporter: Reporter): Promise<void> {
   // A process of its own, as in its pod: what this one does must not hold it up.
   const nodeOptions = nodeArgs("sdk/samples/echo").join(" ");
@@ -117,7 +117,9 @@ function tell(
   }
 }
 
-/** At a rate that both carry easily: what the gateway adds to a call of a function. */
+/**
+ * Measures the latency that the gateway adds to a function call, at a rate that both handle easily.
+ */
 async function echo(subjects: Subjects, options: UnaryOptions, reporter: Reporter): Promise<void> {
   const { seconds, pairs, keys } = options;
   const { tool, surface, echo: address } = subjects;

@@ -12,7 +12,7 @@ import { exactly } from "./report.ts";
 import type { ShardType } from "./subject.ts";
 import { GridSubject } from "./subject.ts";
 
-/** One subject and what is run on it. */
+/** The subject of a YCSB run and the workloads to run on it. */
 export interface YcsbOptions {
   readonly main: string;
   readonly shard: ShardType;
@@ -32,7 +32,7 @@ const WARM_UP_SECONDS = 1;
 /** Loads the records, then runs the mixes one after the other; those that insert come last. */
 export async function ycsb(options: YcsbOptions, reporter: Reporter): Promise<void> {
   const subject = await GridSubject.start(options.main, options.shard, options.replicas);
-  // Or leadership would be handed on while records are loaded.
+  // Wait for the leader to settle, or leadership would move while records are loaded.
   if (options.shard === "Raft") await subject.whenSettled();
   const requests = new RecordRequests(COLLECTION, valueOf(options.valueBytes));
   const client = new RecordClient(await subject.addresses(), requests);

@@ -1,5 +1,5 @@
-// Which keys are asked for: the distributions of YCSB's core workloads, drawn from a given source
-// of randomness so that two subjects of a run get the same keys.
+// Chooses the keys to request, using the distributions of YCSB's core workloads, drawn from a given
+// source of randomness so that two subjects of a run get the same keys.
 
 /** YCSB's skew: the most popular of n items is asked for in 1/zeta(n) of all cases. */
 export const THETA = 0.99;
@@ -21,7 +21,7 @@ export class Zipfian {
   #eta = 0;
   readonly #draw: Draw;
 
-  /** With `zeta` nothing is summed up; without, one term per item. */
+  /** If `zeta` is given, no sum is computed. Otherwise the sum takes one term per item. */
   constructor(options: { readonly items: number; readonly draw: Draw; readonly zeta?: number }) {
     this.#draw = options.draw;
     if (options.zeta === undefined) {
@@ -33,7 +33,7 @@ export class Zipfian {
     this.#setEta();
   }
 
-  /** There are so many items now; fewer than before is ignored. */
+  /** Raises the number of items. A number below the current one is ignored. */
   grow(items: number): void {
     if (items <= this.#items) return;
     for (let rank = this.#items + 1; rank <= items; rank += 1) this.#zeta += 1 / rank ** THETA;

@@ -24,7 +24,7 @@ import { namespace, openTestbed } from "../operator/testbed.ts";
 const NAMESPACE = "bench";
 const WORKERS = 16;
 const SAMPLE_MS = 10_000;
-/** What may be held more at the end than in the first third, for it to count as flat. */
+/** Usage counts as flat if it grows by at most this factor from the first third to the end. */
 const GROWTH_MAX = 1.05;
 /** A connection that is being replaced is there twice. */
 const DESCRIPTORS_MORE_MAX = 4;
@@ -50,7 +50,10 @@ class Churn {
     this.texts = Array.from({ length: count }, () => "first");
   }
 
-  /** One worker; `share` of `WORKERS` so that no two touch the same object. */
+  /**
+   * Runs one worker on its `share` of the objects, so that no two of the `WORKERS` touch the same
+   * object.
+   */
   async run(share: number, untilMs: number, ratePerSecond: number): Promise<void> {
     const pauseMs = (1000 * WORKERS) / ratePerSecond;
     for (let turn = 0; performance.now() < untilMs; turn++) {
@@ -82,7 +85,7 @@ class Churn {
     }
   }
 
-  /** What is not as asked for; empty if all is well. */
+  /** Lists the deviations from the desired state. The list is empty if there are none. */
   async wrong(): Promise<readonly string[]> {
     const options = { namespace: NAMESPACE };
     const sites = await this.#client.list(SITE, options);

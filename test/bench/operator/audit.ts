@@ -33,7 +33,10 @@ export function auditPosition(path: string): number {
   return statSync(path).size;
 }
 
-/** What `user` has asked for since `position`. Requests for no resource (`/version`) are left out. */
+/**
+ * Counts the requests of `user` since `position`. Requests for no resource (`/version`) are left
+ * out.
+ */
 export function requestsSince(path: string, position: number, user: string): Requests {
   const byVerb: Record<string, number> = {};
   const count = { writes: 0, reads: 0, watches: 0, events: 0, leases: 0, conflicts: 0 };

@@ -6,12 +6,12 @@ import { isReady, SITE, site } from "./site.ts";
 
 const IN_FLIGHT = 16;
 const FIELD_MANAGER = "bench-load";
-/** Nothing finished for this long although something should: the subject has lost something. */
+/** If no pending work finishes for this long, the operator under test has lost some work. */
 const STALL_MS = 90_000;
 
 /** When each object was sent, and how long it took to be seen done. */
 export interface Finished {
-  /** From the first request to the last object. */
+  /** The time from the first request until the last object is done. */
   readonly allMs: number;
   /** Per object, sorted. */
   readonly eachMs: readonly number[];

@@ -1,4 +1,4 @@
-// What the kernel knows about a process: CPU time, memory, descriptors. Linux.
+// Reads a process's CPU time, memory and descriptors from the kernel. Works only on Linux.
 
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 

@@ -10,7 +10,7 @@ export interface Scrape {
   readonly busy: number;
 }
 
-/** Reads `/metrics`; undefined if nobody answers yet. */
+/** Reads `/metrics`. Returns undefined if the server does not answer yet. */
 export async function scrape(address: string): Promise<Scrape | undefined> {
   let text: string;
   try {

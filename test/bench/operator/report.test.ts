@@ -1,4 +1,4 @@
-// What is judged, and by which of the numbers.
+// Tests which figures the report judges, and which numbers it uses for that.
 import { describe, expect, it } from "@jest/globals";
 
 import { plot } from "./plot.ts";

@@ -1,5 +1,5 @@
-// From runs to the lines that are printed: the median of ours, the median of the reference, the
-// median of the ratios of neighbouring runs with their spread, and whether a target is met.
+// Turns runs into report lines: the median of ours, the median of the reference, the median of the
+// ratios of neighbouring runs with their spread, and whether a target is met.
 
 import { ETCD_VERSION, KUBERNETES_VERSION } from "#hack/cluster/versions.ts";
 
@@ -114,13 +114,14 @@ const FIGURES: readonly Figure[] = [
     name: "passes-before-edit",
     unit: "1",
     read: (run) => run.passesBeforeEdit,
-    // What an edit goes before: a tenth of the backlog passes while it is sent, applied and seen.
+    // An edit goes ahead of the backlog, but a tenth of the backlog is processed while the edit is
+    // sent, applied and seen.
     target: { text: "< 1000", n: 10_000, ok: (value) => value < 1_000 },
   },
   { name: "delete", unit: "s", read: (run) => run.deleteSeconds },
 ];
 
-/** All lines, by count and figure. */
+/** Returns all lines of the report, by object count and figure. */
 export function report(
   results: readonly RunResult[],
   subjects: readonly Subject[],

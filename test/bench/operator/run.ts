@@ -10,24 +10,24 @@ import { startSubject, whenLeading } from "./subject.ts";
 import type { Testbed } from "./testbed.ts";
 import { namespace, openTestbed } from "./testbed.ts";
 
-/** How to run. */
+/** Options of one benchmark run. */
 export interface RunOptions {
   readonly count: number;
   /** Core of the subject; wherever the kernel wants if not given. */
   readonly core: number | undefined;
-  /** How long it is watched at rest. */
+  /** How long the idle operator is observed. */
   readonly restSeconds: number;
   readonly logFolder: string;
 }
 
-/** What was measured in one run. Seconds, MB (10^6 bytes), CPU seconds. */
+/** The measurements of one run, in seconds, MB (10^6 bytes) and CPU seconds. */
 export interface RunResult {
   readonly subject: Subject["name"];
   readonly count: number;
   readonly readySeconds: number;
   readonly readyP50Seconds: number;
   readonly readyP99Seconds: number;
-  /** From the first create to the last write about it, over all objects. */
+  /** The requests from the first create until the last resulting write, over all objects. */
   readonly requests: Requests;
   readonly cpuSeconds: number;
   readonly apiserverCpuSeconds: number;
@@ -194,7 +194,9 @@ class Run {
     }
   }
 
-  /** Nothing waits, nothing runs, and the subject has asked for nothing but leases for a while. */
+  /**
+   * Waits until no work is queued or running and the subject has requested only leases for a while.
+   */
   async #quiet(running: RunningSubject): Promise<void> {
     let position = auditPosition(this.#testbed.auditLog);
     for (;;) {

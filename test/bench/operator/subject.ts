@@ -29,7 +29,7 @@ import { SYSTEM_NAMESPACE } from "./testbed.ts";
 
 /** One of the two operators. */
 export interface Subject {
-  /** Also its service account. */
+  /** The operator's name, which is also the name of its service account. */
   readonly name: "ours" | "controller-runtime";
   readonly version: string;
   readonly argv: readonly string[];

@@ -28,7 +28,7 @@ export interface SubjectAccess {
   readonly server: string;
   readonly tokenFile: string;
   readonly caFile: string;
-  /** Its name in the audit log. */
+  /** The user's name in the audit log. */
   readonly user: string;
 }
 

@@ -29,7 +29,7 @@ const loads: readonly Load[] = (["read", "write", "write-sync"] as const).flatMa
   { operation, blockBytes: 1 << 20, depth: 32 },
 ]);
 
-/** What a target is chosen for, and so what is compared. */
+/** The loads to compare, which are those that decide the choice of a target. */
 const compared: readonly Load[] = (["read", "write"] as const).flatMap((operation) => [
   { operation, blockBytes: 4096, depth: 1 },
   { operation, blockBytes: 4096, depth: 32 },

@@ -184,7 +184,7 @@ function reads(batch: number, seconds: number): void {
   tell({ figure: "reads", batch, readsPerCpuSecond: Math.round(trio.readsReady / elapsed) });
 }
 
-/** What groups cost that have nothing to do: time per second of their clock, for all members. */
+/** Measures the cost of idle groups: the time spent per second of their clock, over all members. */
 function idle(groups: number, sleeps: boolean): void {
   const trio = new Trio(groups, { usesBytes: true, sleeps });
   let nowMs = 0;

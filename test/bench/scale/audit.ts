@@ -23,7 +23,7 @@ import type { SeedRecord } from "./seed.ts";
 const PARTS = { object: 1, alarm: 2, "alarm's index entry": 4 } as const;
 type Part = keyof typeof PARTS;
 
-/** One pass over the records of all partitions, in any order. It takes one byte per object. */
+/** Audits the records of all partitions, in any order. It takes one byte per object. */
 export class Audit {
   readonly #population: Population;
   readonly #ledger: Ledger;

@@ -15,13 +15,13 @@ const TICK_MS = 10;
 const IN_FLIGHT_MAX = 256;
 /** A prime, so that consecutive calls go to objects that lie far apart and reach all of them. */
 const STRIDE = 10_007;
-/** In the mix `churn`, every so many calls one creates an object. */
+/** In the mix `churn`, one in this many calls creates an object. */
 const VISIT_EVERY = 4;
 
 /** `add` increments counters, `read` only reads them, and `churn` adds objects that come and go. */
 export type Mix = "add" | "read" | "churn";
 
-/** What the callers need. */
+/** Options of {@link Callers}. */
 export interface CallersOptions {
   readonly cluster: Cluster;
   readonly ledger: Ledger;
@@ -30,7 +30,7 @@ export interface CallersOptions {
   readonly callsPerSecond: number;
 }
 
-/** One period of calls. */
+/** Sends the calls of one measuring period. */
 export class Callers {
   /** Calls that were answered. */
   answered = 0;

@@ -40,7 +40,7 @@ const CERTIFICATE_MS = 30 * 86_400_000;
 const PASS_MS = 200;
 const STATUS_CALL = { timeoutMs: 2_000 };
 
-/** What a cluster is made of. */
+/** Options of the benchmark's cluster. */
 export interface ClusterOptions {
   readonly programs: Programs;
   readonly kept: Kept;

@@ -55,7 +55,7 @@ export function electionsOfKill(killed: readonly MemberStatus[]): ByGroup {
   return limits;
 }
 
-/** One transfer for each partition that is new or prefers another leader. */
+/** Counts one leadership transfer for each partition that is new or prefers another leader. */
 export function electionsOfPlacement(
   before: readonly MemberStatus[],
   after: readonly MemberStatus[],

@@ -24,7 +24,7 @@ export interface Layout {
   readonly partitions: number;
 }
 
-/** What is known about the kept data. */
+/** Describes the data that is kept between runs. */
 export interface KeptState {
   readonly population: Population;
   layout: Layout;
@@ -36,7 +36,7 @@ export interface KeptState {
   backup?: Ranges;
 }
 
-/** One such folder, used by one run at a time. */
+/** A folder of kept data, which only one run at a time may use. */
 export class Kept {
   readonly #root: string;
 

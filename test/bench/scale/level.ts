@@ -7,7 +7,7 @@ const TOLERANCES = {
   memoryMb: { share: 0.05, leastMb: 10 },
 } as const;
 
-/** One kind of memory of one process. */
+/** The trend of one kind of memory in one process. */
 export interface Trend {
   readonly role: Role;
   readonly measure: keyof typeof TOLERANCES;

@@ -17,7 +17,7 @@ const MARGIN_CALLS = 50;
 /** How long replicas may take to count the same objects once the calls have stopped. */
 const AGREEMENT_MS = 60_000;
 
-/** What is the same for all phases. */
+/** The settings that all phases share. */
 export interface MeasureSettings {
   readonly callsPerSecond: number;
   readonly soakMs: number;

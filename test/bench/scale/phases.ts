@@ -20,20 +20,20 @@ const REPLACED = 1;
 const PAGE = 1_000;
 const SOAK_SAMPLES = 60;
 
-/** What a phase gets beside its session. */
+/** The context that a phase receives in addition to its session. */
 export interface PhaseContext {
   readonly faults: Faults;
   readonly soakMs: number;
 }
 
-/** What only the phase knows about its run. */
+/** The results of a run that only the phase itself can report. */
 export interface Outcome {
   /** The elections that the operation can cause. */
   readonly electionLimits?: ByGroup;
   readonly trends?: readonly Trend[];
 }
 
-/** One operation. */
+/** A benchmark phase, which measures one operation. */
 export interface Phase {
   /** The class that it needs newly loaded. Absent: it works on the class that is there. */
   readonly needs?: "empty" | "basic" | "expiring";

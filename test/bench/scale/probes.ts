@@ -29,7 +29,7 @@ export interface Peaks {
   memoryMb: number;
 }
 
-/** One process after a full garbage collection. */
+/** The memory use of one process after a full garbage collection. */
 export interface Footprint {
   readonly role: Role;
   readonly pid: number;

@@ -26,7 +26,7 @@ export interface Result {
   readonly bench: "scale";
   readonly phase: string;
   readonly objects: number;
-  /** At the end of the phase. */
+  /** The number of partitions at the end of the phase. */
   readonly partitions: number;
   readonly seconds: number;
   /** Answered calls. */
@@ -39,7 +39,7 @@ export interface Result {
   readonly turnMs: number;
   readonly elections: number;
   readonly electionsByGroup: Readonly<Record<string, number>>;
-  /** Those of the elections that the operation explains. */
+  /** The number of elections that the operation explains. */
   readonly electionsCaused: number;
   /** The peak of any member, garbage included. */
   readonly heapMb: number;
@@ -50,7 +50,7 @@ export interface Result {
   /** Lost, repeated or changed records. */
   readonly faults: number;
   readonly examples: readonly string[];
-  /** Only of `soak`. */
+  /** Memory trends, which only the `soak` phase reports. */
   readonly trends?: readonly Trend[] | undefined;
 }
 

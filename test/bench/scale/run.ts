@@ -10,10 +10,10 @@ import type { Programs } from "./programs.ts";
 import type { Result } from "./report.ts";
 import { Session } from "./session.ts";
 
-/** What a run is made of. */
+/** Options of a run of the scale benchmark. */
 export interface RunOptions extends MeasureSettings {
   readonly objects: number;
-  /** Of a newly loaded class. */
+  /** The number of partitions of a newly loaded class. */
   readonly partitions: number;
   readonly deadlineMs: number;
   readonly kept: Kept;

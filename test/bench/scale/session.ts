@@ -13,7 +13,7 @@ import type { Faults } from "./ledger.ts";
 import { Ledger } from "./ledger.ts";
 import { writeSeed } from "./seed.ts";
 
-/** What the phases work on. */
+/** The cluster and the state that the phases work on. */
 export class Session {
   readonly cluster: Cluster;
   readonly kept: Kept;

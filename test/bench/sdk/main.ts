@@ -18,7 +18,7 @@ import { createGrpcClient } from "#workloads/platform/index.ts";
 import { checkSource } from "#workloads/runner/check.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
-/** Of Linux on every machine that we know. */
+/** The clock tick rate of Linux on all machines that we know. */
 const TICKS_PER_SECOND = 100;
 const SOURCE = `import { method, OaaSObject } from "oaas";
 

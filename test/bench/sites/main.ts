@@ -94,7 +94,9 @@ async function raftWrite(sites: Sites): Promise<void> {
   printRatio("Raft write at the leader's site / round trip", 1.3, samples);
 }
 
-/** Both subjects run at once and take turns, so that they meet the same machine. */
+/**
+ * Both subjects run at the same time and take turns, so that they see the same machine conditions.
+ */
 async function mstCalls(ofThree: Site, alone: Site): Promise<void> {
   const calls = {
     write: (site: Site, key: string) => site.data.set(key, VALUE),

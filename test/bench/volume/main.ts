@@ -46,13 +46,16 @@ const LOADS: readonly Load[] = [
   { rw: "randwrite", bs: "4k", depth: 32, sync: true },
 ];
 
-/** What is loaded, past the cache of this machine, which would hide what is behind it. */
+/**
+ * A target of the load. The load bypasses this machine's cache, which would hide the target's
+ * speed.
+ */
 interface Place {
   readonly name: PlaceName;
   readonly path: string;
 }
 
-/** How each device is made in a folder; the result is its path. */
+/** For each kind of device, a function that creates it in a folder and returns its path. */
 const PLACES = {
   file: (folder) => sparseFile(join(folder, "file")),
   loop: startLoop,
@@ -111,7 +114,7 @@ async function startLoop(folder: string, defer: Defer): Promise<string> {
 /** A volume in a process of its own. `kind` are the last arguments of serve.ts. */
 async function startVolume(folder: string, kind: readonly string[], defer: Defer): Promise<string> {
   const args = [join(import.meta.dirname, "serve.ts"), folder, String(SIZE_BYTES), ...kind];
-  // In a group of its own: the terminal interrupts this process only.
+  // Use a separate process group, so that the terminal interrupts only this process.
   const child: ChildProcess = spawn(process.execPath, args, {
     stdio: ["pipe", "pipe", "inherit"],
     detached: true,

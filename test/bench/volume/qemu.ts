@@ -12,7 +12,7 @@ import { promisify } from "node:util";
 import type { HostProgram } from "#hack/cluster/host-packages.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-/** What {@link startQemuMirror} runs. */
+/** The programs that {@link startQemuMirror} runs. */
 export const QEMU_PROGRAMS: readonly HostProgram[] = [
   { program: "qemu-nbd", package: "qemu-utils", purpose: "serves the peer's copies" },
   { program: "qemu-storage-daemon", package: "qemu-system-common", purpose: "is the peer" },
@@ -26,7 +26,7 @@ const run = promisify(execFile);
 /** Both programs write their pid file once they serve. */
 async function start(argv: readonly string[], pidFile: string, defer: Defer): Promise<void> {
   const [program = "", ...args] = argv;
-  // In a group of its own: the terminal interrupts the benchmark only.
+  // Use a separate process group, so that the terminal interrupts only the benchmark.
   const child: ChildProcess = spawn(program, args, {
     stdio: ["ignore", "ignore", "inherit"],
     detached: true,

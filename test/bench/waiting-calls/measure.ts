@@ -54,7 +54,7 @@ export interface Load {
   readonly deadlineMs: number;
 }
 
-/** What the provider has seen. */
+/** The provider's statistics of the requests that it received. */
 interface Seen {
   requests: number;
   answers: number;

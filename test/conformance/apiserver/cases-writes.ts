@@ -1,7 +1,7 @@
 import { gizmo } from "./gizmo.ts";
 import type { Session } from "./session.ts";
 
-/** One case: a conversation, the same with both servers. */
+/** A test case: a sequence of requests that must give the same results on both servers. */
 export interface Case {
   readonly name: string;
   run(session: Session): Promise<void>;

@@ -78,7 +78,7 @@ const STATUS = {
   },
 };
 
-/** Its CustomResourceDefinition. */
+/** The CustomResourceDefinition of the Gizmo kind. */
 export const GIZMO_CRD: KubeObject & { readonly spec: object } = {
   apiVersion: "apiextensions.k8s.io/v1",
   kind: "CustomResourceDefinition",

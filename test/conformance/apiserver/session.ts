@@ -42,7 +42,7 @@ const LEFT_OUT = /^(time|message|deprecated.*)$/;
  * refusals are left out, which no program may read; status, reason, details and causes are not.
  */
 export class Session {
-  /** What was said, normalised. */
+  /** The normalised log of the session's exchanges with the API server. */
   readonly log: unknown[] = [];
   readonly namespace: string;
   readonly #driver: ApiDriver;

@@ -34,7 +34,7 @@ export const CRD = defineKind<{ readonly spec: object }>({
 const KINDS: readonly KindId[] = [WIDGET, CRD];
 const TOKEN = "sample-token";
 
-/** One request as it came. */
+/** A request as the server received it. */
 export interface SeenRequest {
   readonly method: string;
   readonly path: string;
@@ -62,7 +62,7 @@ export class FaultServer {
   intercept: (request: SeenRequest) => Refusal | undefined = () => undefined;
   /** False: the CRD is not there yet. */
   isServed = true;
-  /** Of files that belong to this server. */
+  /** The folder for this server's files. */
   readonly folder: string;
   readonly #server: Server;
   readonly #watches = new Set<ServerResponse>();

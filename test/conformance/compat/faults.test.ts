@@ -79,7 +79,10 @@ function facts(side: Side, name: string): readonly Fact[] {
   return (running[side]?.facts ?? []).filter((fact) => Object.values(fact).includes(name));
 }
 
-/** Their process has ended with 1; ours has outlived this and sees what happens next. */
+/**
+ * Expects that the reference's process has exited with code 1, while ours still runs and sees later
+ * changes.
+ */
 async function expectOnlyOursLives(): Promise<void> {
   expect(await running.theirs?.exit).toBe(1);
   markers++;

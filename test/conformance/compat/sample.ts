@@ -19,13 +19,13 @@ const WAIT_MS = 60_000;
 /** Path of the sample's source. */
 export const SAMPLE = join(import.meta.dirname, "testdata", "sample-operator.ts");
 
-/** What the sample imports on each side. */
+/** The module that the sample imports on each side. */
 export const IMPORTS: Readonly<Record<Side, string>> = {
   theirs: join(ROOT, "node_modules", PACKAGE),
   ours: join(ROOT, "controllers", "compat", "index.ts"),
 };
 
-/** Something that the sample has told. */
+/** A fact that the sample has reported. */
 export type Fact = Readonly<Record<string, unknown>>;
 
 /** The sample, compiled for both sides as its author would: TypeScript to CommonJS. */

@@ -32,7 +32,7 @@ const MEMBERS = [
   "applyAxiosKubeConfigAuth",
   "applyGaxiosKubeConfigAuth",
 ];
-/** Of the package's class, and nobody else's business. */
+/** The private members of the package's class. */
 const PRIVATE = [
   "errorToJson",
   "resourceStatusRequest",
@@ -62,7 +62,7 @@ const OPTIONS: ts.CompilerOptions = {
   skipLibCheck: true,
 };
 
-/** One program over the sample as it is and as it is for ours. */
+/** A single TypeScript program over the original sample and its variant for our implementation. */
 const [sample, sides] = ((): [ts.Program, Readonly<Record<Side, string>>] => {
   const text = readFileSync(SAMPLE, "utf8");
   const paths = { theirs: SAMPLE, ours: join(SAMPLE, "..", "sample-ours.ts") };

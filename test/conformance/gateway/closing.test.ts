@@ -1,5 +1,5 @@
-// Links to a server that closes, as a pod does whose image changes: every call is answered or surely
-// not carried out, so that whoever sent it can send it again elsewhere.
+// Tests links to a server that shuts down, as a pod does when its image changes. Every call is
+// either answered or certainly not executed, so the caller can retry it elsewhere.
 import { expect, it } from "@jest/globals";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";

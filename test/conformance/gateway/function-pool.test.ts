@@ -1,4 +1,5 @@
-// How calls of a stateless function spread over connections, which is what Kubernetes balances.
+// Tests how calls of a stateless function spread over connections, because Kubernetes balances
+// connections.
 import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -59,7 +59,7 @@ function call(path: string, body: string, headers: Record<string, string> = {}) 
 
 describe("a function that speaks plain HTTP", () => {
   it("is posted the payload, and told what is called on which object", async () => {
-    // As curl sends it.
+    // Encode the header value in the way that curl sends it.
     const name = Buffer.from("Grüße").toString("latin1");
     const options = { "x-oprc-opt-unit": "50 %", "x-oprc-opt-name": name };
     const headers = { "content-type": "application/json", ...options };

@@ -26,7 +26,7 @@ let faults: unknown[];
 let taken: Socket;
 let clients: Socket[];
 
-/** Answers what it was asked, as text. */
+/** Responds with a text description of the request. */
 function echo(exchange: Exchange): void {
   const { method, path } = exchange;
   exchange.readBody(BODY_BYTES_MAX, (result) => {
@@ -271,7 +271,7 @@ describe("a client over HTTP/1.1 that does not read", () => {
     client.pause().write(GET);
     await until("an answer that waits", () => taken.writableLength > 0);
     const closed = new Promise((resolve) => taken.once("close", resolve));
-    // As Node says it when nothing has come or left for so long.
+    // Emit the event that Node emits when a socket has been idle for too long.
     taken.emit("timeout");
     await closed;
   });
@@ -280,11 +280,11 @@ describe("a client over HTTP/1.1 that does not read", () => {
     handle = (exchange) => exchange.respond(200, {}, "a".repeat(1_000));
     const asked = GET.repeat(20_000);
     const client = await askWithoutReading(asked);
-    // What is read while an answer waits comes in a few turns.
+    // Input that is read while an answer waits arrives within a few event-loop turns.
     for (let turns = 0; turns < 200; turns += 1) await turn();
     expect(taken.writableLength).toBeLessThan(100_000);
     expect(taken.bytesRead).toBeLessThan(asked.length);
-    // All are answered in the end.
+    // All requests are answered in the end.
     let answers = 0;
     let rest = "";
     client.setEncoding("latin1");

@@ -58,7 +58,7 @@ function newClass(shardType: "Raft" | "Basic" = "Raft"): void {
   cls = next;
 }
 
-/** What followers answer: who leads. */
+/** Returns the script of a follower, which answers by naming the leader. */
 function follower(leader: ScriptedMember): Script {
   return (_call, respond) => {
     const member = BigInt(members.indexOf(leader) + 1);
@@ -146,7 +146,7 @@ describe("the leader", () => {
     expect([work(0).length, work(1).length, work(2).length]).toEqual([0, 0, 1]);
     expect((await put()).status).toBe(200);
     await fetch(url());
-    // Only the session was asked for at the owner that the table names.
+    // The owner that the table names received only the session request.
     expect([memberAt(0).calls.length, memberAt(1).calls.length]).toEqual([1, 0]);
     expect(work(2).every(({ wantsHint }) => wantsHint === true)).toBe(true);
   });
@@ -190,7 +190,7 @@ describe("the leader", () => {
 });
 
 describe("a write whose answer is lost", () => {
-  // Whoever was lost just now is asked last: until the owner is asked first again.
+  // A member that was just unreachable is asked last, so wait until the owner is asked first again.
   beforeEach(async () => {
     newClass("Basic");
     const isAsked = async (): Promise<boolean> => {

@@ -82,7 +82,7 @@ class World {
     this.#network.close();
   }
 
-  /** What went wrong, and how often calls ended how. */
+  /** Returns the faults found and the number of calls for each kind of ending. */
   judge(): { readonly faults: readonly string[]; readonly ends: ReadonlyMap<string, number> } {
     const faults: string[] = [];
     const counts = new Map<string, number>();

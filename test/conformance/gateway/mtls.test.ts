@@ -114,7 +114,7 @@ beforeAll(async () => {
   routesFile = join(folder.path, "routes.json");
   const trusted = { linkIdentity: MEMBER };
   await writeRoutes(routesFile, [explicitClass("p.File", member.address, trusted)]);
-  // A port that nobody serves yet: the operator is away when the gateway starts.
+  // Reserve a port without a server, so that the operator is down when the gateway starts.
   await startOperator(0, OPERATOR);
   const port = operator?.port ?? 0;
   operator?.server.close();
@@ -194,7 +194,7 @@ describe("routes and links over mTLS", () => {
     const stranger = { linkIdentity: "spiffe://uid/ns/other/odgm/thing", namespace: "other" };
     source.set([
       explicitClass("p.New", member.address, trusted),
-      // Nothing answers there.
+      // No server answers at this address.
       explicitClass("p.Two", "127.0.0.1:9", { ...stranger, otherNamespaces: ["demo"] }),
       explicitClass("demo/p.Two", member.address, { ...trusted, namespace: "demo" }),
     ]);

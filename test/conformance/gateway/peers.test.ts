@@ -1,5 +1,5 @@
-// What clients may say by the standards and few of them do: compressed bodies, header lines that
-// come more than once, bodies that are sent when they were asked for, spaces around metadata.
+// Tests rare but standard client behaviour: compressed bodies, repeated header lines, bodies that
+// are sent only on request, and spaces around metadata.
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { deflateSync, gzipSync } from "node:zlib";

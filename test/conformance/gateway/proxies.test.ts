@@ -117,7 +117,7 @@ describe.each(PROXIES)("behind %s", (name) => {
     it("keeps an encoded slash, and the largest token", async () => {
       const entry = `${pathOf("slash")}/entries/a%2Fb`;
       const put = await send(name, entry, { method: "PUT", headers: AUTHORIZED, body: "1" });
-      // With a decoded slash the path would be no route.
+      // If the proxy decoded the slash, the path would match no route.
       expect(put.status).toBe(200);
       const headers = { authorization: `Bearer ${"x".repeat(TOKEN_BYTES_MAX)}` };
       expect((await send(name, `${INVOKES}/echo`, { method: "POST", headers })).status).toBe(200);

@@ -122,7 +122,7 @@ async function codeOf(response: Response): Promise<string> {
   return ((await response.json()) as { error: { code: string } }).error.code;
 }
 
-/** How often the object was written, and what is there. */
+/** Reads the object's write count and its content. */
 async function read(id: string, headers: Record<string, string> = {}) {
   const response = await fetch(`${url(id)}/entries/k`, { headers });
   return [response.headers.get("etag"), await response.text()];

@@ -502,7 +502,7 @@ describe("the entity tag of an Mst object", () => {
     const etag = (await fetch(url)).headers.get("etag") ?? "";
     expect(etag).toBe(`"3-${"ab".repeat(16)}"`);
     const same = await fetch(url, { headers: { "if-none-match": etag } });
-    // What one caller may see is nothing that a cache may show to another.
+    // A cache must not show one caller's response to another caller.
     expect([same.status, same.headers.get("vary")]).toEqual([
       304,
       "accept, x-oprc-caller, x-oprc-namespace",

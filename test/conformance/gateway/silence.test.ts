@@ -40,13 +40,13 @@ class SilentNetwork {
     });
   }
 
-  /** Where it listens. */
+  /** The port on which the server listens. */
   get port(): number {
     const address = this.#server.address();
     return typeof address === "object" && address !== null ? address.port : 0;
   }
 
-  /** No byte of the connections so far arrives any more, and none of them ends. */
+  /** Drops all further data on the existing connections without closing them. */
   silence(): void {
     for (const [client, server] of this.#pairs) {
       client.unpipe();
@@ -56,7 +56,7 @@ class SilentNetwork {
     }
   }
 
-  /** As where the server's process does not run: what is sent to it waits, and so do its answers. */
+  /** Simulates a paused server process: both the requests and the answers are held back. */
   hold(): void {
     this.#isHeld = true;
     for (const [client, server] of this.#pairs) {
@@ -171,7 +171,7 @@ describe("a link", () => {
     });
     clearInterval(watch);
     expect(seen.slice(length)).not.toContain(false);
-    // Nobody calls: whoever asks whether it is away makes it connect.
+    // No call is made here. Reading `isAway` is enough to make the link connect.
     network.swallowNew = false;
     await waitUntil(() => Promise.resolve(!link.isAway), {
       what: "the connection",
@@ -196,7 +196,7 @@ describe("a link", () => {
   });
 });
 
-/** Nothing of this process runs meanwhile: neither timers nor what arrives. */
+/** Blocks this process, so that neither timers nor I/O callbacks run. */
 function stall(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }

@@ -66,7 +66,7 @@ async function read(user: string, path: string): Promise<unknown> {
   return await response.json();
 }
 
-/** All calls, one per page. */
+/** Lists all calls, with one call per page. */
 async function list(user: string, owner = "", filter = ""): Promise<readonly CallSummary[]> {
   const calls: CallSummary[] = [];
   for (let cursor: string | undefined = ""; cursor !== undefined;) {

@@ -1,5 +1,5 @@
-// Clients that do not read what they asked for, on real sockets: what waits for all of them is
-// bounded, and whoever reads is served.
+// Tests clients that do not read their responses, on real sockets. The data buffered for all of
+// them is bounded, and clients that do read are served.
 import { connect as connectHttp2, constants } from "node:http2";
 import { once } from "node:events";
 import { get } from "node:http";
@@ -56,7 +56,7 @@ function dial(): Socket {
   return socket;
 }
 
-/** How many bytes somebody gets who reads. */
+/** Returns the number of bytes that a client receives if it reads its response. */
 function read(): Promise<number> {
   return new Promise((resolve, reject) => {
     get({ port: front.port, host: "127.0.0.1", agent: false }, (response) => {

@@ -1,4 +1,4 @@
-// One gateway at its limit of watches, each on a connection of its own. Prints what they cost.
+// Runs one gateway at its limit of watches, each on its own connection, and prints their cost.
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { waitUntil } from "#test/support/wait.ts";

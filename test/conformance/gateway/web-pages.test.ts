@@ -21,7 +21,7 @@ let page: Server;
 let origin: string;
 let gateway: GatewayProgram;
 let closed: GatewayProgram;
-/** Hears what the page has found out. */
+/** Receives the result that the page reports. */
 let told: (text: string) => void = () => undefined;
 
 /** Writes an object with a header that a browser asks about first, and reads it with its version. */

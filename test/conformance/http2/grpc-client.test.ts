@@ -1,5 +1,5 @@
-// Our typed client against a server that is not ours, grpc-js: what it asks for, what it makes of
-// answers, and what it does while nobody is there.
+// Tests our typed client against a grpc-js server: its requests, its handling of answers, and its
+// behaviour while the server is down.
 import { create } from "@bufbuild/protobuf";
 import type { ServerWritableStream } from "@grpc/grpc-js";
 import { Metadata, Server, ServerCredentials, status } from "@grpc/grpc-js";
@@ -18,7 +18,7 @@ import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
 
 const TO = { clsId: "a.B", partitionId: 0, objectId: "" };
 const options = { timeoutMs: 10_000 };
-/** Of each item of a list. */
+/** The payload of each item of a list. */
 const ITEM = Buffer.alloc(10_000, 7);
 
 let server: Server;

@@ -1,4 +1,4 @@
-// How a gRPC server of ours ends, whoever is connected to it.
+// Tests how our gRPC server shuts down with different kinds of clients connected.
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { connect } from "node:net";

@@ -18,7 +18,7 @@ const HEAD = encodeFields([":status", "200", "content-type", "text/plain"]);
 const BODY = new TextEncoder().encode("Hello, world");
 const GET = encodeFields([":method", "GET", ":scheme", "http", ":path", "/", ":authority", "a"]);
 
-/** What a client need not do, by the case's number. */
+/** The cases that a client need not pass, keyed by case number. */
 const NOT_ASKED: Readonly<Record<string, string>> = {
   "client/4.2/2":
     "h2spec sends one byte more than 16 KiB, and the client has said that it takes 64",
@@ -26,7 +26,7 @@ const NOT_ASKED: Readonly<Record<string, string>> = {
     "data for a closed stream may end the connection, since RFC 9113 (5.1) it need not",
 };
 
-/** What `go/main.go` prints for each case. */
+/** The result that `go/main.go` prints for each case. */
 interface Outcome {
   readonly id: string;
   readonly name: string;
@@ -77,7 +77,9 @@ describe("h2spec", () => {
   }, 300_000);
 });
 
-/** A connection with one request, for the next case. After the last one nobody listens. */
+/**
+ * Opens a connection with one request for the next case. After the last case, no server listens.
+ */
 function ask(port: number): void {
   const socket = connect(port, "127.0.0.1");
   const transport = new Http2Transport(socket, { role: "client" });

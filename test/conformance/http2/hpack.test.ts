@@ -103,7 +103,10 @@ interface Connection {
   readonly requests: readonly Readonly<Record<string, string>>[];
 }
 
-/** What Node lets pass in a value: a tab and all of latin1 but control characters. */
+/**
+ * The characters that Node allows in a header value: tab, and all of latin1 except control
+ * characters.
+ */
 const CHARACTERS = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code)).filter(
   (character) => /[\t\x20-\x7e\x80-\xff]/.test(character),
 );

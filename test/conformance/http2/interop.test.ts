@@ -24,9 +24,9 @@ function isRight(chunk: Uint8Array, at: number): boolean {
   return first === at % 251 && last === (at + chunk.length - 1) % 251;
 }
 
-/** What the server does, by path. */
+/** The server's handler for each path. */
 const SERVED: Readonly<Record<string, (stream: Stream, fields: FieldList) => StreamListener>> = {
-  /** Counts what comes. */
+  /** Counts the bytes of the request body. */
   "/up": (stream) => {
     let bytes = 0;
     let isWhole = true;
@@ -62,7 +62,7 @@ const SERVED: Readonly<Record<string, (stream: Stream, fields: FieldList) => Str
     stream.sendFields(OK, true);
     return IDLE;
   },
-  /** What a HEAD gets; as the answer to a GET it would lack its body. */
+  /** A response to HEAD. As a response to GET, it would lack its body. */
   "/head": (stream) => {
     stream.sendFields(encodeFields([":status", "200", "content-length", "12"]), true);
     return IDLE;

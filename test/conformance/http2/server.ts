@@ -10,7 +10,7 @@ export interface SmallServer {
   readonly port: number;
   /** Lets each connection go with its last stream. */
   leave(): void;
-  /** Cuts what is open. */
+  /** Closes the server and all open connections. */
   close(): Promise<void>;
 }
 

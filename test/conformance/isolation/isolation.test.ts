@@ -26,7 +26,10 @@ import { hostileVariants } from "./hostile.ts";
 import { Publication } from "./publication.ts";
 
 const CLASS = "bank.Account";
-/** It sorts before the healthy namespace, so its entries come first in the stream and the file. */
+/**
+ * This namespace sorts before the healthy namespace, so its entries come first in the stream and
+ * the file.
+ */
 const HOSTILE = "attic";
 const HEALTHY = "bank";
 const RUNS = 30;

@@ -32,7 +32,7 @@ import type { Cluster } from "#hack/cluster/index.ts";
 /** Folder of the repository. */
 export const repositoryRoot = join(import.meta.dirname, "..", "..", "..");
 
-/** All kinds. */
+/** All resource kinds under test. */
 export const KINDS: readonly KindId[] = [
   ENVIRONMENT,
   ISSUER,
@@ -57,7 +57,7 @@ export interface Manifest {
   readonly spec: unknown;
 }
 
-/** What the server said. */
+/** The API server's answer to a request. */
 export type Answer =
   | { readonly ok: true; readonly object: Manifest }
   | { readonly ok: false; readonly code: number; readonly message: string };
@@ -102,7 +102,7 @@ export class ApiServer {
     return this.#send("POST", collectionPath(manifest), manifest, options.dryRun);
   }
 
-  /** PUT over what was stored last under this name. */
+  /** Sends a PUT that replaces the object last stored under this name. */
   update(manifest: Manifest, options: { readonly dryRun: boolean }): Promise<Answer> {
     const path = objectPath(manifest);
     const resourceVersion = this.#versions.get(path);

@@ -357,7 +357,9 @@ describe("what the compiler makes of anybody's types", () => {
   });
 });
 
-/** What kubectl says about an object of it; empty if it is taken. */
+/**
+ * Returns kubectl's error for an object of this kind, or an empty string if the object is accepted.
+ */
 async function refusal(server: ApiServer, kind: string, spec: object): Promise<string> {
   const manifest = { apiVersion: "rows.example.com/v1", kind, metadata: { name: "a" }, spec };
   const result = await server.cluster.kubectl(

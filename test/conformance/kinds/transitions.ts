@@ -289,7 +289,7 @@ export interface GrowingField {
   /** Specs from small to large, in different spellings. */
   readonly small: object;
   readonly large: object;
-  /** What unset means lies between, if it can be unset. */
+  /** If the field can be unset, the meaning of the unset field lies between the two values. */
   readonly unset?: object;
 }
 

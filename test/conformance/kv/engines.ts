@@ -10,7 +10,7 @@ import { openLmdbStore } from "#workloads/platform/kv/testing/lmdb-store.ts";
 import { memoryBackend, openMemoryEngine } from "#workloads/platform/kv/testing/memory-engine.ts";
 import { VirtualTimers } from "#workloads/platform/kv/testing/virtual-timers.ts";
 
-/** Where a store is; opened again after it was closed. */
+/** The location of a store, which can be opened again after it was closed. */
 export interface Place<S> {
   open(limits?: Partial<EngineLimits>): Promise<S>;
 }
@@ -65,7 +65,7 @@ export const ENGINES: readonly EngineUnderTest<KvEngine>[] = [
   },
 ];
 
-/** What a Store must do. */
+/** The implementations that are tested against the contract of a Store. */
 export const STORES: readonly EngineUnderTest<Store>[] = [
   ...ENGINES,
   {
@@ -77,7 +77,7 @@ export const STORES: readonly EngineUnderTest<Store>[] = [
   },
 ];
 
-/** One byte per character. */
+/** Encodes text with one byte per character. */
 export const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
 /** The inverse. */
 export const text = (data: Uint8Array | undefined): string | undefined =>
@@ -90,7 +90,7 @@ export const put = (key: string, value: string, index = 1) => {
 export const remove = (key: string, index = 1) => {
   return { key: bytes(key), value: undefined, index };
 };
-/** All keys of the suite. */
+/** A range that covers all keys of the suite. */
 export const EVERYTHING = { start: bytes("\u0000"), end: bytes("\u00ff\u00ff") };
 
 /** Keys and values of a range, as texts. */

@@ -1,4 +1,4 @@
-// Who reads a whole store does not stay as large as the store.
+// Tests that a process which has read a whole store does not stay as large as the store.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 

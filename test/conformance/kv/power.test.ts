@@ -82,7 +82,10 @@ async function record(stub?: readonly "fdatasync"[]): Promise<{
   return { recording, acked };
 }
 
-/** What is wrong with the store in this folder as of a moment; undefined: nothing. */
+/**
+ * Describes the fault of the store in this folder at a given moment, or returns undefined if it has
+ * none.
+ */
 async function problemOf(
   folder: string,
   acked: readonly Acked[],
@@ -118,7 +121,7 @@ describe("power loss under an engine", () => {
     const { recording, acked } = await record(["fdatasync"]);
     let problems = 0;
     for await (const image of recording.crashImages(SEED, IMAGES)) {
-      // In a process of its own: LMDB may abort on a file that the disk has lied about.
+      // Check in a separate process, because LMDB may abort on a corrupted file.
       const checker = join(import.meta.dirname, "power-checker.ts");
       const { status, stdout } = spawnSync(process.execPath, [checker, image.folder]);
       const found = STATES.lastIndexOf(stdout.toString().trim());

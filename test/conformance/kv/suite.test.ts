@@ -1,4 +1,4 @@
-// What every engine promises, on every engine.
+// Tests the guarantees that all engines share, on every engine.
 import { afterAll, describe, expect, it } from "@jest/globals";
 
 import type {

@@ -107,7 +107,7 @@ function mapsOfBoth(onProgress: OnProgress = () => undefined): MapStore {
   };
 }
 
-/** One instance of mds. It awaits `onProgress` after it has recorded an offset. */
+/** Creates an instance of mds, which awaits `onProgress` after it has recorded an offset. */
 function instance(onProgress?: OnProgress): CloneFiller {
   const maps = mapsOfBoth(onProgress);
   const repair = new Repair(maps, { keyOf, node: "mds", log });

@@ -128,7 +128,7 @@ export class Stripe {
   }
 }
 
-/** What {@link startSnapshotBed} has started. */
+/** The parts that {@link startSnapshotBed} has started. */
 export interface SnapshotBed {
   readonly folder: string;
   readonly stripes: readonly [Stripe, ...Stripe[]];

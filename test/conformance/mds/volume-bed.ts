@@ -36,7 +36,7 @@ export const KEY = Buffer.from("k".repeat(32));
 /** The key of a volume on the bed's targets. */
 export const keyOf = (volumeId: string): Uint8Array => volumeKeyOf(KEY, volumeId);
 
-/** How the targets of a bed run. */
+/** Options for the targets of a test bed. */
 export interface TargetOptions {
   /** Runs each target as a process on a {@link SimulatedDisk}, overcommitted a hundredfold. */
   readonly hasSimulatedDisks?: boolean;
@@ -123,13 +123,13 @@ export class Target {
   }
 }
 
-/** What {@link startVolumeBed} starts besides the copies. */
+/** Options for the parts that {@link startVolumeBed} starts besides the copies. */
 export interface VolumeBedOptions extends TargetOptions {
   /** Targets without a copy. They follow the others in `targets`, and are named alike. */
   readonly spareTargets?: number;
 }
 
-/** What {@link startVolumeBed} has started. */
+/** The parts that {@link startVolumeBed} has started. */
 export interface VolumeBed {
   /** Empty but for the targets' disks. */
   readonly folder: string;

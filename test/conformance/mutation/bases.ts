@@ -56,13 +56,16 @@ function base(name: string, manifest: Manifest, change: object = {}): Base {
   };
 }
 
-/** One is enough, and cheaper. */
+/** Keeps only the first deployment, which is enough for the test and cheaper. */
 function onlyFirstDeployment(manifest: Manifest): Manifest {
   const spec = manifest.spec as { readonly deployments: readonly object[] };
   return { ...manifest, spec: { ...spec, deployments: spec.deployments.slice(0, 1) } };
 }
 
-/** Its macros before all other functions, as only the first one is mutated. */
+/**
+ * Moves the package's macros before its other functions, because only the first function is
+ * mutated.
+ */
 function macrosFirst(manifest: Manifest): Manifest {
   const spec = manifest.spec as { readonly functions: readonly { readonly macro?: Macro }[] };
   const macros = spec.functions.flatMap((fn) => {
@@ -75,8 +78,8 @@ function macrosFirst(manifest: Manifest): Manifest {
 }
 
 /**
- * What triggers and timers call has to be there, so they have packages of their own: one in which
- * entries and a schedule come first, one in which functions and an interval do.
+ * The targets of triggers and timers must exist, so these have their own packages. In one, entries
+ * and a schedule come first. In the other, functions and an interval come first.
  */
 function listening(first: "entries" | "functions"): Manifest {
   const manifest = sample("quickstart", "OPackage");
@@ -181,7 +184,7 @@ const FILED = {
 };
 
 const NOTES = { classes: undefined, collections: ["notes"] };
-/** What a backup says shows in the Job that it begins at once. */
+/** A backup without a schedule starts a Job at once, and that Job shows the backup's settings. */
 const ONCE = { ...NOTES, schedule: undefined, timeZone: undefined, suspend: undefined };
 
 /** Collections, and backups of them that never run by themselves. */
@@ -200,7 +203,7 @@ const BACKED_UP: readonly KubeObject[] = [
   })),
 ];
 
-/** By kind, those with the most fields first. */
+/** The base manifests by kind. Those with the most fields come first. */
 export const BASES: Readonly<Record<string, readonly Base[]>> = {
   Environment: [
     base("edge-full", sample("sample-edge", "Environment"), {
@@ -208,7 +211,7 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
       peerAddress: undefined,
       // The packages that are placed here have no rules.
       requireRules: false,
-      // Less than the others: whoever goes there does so for its place.
+      // Lower availability than the others, so this environment is chosen only for its location.
       availability: "0.9",
     }),
     base("edge-minimal", sample("sample-minimal", "Environment")),
@@ -364,8 +367,8 @@ const PLACED: readonly KubeObject[] = [
 });
 
 /**
- * What is there before: nodes, environments, the package that others extend; for environments also
- * who is placed in them.
+ * Returns the objects that must exist beforehand: nodes, environments and the package that others
+ * extend. For environments, it also returns the objects that are placed in them.
  */
 export function fixtures(kind: string): readonly KubeObject[] {
   const node = (name: string, labels: Readonly<Record<string, string>>): KubeObject =>
@@ -401,14 +404,14 @@ export function fixtures(kind: string): readonly KubeObject[] {
   ];
 }
 
-/** As a user would apply it in the world's namespace. */
+/** Returns the manifest as a user would apply it in the world's namespace. */
 export function applied(manifest: Manifest): KubeObject {
   const { apiVersion, kind, metadata, spec } = manifest;
   const namespace = NAMESPACED.has(kind) ? { namespace: "default" } : {};
   return { apiVersion, kind, metadata: { ...namespace, name: metadata.name }, spec } as KubeObject;
 }
 
-/** Its key there. */
+/** Returns the namespace and name under which the manifest is stored. */
 export function keyOf(manifest: Manifest): { readonly namespace: string; readonly name: string } {
   const namespace = NAMESPACED.has(manifest.kind) ? "default" : "";
   return { namespace, name: manifest.metadata.name };

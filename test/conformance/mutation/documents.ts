@@ -1,4 +1,4 @@
-// Specs as values: what stands at a place, and the same spec with something else there.
+// Reads the value at a path in a spec, and copies a spec with another value at that path.
 import type { Schema, Step } from "./schema.ts";
 import { schemaAt } from "./schema.ts";
 import { leastValue } from "./values.ts";
@@ -6,7 +6,10 @@ import { leastValue } from "./values.ts";
 /** A spec, or a part of one. */
 export type Json = unknown;
 
-/** What stands there; undefined if nothing does. Of a list the first element is looked at. */
+/**
+ * Returns the value at the path, or undefined if there is none. In a list, the path follows the
+ * first element.
+ */
 export function valueAt(document: Json, steps: readonly Step[]): Json {
   return steps.reduce<Json>((at, step) => {
     if (at === undefined || at === null) return undefined;
@@ -16,8 +19,8 @@ export function valueAt(document: Json, steps: readonly Step[]): Json {
 }
 
 /**
- * The document with this value there. What is missing on the way is made with the least that the
- * schema requires. `undefined` takes the property away and leaves what is around it.
+ * Returns the document with this value at the path. Missing parents are created with only their
+ * required fields. `undefined` removes the property and keeps its neighbours.
  */
 export function withValue(
   document: Json,
@@ -40,8 +43,8 @@ export function withValue(
 }
 
 /**
- * The ways in which what stands beside the property, or beside one of its parents, may exclude it:
- * the document without those neighbours, nearest parent first. What is required stays.
+ * Returns variants of the document without the siblings of the property or of its parents, which
+ * may exclude it. The nearest parent comes first. Required fields are kept.
  */
 export function withoutNeighbours(
   document: Json,
@@ -74,7 +77,7 @@ export function withParts(
   );
 }
 
-/** The value without what the schema does not know. */
+/** Returns the value without the fields that the schema does not know. */
 function known(value: Json, schema: Schema): Json {
   if (Array.isArray(value)) return value.map((item: Json) => known(item, schema.items ?? {}));
   const { properties } = schema;
@@ -87,7 +90,7 @@ function known(value: Json, schema: Schema): Json {
   );
 }
 
-/** All that stands there, of every element of every list on the way. */
+/** Returns all values at the path, following every element of every list on the way. */
 export function elementsAt(document: Json, steps: readonly Step[]): readonly Json[] {
   return steps.reduce<readonly Json[]>(
     (found, step) =>
@@ -101,7 +104,7 @@ export function elementsAt(document: Json, steps: readonly Step[]): readonly Jso
   );
 }
 
-/** Where the first of each list is meant: `spec.classes[0].keys[0].type`. */
+/** Formats the path with the first element of each list, as in `spec.classes[0].keys[0].type`. */
 export function placeOf(steps: readonly Step[]): string {
   return steps.reduce<string>(
     (text, step) => (step === "[]" ? `${text}[0]` : `${text}.${step}`),

@@ -1,11 +1,12 @@
-// What the schema does not say about a property. Every entry must be needed: one that is not fails.
+// Facts about properties that the schema does not state. An entry that is not needed fails the
+// test.
 
 type ByProperty<T> = Readonly<Record<string, Readonly<Record<string, T>>>>;
 
 const RULES = ['caller.id == "a"', 'caller.id == "b"'];
 const LINKED = ["Note", "Page"];
 
-/** Values that mean something, where any legal text would be the name of nothing. */
+/** Meaningful values for properties where an arbitrary legal string would refer to nothing. */
 export const VALUES: ByProperty<readonly unknown[]> = {
   Issuer: {
     caBundle: ["-----BEGIN CERTIFICATE-----\nAA==", "-----BEGIN CERTIFICATE-----\nAQ=="],
@@ -69,7 +70,7 @@ export const VALUES: ByProperty<readonly unknown[]> = {
   OdgmBackup: {
     classes: [["shop.notes"], ["shop.prices"]],
     collections: [["notes"], ["prices"]],
-    // Not due while the test runs.
+    // Neither schedule is due while the test runs.
     schedule: ["0 3 29 2 *", "0 4 29 2 *"],
     timeZone: ["Asia/Tokyo", "Europe/Berlin"],
   },

@@ -1,5 +1,5 @@
-// What Kubernetes' own controllers and the kubelet do for StatefulSets and Deployments: pods, claims
-// and volumes come and go, and everything that shall run runs.
+// Simulates the kubelet and the Kubernetes controllers of StatefulSets and Deployments. Pods,
+// claims and volumes are created and deleted, and every desired pod runs.
 import { createHash } from "node:crypto";
 
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
@@ -12,8 +12,8 @@ import type { FakeApiServer } from "#controllers/runtime/testing/fake-api-server
 const WHEN_DELETED = "kubelet.test/when-deleted";
 
 /**
- * One round of them. Writes only what is not as it shall be. `lost` is told the address of a pod whose
- * volume has gone.
+ * Runs one round of the simulated controllers, writing only objects that differ from their desired
+ * state. `lost` receives the address of a pod whose volume has gone.
  */
 export function runPods(server: FakeApiServer, lost: (address: string) => void): void {
   const sets = server.readAll(KINDS.StatefulSet);
@@ -124,7 +124,7 @@ function bindClaim(
   } as KubeObject);
 }
 
-/** One address per name, for ever: what a store is found by. */
+/** Returns a stable address for a name. Stores are looked up by this address. */
 function addressOf(name: string): string {
   const [a = 0, b = 0, c = 0] = createHash("sha256").update(name).digest();
   return `10.${a}.${b}.${c}`;

@@ -1,4 +1,4 @@
-// Which mutations a property gets: values that a real API server accepts in one of the bases.
+// Chooses the mutations of a property: values that a real API server accepts in one of the bases.
 import { isDeepStrictEqual } from "node:util";
 
 import type { ApiServer, Manifest } from "../kinds/api-server.ts";
@@ -9,7 +9,7 @@ import { CHOSEN_ONCE, VALUES } from "./exceptions.ts";
 import type { Property, Schema } from "./schema.ts";
 import { legalValues } from "./values.ts";
 
-/** What is done to one property. */
+/** The change that the test applies to one property. */
 export interface Mutation {
   readonly base: Base;
   /** Specs that differ in the property alone: with a value, with another one. */
@@ -120,7 +120,7 @@ async function tryIn(
 
 type Asked =
   | { readonly kind: "accepted" }
-  /** For a new object, but not for the one that is there. */
+  /** The value is accepted for a new object, but not for the existing one. */
   | { readonly kind: "held" }
   | { readonly kind: "refused"; readonly message: string };
 

@@ -56,7 +56,7 @@ export function specSchema(kind: string): Schema {
   throw new Error(`no CRD of ${kind}`);
 }
 
-/** All properties below a schema, in its order. */
+/** Lists all properties below a schema, in the schema's order. */
 export function propertiesOf(schema: Schema, steps: readonly Step[] = []): readonly Property[] {
   const members = Object.entries(schema.properties ?? {});
   if (members.length > 0) {

@@ -10,13 +10,11 @@ import type { FakeApiServer } from "#controllers/runtime/testing/fake-api-server
 
 import { KINDS as OWN_KINDS } from "../kinds/api-server.ts";
 
-/**
- * What has come of an object, as text that can be compared: versions, times and uids taken out.
- */
+/** The effects of an object as comparable text, without versions, times and uids. */
 export interface Snapshot {
   /** Everything that our controllers have made, by kind and name; and what members were told. */
   readonly children: Readonly<Record<string, string>>;
-  /** Of the object itself. */
+  /** The status of the object itself. */
   readonly status: string;
 }
 
@@ -25,7 +23,7 @@ const NOISE = new Set([
   ...["lastTransitionTime", "observedGeneration", "acceptedGeneration", "deletionTimestamp"],
   ...["assignmentGeneration", "lastDueAt", "uptime", ANNOTATIONS.appliedEdit],
 ]);
-/** As the fake API server makes them. */
+/** Matches the uids that the fake API server generates. */
 const UID = /uid-\d+/g;
 /** The number and the time of a restore differ from run to run. */
 const RESTORE = /\\"restore\\":\d+,\\"finishedBy\\":\\"[^\\]+\\"/g;
@@ -46,7 +44,7 @@ export function snapshotOf(
       const { status, ...rest } = object as { readonly status?: unknown };
       const isOurs = Object.keys(annotations ?? {}).some((key) => key.endsWith("/owner"));
       if (isOurs) children[`${kind.kind} ${name}`] = text(rest);
-      // What others who refer to it say.
+      // Also record the status of other objects, which may refer to this one.
       else if (OWN_KINDS.includes(kind) && name !== of.key.name) {
         children[`status of ${kind.kind} ${name}`] = text(status);
       }
@@ -70,7 +68,7 @@ export function snapshotOf(
   return { children, status: text((live as { readonly status?: unknown } | undefined)?.status) };
 }
 
-/** Names of what differs; empty if nothing does. */
+/** Returns the names of the parts that differ between two snapshots. */
 export function differing(a: Snapshot, b: Snapshot): readonly string[] {
   const names = new Set([...Object.keys(a.children), ...Object.keys(b.children)]);
   return [

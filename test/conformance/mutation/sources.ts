@@ -1,5 +1,5 @@
-// Where a structure that a property belongs to is written out rightly: the samples. A type that is
-// embedded in several kinds is looked up where its sample is.
+// Finds a valid example, in the samples, of the structure that a property belongs to. A type that
+// is embedded in several kinds is looked up in the kind that has its sample.
 import { samples } from "../kinds/samples.ts";
 import { elementsAt } from "./documents.ts";
 import type { Property, Step } from "./schema.ts";
@@ -9,7 +9,10 @@ interface Source {
   readonly steps: readonly Step[];
 }
 
-/** By kind: the first steps here, and where the same type stands in which other kind. */
+/**
+ * For each kind, the path prefixes of embedded types and the place of the same type in another
+ * kind.
+ */
 const EMBEDDED: Readonly<Record<string, readonly (readonly [readonly Step[], Source])[]>> = {
   ClassRuntime: [
     [["functions", "[]"], { kind: "OPackage", steps: ["functions", "[]"] }],

@@ -11,13 +11,13 @@ import type { Snapshot } from "./snapshot.ts";
 import { differing } from "./snapshot.ts";
 import { MutationWorld } from "./world.ts";
 
-/** What came of a mutation. */
+/** The result of a mutation. */
 export interface Outcome {
   /** Breaches of rules that hold for every property. */
   readonly problems: readonly string[];
-  /** Where the values of the property make a difference. */
+  /** The places in which the property's values make a difference. */
   readonly shows: readonly string[];
-  /** What is not as before once the property is as before. */
+  /** The differences that remain after the property has been restored. */
   readonly residue: readonly string[];
 }
 
@@ -73,7 +73,7 @@ export class Stage {
     this.#kept.clear();
   }
 
-  /** One object that is edited again and again. */
+  /** Tests a mutation by editing a single object repeatedly. */
   async #inPlace(mutation: Mutation, steps: readonly Step[]): Promise<Outcome> {
     const { base } = mutation;
     const play = this.#kept.get(base.name) ?? (await this.#begin(base.manifest));
@@ -95,7 +95,7 @@ export class Stage {
     const wasLast = isDeepStrictEqual(last, whole) ? seen.at(-1) : undefined;
     let after = wasLast ?? (await this.#see(world, base.manifest));
     if (differing(before, after.snapshot).length > 0) {
-      // What waits for others looks again by itself.
+      // A controller that waits for other objects retries by itself.
       await world.pause();
       after = await this.#see(world, base.manifest);
     }
@@ -150,7 +150,7 @@ function judge(
   of: {
     readonly mutation: Mutation;
     readonly steps: readonly Step[];
-    /** What the base says anyway. */
+    /** The refusal that the unchanged base manifest already causes. */
     readonly base: Seen["refusal"];
   },
 ): { readonly problems: readonly string[]; readonly shows: readonly string[] } {
@@ -160,7 +160,7 @@ function judge(
     ({ message }) =>
       message.startsWith("spec: ") ||
       namesPlace(message, of.steps) ||
-      // Another place refers to what had this name.
+      // Another field refers to the item that had this name.
       (name !== undefined && [".", " "].some((before) => message.endsWith(before + name))),
   );
   const problems = refusals
@@ -180,7 +180,7 @@ function specsOf({ values, without }: Mutation): readonly unknown[] {
 /** Children of our own kinds, which say themselves that they cannot serve what is in them. */
 const OWN = /^(ClassRuntime|OdgmCollection) /;
 
-/** What a refused spec has changed, though it may not. */
+/** Lists the changes that a refused spec has caused. There should be none. */
 function touched({ snapshot, refusal }: Seen, before: Snapshot): readonly string[] {
   if (refusal === undefined) return [];
   const changed = differing(before, snapshot)
@@ -189,7 +189,7 @@ function touched({ snapshot, refusal }: Seen, before: Snapshot): readonly string
   return changed.map((name) => `refused (${refusal.reason}), but ${name} is not as before`);
 }
 
-/** Where what was seen differs from what was seen first. */
+/** Lists the places where later observations differ from the first one. */
 function shown(seen: readonly Seen[]): readonly string[] {
   const [first, ...others] = seen;
   if (first === undefined) return [];

@@ -180,7 +180,7 @@ export function wrongValues(schema: Schema): readonly WrongValue[] {
   return found;
 }
 
-/** A legal value with only what is required in it. */
+/** Returns a legal value that contains only the required fields. */
 export function leastValue(schema: Schema): unknown {
   if (schema.type === "object" && schema.properties !== undefined) {
     const required = schema.required ?? [];

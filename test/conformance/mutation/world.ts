@@ -45,7 +45,7 @@ import { runPods } from "./kubelet.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { snapshotOf } from "./snapshot.ts";
 
-/** No pod runs here, so nothing is sent to it. */
+/** No pod runs here, so no data is sent to this collector. */
 const COLLECTOR = { endpoint: "http://127.0.0.1:4317", protocol: "grpc", isDefault: true } as const;
 
 const ROUND_MS = 1_100;
@@ -237,7 +237,7 @@ class Members implements CollectionPort {
       callFormat: CALL_FORMAT,
       // Only a grid reads this.
       isGrid: true,
-      // Who is to go has handed over at once.
+      // A retiring member completes its handover at once.
       shards: own.map(({ partition, retiring }) => ({
         partition,
         state: ShardState.READY,
@@ -256,7 +256,7 @@ class Members implements CollectionPort {
   }
 }
 
-/** Programs on disks that serve whatever they are started on. */
+/** Fake target programs that serve any disk on which they are started. */
 class Targets implements TargetPort {
   mountFailure(): Promise<undefined> {
     return Promise.resolve(undefined);
@@ -410,13 +410,16 @@ export class MutationWorld {
     await this.settle();
   }
 
-  /** What has come of the object: its children down to the last, its status, what members serve. */
+  /**
+   * Captures the effects of the object: all its descendants, its status, and the specs that members
+   * serve.
+   */
   snapshot(kind: string, key: ObjectKey): Snapshot {
     const committed = [...this.#members.stores.values()].flatMap((one) => one.committed ?? []);
     return snapshotOf(this.#server, { kind, key, committed });
   }
 
-  /** What the operator would build its routing table from. */
+  /** Returns the input from which the operator would build its routing table. */
   routingInput(): RoutingInput {
     return {
       runtimes: this.#server.readAll(RUNTIME),

@@ -1,4 +1,4 @@
-// Who may close a disk: the real program, and the operator's own client.
+// Tests which callers may close a disk, with the real program and the operator's own client.
 import { readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";

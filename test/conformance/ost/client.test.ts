@@ -14,7 +14,7 @@ import { OstClient } from "#workloads/rawstor/index.ts";
 const id = "0190aaaa-bbbb-7ccc-8ddd-000000000001" as ObjectId;
 const garbage = Buffer.from("7374727300000000000000000000000000000000", "hex");
 
-/** What the target does with a request: bytes, silence, or the end of the connection. */
+/** The target's reaction to a request: it sends bytes, stays silent or closes the connection. */
 type Reaction = Uint8Array | "silence" | "close";
 
 const servers: Server[] = [];

@@ -1,4 +1,4 @@
-// Which disks a target takes, what it says about the others, and what it does about damage.
+// Tests which disks a target accepts, how it reports the others, and how it handles damage.
 import {
   closeSync,
   existsSync,

@@ -378,7 +378,7 @@ describeOrSkip("a file system of 64 MiB", canMount ? undefined : "no user namesp
     await object.write(0, Buffer.alloc(sizeBytes, "c"));
     await expect(take("refused", 4)).rejects.toMatchObject({ code: "RAWSTOR_NO_SPACE" });
 
-    // Something else takes the last byte. The layer "middle" has 16 MiB to hand over.
+    // Another writer uses up the free space. The layer "middle" has 16 MiB to hand over.
     for (const epoch of [2, 3]) {
       expect(fill).toThrow("ENOSPC");
       await target.install(epoch, {});

@@ -54,7 +54,10 @@ export class LayerHistory {
     await this.#change(copy);
   }
 
-  /** What is wrong with a copy that lost its power at `cutAtMs`, also after further writes. */
+  /**
+   * Lists the faults of a copy that lost power at `cutAtMs`, including those that appear after
+   * further writes.
+   */
   async problemsOf(copy: Copy, cutAtMs: number): Promise<readonly string[]> {
     const before = await this.#compare(copy.layers, cutAtMs);
     const { byteLength } = await copy.object.read(BUSY_FROM, 64 << 20);

@@ -48,7 +48,7 @@ export interface OstProcess {
   readonly ended: Promise<Ended>;
 }
 
-/** What to start. */
+/** Options for starting the target process. */
 export interface StartOptions {
   readonly dataDir: string;
   readonly args?: readonly string[];

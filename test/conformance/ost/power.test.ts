@@ -38,9 +38,9 @@ interface Sent {
   durableAtMs: number;
 }
 
-/** What the client knows about the run. */
+/** The client's record of the run. */
 interface History {
-  /** By block number. */
+  /** The writes that were sent, by block number. */
   readonly writes: Map<number, Sent[]>;
   readonly allocatedAtMs: Map<ObjectId, number>;
   readonly releaseSentAtMs: Map<ObjectId, number>;

@@ -74,7 +74,7 @@ export class RawPeer {
     return this.call({ command: "read", offset, lengthBytes });
   }
 
-  /** From now on bytes are only collected, for `bytes`. */
+  /** Stops decoding. From now on, received bytes are only collected for `bytes`. */
   collect(): void {
     this.#decode = false;
   }

@@ -1,5 +1,5 @@
-// What a rebuild needs from the real target: cheap answers about holes, and slow requests that hold
-// up nothing else.
+// Tests the behaviour that a rebuild needs from the real target: cheap answers about holes, and
+// slow requests that hold up nothing else.
 import { readdirSync } from "node:fs";
 
 import { afterEach, describe, expect, it, jest } from "@jest/globals";
@@ -121,7 +121,7 @@ describe("a target", () => {
     const layer = await openLayer(layers, "s");
     const before = (await target.space()).freeBytes;
     await Promise.all(Array.from({ length: 64 }, (_, at) => layer.fill(at * 8192, block)));
-    // One extension of 8 MiB serves them all.
+    // A single extension of 8 MiB holds all these writes.
     expect(before - (await target.space()).freeBytes).toBeLessThan(9 * MIB);
   });
 

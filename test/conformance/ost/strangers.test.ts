@@ -1,4 +1,4 @@
-// What a client without a key can take from a real target, and learn from it.
+// Tests which resources and information a client without a key can get from a real target.
 import { afterEach, expect, it, jest } from "@jest/globals";
 
 import type { ObjectId, VolumeId } from "#workloads/core/rawstor/ost/index.ts";

@@ -1,4 +1,4 @@
-// What BlockDevice promises, by one object of a real target.
+// Tests the BlockDevice contract on one object of a real target.
 import { afterEach, expect, it } from "@jest/globals";
 
 import { waitUntil } from "#test/support/wait.ts";

@@ -113,7 +113,7 @@ describe("volumes on a target", () => {
   it("start no more requests of a batch while many answers are unsent", async () => {
     const { ost, target, object } = await withObject(MIB);
     await object.write(0, Buffer.alloc(MIB, 7));
-    // All of these reach the target in one chunk.
+    // All these requests reach the target in one chunk.
     const reads = Array.from({ length: 200 }, () => object.read(0, MIB));
     const ended = Promise.allSettled([...reads, object.write(0, Buffer.alloc(4096, 8))]);
     await Promise.race(reads);

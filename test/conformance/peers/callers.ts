@@ -15,7 +15,9 @@ const CALL = { timeoutMs: 2_000 };
 const CALLERS_PER_SITE = 2;
 /** A caller that was refused waits this long. */
 const BACKOFF_MS = 50;
-/** Of objects that are written once, so that no later write can hide their loss. */
+/**
+ * The id prefix of objects that are written only once, so that no later write can hide their loss.
+ */
 const ONCE_PREFIX = "once-";
 
 interface Acknowledged {
@@ -25,7 +27,7 @@ interface Acknowledged {
   readonly toldMs: number;
 }
 
-/** They begin at once. */
+/** A group of calling clients, which start as soon as they are created. */
 export class Callers {
   readonly #history: Operation<RegisterInput, CasOutput>[] = [];
   readonly #acknowledged: Acknowledged[] = [];

@@ -13,15 +13,15 @@ import { soon } from "./sites.ts";
 const BITS_PER_SECOND = 10_000_000;
 const VALUE_BYTES = 32 * 1024;
 const ROUNDS = 32;
-/** In the log of a member; the meta group takes snapshots, too. */
+/** Matches a snapshot of the partition in a member's log, but not one of the meta group. */
 const SNAPSHOT = new RegExp(`snapshot taken over.*${COLLECTION}/0`);
 
-/** What was seen from the end of the cut until the site had caught up. */
+/** The measurements from the end of the network cut until the site had caught up. */
 export interface CatchUp {
   readonly seconds: number;
-  /** What the site's uplink carried in its busiest second, as a share of its bandwidth. */
+  /** The traffic on the site's uplink in its busiest second, as a share of its bandwidth. */
   readonly linkShare: number;
-  /** All that it carried, as a multiple of the data that the site lacked. */
+  /** The total traffic on the uplink, as a multiple of the data that the site lacked. */
   readonly bytesRatio: number;
   readonly elections: number;
   readonly longestPauseMs: number;

@@ -1,5 +1,5 @@
-// What one cluster holds of the trust between clusters: a CA as its operator makes it, and folders
-// as its TLS Secrets are mounted.
+// One cluster's part of the trust between clusters: a CA like the one its operator creates, and
+// folders like its mounted TLS Secrets.
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 

@@ -113,7 +113,7 @@ async function write(id: string, text: string): Promise<number> {
   return response.status;
 }
 
-/** How often the object was written, and its value. */
+/** Reads the object's write count and its value. */
 async function read(id: string): Promise<readonly (string | null)[]> {
   const response = await fetch(`${url(id)}/entries/k`);
   return [response.headers.get("etag"), await response.text()];

@@ -28,7 +28,7 @@ import { COLLECTION_KEY, startRelayProgram, TestCluster } from "./cluster.ts";
 /** Options of a call of an operator. */
 export const ADMIN_CALL = { timeoutMs: 20_000 };
 
-/** For `waitUntil`. */
+/** Returns the options for `waitUntil`. */
 export function soon(what: string) {
   return { what, deadlineMs: 60_000 };
 }
@@ -65,7 +65,7 @@ export class Site {
     return firstOrdinalOf(this.number);
   }
 
-  /** What the member has logged since its last start. */
+  /** The member's log since its last start. */
   get log(): string {
     return this.#running?.odgm.log() ?? "";
   }

@@ -31,7 +31,7 @@ interface Choice {
   readonly step: number;
 }
 
-/** What one step does to a side; undefined for nothing. */
+/** Returns the action that one step applies to a side, or undefined if there is none. */
 function action(us: OurSide, choice: Choice): ((side: Side) => void) | undefined {
   const { what, a, b, step } = choice;
   const isPair = a !== b;
@@ -62,7 +62,7 @@ describe("a trace on both cores", () => {
       act?.(them);
       if (act === undefined) continue;
       const [ours, theirs] = [us, them].map((side) => MEMBERS.map((member) => side.seen(member)));
-      // The costly comparison only to tell what differs.
+      // Run the expensive comparison only to report a difference.
       if (JSON.stringify(ours) !== JSON.stringify(theirs)) {
         expect({ step, members: ours }).toEqual({ step, members: theirs });
       }

@@ -36,7 +36,7 @@ const { RawNode } = rawNodeModule;
 const { MemoryStorage } = storageModule;
 const { ConfChange, ConfChangeType, ConfState, Entry, EntryType, MessageType, Snapshot } = pbModule;
 
-/** What is compared. */
+/** The state that is compared between the two implementations. */
 export interface Seen {
   readonly role: string;
   readonly term: number;
@@ -285,7 +285,10 @@ export class TheirSide implements Side {
     return storage;
   }
 
-  /** Its timeouts come from Math.random; ours are always the shortest here. */
+  /**
+   * The reference draws its timeouts from Math.random. Fix them to the shortest, which ours always
+   * uses here.
+   */
   private fixTimeout(id: MemberId): void {
     this.node(id).raft.randomizedElectionTimeout = ELECTION_TICKS;
   }

@@ -49,7 +49,7 @@ export interface TheirStorage {
   Compact(index: number): void;
 }
 
-/** One member. */
+/** One member of the reference implementation. */
 export interface TheirNode {
   readonly raft: {
     randomizedElectionTimeout: number;

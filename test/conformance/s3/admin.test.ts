@@ -1,4 +1,4 @@
-// Who may call a gateway's admin port, which hands out the secret of every key.
+// Tests who may call a gateway's admin port, which hands out the secret of every key.
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";

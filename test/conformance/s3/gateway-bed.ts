@@ -20,10 +20,10 @@ const CREDENTIALS = { accessKeyId: "key", secretAccessKey: "secret" };
 
 /** A gateway that listens. */
 export interface TestGateway {
-  /** It never repeats a request, so that one call is one operation. */
+  /** An S3 client that never retries, so that one call is one operation. */
   readonly s3: S3Client;
   readonly metrics: S3Metrics;
-  /** Also closes the index. */
+  /** Closes the gateway and its index. */
   close(): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-// What every implementation of the S3 index must do. Each test uses a prefix of its own.
+// The contract tests for every implementation of the S3 index. Each test uses a prefix of its own.
 import { expect, test } from "@jest/globals";
 
 import type { Index, IndexBatch, IndexEntry, IndexScan } from "#workloads/s3/index/port.ts";

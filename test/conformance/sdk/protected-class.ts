@@ -1,5 +1,5 @@
-// What surrounds a function of a protected class: its authority, the signers of credentials, and a
-// data service that records the headers of each call.
+// The environment of a function of a protected class: its authority, the signers of credentials,
+// and a data service that records the headers of each call.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -41,7 +41,10 @@ async function beginUnsynced(id: string, calls: readonly (readonly [string, numb
   return { answered, answers: Promise.all(answers) };
 }
 
-/** Two calls through member and runner, which outlast whatever these have sent before. */
+/**
+ * Makes two calls through the member and the runner, which finish after all requests that these
+ * sent earlier.
+ */
 async function readTwice(id: string): Promise<string> {
   await bed.call(id, "read");
   return await bed.call(id, "read");

@@ -25,7 +25,7 @@ import { clearAll, scratch, startOdgm } from "../odgm/support/odgm-process.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 
-/** What both classes run. */
+/** The source, methods and settings of the two classes. */
 export interface TwoClassesOptions {
   readonly source: string;
   readonly methods: readonly {
@@ -43,7 +43,7 @@ export interface TwoClassesOptions {
 /** "shop.Account" on two members, and "bank.Account" on one. Each has two partitions. */
 export interface TwoClasses {
   readonly gateway: GatewayProgram;
-  /** What the members have logged. */
+  /** Returns the members' log output. */
   log(): string;
   stop(): Promise<void>;
 }

@@ -19,7 +19,10 @@ const CALLER_SPAN = "b7ad6b7169203331";
 const shop = new Shop();
 let collector: OtelCollector;
 
-/** As the operator renders it. No pod samples by itself, so each span is owed to its parent. */
+/**
+ * Returns a pod's environment as the operator renders it. No pod samples by itself, so each span is
+ * sampled because of its parent.
+ */
 function podEnv(service: string, protocol: OtlpProtocol): Record<string, string> {
   const resourceAttributes = [{ name: "team", value: "a,b=c" }];
   const rendered = renderTracingEnv(

@@ -1,4 +1,4 @@
-// What tracing costs while it is off, and while its collector does not answer.
+// Tests the cost of tracing while it is off, and while its collector does not answer.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";

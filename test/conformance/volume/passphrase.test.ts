@@ -41,7 +41,7 @@ let bed: VolumeBed;
 let opened: OpenedVolume[];
 let workers: PassphraseWorker[];
 let api: Server;
-/** What the API server answers: the entries of the Secret, or a status. */
+/** The API server's answer: the entries of the Secret, or a status. */
 let secret: Readonly<Record<string, string | Buffer>> | number;
 /** A second map on the same targets. */
 let other: OneMapStore | undefined;
@@ -121,7 +121,7 @@ async function opensOnTargets(passphrase: string, id = ID): Promise<readonly boo
   return found.map((dataKey) => dataKey !== undefined);
 }
 
-/** What `mds reconstruct` would do with this map. */
+/** Returns the plan that `mds reconstruct` would make for this map. */
 async function reconstruction(known: readonly RawstorMap[]) {
   return planMaps(await recordsOf(ID), known, new Set())[0]?.step;
 }

@@ -29,7 +29,7 @@ const KEY = Buffer.from("k".repeat(32));
 const keyOf = (volumeId: string): Uint8Array => volumeKeyOf(KEY, volumeId);
 const loopback = { host: "127.0.0.1", port: 0 };
 
-/** One disk that is served, or not. */
+/** A target's disk, which may or may not be served at the moment. */
 class Disk {
   port = 0;
   #running: RunningOst | undefined;
@@ -51,7 +51,9 @@ class Disk {
     this.port = this.#running.port;
   }
 
-  /** As a target that is made again: another address, and the same disk or an empty one. */
+  /**
+   * Simulates a recreated target, which has a new address and either the same disk or an empty one.
+   */
   async makeAgain(target: string, disk: "same" | "empty"): Promise<void> {
     const [port = 0] = await freePorts(1);
     await this.stop();

@@ -15,7 +15,7 @@ import { silentLogger } from "#workloads/platform/index.ts";
 import { ZenohClient } from "#workloads/platform/zenoh/index.ts";
 
 const PUBLICATIONS = 5_000;
-/** What a client holds, and the most that one read brings beyond. */
+/** The amount that a client buffers, plus the most that one more read can add. */
 const HELD_MAX = 1024 + 64;
 const VALUE = new Uint8Array(1024);
 

@@ -1,5 +1,5 @@
-// Partitions with three replicas, each with a session of its own: the network delivers a publication
-// to all of them, and it takes effect once; a query is replied to once, whoever is away.
+// Tests partitions with three replicas that each have their own session. A publication reaches all
+// replicas and takes effect once. A query gets one reply, even if a replica is down.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { create, toBinary } from "@bufbuild/protobuf";
 
@@ -76,7 +76,7 @@ describe.each(["Raft", "Mst"])("%s replicas", (shardType) => {
     });
   }
 
-  /** Every partition has somebody who takes writes. */
+  /** Whether every partition has a replica that accepts writes. */
   async function isServed(): Promise<boolean> {
     const sets = IDS.map((id) => node.get(`${ROOT}/objects/${id}/set`, objectOf({ x: "0" })));
     return (await Promise.all(sets)).every(([reply]) => reply instanceof Buffer);

@@ -66,7 +66,7 @@ export default class Account extends OaaSObject {
 }
 `;
 
-/** What differs between the packages of a bank. */
+/** The settings that differ between the packages of a bank. */
 export interface BankPackage {
   readonly name: string;
   /** The variables of the mock provider. */

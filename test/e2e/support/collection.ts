@@ -9,7 +9,7 @@ const PATIENCE_MS = 5_000;
 /** Members are asked every second; a member that is silent for as long again is missed. */
 const NOTICED_MS = 2_500;
 
-/** One OdgmCollection by name. */
+/** Gives access to one OdgmCollection by its name. */
 export class Collection {
   readonly #world: World;
   readonly #name: string;
@@ -34,8 +34,8 @@ export class Collection {
   }
 
   /**
-   * Waits until every replica of every partition is where it shall be and nothing goes on, and it is
-   * still so a while later: what has just broken shows in status only when somebody has noticed.
+   * Waits until every replica is in its desired place and no change is in progress. This must still
+   * hold a while later, because status shows a new failure only after it was detected.
    */
   async whole(deadlineMs: number, nodes: number): Promise<void> {
     let since: number | undefined;
@@ -97,7 +97,9 @@ export class Collection {
     );
   }
 
-  /** What its stores were named when they were formatted, as the record has them. */
+  /**
+   * Returns the incarnations that the stores got when they were formatted, as listed in the record.
+   */
   async incarnations(): Promise<readonly string[]> {
     const uuid = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
     const records = await this.#world.kube.list("configmaps");

@@ -1,5 +1,5 @@
-// What breaks in a grid: processes, links and disks of the pods of a collection, by the nodes' own
-// means. Whoever breaks a link or a disk mends it.
+// Injects faults into the processes, links and disks of a collection's pods, using the nodes' own
+// tools. A caller that breaks a link or a disk must repair it.
 import type { AnyObject, Kube } from "./kube.ts";
 import { condition, eventually } from "./kube.ts";
 import type { World } from "./world.ts";

@@ -33,7 +33,7 @@ export class GatewayClient {
       method,
       headers: { ...json, "x-oprc-timeout-ms": String(this.#timeoutMs), ...more },
       ...(body === undefined ? {} : { body }),
-      // What the gateway says in the end is wanted.
+      // Wait longer than the gateway's timeout, so that its final answer is received.
       signal: AbortSignal.timeout(this.#timeoutMs + 1_000),
     });
     return { status: response.status, text: await response.text(), headers: response.headers };

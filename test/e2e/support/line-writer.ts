@@ -6,7 +6,7 @@ import type { Kube } from "./kube.ts";
 import { eventually } from "./kube.ts";
 
 const DEADLINE_MS = 180_000;
-/** So many new lines show that writes go on. */
+/** The number of new lines that proves that writes continue. */
 const LINES = 5;
 
 const SCRIPT = `
@@ -35,7 +35,7 @@ export function podOnClaim(claimName: string, script: string = SCRIPT): Record<s
   };
 }
 
-/** What a writer has printed. */
+/** The progress that a writer has printed. */
 export interface Progress {
   /** Lines that it found at its start. */
   readonly found: number;

@@ -13,9 +13,9 @@ const PORT = 5055;
 
 /** A registry without a password. */
 export interface NodeRegistry {
-  /** As the node knows it. */
+  /** The registry's address as seen from the node. */
   readonly onNode: string;
-  /** As the host knows it. */
+  /** The registry's address as seen from the host. */
   readonly fromHost: string;
   readonly stop: () => Promise<void>;
 }

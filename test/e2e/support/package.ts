@@ -11,7 +11,10 @@ export interface PackageChoice {
   /** Environment variable MARK of `echo`. */
   readonly mark?: string;
   readonly template?: "Dev" | "Edge";
-  /** Of the volume of each data pod; at most 256Mi on a local cluster. Default 128Mi. */
+  /**
+   * The size of each data pod's volume. The default is 128Mi, and a local cluster allows at most
+   * 256Mi.
+   */
   readonly storageSize?: string;
 }
 

@@ -9,7 +9,7 @@ import { hostAddress } from "./world.ts";
 
 const METRICS_PORT = 9090;
 
-/** Where pods find it, and how it ends. */
+/** A running Prometheus: its URL for pods, and a way to stop it. */
 export interface ClusterPrometheus {
   readonly url: string;
   /** Ends the process, runs `during`, and starts an empty one at the same address. */

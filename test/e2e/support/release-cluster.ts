@@ -14,9 +14,9 @@ import { openOwnCluster } from "./own-cluster.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 const NODE = "node-1";
-/** Of the release. */
+/** The version of the release. */
 export const VERSION = "1.2.3";
-/** For kubectl. */
+/** The kubectl flag that selects the system namespace. */
 export const SYSTEM = "--namespace=oaas-system";
 
 /**

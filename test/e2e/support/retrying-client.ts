@@ -15,7 +15,7 @@ export class RetryingClient {
   /** Calls that were answered with 200. */
   acknowledged = 0;
   retries = 0;
-  /** Of the slowest call, with its retries. */
+  /** The duration of the slowest call, including its retries. */
   longestMs = 0;
   /** The first one ends the client. */
   failure: string | undefined;

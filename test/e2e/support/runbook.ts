@@ -11,7 +11,7 @@ const DOCS = join(import.meta.dirname, "..", "..", "..", "docs");
 const OAAS = join(DOCS, "..", "bin", "oaas.mjs");
 const LIMIT_MS = 330_000;
 
-/** One page. */
+/** One runbook page. */
 export interface Runbook {
   /**
    * Runs the one block that begins with `start`, with its words in capitals replaced by `values`;

@@ -16,12 +16,12 @@ const BUSYBOX = "/usr/bin/busybox";
 /** The user of test pods needs a name. */
 const PASSWD = "root:x:0:0:root:/:/bin/sh\nuser:x:65532:65532:user:/tmp:/bin/sh\n";
 
-/** What an image holds besides busybox, each at its path on this machine. */
+/** The files that an image holds besides busybox, each at its path on this machine. */
 export interface ToolImage {
   readonly name: string;
   /** Programs and libraries that others load by name. */
   readonly programs: readonly string[];
-  /** What they read. */
+  /** The files that the programs read. */
   readonly files?: readonly string[];
   /** Folders with everything in them, likewise. */
   readonly folders?: readonly string[];

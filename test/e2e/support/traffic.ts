@@ -17,11 +17,11 @@ import { eventually } from "./kube.ts";
 
 const CLIENTS = 9;
 const PAUSE_MS = 30;
-/** Of one partition. */
+/** The number of objects of one partition that are in use at the same time. */
 const OBJECTS_AT_ONCE = 2;
 /** An object is left alone after so many operations, or after one of unknown outcome. */
 const OPERATIONS_PER_OBJECT = 40;
-/** What the gateway is told, and how long an answer of it is waited for. */
+/** The deadline that is sent to the gateway. The client waits a little longer for the answer. */
 const DEADLINE_MS = 3_000;
 const PATIENCE_MS = 4_000;
 const CONNECT_MS = 1_000;
@@ -32,7 +32,7 @@ const DEADLINE_OF_WRITES_MS = 60_000;
 
 type Asked = Operation<VersionedInput, VersionedOutput>;
 
-/** What came back of one request. */
+/** The outcome of one request. */
 type Outcome =
   | { readonly kind: "answered"; readonly output: VersionedOutput }
   /** Surely not done. */
@@ -61,8 +61,8 @@ export function idIn(prefix: string, partition: number, partitions: number): str
 }
 
 /**
- * One client's way to a gateway, as behind a load balancer: one connection, to the next address when
- * it fails, and back to where it belongs after a while.
+ * A client's connection to the gateways, as behind a load balancer. It moves to the next address on
+ * failure and returns to its own address after a while.
  */
 class Connection {
   readonly #addresses: readonly string[];
@@ -155,7 +155,7 @@ export class Traffic {
   readonly #history: Asked[] = [];
   /** Written at least once, by acknowledgement. */
   readonly #objects = new Set<string>();
-  /** Version of an object as somebody read it last. */
+  /** The most recently read version of each object. */
   readonly #versions = new Map<string, number>();
   /** The objects in use, and how often each was asked. */
   readonly #live: { id: string; count: number; epoch: number }[];
@@ -198,7 +198,7 @@ export class Traffic {
     return this.#counts.reduce((sum, count) => sum + count, 0);
   }
 
-  /** So many more writes were acknowledged. */
+  /** Waits until `count` more writes have been acknowledged. */
   async more(count: number): Promise<void> {
     const want = this.acknowledged + count;
     await this.#until(`${count} more writes`, () => this.acknowledged >= want);
@@ -207,7 +207,7 @@ export class Traffic {
   /** Every partition has acknowledged writes that it had not when this was asked. */
   async everywhere(): Promise<void> {
     const before = [...this.#counts];
-    // One may have been on its way back when this was asked.
+    // An answer may already have been in transit when this wait began.
     const isThere = (count: number, at: number): boolean => count > (before[at] ?? 0) + CLIENTS;
     await this.#until("writes to every partition", () => this.#counts.every(isThere));
   }
@@ -242,7 +242,7 @@ export class Traffic {
     return told;
   }
 
-  /** In one line what was done so far. */
+  /** Summarises the operations so far in one line. */
   summary(): string {
     return (
       `${this.#history.length} operations on ${this.#objects.size} objects, ` +
@@ -290,7 +290,8 @@ export class Traffic {
     const connection = new Connection(this.#addresses, client % gateways);
     const partition = Math.floor(client / gateways) % this.#partitions;
     for (let turn = 0; !this.#isOver; turn += 1) {
-      // Its own partition, so that what stands still elsewhere does not stop it.
+      // Each client keeps to its own partition, so that a stall in another partition does not block
+      // it.
       const live = this.#live[partition + this.#partitions * (turn % OBJECTS_AT_ONCE)];
       if (live === undefined) throw new Error("there are objects");
       const { id } = live;
@@ -324,7 +325,7 @@ export class Traffic {
     }
   }
 
-  /** One operation, and its record. */
+  /** Performs one operation and records it. */
   async #operate(
     connection: Connection,
     client: number,
@@ -399,7 +400,10 @@ function codeOf({ text }: HttpAnswer): string {
   }
 }
 
-/** Not done by their nature, although asking again at once would not help. */
+/**
+ * Error codes that mean that the request was not executed, although an immediate retry would not
+ * help.
+ */
 const NEVER_DONE = ["STORAGE_FULL", "OVERLOADED", "WINDOW_FULL", "NO_CLASS", "NO_ROUTES"];
 
 function failure(

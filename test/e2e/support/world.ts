@@ -89,7 +89,7 @@ export async function gatewayOnEveryNode(world: World): Promise<readonly string[
   return addresses;
 }
 
-/** As it was before {@link gatewayOnEveryNode}. */
+/** Undoes {@link gatewayOnEveryNode}. */
 export async function oneGatewayLess({ system }: World): Promise<void> {
   await system.run("delete", "service", LOCAL_SERVICE, "--ignore-not-found");
   await system.run("scale", "deployment", "gateway", "--replicas=2");

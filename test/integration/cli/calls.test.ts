@@ -1,5 +1,5 @@
-// What `oaas invoke` sends: one key for all attempts of a call, and no second attempt of what would
-// happen twice.
+// Tests that `oaas invoke` sends one key for all attempts of a call, and never retries a call that
+// would take effect twice.
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";

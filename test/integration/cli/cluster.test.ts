@@ -65,7 +65,7 @@ const api = createServer((request, response) => {
     response.end(`${searchParams.get("container")} previous=${searchParams.get("previous")}\n`);
 });
 
-/** From RFC 6455. */
+/** The WebSocket handshake GUID from RFC 6455. */
 const WEBSOCKET_GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
 function gatewayAnswer(request: string): string {
@@ -106,7 +106,7 @@ api.on("upgrade", ({ headers }: IncomingMessage, socket: Socket) => {
     socket.end(Buffer.concat([Buffer.from(head), answer]));
   });
 });
-// As a proxy it notes the target and refuses.
+// When used as a proxy, the server records the tunnel's target and refuses it.
 api.on("connect", (request: IncomingMessage, socket: Socket) => {
   tunnels.push(request.url ?? "");
   socket.end("HTTP/1.1 502 Bad Gateway\r\n\r\n");

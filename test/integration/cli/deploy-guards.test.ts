@@ -1,4 +1,5 @@
-// What `oaas deploy` asks, refuses, repeats and prints, against a small API server on loopback.
+// Tests the prompts, refusals, retries and output of `oaas deploy` against a small API server on
+// loopback.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rm } from "node:fs/promises";
@@ -25,7 +26,9 @@ const config = new KubeConfig();
 let live: PackageObject | undefined;
 /** Undefined: the user may not list them. */
 let runtimes: readonly object[] | undefined;
-/** What each read of the package reports after an apply. The last one stays. */
+/**
+ * The statuses that successive reads of the package return after an apply. The last one repeats.
+ */
 let statuses: object[];
 let applied: PackageObject | undefined;
 let refusal: readonly [number, string] | undefined;

@@ -1,4 +1,4 @@
-// What an author sees of durable calls in `oaas dev`: warnings, failures, holders and results.
+// Tests how `oaas dev` shows durable calls to an author: warnings, failures, holders and results.
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 

@@ -1,4 +1,4 @@
-// What `oaas init` writes into oaas.yaml, and what the other commands say about the file.
+// Tests the oaas.yaml that `oaas init` writes, and the messages of other commands about that file.
 import { existsSync } from "node:fs";
 import { readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";

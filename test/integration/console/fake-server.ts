@@ -102,7 +102,7 @@ export function volume(index: number, isWhole = true): RawstorVolume & Resource 
 export class FakeServer {
   readonly requests: { method: string; path: string[]; body: string }[] = [];
   readonly streams = { resources: new Set<ServerResponse>(), changes: new Set<ServerResponse>() };
-  /** What a new stream begins with. */
+  /** The events with which every new stream begins. */
   events: ResourceEvent[] = [
     { type: "list", kind: "OPackage", items: [PACKAGE] },
     {

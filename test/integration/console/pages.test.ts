@@ -39,7 +39,7 @@ describeOrSkip("the console's pages", CHROMIUM_SKIP_REASON, () => {
 
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), "console-"));
-    // In its own process, because Vite loads native modules.
+    // Build in a separate process, because Vite loads native modules.
     const builder = join(import.meta.dirname, "../../../hack/console/build.ts");
     const script = "await (await import(process.argv[1])).buildConsole(process.argv[2])";
     await promisify(execFile)(process.execPath, [

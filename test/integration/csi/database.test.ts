@@ -94,7 +94,7 @@ it("has every commit after each target was killed, written past it, and was fill
 it("has them when the database recovers from a crash on a file system that was mounted again", async () => {
   await commits.stop();
   await endServer("SIGKILL");
-  // Its children notice that they are alone, and go.
+  // The child processes notice that their parent is gone, and exit.
   await waitUntil(
     async () =>
       run("umount", [mounted]).then(

@@ -10,7 +10,7 @@ import type { OstProcess } from "../../conformance/ost/ost-process.ts";
 
 const MAIN = join(import.meta.dirname, "..", "..", "..", "workloads", "csi-driver", "main.ts");
 
-/** Of one test; nothing is shared between two. */
+/** The node of a single test. Tests share no state. */
 export class NodeOfTest {
   readonly #scratch = new Scratch();
   readonly #started: ChildProcess[] = [];

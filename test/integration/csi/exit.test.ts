@@ -103,7 +103,7 @@ describe("a driver with a mounted volume", () => {
     await waitUntil(isWaiting, { ...SOON, what: "the write-back to wait" });
   }
 
-  /** Of the driver's threads. */
+  /** Returns the states of the driver's threads. */
   function states(): readonly string[] {
     const tasks = `/proc/${String(driver.pid)}/task`;
     return readdirSync(tasks).map(

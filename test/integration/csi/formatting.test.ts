@@ -1,4 +1,5 @@
-// What is formatted, what is refused, and how it is mounted. Needs root, /dev/fuse and loop devices.
+// Tests which volumes are formatted, which are refused, and how they are mounted. Needs root,
+// /dev/fuse and loop devices.
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -93,7 +93,7 @@ it.each(["ext4", "xfs"] as const)(
     await run("sh", ["-c", 'printf kept > "$0/file" && sync -f "$0"', pod]);
     expect(await volumes.health(volumeId)).toEqual({ kind: "serving" });
     await run("xfs_io", ["-x", "-c", "shutdown", pod]);
-    // As Linux 6.12 shows them.
+    // Present the mounts as Linux 6.12 shows them.
     const mounts = (await readMounts()).map((mount) => ({ ...mount, hasStopped: false }));
     expect(await volumes.health(volumeId, mounts)).toMatchObject({ kind: "failed" });
     await stageAs(type);

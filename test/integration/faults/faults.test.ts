@@ -136,7 +136,7 @@ async function isRight(
 const perMinute = (count: number, ms: number): number => Math.round((count / ms) * 60_000);
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** By what was asked for: the times between two answers 429 to the same question. */
+/** Returns, for each request, the intervals between its consecutive 429 responses. */
 function refusedGaps(): readonly (readonly [string, readonly number[]])[] {
   const times = new Map<string, number[]>();
   for (const { method, url, status, atMs } of server.proxy.seen) {
@@ -156,7 +156,7 @@ interface Fault {
   readonly options?: Partial<ManagerOptions>;
   /** Begins the fault. What it answers is run while users change things, and ends the fault. */
   begin(): Promise<() => Promise<void>>;
-  /** How long it lasts beside what `begin` and its end take. */
+  /** The duration of the fault, excluding the time taken to begin and end it. */
   readonly lastsMs: number;
 }
 
@@ -194,7 +194,7 @@ async function survive(fault: Fault): Promise<Operator> {
   await pause(500);
   const busy = perMinute(proxy.seen.length, Math.max(WINDOW_MS, performance.now() - beganAtMs));
   expect(busy).toBeLessThan(REQUESTS_PER_MINUTE_MAX);
-  // What was left to do is done: then there is only the lease, twice a second.
+  // Once the remaining work is done, the only requests are for the lease, twice a second.
   proxy.seen.length = 0;
   await pause(1_000);
   const rest = proxy.seen.filter(({ url }) => !url.includes("/leases/"));
@@ -209,7 +209,9 @@ async function survive(fault: Fault): Promise<Operator> {
   return operator;
 }
 
-/** What users do while the operator may not see it. Repeated while the API server is away. */
+/**
+ * Makes user changes that the operator may not see. They are retried while the API server is down.
+ */
 async function changeWhileAway(
   namespace: string,
   put: (name: string, text: string) => Promise<unknown>,

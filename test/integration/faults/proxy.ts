@@ -8,11 +8,11 @@ import type { ServerIdentity } from "./authority.ts";
 /** An answer in the API server's place; after `drop` the connection ends without one. */
 export type Answer = { readonly status: number; readonly retryAfterSeconds?: number } | "drop";
 
-/** One request as it came in. */
+/** A request as the proxy received it. */
 export interface SeenRequest {
   readonly atMs: number;
   readonly method: string;
-  /** With the query. */
+  /** The request's URL, including the query. */
   readonly url: string;
   /** 0 until it is answered. */
   readonly status: number;
@@ -111,7 +111,7 @@ export class FaultProxy {
     }
   }
 
-  /** From now on another certificate by another authority; open connections are reset. */
+  /** Switches to a certificate from another authority, and resets the open connections. */
   rotate(identity: ServerIdentity): void {
     this.#server.setSecureContext({ cert: identity.cert, key: identity.key });
     this.reset();

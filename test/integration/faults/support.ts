@@ -34,7 +34,7 @@ const SECRET_KIND = KINDS.Secret;
 export interface FaultyServer {
   readonly real: RealServer;
   readonly proxy: FaultProxy;
-  /** How the operator gets there: through the proxy. */
+  /** The configuration with which the operator reaches the API server through the proxy. */
   readonly access: InClusterConfig;
   /** A token that the API server refuses as it refuses an expired one. */
   readonly spentToken: string;
@@ -224,7 +224,7 @@ async function stopApiServer(
             (await real.user.get(KINDS.Namespace, { namespace: "", name: SYSTEM })) !== undefined
           );
         } catch {
-          // Not yet; `eventually` has the limit.
+          // Try again later. `eventually` enforces the deadline.
           return false;
         }
       });

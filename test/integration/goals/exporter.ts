@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 export interface Load {
   readonly okRps: number;
   readonly failedRps: number;
-  /** Of the successful ones, those that take 150 ms instead of 30 ms. */
+  /** The share of successful calls that take 150 ms instead of 30 ms. */
   readonly slowShare: number;
   readonly inFlight: number;
   readonly cpuCores: number;

@@ -1,5 +1,5 @@
-// What a Prometheus behind TLS and a login receives from the operator, and what status is told when
-// the Secret is wrong.
+// Tests the operator's requests to a Prometheus behind TLS and a login, and the status when the
+// Secret is wrong.
 
 import { once } from "node:events";
 import type { Server } from "node:https";

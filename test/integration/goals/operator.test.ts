@@ -28,7 +28,7 @@ beforeAll(async () => {
   const config = Exporter.configOf(await exporter.listen());
   prometheus = await startService("prometheus", { config });
   operator = await world.run("oaas", [`--prometheus-url=${prometheus.url}`]);
-  // Its calls are too slow while the first test runs.
+  // The function's calls are too slow while the first test runs.
   exporter.load = { okRps: 80, failedRps: 0, slowShare: 0.5, inFlight: 20, cpuCores: 0 };
   const requirements = { latencyMs: 100 };
   const enforcement = { mode: "Enforce", stabilitySeconds: 1, cooldownSeconds: 0 };

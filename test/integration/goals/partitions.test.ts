@@ -1,4 +1,5 @@
-// From the calls of a real gateway through a real Prometheus to the decision on partitions.
+// Tests the path from a real gateway's calls, through a real Prometheus, to the decision on
+// partitions.
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";

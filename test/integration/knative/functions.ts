@@ -1,7 +1,7 @@
 // Functions that between them set every field that a Knative Service can carry.
 import type { ClassRuntime, ClassRuntimeSpec, FunctionSpec } from "#api/oaas/v1alpha1/index.ts";
 
-/** Only what is required. */
+/** A function spec with only the required fields. */
 export const PLAIN: FunctionSpec = { name: "plain", provision: { knative: { image: "plain:1" } } };
 
 /** Everything else. */

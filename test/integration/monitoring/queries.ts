@@ -1,5 +1,5 @@
-// What config/monitoring asks Prometheus for: queries of rules and of dashboards, and the metrics in
-// them.
+// Extracts the Prometheus queries of the rules and dashboards in config/monitoring, and the metrics
+// that they use.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 

@@ -26,7 +26,7 @@ beforeAll(async () => {
 
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-/** What promtool says that is wrong; empty if it is content. */
+/** Returns the problems that promtool reports, or an empty string if there are none. */
 async function problems(...args: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await hostRunner.run([promtool, ...args], { cwd: folder });
   return code === 0 ? "" : `${stdout}${stderr}`;

@@ -37,7 +37,7 @@ let ost: OstProcess;
 let s3: TestGateway;
 let grids: readonly Grid[] = [];
 let operators: readonly Running[] = [];
-/** Where /metrics is, by program. */
+/** The address of each program's /metrics page. */
 const pages = new Map<string, string>();
 
 /** Members that all hold one partition. The Mst class has a second site, which is down. */
@@ -67,12 +67,12 @@ async function startOperator(name: "oaas" | "rawstor"): Promise<Running> {
 }
 
 beforeAll(async () => {
-  // It starts first, because its first scan comes after a while.
+  // The S3 gateway starts first, because its first scan runs only after a delay.
   const index = new MemoryIndex();
   s3 = await startTestGateway(index);
   await recordBackups(index, { required: true, lastGoodStartMs: Date.now() });
   await s3.s3.send(new ListBucketsCommand());
-  // One after the other: what is slow here is the processor.
+  // Start these one after the other, because the CPU is the bottleneck here.
   world = await World.open("production");
   grids = [await startGrid("Raft", 2), await startGrid("Mst", 1)];
   operators = await Promise.all([startOperator("oaas"), startOperator("rawstor")]);

@@ -116,7 +116,7 @@ describe("a release in a cluster", () => {
     for (const base of ["crds", "overlays/production", "csi", "optional/ingress"]) {
       await accept("-k", release.path("kustomize", base));
     }
-    // Their kinds are not ours and not installed here.
+    // Leave out monitoring and gateway, whose kinds are not ours and are not installed here.
     const { monitoring: _, gateway, ...ours } = VALUES;
     const values = {
       ...ours,

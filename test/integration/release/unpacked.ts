@@ -14,10 +14,10 @@ import { ensureHelm } from "./programs.ts";
 
 /** Folder of the repository. */
 export const ROOT = join(import.meta.dirname, "..", "..", "..");
-/** What the release is told. */
+/** The version and registry with which the release is built. */
 export const SOURCE = { version: "1.2.3", registry: "registry.example/oaas" };
 
-/** Every value that says something, as a user would write them. */
+/** Every chart value that has an effect, written as a user would write it. */
 export const VALUES = {
   image: { references: { odgm: "mirror.example/odgm@sha256:00" } },
   imagePullSecrets: [{ name: "registry" }],
@@ -99,7 +99,7 @@ export class UnpackedRelease {
     return stdout;
   }
 
-  /** What the chart is with these arguments. */
+  /** Renders the chart with these arguments. */
   async template(...args: readonly string[]): Promise<string> {
     return await this.helm(["template", "oaas", this.chart, ...args]);
   }

@@ -1,11 +1,11 @@
-// What users do, once through everything that makes the operators act on the API server.
+// User flows that exercise every way in which the operators act on the API server.
 import type { Reported, World } from "./world.ts";
 import { eventually } from "./world.ts";
 
 const OAAS = "oaas.io/v1alpha1";
 const RAWSTOR = "rawstor.io/v1alpha1";
 
-/** How much of a package there is. */
+/** Describes the parts that a test package contains. */
 export interface PackageShape {
   readonly name: string;
   readonly functions: readonly string[];
@@ -14,7 +14,7 @@ export interface PackageShape {
   readonly deployed: boolean;
   readonly dependencies?: readonly string[];
   readonly deletionPolicy?: "Retain" | "Delete";
-  /** Of the class. */
+  /** The storage settings of the package's class. */
   readonly storage?: { readonly size: string; readonly class: string };
 }
 
@@ -75,7 +75,7 @@ export async function packages(world: World, namespace: string): Promise<void> {
   await world.cluster.kubectl(["delete", "opackage", full.name, "-n", namespace]);
 }
 
-/** One package holds another. */
+/** Runs the flow in which a package is held because another one depends on it. */
 export async function dependencies(world: World, namespace: string): Promise<void> {
   const held = { name: "base", functions: ["f"], template: "Dev", deployed: false } as const;
   await world.apply(packageOf(held, namespace));
@@ -92,7 +92,7 @@ export async function dependencies(world: World, namespace: string): Promise<voi
   });
 }
 
-/** Somebody takes the label off a child: it is found by its name and taken back. */
+/** Removes the label from a child. The operator finds the child by its name and adopts it again. */
 export async function lostLabel(world: World, namespace: string): Promise<void> {
   const name = "lost";
   const shape = { name, functions: ["f"], template: "Dev", deployed: true } as const;

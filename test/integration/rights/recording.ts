@@ -8,7 +8,7 @@ export interface AuditedRequest {
   /** `oaas-operator`, of `system:serviceaccount:oaas-system:oaas-operator`. */
   readonly operator: string;
   readonly apiGroup: string;
-  /** With its subresource. */
+  /** The requested resource, including its subresource. */
   readonly resource: string;
   /** Two where an apply has created: the API server asks for both rights. */
   readonly verbs: readonly string[];

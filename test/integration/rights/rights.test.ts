@@ -74,7 +74,7 @@ describe("with --watch-namespaces=shop", () => {
     const wide = ["clusterrole,clusterrolebinding", "oaas-operator", "rawstor-operator"];
     await world.cluster.kubectl(["delete", ...wide]);
     await world.install("namespaced");
-    // What the operator makes of its own is made again, by the rights it has left.
+    // The operator recreates its own objects, using only the rights that it still has.
     await world.cluster.kubectl(["delete", "secret,configmap", "--all", "-n", "oaas-system"]);
     await world.apply(
       packageOf({ name: "out", functions: ["f"], template: "Dev", deployed: true }, "team"),
@@ -194,7 +194,7 @@ function uses(request: AuditedRequest, right: Right): boolean {
   );
 }
 
-/** By which of the generated roles it was allowed. */
+/** Returns the part of the generated roles that allowed the request. */
 function partOf({ operator, role }: AuditedRequest): Part | undefined {
   switch (role) {
     case `Role/${operator}`:

@@ -8,9 +8,9 @@ export type Part = "own" | "served" | "cluster";
 export interface UnusedRights {
   readonly operator: typeof OAAS | typeof RAWSTOR;
   readonly part: Part;
-  /** All API groups if not given. */
+  /** The API group. If absent, the entry covers all groups. */
   readonly group?: string;
-  /** All resources of the part if not given. */
+  /** The resources. If absent, the entry covers all resources of the part. */
   readonly resources?: readonly string[];
   readonly verbs: readonly string[];
   readonly reason: string;

@@ -45,7 +45,7 @@ export type OperatorName = keyof typeof OPERATORS;
 
 /** A running operator. */
 export interface Running {
-  /** What it has logged, to tell when something fails. */
+  /** Returns the log output so far, for failure reports. */
   readonly log: () => string;
   stop(): Promise<void>;
 }
@@ -170,7 +170,7 @@ export class World {
     return stdout.trim() === "" ? undefined : (JSON.parse(stdout) as T);
   }
 
-  /** What the operators have asked for since this was asked last. */
+  /** Returns the operators' requests since the previous call of this method. */
   async recorded(): Promise<readonly AuditedRequest[]> {
     const path = this.cluster.auditLogPath;
     if (path === undefined) throw new Error("this cluster keeps no audit log");

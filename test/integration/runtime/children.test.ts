@@ -180,7 +180,7 @@ describe("realistic children", () => {
     // cluster-scoped child is there.
     const applied = writesOf(operator).filter((one) => !one.includes("/widgets/"));
     expect(applied).toHaveLength(children.length);
-    // Something of no interest changes on every child: the operator looks, and writes nothing.
+    // Change an irrelevant field on every child. The operator reconciles but writes nothing.
     operator.requests.length = 0;
     for (const { kind } of kinds) {
       const key = { namespace: kind.namespaced ? NS : "", name: "app" };

@@ -53,7 +53,7 @@ export interface RealServer {
   close(): Promise<void>;
 }
 
-/** A running operator and what it has done. */
+/** A running operator, with a record of its activity. */
 export interface RealOperator {
   readonly manager: Manager;
   readonly port: WidgetPort;
@@ -293,7 +293,7 @@ export async function untilQuiet(operator: RealOperator): Promise<void> {
   });
 }
 
-/** What was written, as `VERB path status`. */
+/** Lists the operator's write requests as `VERB path status`. */
 export function writesOf(operator: RealOperator): readonly string[] {
   return operator.requests
     .filter((one) => one.method !== "GET")

@@ -37,7 +37,7 @@ const target = () => {
   return path;
 };
 
-/** A program that prints a text whatever it is asked. */
+/** Creates a program that prints the same text for any arguments. */
 function program(name: string, text: string): string {
   const path = join(folder, name);
   writeFileSync(path, `#!/bin/sh\necho '${text}'\n`);

@@ -42,7 +42,7 @@ it.each([
     { what: "the first step to run", deadlineMs: 30_000 },
   );
   expect(pids.map(isThere)).toEqual([true, true]);
-  // As when a terminal tells everybody and whoever started us does so, too.
+  // Send the signal twice, as when both the terminal and the parent process send it.
   child.kill(signal);
   child.kill(signal);
   expect(await ended).toBe(code);

@@ -31,7 +31,10 @@ const ROOT = join(import.meta.dirname, "..", "..", "..");
 const IMAGES = ["operator-oaas", "gateway", "odgm", "runner"];
 
 interface ProcessPlane extends Plane {
-  /** Of its loopback addresses. It follows from the cluster's slot, so no other test has it. */
+  /**
+   * The prefix of the cluster's loopback addresses. It follows from the cluster's slot, so no other
+   * test has it.
+   */
   readonly prefix: string;
 }
 

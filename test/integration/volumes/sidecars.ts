@@ -36,7 +36,7 @@ interface Container {
   readonly args: readonly string[];
 }
 
-/** What {@link startSidecars} has started. */
+/** The sidecars that {@link startSidecars} has started. */
 export interface Sidecars {
   /** The names of the CSI calls that have failed, in order. */
   readonly failedCalls: readonly string[];
@@ -87,7 +87,7 @@ function nodeObjects(name: string): readonly object[] {
   ];
 }
 
-/** With the token that `controllerClient` has written. */
+/** Writes a kubeconfig with the token that `controllerClient` has written. */
 async function writeKubeconfig({ cluster, folder }: StorageBed): Promise<string> {
   const view = await cluster.kubectl(["config", "view", "--minify", "--flatten", "-o", "json"]);
   const config = JSON.parse(view.stdout) as { readonly users: readonly object[] };

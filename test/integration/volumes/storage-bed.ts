@@ -85,7 +85,7 @@ export class BedTarget {
   }
 }
 
-/** What {@link startStorageBed} has started. */
+/** The parts that {@link startStorageBed} has started. */
 export interface StorageBed {
   readonly cluster: Cluster;
   readonly client: Client;

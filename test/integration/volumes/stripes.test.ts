@@ -28,7 +28,7 @@ const POLICY = { chunkSize: "1Mi", distribution: { targets: STRIPES } };
 
 let bed: StorageBed;
 let id: string;
-/** What the volume must contain. */
+/** The expected content of the volume. */
 let content = Buffer.alloc(10 * MIB);
 const opened: OpenedVolume[] = [];
 

@@ -14,13 +14,13 @@ import { amountOf } from "#controllers/class-runtime/plan/goals/requests.ts";
 import { renderChildren } from "#controllers/class-runtime/render.ts";
 import { computeStatus } from "#controllers/class-runtime/status.ts";
 
-/** What does not change during a run. */
+/** The parameters of the class that stay constant during a run. */
 export interface ClassModel {
   /** Calls per second that saturate a data pod. */
   readonly podRps: number;
   /** Share of the calls that go to one object. */
   readonly hotShare: number;
-  /** Calls per second that something other than the data lets through. */
+  /** The calls per second that a bottleneck other than the data pods allows. */
   readonly outsideRps: number;
   readonly millicoresPerRps: number;
   /** A pod that requests more CPU is not scheduled. */
@@ -48,7 +48,7 @@ export class ClassWorld {
   nowMs = Date.parse("2030-01-01T00:00:00Z");
   spec: ClassRuntimeSpec;
   status: ClassRuntime["status"];
-  /** The data of the record of what goals have raised. */
+  /** The contents of the record of the values that goals have raised. */
   record: Readonly<Record<string, string>> | undefined;
   rps = 0;
   readonly events: string[] = [];

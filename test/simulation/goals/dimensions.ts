@@ -13,7 +13,7 @@ const UPSETS = ["lost-status", "lost-record", "rebuild", "enforce-off", "none"] 
 const REQUESTS = { cpu: "100m", memory: "64Mi" };
 const MEMORY_LIMIT_MIB = 200;
 
-/** How one run went. */
+/** The report of one run. */
 export interface DimensionsReport {
   readonly violations: string[];
   readonly lines: string[];
@@ -116,7 +116,7 @@ class Run {
     this.#checkProgress();
   }
 
-  /** Nothing that the loop has raised may be lost by it. */
+  /** Applies a disturbance, which must not undo any value that the control loop has raised. */
   #upset(): void {
     const world = this.#world;
     const upset = this.#dice.pick(UPSETS);

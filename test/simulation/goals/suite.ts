@@ -15,7 +15,10 @@ import { FunctionWorld } from "./world.ts";
 const PHASES = 4;
 const PHASE_SECONDS = 45 * 60;
 const MEASURE_SECONDS = 15;
-/** From one pod to the most in steps that double, each of which has to show its effect. */
+/**
+ * The time to scale from one pod to the maximum in doubling steps, each of which must show its
+ * effect.
+ */
 const CLIMB_SECONDS = 12 * 60;
 const CLIMB_STEPS = 5;
 /** Pods that are taken away and given back while the load stays as it is: once is learning. */

@@ -5,7 +5,7 @@ import type { CallFigures } from "#controllers/class-runtime/plan/goals/figures.
 import { FIGURES_MS_MAX, lagOf } from "#controllers/class-runtime/plan/goals/figures.ts";
 import type { PodState } from "#controllers/class-runtime/plan/goals/replicas.ts";
 
-/** What kind of function it is. */
+/** The characteristics of the simulated function. */
 export interface Shape {
   /** Calls per second that a pod manages. */
   readonly podRps: number;
@@ -17,7 +17,7 @@ export interface Shape {
   readonly startSeconds: number;
 }
 
-/** How measurements go wrong: shares of all measurements. */
+/** The measurement faults, each as a share of all measurements. */
 export interface Faults {
   readonly missing: number;
   readonly wrong: number;
@@ -58,7 +58,7 @@ export class FunctionWorld {
     this.#ready = pods;
   }
 
-  /** One second with so many new calls. */
+  /** Simulates one second with `rps` new calls. */
   step(rps: number): void {
     this.nowMs += 1_000;
     this.#starting = this.#starting.map((left) => left - 1);
@@ -108,13 +108,13 @@ export class FunctionWorld {
     return { kind: "Steady", sinceMs: this.#steadySinceMs };
   }
 
-  /** Whether the goal is truly met over the last minute, whatever was measured. */
+  /** Whether the goal was really met over the last minute, regardless of the measurements. */
   get isMet(): boolean {
     const { ok, failed, slow } = sumOf(this.#seconds.slice(-WINDOW_SECONDS));
     return ok + failed === 0 || slow / (ok + failed) <= 0.05;
   }
 
-  /** What the operator knows now. */
+  /** Returns the call figures as the operator sees them now. */
   measure(): CallFigures | undefined {
     const { missing, wrong, delaySeconds } = this.#faults;
     if (!this.#dice.chance(missing)) {

@@ -10,7 +10,7 @@ import { DEFAULT_SESSION_SETTINGS, SessionTable } from "#workloads/core/grid/raf
 
 import type { CasInput, CasOutput, Operation } from "../../support/linearizability.ts";
 
-/** Deliberate faults of what stands around the core. */
+/** Deliberate bugs in the code around the Raft core. */
 export type ClientBug = "read-without-asking" | "acknowledge-on-append" | "run-repeated-again";
 
 const KEYS = ["x", "y", "z"];
@@ -43,11 +43,11 @@ interface Pending {
 interface Attempt {
   readonly pending: Pending;
   readonly member: MemberId;
-  /** Where it became an entry. */
+  /** The log position at which the attempt became an entry. */
   entry: { readonly index: LogIndex; readonly term: number } | undefined;
 }
 
-/** What the state holds for each key. */
+/** The value of each key. */
 type State = Readonly<Record<string, string>>;
 
 /**
@@ -70,7 +70,7 @@ export class Clients implements ClusterClients {
   private readonly terms: number[] = [];
   private readonly history: Operation<CasInput, CasOutput>[] = [];
   private now = 0;
-  /** Counts, so that a test can see what happened. */
+  /** Counters from which a test can see which outcomes occurred. */
   readonly seen = { told: 0, unknown: 0, repeated: 0 };
 
   constructor(random: () => number, options: { readonly count: number; readonly bug?: ClientBug }) {
@@ -92,13 +92,13 @@ export class Clients implements ClusterClients {
 
   command(id: RequestId, member: MemberId, nowMs: number): Uint8Array {
     const pending = this.next(this.tick());
-    // Everybody waits: an entry that means nothing.
+    // All clients are waiting, so propose an entry that has no effect.
     if (pending === undefined) return new Uint8Array(2);
     this.attempts.set(id, { pending, member, entry: undefined });
     return encode(pending, this.clients.indexOf(pending.client), nowMs);
   }
 
-  /** Somebody who has waited too long and asks again, or somebody who begins something new. */
+  /** Picks a client that retries after waiting too long, or one that begins a new request. */
   private next(now: number): Pending | undefined {
     const start = this.pick(this.clients.length);
     for (let step = 0; step < this.clients.length; step += 1) {
@@ -233,7 +233,8 @@ export class Clients implements ClusterClients {
 
   private giveUp(pending: Pending): void {
     pending.client.pending = undefined;
-    // What was refused every time has not happened; anything else may have, or may still.
+    // A request whose attempts were all refused had no effect. Any other may have had one, or still
+    // may.
     if (pending.failed === pending.attempts) return;
     this.seen.unknown += 1;
     this.add(pending, undefined);

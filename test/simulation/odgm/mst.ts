@@ -13,7 +13,7 @@ const PHASES = 3;
 const SKEW_SHARE = 0.45;
 const CUT_STEPS_MS = [1, 100, 1_000];
 
-/** Runs one; what does not converge throws. */
+/** Runs one simulation. Throws if the replicas do not converge. */
 export function runMst(
   options: { readonly seed: number; readonly steps?: number },
   recorder: Recorder,

@@ -8,14 +8,16 @@ import { Clients } from "./clients.ts";
 import type { Recorder } from "./recorder.ts";
 
 const STEPS = 1_500;
-/** What of the cluster's actions is a fault or a disturbance. */
+/** The actions of the cluster that count as faults or disturbances. */
 const FAULTS = new Set(
   "lose repeat crash cut change compact transfer damage link-down stall".split(" "),
 );
 /** Between two looks at whether the logs match. */
 const LOOK_STEPS = 100;
 const NUMBERS = 1_000_000;
-/** So many of the steps bring no fault; more gets done in between. */
+/**
+ * The possible shares of steps without a fault. A higher share allows more progress between faults.
+ */
 const CALM_SHARES = [0, 0.7, 0.9, 0.95];
 /** Below it the numbers of the cluster's actions mean work: messages, time, writes, requests. */
 const WORK = 88;

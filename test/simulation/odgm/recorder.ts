@@ -1,4 +1,4 @@
-// What a run says while it runs: lines that make its digest, and counts of what was injected.
+// Records a run: the lines that make up its digest, and the counts of injected faults.
 import { createHash } from "node:crypto";
 
 /** Keeps the last lines, or all. */
@@ -27,7 +27,7 @@ export class Recorder {
     return this.keepsAll ? this.kept : this.kept.slice(-LINES_MAX);
   }
 
-  /** Of everything said; the recorder ends with it. */
+  /** Returns the digest of all recorded lines. The recorder cannot be used afterwards. */
   digest(): string {
     return this.hash.digest("hex").slice(0, DIGEST_CHARACTERS);
   }

@@ -33,7 +33,7 @@ export async function simulate(options: SeedOptions): Promise<SeedReport> {
     else if (share === 2 || share === 8) runMst(given, recorder);
     else violations.push(...runRaft({ ...given, ...(bug === undefined ? {} : { bug }) }, recorder));
   } catch (error) {
-    // The checks along the way throw what they find.
+    // The checks during the run report a violation by throwing.
     violations.push(errorMessage(error));
   }
   const { lines: trace, faults, writes } = recorder;

@@ -26,7 +26,7 @@ function broken(name: string, change: (spec: Spec) => Partial<Spec>): Sabotage {
   };
 }
 
-/** Changes what is written to a status. */
+/** Returns a sabotage that alters every status that is written. */
 function brokenStatus(change: (status: Record<string, unknown>) => object): Sabotage {
   return {
     request: (request: ApiRequest) => {
@@ -37,7 +37,7 @@ function brokenStatus(change: (status: Record<string, unknown>) => object): Sabo
   };
 }
 
-/** Formats whatever is empty. */
+/** Formats every member whose store is empty. */
 function formatEmpty(
   { members, targets }: ObservedCollection,
   { collection, identity }: NonNullable<CollectionPlan["identity"]>,
@@ -55,10 +55,10 @@ export interface Bug {
   readonly name: string;
   /** Name of the invariant. */
   readonly caughtBy: string;
-  /** What it must say, where the invariant has several things to say. */
+  /** The text that the violation must contain, if the invariant has several messages. */
   readonly saying?: string;
   readonly sabotage: Sabotage;
-  /** What happens; drawn from seeds if not given. */
+  /** The scenario to run. If absent, scenarios are drawn from seeds. */
   readonly script?: (world: World) => Promise<void>;
 }
 

@@ -16,7 +16,7 @@ import type { World } from "./world/world.ts";
 const INTENTS_SEED = 0x51e7e;
 const ADDRESS = /\b10\.\d+\.\d+\.\d+/g;
 const INCARNATION = /\binc-\d+-[0-9a-f]+/g;
-/** Of pod templates that name a uid. */
+/** Matches the hashes of pod templates that contain a uid. */
 const HASH = /\b[0-9a-f]{10,}\b/g;
 const VOLUME = /\bpv-\d+\b/g;
 /** A package that is deleted before a stalled operator has seen it leaves no volumes to adopt. */
@@ -42,7 +42,7 @@ function oaasPlan(seed: number, names: readonly Shape["name"][]): SievePlan<Worl
     const spec = what === "good" ? plainSpec(shape, dice) : badSpec(shape, dice);
     wanted.push({ shape, spec: what === "nothing" ? undefined : spec });
   }
-  // In the end everything that is there is one that can become Ready.
+  // In the end, every remaining package has a spec that can become Ready.
   for (const shape of shapes) {
     const { state: _state, suspend: _suspend, ...spec } = plainSpec(shape, dice);
     const isLeft = wanted.findLast((one) => one.shape === shape)?.spec !== undefined;

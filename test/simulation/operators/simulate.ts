@@ -7,7 +7,7 @@ import { oaasSimulation } from "./oaas.ts";
 import { rawstorSimulation } from "./rawstor/rawstor.ts";
 import { oaasSieve, rawstorSieve } from "./sieve.ts";
 
-/** What may be asked of a run besides its seed. */
+/** The seed and the other options of a run. */
 export interface RunOptions {
   readonly seed: number;
   /** Steps of the safety phase; by the seed if not given. */
@@ -20,31 +20,34 @@ export interface RunOptions {
 }
 
 const SMALL_STEPS = 3;
-/** Of twenty seeds so many are of the rawstor operator. */
+/** The number of seeds out of twenty that test the rawstor operator. */
 const RAWSTOR_SHARE = 12;
 const RAWSTOR_STEPS = 5;
 const BIG_STEPS = 20;
-/** One seed of so many is a big one. */
+/** One in this many seeds is a big one. */
 const BIG_EVERY = 200;
 const SHARES = 20;
 
-/** One seed of so many has a standby beside the leader; the big ones always do. */
+/** One in this many seeds has a standby beside the leader; the big ones always do. */
 const STANDBY_EVERY = 3;
-/** One seed of so many has a package of two members. */
+/** One in this many seeds has a package with two members. */
 const PAIR_EVERY = 4;
-/** One seed of so many has a package whose data is in the memory of its pods. */
+/** One in this many seeds has a package whose data is in the memory of its pods. */
 const MEMORY_EVERY = 7;
 
-/** One seed of so many renews its lease as often as the runtime does if it is told nothing. */
+/** One in this many seeds renews its lease at the runtime's default rate. */
 const EAGER_EVERY = 17;
 /** The others renew a fifth as often, and wait little longer: people give up in the end. */
 const SELDOM = { leaseDurationMs: 20_000, renewDeadlineMs: 15_000, retryPeriodMs: 10_000 } as const;
 
-/** Of so many seeds, some end at rest and the others with a restart; prime to every other share. */
+/**
+ * Out of this many seeds, some end at rest and the others with a restart. The number is coprime to
+ * all other shares.
+ */
 const ENDS = 13;
 const RESTS = 6;
 
-/** One seed of so many is run with and without faults, and must end the same. */
+/** One in this many seeds is run with and without faults, and must end the same. */
 const SIEVED_EVERY = 99;
 
 /** Runs one seed. */

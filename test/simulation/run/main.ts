@@ -61,7 +61,7 @@ const tree =
     ? {}
     : { sources: await sourcesAt(flags.release), upgrades: flags.upgrade };
 
-/** What follows the seed in the command that runs it again. */
+/** Returns the arguments that follow the seed in the command that reruns it. */
 function rest(): string {
   const given = (["steps", "bug", "release", "story"] as const).flatMap((flag) =>
     flags[flag] === undefined ? [] : [` --${flag} ${JSON.stringify(flags[flag])}`],

@@ -1,6 +1,6 @@
 // Every seed that has ever failed. `--regressions` adds them to a run, and every `npm test` does so.
 
-/** By simulation. Add a seed together with the fix for it. */
+/** The seeds that once failed, by simulation. Add a seed together with the fix for it. */
 export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   calls: [
     49, 124, 496, 61000740, 61000834, 61002943, 61003886, 61004109, 61007548, 61009885, 61012621,

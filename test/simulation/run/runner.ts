@@ -19,7 +19,7 @@ const FLAGS = [
   "--disable-warning=ExperimentalWarning",
 ];
 
-/** What to run. */
+/** Options of a run over many seeds. */
 export interface RunOptions extends Omit<SeedOptions, "seed"> {
   /** A key of SUITES. */
   readonly suite: string;
@@ -27,16 +27,16 @@ export interface RunOptions extends Omit<SeedOptions, "seed"> {
   readonly seeds: number;
   /** Seeds to run besides the range. */
   readonly also?: readonly number[];
-  /** All cores if not given. */
+  /** The number of workers. The default is one per core. */
   readonly workers?: number;
   /** Called for each report, in the order in which they come. */
   readonly onReport?: (report: SeedReport) => void;
 }
 
-/** What came of it. */
+/** The result of a run over many seeds. */
 export interface RunResult {
   readonly seeds: number;
-  /** By seed. */
+  /** The reports of the failed seeds, sorted by seed. */
   readonly failed: readonly SeedReport[];
   readonly faults: Readonly<Record<string, number>>;
   readonly writes: number;

@@ -1,9 +1,9 @@
 // A simulation as `npm run sim` sees it: its name and how to run one seed of it.
 
-/** How a seed went. */
+/** The result of one seed. */
 export interface SeedReport {
   readonly seed: number;
-  /** `<invariant>: <what>`; empty if all is well. */
+  /** The violations, each as `<invariant>: <description>`. Empty if the seed passed. */
   readonly violations: readonly string[];
   readonly trace: readonly string[];
   /** How often each fault was injected. */
@@ -33,14 +33,14 @@ export interface SeedOptions {
 /** A simulation under `test/simulation/<name>`. Its file exports it as `suite`. */
 export interface Suite {
   /**
-   * How often each fault is injected in a thousand seeds at the very least: a run of so many that
-   * has one less often fails, so that none is left out unnoticed.
+   * The minimum number of times that each fault is injected per thousand seeds. A run of that size
+   * fails if it has fewer, so that no fault is left out unnoticed.
    */
   readonly faultsPerThousand: Readonly<Record<string, number>>;
   runSeed(options: SeedOptions): Promise<SeedReport>;
 }
 
-/** Where the suite of this name is; relative to this file. */
+/** The path of each suite's module, relative to this file. */
 export const SUITES: Readonly<Record<string, string>> = {
   calls: "../calls/suite.ts",
   goals: "../goals/suite.ts",

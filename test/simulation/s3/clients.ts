@@ -61,7 +61,7 @@ export class Clients {
     this.#dice = dice;
   }
 
-  /** One client. It sends requests until that time. */
+  /** Runs one client, which sends requests until `untilMs`. */
   async work(untilMs: number): Promise<void> {
     const { time } = this.#world;
     while (time.nowMs < untilMs) {
@@ -197,7 +197,10 @@ export class Clients {
     await this.#put({ ...target, key: this.#dice.pick(KEYS) }, text);
   }
 
-  /** It changes no ETag, so the history only sees it if it brings an old version back. */
+  /**
+   * Copies an object onto itself. The ETag stays, so the history only notices if an old version
+   * comes back.
+   */
   async #copyOntoItself(target: Target): Promise<void> {
     const source = await this.#open(target);
     if (source === undefined) return;

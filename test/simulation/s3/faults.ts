@@ -33,7 +33,7 @@ function attempt(work: Promise<unknown>): true {
   return true;
 }
 
-/** All kinds. */
+/** All kinds of fault. */
 export const FAULTS: readonly Fault[] = [
   {
     name: "crash",

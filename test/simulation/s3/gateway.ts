@@ -19,7 +19,7 @@ export class Gateway {
   isDead = false;
   /** Answers and timers wait until then. */
   pausedUntilMs = 0;
-  /** Until then the index refuses every call. */
+  /** The index refuses every call of this gateway until this time. */
   cutUntilMs = 0;
   readonly #world: Scene;
   readonly #dice: Dice;
@@ -60,7 +60,7 @@ export class Gateway {
     });
   }
 
-  /** As the process does on SIGTERM. */
+  /** Stops the gateway in the way that the process does on SIGTERM. */
   async stop(): Promise<void> {
     await this.sweeper.close();
     await this.store.close();

@@ -34,13 +34,14 @@ const MODEL: Model<string, Input, string> = {
 };
 
 /**
- * What clients asked of each key and were told, and whether that is linearizable. A key's value is
- * its ETag, or empty. The loss of the index and its restore each begin an era with new values.
+ * Records the clients' requests and answers for each key, and checks that they are linearizable. A
+ * key's value is its ETag, or empty. The loss of the index and its restore each begin an era with
+ * new values.
  */
 export class History {
   era = 0;
   readonly #calls: Call[] = [];
-  /** By era: the first tick after its initial values. */
+  /** For each era, the first tick after its initial values. */
   readonly #starts = [0];
   #ticks = 0;
 

@@ -1,4 +1,5 @@
-// What must be true once the faults and the requests have ended and the sweeper has had its time.
+// The conditions that must hold once faults and requests have ended and the sweeper has had time to
+// run.
 import {
   needsPart,
   OBJECT,
@@ -20,7 +21,7 @@ import { chunksOf } from "./judge.ts";
 import { SEGMENT_BYTES } from "./tuning.ts";
 import type { World } from "./world.ts";
 
-/** What is not so yet, as violations. */
+/** Lists the conditions that do not hold yet, as violations. */
 export function unrest(world: World): readonly string[] {
   return [...garbage(world), ...usage(world), ...segments(world)];
 }

@@ -15,7 +15,7 @@ export interface Weather {
   readonly refused: number;
   readonly unknown: number;
   readonly disk: number;
-  /** Of a long wait between what the sweeper has read and what it does next. */
+  /** The probability of a long wait between the sweeper's read and its next action. */
   readonly stall?: number;
 }
 

@@ -7,7 +7,7 @@ import type { SweeperSettings } from "#workloads/s3/sweeper/index.ts";
 export const SKEW_MS = 400;
 /** See `SweeperSettings`. */
 export const RECLAIM_DELAY_MS = 5000;
-/** In the bucket that has expiry. */
+/** The lifetime of objects in the bucket that has expiry. */
 export const EXPIRY_MS = 8000;
 /** A usual segment holds eight chunks. */
 export const SEGMENT_BYTES = 8 * CHUNK_ALIGNMENT_BYTES;

@@ -11,7 +11,7 @@ import { History } from "./history.ts";
 import { Judge } from "./judge.ts";
 import type { Scene, Sender, Weather } from "./scene.ts";
 
-/** No small faults. */
+/** Conditions without any small faults. */
 export const CALM: Weather = { slow: 0, refused: 0, unknown: 0, disk: 0 };
 
 const EPOCH_MS = 1_800_000_000_000;
@@ -23,7 +23,7 @@ export class World implements Scene {
   readonly disks = new MemoryDisks();
   readonly history = new History();
   readonly judge = new Judge(this);
-  /** Those that take requests. */
+  /** The gateways that accept requests. */
   readonly gateways: Gateway[] = [];
   /** The bytes that belong to each ETag, as text. Every write has an ETag of its own. */
   readonly contents = new Map<string, string>();
@@ -34,7 +34,7 @@ export class World implements Scene {
   weather = CALM;
   /** The last good backup. */
   backup: { readonly startMs: number; readonly entries: readonly IndexEntry[] } | undefined;
-  /** From the loss of the index until its restore. */
+  /** True from the loss of the index until its restore. */
   isIndexLost = false;
   readonly #dice: Dice;
   readonly #isTraced: boolean;

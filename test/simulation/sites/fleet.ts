@@ -13,7 +13,7 @@ export interface Disk {
   readonly ordinal: number;
   readonly store: MemberStore;
   isRunning: boolean;
-  /** What it reports for ever: it goes on by itself, outside this fleet's groups. */
+  /** The fixed status of a member that continues on its own, outside this fleet's groups. */
   frozen?: MemberStatus;
 }
 
@@ -154,7 +154,7 @@ export class SiteFleet {
     }
   }
 
-  /** What a store is needed for: partitions, and "meta" for a vote. */
+  /** Lists the roles for which a store is needed: its partitions, and "meta" if it has a vote. */
   holdings({ store }: Disk): readonly (number | "meta")[] {
     const incarnation = store.format?.incarnation ?? "";
     const id = this.committed?.members.find((one) => one.incarnation === incarnation)?.id;

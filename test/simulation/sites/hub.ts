@@ -15,7 +15,7 @@ import { OperatorProcess } from "./process.ts";
 import type { SimSite } from "./site.ts";
 import { NAMESPACE, targetOf } from "./site.ts";
 
-/** Where the hub is, for cuts. */
+/** The hub's location, as network cuts name it. */
 export const HUB = "hub";
 
 /** The spec of a site's OdgmCollection, without what the group tells it. */
@@ -35,7 +35,7 @@ export class SimHub {
   conditions: readonly ConditionDraft[] = [];
   /** Why its last pass refused the spec. */
   refusal: string | undefined;
-  /** Its last pass made no call. */
+  /** Whether the hub's last pass made no call. */
   isIdle = false;
   readonly #sites: ReadonlyMap<string, SimSite>;
   readonly #around: Surroundings;

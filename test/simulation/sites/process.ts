@@ -1,11 +1,12 @@
-// What every operator process has: late views of members, and passes that end at any write.
+// The behaviour that all operator processes share: stale views of members, and passes that can end
+// at any write.
 import type { MemberSeen, SeenTarget } from "#controllers/odgm-collection/plan/observed.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 
 import { MemberError } from "../operators/world/stores.ts";
 import type { Disk, SiteFleet } from "./fleet.ts";
 
-/** What the parts of the world share. */
+/** The environment that the parts of the world share. */
 export interface Surroundings {
   readonly fleet: SiteFleet;
   readonly dice: Dice;
@@ -38,7 +39,7 @@ export class OperatorProcess {
     return isLate;
   }
 
-  /** What it last heard from each of these members. */
+  /** Returns the last status that this process received from each of these members. */
   hear(targets: readonly SeenTarget[]): ReadonlyMap<number, MemberSeen> {
     const { fleet } = this.#around;
     const heard = targets.map(({ address }): [string, MemberSeen] => {

@@ -1,4 +1,4 @@
-// What the OdgmGroup does, in scripted runs. Many seeds: `npm run sim -- sites`.
+// Tests the OdgmGroup controller in scripted runs. Many seeds: `npm run sim -- sites`.
 import { describe, expect, it, jest } from "@jest/globals";
 
 import { ShardState } from "#api/gen/oaas-admin_pb.ts";

@@ -26,9 +26,9 @@ const NOW = new Date(0);
 export class SimSite {
   readonly name: string;
   collection: ObservedCollection | undefined;
-  /** Its API server does not answer, so its operator does nothing. */
+  /** Whether the site's API server is down, in which case its operator does nothing. */
   isDown = false;
-  /** Its last pass made no call. */
+  /** Whether the last pass of the site's operator made no call. */
   isIdle = true;
   readonly #around: Surroundings;
   readonly #process: OperatorProcess;
@@ -78,7 +78,7 @@ export class SimSite {
     this.#replicas = undefined;
   }
 
-  /** Its namespace is deleted, with the record and the claims. */
+  /** Deletes the site's namespace, including the record and the claims. */
   wipe(): void {
     this.deleteStores();
     this.retain();
@@ -113,7 +113,7 @@ export class SimSite {
     }
   }
 
-  /** One pass of its operator. */
+  /** Runs one pass of the site's operator. */
   reconcile(): void {
     const { collection } = this;
     const disks = this.#around.fleet.disksOf(this.name);
@@ -197,7 +197,7 @@ export class SimSite {
   }
 }
 
-/** How a member is reached. */
+/** Returns the address at which a member is reached. */
 export function targetOf({ site, ordinal }: Pick<Disk, "site" | "ordinal">): SeenTarget {
   return { ordinal, address: addressOf(site, ordinal), identity: site };
 }

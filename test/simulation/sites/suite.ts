@@ -9,7 +9,7 @@ import { HUB } from "./hub.ts";
 import { SITE_NAMES, SitesWorld, siteSpec } from "./world.ts";
 
 const STEPS = 160;
-/** Share of the steps in which something happens to the world. */
+/** The share of steps in which an action changes the world. */
 const ACTION_SHARE = 0.09;
 
 interface Action {
@@ -158,7 +158,7 @@ function mend({ fleet, sites, hub }: SitesWorld): void {
   }
 }
 
-/** What an administrator does about a lost disk. */
+/** Accepts the loss of each wiped disk, as an administrator would. */
 function acceptLosses({ wiped, sites }: SitesWorld): void {
   for (const incarnation of wiped) for (const site of sites.values()) site.acceptLoss(incarnation);
 }

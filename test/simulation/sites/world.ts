@@ -89,7 +89,7 @@ export class SitesWorld {
     });
   }
 
-  /** Gives a site up. It goes on running by itself, and keeps reporting what it does now. */
+  /** Gives up a site. The site keeps running on its own and keeps reporting its current status. */
   giveUp(name: string): void {
     const disks = this.fleet.disksOf(name);
     const statuses = disks.map((disk) => this.fleet.status(disk));

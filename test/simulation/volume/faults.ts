@@ -1,5 +1,6 @@
-// What goes wrong, one fault at a time. A loss of power, a lost disk and a failed sync strike only
-// while another copy has everything: data that all copies lose at once cannot be kept.
+// The faults of the volume simulation, which strike one at a time. A loss of power, a lost disk and
+// a failed sync strike only while another copy has everything: data that all copies lose at once
+// cannot be kept.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
@@ -10,15 +11,15 @@ import type { SimMaps } from "./sim-maps.ts";
 import type { SimClient, SimTarget } from "./sim-target.ts";
 import type { SimTime } from "./sim-time.ts";
 
-/** What a fault strikes: one map with its targets, and the clients of the volume. */
+/** The parts that a fault can strike: one map with its targets, and the clients of the volume. */
 export interface FaultWorld {
   readonly time: SimTime;
   readonly targets: readonly SimTarget[];
   readonly maps: SimMaps;
   readonly users: readonly { readonly client: SimClient }[];
-  /** No fault strikes before. */
+  /** No fault strikes before this time. */
   calmUntilMs: number;
-  /** Until then all copies but one may lack something: no other may lose data. */
+  /** Until this time, only one copy may be complete, so no further fault may lose data. */
   fragileUntilMs: number;
   open(node: string): Promise<void>;
   kill(user: { readonly client: SimClient }): void;
@@ -204,8 +205,9 @@ export const FAULTS: readonly Fault[] = [
     },
   },
   {
-    // Only while a client can learn the newest epoch: all targets serve until it has asked them, and
-    // the old map leads to one that knows. Other cases need docs/runbooks/lost-maps.md.
+    // This fault strikes only while a client can learn the newest epoch: all targets serve until it
+    // has asked them, and the old map leads to one that knows. Other cases need
+    // docs/runbooks/lost-maps.md.
     name: "old-map",
     strike(world, dice) {
       if (!isQuiet(world) || !world.maps.restore((old) => leadsToCurrent(world, old))) return false;

@@ -9,10 +9,8 @@ export interface Written {
 }
 
 /**
- * What users have written and read, block by block, and whether the reads were right: each returns
- * the last acknowledged write or a later one.
- *
- * Value 0 is a block of zeros.
+ * Records the users' writes and reads per block, and checks that each read returns the last
+ * acknowledged write or a later one. Value 0 is a block of zeros.
  */
 export class History {
   readonly #blocks = new Map<number, Written[]>();
@@ -37,7 +35,7 @@ export class History {
     return value === 0 ? -1 : (written?.beganAtMs ?? -1);
   }
 
-  /** No copy is sure to have the writes that are not durable: each may be there, or not. */
+  /** Marks all writes that are not durable as uncertain, because no copy is sure to have them. */
   loseUnflushed(): void {
     for (const list of this.#blocks.values()) {
       const sinceMs = list.findLast(({ isDurable }) => isDurable)?.beganAtMs ?? -1;

@@ -2,7 +2,7 @@
 import type { Fault } from "./faults.ts";
 import { currentTargets } from "./faults.ts";
 
-/** For volumes without snapshots. */
+/** The faults of marks, for volumes without snapshots. */
 export const MARK_FAULTS: readonly Fault[] = [
   {
     // A target is stopped, and its replica is restored from an image that is some seconds old.

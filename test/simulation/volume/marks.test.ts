@@ -1,4 +1,4 @@
-// What a resync costs and what it may skip, on a volume of a terabyte.
+// Tests the cost of a resync and the regions that it may skip, on a volume of a terabyte.
 import { describe, expect, it } from "@jest/globals";
 
 import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";

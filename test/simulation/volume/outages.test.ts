@@ -1,4 +1,5 @@
-// What users of a volume see while copies are away, and after copies have lost writes.
+// Tests how a volume behaves for its users while copies are away, and after copies have lost
+// writes.
 import { describe, expect, it } from "@jest/globals";
 
 import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";

@@ -27,7 +27,7 @@ export interface StoredLayer extends ChainLayer {
   readonly grains: Map<number, Grain>;
 }
 
-/** What the chain needs of the live object. */
+/** The parts of the live object that the layer chain uses. */
 export interface LiveObject {
   readonly sizeBytes: number | undefined;
   /** The numbers of the blocks that are not holes. */

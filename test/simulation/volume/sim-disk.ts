@@ -1,5 +1,5 @@
-// What a target has on its disk and in its memory: blocks of 4 KiB, marks, epoch and map. A loss of
-// power takes what was not flushed, in part and torn.
+// A target's state on disk and in memory: blocks of 4 KiB, marks, epoch and map. A power loss drops
+// or tears some of the unflushed writes.
 import type { DataRegions, VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
 import {
   CHECKSUM_BLOCK_BYTES,
@@ -68,7 +68,7 @@ export class SimDisk {
   /** Counts the events that can make a readable block unreadable. */
   faultCount = 0;
   readonly chain: SimChain = new SimChain(this);
-  /** As the program sees them; a block that is not there is zeros. */
+  /** The blocks as the program sees them. A missing block reads as zeros. */
   readonly #blocks = new Map<number, Uint8Array>();
   /** Blocks before changes that are not durable. */
   readonly #durable = new Map<number, Uint8Array | undefined>();
@@ -158,7 +158,7 @@ export class SimDisk {
     this.#durable.clear();
   }
 
-  /** What was not flushed is there, or not, or in part. */
+  /** Simulates a power loss, in which each unflushed write is kept, lost or partly kept. */
   losePower(dice: Dice): void {
     const unmarked = this.marks.losePower(dice);
     for (const [block, before] of this.#durable) {
@@ -175,7 +175,7 @@ export class SimDisk {
     this.#durable.clear();
   }
 
-  /** Nothing of what was not flushed reaches the disk. */
+  /** Discards all unflushed writes. */
   wipeUnflushed(): void {
     for (const [block, before] of this.#durable) {
       this.#blocks.set(block, before ?? ZEROS);

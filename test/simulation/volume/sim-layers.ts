@@ -24,7 +24,7 @@ import { accessesOf, pageReadsOf } from "./slow-disk.ts";
 
 const BLOCK = CHECKSUM_BLOCK_BYTES;
 
-/** What the layer operations need of a target. */
+/** The parts of a target that the layer operations use. */
 export interface LayerHost {
   readonly disk: SimDisk;
   readonly isFull: boolean;
@@ -36,15 +36,15 @@ export interface LayerHost {
 
 /** How a target serves a request. */
 export interface AskOptions {
-  /** It is served under any epoch. */
+  /** Whether the request is served under any epoch. */
   readonly isFree?: boolean;
-  /** It needs the installed epoch, but a new epoch does not wait for it. */
+  /** Whether the request needs the installed epoch without delaying a new epoch. */
   readonly isHarmless?: boolean;
   /** The cold reads and syncs that it needs, one after another. */
   readonly accesses?: number;
 }
 
-/** Has the target do something. */
+/** Runs an action on the target. */
 export type Ask = <T>(act: (target: LayerHost) => T, options?: AskOptions) => Promise<T>;
 
 /** See {@link TargetLayers}. */
@@ -205,7 +205,7 @@ class SimLayer implements TargetLayer {
     });
   }
 
-  /** As after a scrub, two at a time. */
+  /** Lists the damaged blocks as a scrub would find them, two at a time. */
   damagedBlocks(first: number): Promise<readonly number[]> {
     return this.#look(0, 0, () =>
       [...this.#layer.grains]

@@ -15,11 +15,11 @@ import type { SimTime } from "./sim-time.ts";
 /** The one true map. */
 export class SimMaps {
   spec: RawstorMapSpec;
-  /** No client hears the service before. */
+  /** No client can reach the service before this time. */
   awayUntilMs = 0;
-  /** As an mds of an earlier release. */
+  /** Ignores the seen epoch, as an mds of an earlier release does. */
   ignoresSeenEpoch = false;
-  /** As an mds of an earlier release, which refuses to leave out a copy that it has forgotten. */
+  /** Refuses to leave out a forgotten copy, as an mds of an earlier release does. */
   refusesForgotten = false;
   /** A new watch reports once at its start, as the stream of mds does. */
   reportsAtOnce = false;
@@ -54,7 +54,7 @@ export class SimMaps {
     this.#dice = parts.dice;
   }
 
-  /** As the operator and mds change it. */
+  /** Changes the map as the operator and mds do. */
   change(change: MapChange): MapOutcome {
     const outcome = changeMap(this.spec, change);
     if (outcome.kind === "changed") {
@@ -87,7 +87,7 @@ export class SimMaps {
       const answer = act();
       await this.#time.sleep(this.#dice.int(1, 5));
       if (client.isDead) return new Promise(() => undefined);
-      // It was done, and the answer is lost.
+      // The change was applied, but its answer is lost.
       if (this.#dice.chance(0.02)) throw new Error("the answer was lost");
       this.#assertHeard(client);
       return answer;

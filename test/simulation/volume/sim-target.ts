@@ -30,10 +30,10 @@ const REQUEST_MS = 2_000;
 /** The answers for which a client may leave a copy out. */
 const FAILURES: readonly RawstorErrorCode[] = ["RAWSTOR_IO", "RAWSTOR_NO_SPACE", "RAWSTOR_DAMAGED"];
 
-/** What a target tells the world that it has done. */
+/** An event that a target reports to the simulated world. */
 export type TargetEvent = Step | "fill-started" | "layer-repaired" | "crashed";
 
-/** One program with its disk. */
+/** A simulated target process with its disk. */
 export class SimTarget {
   readonly name: string;
   readonly disk = new SimDisk();
@@ -47,7 +47,7 @@ export class SimTarget {
   readonly accesses = { count: 0, mostAtOnce: 0 };
   /** Set, for good, by a crash and by a request that fails for any reason but a slow disk. */
   hasFailed = false;
-  /** Nothing is done before. */
+  /** The target serves no request before this time. */
   stalledUntilMs = 0;
   /** A new epoch is stored at once, and answered only after the client's timeout. */
   installsSlowly = false;
@@ -63,7 +63,7 @@ export class SimTarget {
   /** May call `crash`, which ends the work on layers at that very step. */
   onEvent: (event: TargetEvent) => void = () => undefined;
   boot = 1;
-  /** Of the program: connections of another run are broken. */
+  /** Numbers the runs of the program. Connections from an earlier run are broken. */
   run = 1;
   fill: { readonly token: FillToken; readonly written: Set<number> } | undefined;
   #tokens = 1;
@@ -71,7 +71,7 @@ export class SimTarget {
   #deletingRun = 0;
   /** Changes that are being made, which an installation waits for. */
   running = new Set<Promise<unknown>>();
-  /** One for each open connection. */
+  /** One callback for each open connection, called when the target stops. */
   readonly onStop = new Set<() => void>();
   readonly #time: SimTime;
   readonly #dice: Dice;
@@ -101,7 +101,7 @@ export class SimTarget {
     }
     if (this.failsSync) {
       this.failsSync = false;
-      // The kernel has dropped what it could not write.
+      // The kernel has dropped the pages that it could not write.
       this.disk.losePower(this.#dice);
       this.disk.failedSyncs += 1;
     }
@@ -131,7 +131,7 @@ export class SimTarget {
     });
   }
 
-  /** As on SIGTERM: tells the clients that hear it, flushes, and ends. */
+  /** Stops as on SIGTERM: the target notifies the reachable clients, flushes and exits. */
   stop(downMs: number, reboots: boolean): void {
     this.disk.flush();
     for (const tell of this.onStop) tell();
@@ -143,7 +143,7 @@ export class SimTarget {
     return this.#tokens as FillToken;
   }
 
-  /** How long a message is under way. */
+  /** Returns a random transit time for one message. */
   hopMs(): number {
     return 0.05 + this.#dice.rng.next() * 0.5;
   }
@@ -423,7 +423,7 @@ class SimObject implements TargetObject {
     );
   }
 
-  /** As after a scrub, two at a time. */
+  /** Lists the damaged blocks as a scrub would find them, two at a time. */
   damagedBlocks(first: number): Promise<readonly number[]> {
     return this.#connection.ask(({ disk }) => {
       const blocks = [...disk.damaged].filter((block) => block >= first);

@@ -24,7 +24,7 @@ const BLOCK = CHECKSUM_BLOCK_BYTES;
 const SIZE_BYTES = 4 * REGION_BYTES;
 /** Users write to these only, so that they meet. */
 const BLOCKS = [0, 1, 2, 3, 4, 5, 511, 512, 513, 514, 1022, 1023];
-/** They use these seldom, so that the marks of their regions are cleared in between. */
+/** Users seldom access these blocks, so the marks of their regions are cleared between accesses. */
 const COLD_BLOCKS = [1100, 1600];
 const TIMEOUT_MS = 30_000;
 /** Ends of calls that are late by more than this are hangs. */
@@ -43,9 +43,9 @@ export class VolumeWorld {
   readonly violations: string[] = [];
   readonly lines: string[] = [];
   acknowledged = 0;
-  /** No fault strikes before. */
+  /** No fault strikes before this time. */
   calmUntilMs = 0;
-  /** Until then all copies but one may lack something: no other may lose data. */
+  /** Until this time, only one copy may be complete, so no further fault may lose data. */
   fragileUntilMs = 0;
   /** With 0, every takeover leaves its resync to the background. */
   resyncAtOpenMax = 64;

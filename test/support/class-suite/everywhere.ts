@@ -1,4 +1,4 @@
-// What a class does alike in TestWorld, under `oaas dev` and in a cluster.
+// Tests the class behaviour that is the same in TestWorld, under `oaas dev` and in a cluster.
 import { describe, expect, it } from "@jest/globals";
 
 import type { ObjectProxy } from "#workloads/sdk/classes/index.ts";

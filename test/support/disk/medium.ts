@@ -12,7 +12,7 @@ export interface Access {
   readonly hasData: (position: number, lengthBytes: number) => boolean;
 }
 
-/** How a request goes. */
+/** The simulated disk's decision on a request. */
 export interface Verdict {
   readonly delayMs: number;
   /** A read may be cut short in front of a bad sector. */

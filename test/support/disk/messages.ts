@@ -1,11 +1,12 @@
-// What a test and the preloaded disk of a target process exchange over the IPC channel.
+// The messages that a test and the preloaded disk of a target process exchange over the IPC
+// channel.
 
 /** The unit of the page cache, and the size of a sector. */
 export const PAGE_BYTES = 4096;
 /** The environment variable that holds {@link DiskSetup} as JSON. */
 export const SETUP_VARIABLE = "SIMULATED_DISK";
 
-/** How slow the disk is. */
+/** The latencies of the simulated disk. */
 export interface DiskSpeed {
   /** The duration of each fsync and fdatasync. */
   readonly syncMs: number;
@@ -28,12 +29,12 @@ export interface BadSector {
   readonly isPermanent: boolean;
 }
 
-/** What a process has asked of its disk since it started. */
+/** Counts of the disk operations that a process has requested since it started. */
 export interface DiskCounts {
   readonly syncs: number;
   /** Requests that waited for the medium, including partial writes to a cold page. */
   readonly coldReads: number;
-  /** Those of the cold reads and syncs that blocked the event loop. */
+  /** The number of cold reads and syncs that blocked the event loop. */
   readonly blockingCalls: number;
   /** Requests that were answered with EIO. */
   readonly readErrors: number;
@@ -48,14 +49,14 @@ export interface DiskSetup {
   readonly badSectors: readonly BadSector[];
 }
 
-/** From the test. Each command gets one `done`, in order. */
+/** A command from the test. Each command is answered by one `done`, in order. */
 export type DiskCommand =
   | { readonly kind: "speed"; readonly speed: DiskSpeed }
   | { readonly kind: "break"; readonly sector: BadSector }
   | { readonly kind: "drop-cache" }
   | { readonly kind: "count" };
 
-/** From the process. */
+/** A message from the target process to the test. */
 export type DiskReport =
   | { readonly kind: "done"; readonly counts: DiskCounts }
   | { readonly kind: "healed"; readonly sector: BadSector };

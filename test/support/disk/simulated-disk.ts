@@ -18,7 +18,10 @@ export class SimulatedDisk {
   readonly #bad = new Map<string, BadSector>();
   /** Set by `attach`, and reset when that process has ended. */
   #child: ChildProcess | undefined;
-  /** One for each unanswered command, in order. They get undefined if the process ends first. */
+  /**
+   * One callback for each unanswered command, in order. Each gets undefined if the process ends
+   * first.
+   */
   readonly #waiting: ((counts: DiskCounts | undefined) => void)[] = [];
 
   /** Changes the given values. All start at zero or false. */
@@ -58,7 +61,7 @@ export class SimulatedDisk {
     return counts;
   }
 
-  /** What the disk was asked while `work` ran. */
+  /** Counts the disk operations that were requested while `work` ran. */
   async countDuring(work: () => Promise<unknown>): Promise<DiskCounts> {
     const before = await this.counts();
     await work();

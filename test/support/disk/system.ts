@@ -1,4 +1,5 @@
-// What the preloaded disk needs of the operating system: facts about descriptors, and delays.
+// The operating-system functions that the preloaded disk needs: facts about descriptors, and
+// delays.
 import { constants, fstatSync, readFileSync, readlinkSync, writeSync } from "node:fs";
 import { promisify } from "node:util";
 

@@ -10,10 +10,10 @@ import { punchHole } from "#workloads/platform/files/index.ts";
 
 import type { DataChange, Inode, Journal, NameChange } from "./journal.ts";
 
-/** What a power loss does to what was not synced. `any`: a random choice for every change. */
+/** The effect of a power loss on unsynced changes. `any`: a random choice for every change. */
 export type LossMode = "all-lost" | "all-kept" | "any";
 
-/** When the power goes, and what it takes. */
+/** The time of the power cut and the data that it destroys. */
 export interface CutOptions {
   /** Seconds since the epoch. */
   readonly at: number;
@@ -107,7 +107,7 @@ function applyData(fd: number, change: DataChange, cut: CutOptions): void {
   }
 }
 
-/** Some of the sectors that the write touches, each whole. */
+/** Writes a random subset of the sectors that the write touches. Each sector is written whole. */
 function writeTorn(fd: number, position: number, data: Buffer, random: () => number): void {
   for (let at = 0; at < data.byteLength;) {
     const sectorEnd = (Math.floor((position + at) / SECTOR_BYTES) + 1) * SECTOR_BYTES - position;

@@ -7,7 +7,7 @@ import { dirname, join, relative } from "node:path";
 import type { TracedCall } from "./strace.ts";
 import { decodeBytes, decodeFd, decodeText, decodeVector } from "./strace.ts";
 
-/** A file, whatever it is called; those that were there at the start have their path as `origin`. */
+/** A file, independent of its name. Files that existed at the start have their path as `origin`. */
 export interface Inode {
   readonly number: number;
   /** Relative path in the base image; absent for files made during the recording. */
@@ -48,7 +48,7 @@ export interface Journal {
   readonly base: ReadonlyMap<string, Inode>;
 }
 
-/** Which folder, and what was in it. */
+/** The journal's folder and its initial contents. */
 export interface JournalOptions {
   readonly root: string;
   /** Files and folders that were there at the start, relative. */

@@ -15,7 +15,7 @@ import { readJournal, tracedCalls } from "./journal.ts";
 import type { TracedCall } from "./strace.ts";
 import { parseLine } from "./strace.ts";
 
-/** What to run, and which folder to watch. */
+/** The command to run and the folder to watch. */
 export interface RecordOptions {
   readonly command: readonly string[];
   readonly dataDir: string;
@@ -29,7 +29,10 @@ export interface RecordOptions {
 /** A disk rebuilt as of one moment. */
 export interface CrashImage {
   readonly folder: string;
-  /** What had been acknowledged by then must be in the image. Milliseconds since the epoch. */
+  /**
+   * The time of the power cut, in milliseconds since the epoch. The image must hold all writes
+   * acknowledged by then.
+   */
   readonly cutAtMs: number;
   readonly mode: LossMode;
   /** Says which image this is, for messages. */
@@ -133,7 +136,7 @@ async function listPaths(
 export class Recording {
   readonly #home: string;
   readonly #baseDir: string;
-  /** What was recorded, for tests of their own making. */
+  /** The recorded journal, for tests that run their own checks. */
   readonly journal: Journal;
   #imageCount = 0;
 

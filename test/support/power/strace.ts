@@ -4,7 +4,7 @@
 /** One system call that ended. Times are seconds since the epoch. */
 export interface TracedCall {
   readonly name: string;
-  /** As printed, split at the top level. */
+  /** The call's arguments as strace prints them, split at the top level. */
   readonly args: readonly string[];
   /** Return value; -1 on failure. */
   readonly result: number;
@@ -66,7 +66,7 @@ export function decodeBytes(text: string): Buffer {
   return Buffer.from(text.replaceAll(/["]|\\x/g, ""), "hex");
 }
 
-/** As {@link decodeBytes}, for text. */
+/** Like {@link decodeBytes}, but returns text. */
 export function decodeText(text: string): string {
   return text.includes("\\x") ? decodeBytes(text).toString() : text.replaceAll('"', "");
 }

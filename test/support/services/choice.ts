@@ -5,15 +5,15 @@ import type { ServiceName } from "./model.ts";
 /** Programs that decide the choice. */
 export type Command = "go" | "apt-get" | "dpkg-deb" | "etcd" | "prometheus";
 
-/** What is known about this machine. */
+/** The facts about this machine that decide where a service comes from. */
 export interface HostFacts {
-  /** Those found in PATH. */
+  /** The commands that were found in PATH. */
   readonly commands: ReadonlySet<Command>;
   /** Services whose program lies in the caches folder already. */
   readonly cached: ReadonlySet<ServiceName>;
 }
 
-/** Where to take it from; `unavailable` says what to install. */
+/** The source of a service's program. `unavailable` names the software to install. */
 export type ServiceSource =
   | { readonly kind: "in-path"; readonly command: Command }
   | { readonly kind: "cached" }

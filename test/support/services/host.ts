@@ -19,7 +19,7 @@ import { ServiceError, type ServiceName } from "./model.ts";
 const COMMANDS: readonly Command[] = ["go", "apt-get", "dpkg-deb", "etcd", "prometheus"];
 const PACKAGE_DEADLINE_MS = 180_000;
 
-/** What chooseSource needs to know. */
+/** Collects the facts about this machine that chooseSource needs. */
 export async function observeHost(): Promise<HostFacts> {
   const commands = COMMANDS.filter((name) => findInPath(name) !== undefined);
   const cached = new Set<ServiceName>();

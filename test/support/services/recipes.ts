@@ -5,13 +5,13 @@ import type { ServiceName } from "./model.ts";
 export interface Seat {
   /** The loopback address to listen on. */
   readonly host: string;
-  /** As many as `portCount` says; the first is the service's own. */
+  /** The service's `portCount` ports. The first is its main port. */
   readonly ports: readonly number[];
   /** An empty folder of its own. */
   readonly folder: string;
 }
 
-/** One service. */
+/** Describes how to run one service. */
 export interface ServiceRecipe {
   readonly portCount: number;
   /** Arguments of the program. `configPath` holds the text of `config`, if there is one. */

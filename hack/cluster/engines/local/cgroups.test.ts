@@ -1,4 +1,4 @@
-// Which cgroup hierarchies a host has.
+// Tests the detection of a host's cgroup hierarchies.
 import { expect, test } from "@jest/globals";
 import { parseCgroupMounts } from "./cgroups.ts";
 

@@ -4,7 +4,7 @@ import { stringify } from "yaml";
 import { API_PORT } from "./layout.ts";
 import type { ClusterLayout } from "./layout.ts";
 
-/** How the control plane of a cluster is set up. */
+/** Options of a cluster's control plane. */
 export interface ControlPlaneOptions {
   /** Whether kube-controller-manager runs; without it nothing makes service accounts. */
   readonly controllerManager: boolean;
@@ -28,8 +28,8 @@ export function etcdArgs(layout: ClusterLayout): readonly string[] {
     `--initial-advertise-peer-urls=${peer}`,
     `--initial-cluster=etcd=${peer}`,
     "--unsafe-no-fsync",
-    // As kubeadm sets it. With the default of ten minutes, watches of unchanged kinds get no
-    // bookmarks, and the operators reopen them as dead.
+    // This is the interval that kubeadm sets. With the default of ten minutes, watches of unchanged
+    // kinds get no bookmarks, and the operators reopen them as dead.
     "--watch-progress-notify-interval=5s",
     "--log-level=warn",
   ];

@@ -231,7 +231,7 @@ async function waitForContainerd(context: NodeContext): Promise<void> {
 async function disksReleased(context: NodeContext): Promise<void> {
   const folder = join(context.node.folder, "lib", "oaas-node", "images");
   if (!existsSync(folder)) return;
-  // By device and inode: the kernel shows paths as the mounting namespace saw them.
+  // Compare by device and inode, because the kernel shows paths as the mounting namespace saw them.
   const ours = new Set(readdirSync(folder).map((name) => deviceAndInode(join(folder, name))));
   await waitFor(
     async () => {

@@ -12,7 +12,7 @@ export const PROVISIONER = "oaas.io/local-disks";
 /** Marks PVs that the releaser may wipe and offer again. */
 export const DISK_LABEL = "oaas.io/local-disk";
 
-/** Which node a PV of ours is on. */
+/** The label that names the node of a local PersistentVolume. */
 export const DISK_NODE_LABEL = "oaas.io/local-disk-node";
 
 /** The part of a node's layout that a PV needs. */

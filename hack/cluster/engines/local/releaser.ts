@@ -1,4 +1,4 @@
-// Which local disks to wipe and which to offer again. Pure.
+// Decides which local disks to wipe and which to offer again. This module has no side effects.
 
 /** A PV of ours as the API server shows it. */
 export interface SeenVolume {

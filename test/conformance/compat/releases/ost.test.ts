@@ -24,7 +24,7 @@ function idOf(k: number): ObjectId {
   return `0190aaaa-bbbb-7ccc-8ddd-00000000000${String(k + 1)}` as ObjectId;
 }
 
-/** What was written at block `b` of object `k`. */
+/** Returns the data that was written to block `b` of object `k`. */
 function blockOf(b: number, k: number): Buffer {
   if (b % 2 === 1) return Buffer.alloc(4096, "ABC"[k]);
   return Buffer.from(

@@ -5,7 +5,7 @@ import { connectVolumeTarget } from "#workloads/rawstor/index.ts";
 
 import { KEY } from "../../ost/ost-process.ts";
 
-/** Its record on the target. */
+/** The volume's record on the target. */
 export const VOLUME = {
   volume: "0190aaaa-0000-7ccc-8ddd-00000000000b" as VolumeId,
   epoch: 3,

@@ -15,7 +15,9 @@ import { importFrom } from "./archives.ts";
 export const SIZE_BYTES = 4 << 20;
 /** The keys of the encrypted volume. */
 export const KEYS = { secret: { key: "open sesame" } };
-/** They overlap, and begin and end inside blocks. The snapshot `after-N` follows write N. */
+/**
+ * These writes overlap, and begin and end inside blocks. The snapshot `after-N` follows write N.
+ */
 const WRITES = ["first", "second", "third"].map((text, at) => {
   return { offset: 1_000 + at * 5_000, bytes: Buffer.alloc(9_000, text) };
 });

@@ -70,7 +70,7 @@ async function storeCall(owner: string, fn: string): Promise<string> {
   return calls[0].id;
 }
 
-/** Stores what the operations read. Those that destroy something get a target of their own. */
+/** Stores the data that the operations read. Each destructive operation gets its own target. */
 export async function seedShop(url: string): Promise<Targets> {
   const cart = `${url}/api/class/shop.Cart`;
   const courier = `${url}/api/class/shop.Courier`;

@@ -3,7 +3,7 @@ import { connect, createServer } from "node:net";
 
 import type { Rng } from "#api/base/index.ts";
 
-/** Of so many pieces one meets with trouble. */
+/** On average, one in this many chunks of data suffers a fault. */
 const TROUBLE_EVERY = 60;
 const DELAY_MS_MAX = 30;
 /** Longer than the tests' clients take for silence. */
@@ -14,7 +14,7 @@ const HALT_MS_MAX = 700;
  * any byte, as its random numbers say.
  */
 export class BadNetwork {
-  /** Where it leads; undefined = nobody listens. */
+  /** The port to which connections are forwarded. Undefined if no server listens. */
   port: number | undefined;
   /** False = bytes pass as they are. */
   isBad = true;
@@ -67,7 +67,7 @@ export class BadNetwork {
     from.on("data", (bytes: Buffer) => {
       const fate = this.isBad ? Math.floor(this.#rng.next() * TROUBLE_EVERY) : TROUBLE_EVERY;
       if (fate === 0) {
-        // What came after the cut would make a hole, which TCP never has.
+        // Data forwarded after the cut would leave a gap in the stream, which never happens in TCP.
         from.pause();
         to.write(bytes.subarray(0, Math.floor(this.#rng.next() * bytes.length)));
         setImmediate(() => to.resetAndDestroy());

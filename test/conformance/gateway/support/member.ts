@@ -5,7 +5,7 @@ import type { Responder, WireCall } from "#workloads/platform/stream/index.ts";
 import { addExchange } from "#workloads/platform/stream/index.ts";
 import type { TlsFolder } from "#workloads/platform/tls/index.ts";
 
-/** What a member does with a call; may answer how to cancel it. */
+/** A member's handler of a call. The handler may return a function that cancels the call. */
 export type Script = (call: WireCall, respond: Responder) => (() => void) | void;
 
 /** A member that listens. */

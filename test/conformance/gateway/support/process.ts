@@ -14,7 +14,7 @@ const ROOT = join(import.meta.dirname, "..", "..", "..", "..");
 export interface Program {
   readonly pid: number;
   readonly fields: Readonly<Record<string, unknown>>;
-  /** What it logged so far, one JSON line each. */
+  /** The lines that the process has logged so far, each a JSON document. */
   readonly lines: readonly string[];
   /** SIGTERM; resolves with the exit code. */
   stop(): Promise<number>;

@@ -3,7 +3,7 @@
 
 type Claims = Readonly<Record<string, unknown>>;
 
-/** What one provider issues and publishes. */
+/** Describes the tokens that an identity provider issues and the metadata that it publishes. */
 export interface ProviderShape {
   /** Fields of the token's header besides `alg` and `kid`. */
   readonly header: Claims;
@@ -27,7 +27,7 @@ const KEYCLOAK_INSIDE = "https://keycloak.keycloak.svc:8443/realms/staff";
 const guid = (at: number): string => `${String(at).padStart(8, "0")}-0000-4000-8000-000000000000`;
 const guids = (count: number): string[] => Array.from({ length: count }, (_, at) => guid(at));
 
-/** By the name of the guide's Issuer. */
+/** The providers, keyed by the name of their Issuer in the guide. */
 export const PROVIDER_SHAPES: Readonly<Record<string, ProviderShape>> = {
   cognito: {
     header: {},

@@ -21,7 +21,7 @@ export interface Proxy {
   readonly stop: () => Promise<void>;
 }
 
-/** One process that keeps its files in the folder. */
+/** Returns the configuration of a single nginx process that keeps its files in `folder`. */
 function nginxFile(block: string, folder: string): string {
   const paths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
     (name) => `${name}_temp_path ${folder};`,

@@ -6,7 +6,7 @@ import { create, toJsonString } from "@bufbuild/protobuf";
 
 import { ClsRoutingTableSchema, Partitioning } from "#api/gen/oprc-route_pb.ts";
 
-/** One class of a table. */
+/** One class in a routing table. */
 export type ClassInit = NonNullable<MessageInitShape<typeof ClsRoutingTableSchema>["clss"]>[number];
 
 /** Two halves of the slots, one for each of two members. */

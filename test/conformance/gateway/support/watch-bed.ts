@@ -100,7 +100,7 @@ export class WatchBed {
       members,
       shardType,
       functions: this.#functions,
-      // As for every class with code: its methods may read a follower.
+      // Like every class with code, this class lets its methods read from a follower.
       resolvedClassJson: JSON.stringify({ allow: {}, consistency: "ReadYourWrites" }),
       partitions: [{ partition: 0, members: members.map(({ id }) => id), ...group }],
     });

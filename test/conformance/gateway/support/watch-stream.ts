@@ -16,7 +16,7 @@ import { keyOf, ORIGIN, pathOf } from "./watch-bed.ts";
 /** The ways to reach a gateway. */
 export const PROTOCOLS = ["HTTP/1.1", "HTTP/2", "HTTP/1.1 over TLS", "HTTP/2 over TLS"] as const;
 
-/** What to watch, how, and as whom. */
+/** The object to watch, the options of the watch, and the caller's identity. */
 export interface Watched {
   readonly object: string;
   readonly method?: string;
@@ -26,7 +26,7 @@ export interface Watched {
   readonly proxy?: { readonly url: string; readonly ca: string };
 }
 
-/** What a client has received. */
+/** Collects the data that a watching client has received. */
 export class WatchStream {
   readonly headers: IncomingHttpHeaders;
   readonly body: Readable;

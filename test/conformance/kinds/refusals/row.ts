@@ -1,6 +1,6 @@
 // A bad document and the field that the server's message must name.
 
-/** One bad document. */
+/** An invalid document that the API server must refuse. */
 export interface Refusal {
   readonly name: string;
   readonly spec: unknown;

@@ -1,5 +1,5 @@
-// Who may see and write which entries, on real members: callers are told apart by what functions are
-// given, which members and gateways sign.
+// Tests read and write access to entries on real members. Callers are identified by the credentials
+// that functions receive, which members and gateways sign.
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";
 
@@ -22,7 +22,10 @@ const { "a-own": _own, ...INNER } = WHOLE;
 const { "d-inner": _inner, ...OPEN } = INNER;
 
 let grid: Grid;
-/** Of the class itself, of its package, of another one, the same of another namespace, of none. */
+/**
+ * Clients that call as the class itself, its package, another package, the same class in another
+ * namespace, and no class.
+ */
 let clients: Record<"own" | "inner" | "near" | "strange" | "far" | "outside", DataClient>;
 
 beforeAll(async () => {

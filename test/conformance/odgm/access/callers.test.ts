@@ -1,4 +1,5 @@
-// Who calls, as credentials say it: only what an authority of ours vouches for, and for its time.
+// Tests the caller identity in credentials, which counts only if one of our authorities vouches for
+// it and it has not expired.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

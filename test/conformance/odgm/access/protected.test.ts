@@ -50,7 +50,9 @@ import { clearAll, scratch } from "../support/odgm-process.ts";
 type Headers = Record<string, string>;
 type Request = Pick<StreamCall, "method" | "request">;
 
-/** What each gRPC method of ports 8080 and 8081 requires for a protected class. */
+/**
+ * The authorization that each gRPC method of ports 8080 and 8081 requires for a protected class.
+ */
 const DATA_PORT = {
   "/oprc.DataService/Get": "credential",
   "/oprc.DataService/Delete": "credential",

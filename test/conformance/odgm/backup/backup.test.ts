@@ -43,7 +43,7 @@ async function fill({ data }: BackupBed): Promise<void> {
   await data.delete("gone");
 }
 
-/** One after the other until it is stopped; answers how many. */
+/** Writes sequentially until it is stopped. `stop` returns the number of writes. */
 function writeOn({ data }: BackupBed): { readonly stop: () => Promise<number> } {
   let isStopped = false;
   const running = (async () => {
@@ -91,7 +91,7 @@ describe("a backup", () => {
     const after = await other.objects();
     for (const [id, object] of before) expect([id, after.get(id)]).toEqual([id, object]);
 
-    // Of what was written meanwhile each partition has everything up to one write.
+    // Each partition holds a prefix of the writes that were made during the backup.
     for (let partition = 0; partition < PARTITIONS; partition += 1) {
       const ids = Array.from({ length: written }, (_, n) => `next-${n}`).filter(
         (id) => Math.floor((slotOf(xxh3, id) * PARTITIONS) / 4096) === partition,

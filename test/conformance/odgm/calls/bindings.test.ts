@@ -1,4 +1,4 @@
-// What the binding of a function says about its calls, on a real process.
+// Tests how a function's binding affects its calls, on a real process.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";
 
@@ -144,7 +144,7 @@ it("calls of a function over its limit wait for their turn, and are refused in t
     );
   const running = ["a", "b", "c"].map((object) => call(object, 60_000));
   const two = [await held.whenBegun(1), await held.whenBegun(2)];
-  // It is told so in the last tenth of its time.
+  // The call is refused in the last tenth of its timeout.
   const late = await failureOf(call("d", 5_000));
   expect([late.status, late.code]).toEqual([status.RESOURCE_EXHAUSTED, "FUNCTION_BUSY"]);
   expect(held.begun).toHaveLength(2);

@@ -17,7 +17,7 @@ describe.each(["Basic", "Raft"])("a %s partition", (shardType) => {
   let held: HeldFunction;
   let objects: ObjectClient;
 
-  /** With the credential of a function, as functions write. */
+  /** Connects with a function's credential, so that the test writes as functions do. */
   async function connect(): Promise<void> {
     const address = grid.pods[0]?.odgm.at("grpc") ?? "";
     const invoker = createGrpcClient(OprcFunction, { address });

@@ -103,7 +103,7 @@ describe("exclusive calls of one object", () => {
       options,
     );
 
-  /** What a function writes with the token that it was given. */
+  /** Writes as a function does, with the token that the function was given. */
   const write = (objectId: string, text: string, token: string) =>
     member.client.raw.setValue(
       { ...member.client.to(objectId), key: "k", value: { data: Buffer.from(text) } },

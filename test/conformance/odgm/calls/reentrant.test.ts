@@ -13,7 +13,7 @@ import { handedOn, HeldFunction } from "../support/held-function.ts";
 import { COLLECTION, Grid, options } from "../support/members.ts";
 import { clearAll } from "../support/odgm-process.ts";
 
-/** As many calls of one chain run on an object. */
+/** The maximum number of calls of one chain that run on an object at once. */
 const TOGETHER_MAX = 32;
 
 let held: HeldFunction;
@@ -123,7 +123,7 @@ describe("who was not called out of the turn", () => {
     await outer;
     const late = await failureOf(invoke("enter", "over", handedOn(first)));
     expect(late).toMatchObject({ status: status.ABORTED, code: "TOKEN_STALE" });
-    // What goes on in the same trace, through a queue for example, is a call like any other.
+    // A later call in the same trace, for example through a queue, is treated like any other call.
     const { tracestate = "" } = handedOn(first);
     const follows = invoke("enter", "over", { tracestate });
     (await held.whenBegun(2)).answer();

@@ -1,4 +1,4 @@
-// Which of two replicas calls a function: the primary alone, or whoever is left.
+// Tests which of two replicas calls a function: only the primary, or else the surviving replica.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";
 

@@ -254,7 +254,7 @@ describe.each([
     await next;
     const data = new DataClient(shop.address(), COLLECTION, 0, calls.own);
     expect(await data.get("cart").finally(() => data.close())).toBeUndefined();
-    // Its step has had an effect, so it leaves a letter.
+    // The call's step has had an effect, so cancelling the call leaves a dead letter.
     await calls.ask("cancelCall", await calls.one("cart", "dead"));
   });
 

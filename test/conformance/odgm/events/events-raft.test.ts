@@ -1,5 +1,5 @@
-// Events of a Raft partition on three real processes: the leader hands them out, and whoever leads
-// after it finds what it left.
+// Tests the events of a Raft partition on three real processes. The leader delivers them, and the
+// next leader finds the undelivered ones.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { RaftRole } from "#api/gen/oaas-admin_pb.ts";

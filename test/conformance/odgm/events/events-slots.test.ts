@@ -85,7 +85,8 @@ describe.each<readonly [Shape["shardType"], number, number, object]>([
         () => new Set(target.about("watch", id).map(({ info }) => info?.key)).size === keys.length,
         soon(`every event of ${id}`),
       );
-      // One whose end was not on record when its member was killed comes again, under its name.
+      // An event whose completion was not recorded when its member was killed is delivered again
+      // under the same name.
       const told = [...new Set(target.about("watch", id).map(({ info }) => info?.key))];
       // Between replicas that all take writes there is no order.
       expect([id, shardType === "Mst" ? told.sort() : told]).toEqual([id, keys]);

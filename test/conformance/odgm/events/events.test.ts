@@ -278,7 +278,7 @@ describe("timers", () => {
     connect();
     await told("beat", before + 2);
     const times = [...new Set(due())];
-    // What was called and not on record yet is called again, under the same id.
+    // An event whose delivery was not recorded yet is delivered again with the same id.
     const ids = new Set(target.about("beat").map(({ headers }) => headers["idempotency-key"]));
     expect(ids.size).toBe(times.length);
     const gaps = times.slice(1).map((time, at) => time - (times[at] ?? 0));

@@ -1,4 +1,5 @@
-// What a class says about the state of its objects, on the real program and on every kind of shard.
+// Tests a class's rules for the state of its objects, on the real program and on every kind of
+// shard.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";
 

@@ -200,7 +200,7 @@ describe("upstream's defect", () => {
   });
 });
 
-/** What grpcurl asks first. */
+/** Lists the services through reflection, as the first request of grpcurl does. */
 async function servicesByReflection(version: string): Promise<readonly string[]> {
   const channel = openGrpcJs(odgm.at("grpc"));
   const path = `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`;

@@ -14,7 +14,7 @@ import { clearAll, startStandalone } from "../support/odgm-process.ts";
 
 const cls = "example.record";
 const value = "x".repeat(4_000_000);
-/** Of 128 MB that may wait. */
+/** The number of responses that exceeds the 128 MB which may be buffered. */
 const TOO_MANY = 40;
 
 let odgm: OdgmProcess;

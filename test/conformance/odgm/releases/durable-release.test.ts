@@ -16,7 +16,9 @@ import { eventually } from "../support/durable-function.ts";
 import { COLLECTION, options } from "../support/members.ts";
 import { clearAll, ODGM_MAIN } from "../support/odgm-process.ts";
 
-/** What the releases report for a Raft group whose feature level they do not support. */
+/**
+ * The messages that the releases report for a Raft group whose feature level they do not support.
+ */
 const UNKNOWN_LEVEL = /a newer release has written|what this release does not know/;
 const ONE = { members: 1, partitions: 1 };
 

@@ -16,7 +16,7 @@ import { clearAll, ODGM_MAIN } from "../support/odgm-process.ts";
 
 const MEMBERS = [0, 1, 2];
 let former: string;
-/** Of the members that are started from now on. */
+/** The program that newly started members run. */
 let main: string;
 let grid: Grid;
 const written: string[] = [];
@@ -24,7 +24,7 @@ const written: string[] = [];
 const at = (ordinal: number): DataClient =>
   new DataClient(grid.pod(ordinal).odgm.at("grpc"), COLLECTION);
 
-/** One more object, through each member; tried again while there is no leader. */
+/** Writes one more object through each member, and retries while there is no leader. */
 async function write(): Promise<void> {
   for (const ordinal of MEMBERS) {
     const id = `note-${written.length}`;

@@ -1,5 +1,5 @@
-// A member leaves a collection whose replicas all take writes, under load from outside through the
-// real gateway: what only it had goes to the others before anybody lets go of it.
+// A member leaves a collection whose replicas all take writes, under load through the real gateway.
+// Data that only this member held reaches the others before the member is released.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { waitUntil } from "#test/support/wait.ts";
@@ -10,7 +10,7 @@ import { Bed, read, soon } from "../support/slot-bed.ts";
 const GOING = 2;
 const PROMPT = { timeoutMs: 5_000 };
 
-/** How many partitions the member says that it has. */
+/** Returns the number of partitions that the member reports. */
 async function held(bed: Bed, ordinal: number): Promise<number> {
   return (await bed.grid.pod(ordinal).admin.getStatus({}, PROMPT)).shards.length;
 }
@@ -59,7 +59,7 @@ describe("a member of three that is to go: Mst", () => {
     let struck = 0;
     bed.hook = async ({ partitions }) => {
       if (struck === 2 || !partitions.some(({ retiring }) => retiring.length > 0)) return;
-      // Who goes, then who is to have what it had.
+      // Strike the leaving member first, and then the member that receives its data.
       await bed.strike(struck === 0 ? GOING : 0);
       struck += 1;
     };

@@ -281,7 +281,7 @@ describe("a replica that dies", () => {
 });
 
 describe("a session", () => {
-  /** One call over the stream that outside clients have, to its last reply. */
+  /** Makes one call over the stream for outside clients, and waits for its last reply. */
   async function call(ordinal: number, what: Omit<StreamCall, "timeoutMs">): Promise<WireReply> {
     const target = { address: pod(ordinal).odgm.at("grpc") };
     const stream = new StreamClient({ service: "DataStream", target, log: silentLogger });

@@ -1,4 +1,5 @@
-// Replicas of a Raft partition as real processes with mutual TLS: one history, whatever dies.
+// Tests that the replicas of a Raft partition keep one history when processes die. They run as real
+// processes with mutual TLS.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { status } from "@grpc/grpc-js";
@@ -29,7 +30,9 @@ let founders: readonly string[] = [];
 let generation = 0n;
 const clients = new Map<string, DataClient>();
 
-/** These members, by ordinal, shall hold the partition; the first one shall lead. */
+/**
+ * Assigns the partition to the members with these ordinals. The first one is the preferred leader.
+ */
 async function rollOut(ordinals: readonly number[]): Promise<void> {
   const members = grid
     .spec(1)
@@ -214,7 +217,7 @@ describe("three replicas", () => {
 
 type History = Operation<RegisterInput, CasOutput>[];
 
-/** Members that were killed: nobody asks them. */
+/** The members that were killed. The test sends them no requests. */
 const down = new Set<number>();
 
 /** Clients that write and read three keys at any member until they are told to stop. */
@@ -237,7 +240,7 @@ class Clients {
     await Promise.all(this.runs);
   }
 
-  /** So many more writes have been acknowledged. */
+  /** Waits until `count` more writes have been acknowledged. */
   async more(count: number): Promise<void> {
     const want = this.acknowledged.length + count;
     const isThere = (): Promise<boolean> => Promise.resolve(this.acknowledged.length >= want);
@@ -262,7 +265,7 @@ class Clients {
       const { ordinal } = up[(client + (turn >> 2)) % up.length] ?? pod(0);
       const asked = { client: String(client), key, input, callAt: (this.clock += 1) };
       const isAnswered = await this.operate(asked, ordinal);
-      // Nobody hammers at a member that refuses.
+      // Back off before retrying a member that refuses.
       if (!isAnswered) await new Promise((resolve) => setTimeout(resolve, 20));
     }
   }
@@ -323,7 +326,8 @@ describe("members that are killed, stopped and come back", () => {
       down.delete(leader);
       await clients.more(10);
     }
-    // One that stands still hears nothing and believes that it leads; nobody listens to it.
+    // A paused leader receives no messages and still believes that it leads, but the others ignore
+    // it.
     const stopped = await leaderAmong([0, 1, 2]);
     const others = [0, 1, 2].filter((ordinal) => ordinal !== stopped);
     pod(stopped).odgm.kill("SIGSTOP");
@@ -445,7 +449,8 @@ describe("a write that comes again", () => {
     const again = leader === 0 ? undefined : await call(write);
     if (again !== undefined) expect(again).toMatchObject({ code: 0, repeated: true });
     await restart(leader);
-    // It takes the lead back soon, and no write of the tests that follow shall meet that.
+    // Member 3 soon takes the lead back. Wait for that, so that it disturbs no write of later
+    // tests.
     await waitUntil(async () => (await leaderAmong([0, 1, 3])) === 3, soon("member 3 leads again"));
     expect(await at(1).version("once")).toBe(version);
     const settled = { ...identity, sequence: 2, settledBelow: 2 };

@@ -1,4 +1,4 @@
-// What members do with a generation that has sites. There is no site 0: `home` has founded the
+// Tests how members handle a generation that has sites. There is no site 0: `home` has founded the
 // collection, `edge` holds the second replica, and `bare` holds none.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 

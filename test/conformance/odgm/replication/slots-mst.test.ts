@@ -10,7 +10,9 @@ import { Bed, checkPlaces, Lister, put, read, soon, STILL } from "../support/slo
 
 const PROMPT = { timeoutMs: 5_000 };
 
-/** Both replicas of each partition count the same, all together so many objects. */
+/**
+ * Whether both replicas of each partition have the same count, and the counts add up to `objects`.
+ */
 async function isEverywhere(bed: Bed, objects: number): Promise<boolean> {
   const statuses = await Promise.all(bed.grid.pods.map(({ admin }) => admin.getStatus({}, PROMPT)));
   const shards = statuses.flatMap((status) => status.shards);

@@ -78,7 +78,7 @@ class Load {
     } else this.failures.push(`read: ${status} ${text}`);
   }
 
-  /** One history, and as many writes of each key as its version says. */
+  /** Checks that there is one history, and that each key's version matches its number of writes. */
   async check(): Promise<void> {
     // Whose answer was lost with a member that was killed; nothing else may fail.
     const isLost = (text: string): boolean => text.includes("OUTCOME_UNKNOWN");
@@ -123,7 +123,7 @@ async function expand(bed: Bed, strikes: boolean): Promise<void> {
     if (!strikes || state === undefined || struck.has(state)) return;
     if (state !== SlotMoveState.COPYING && state !== SlotMoveState.CUT_OVER) return;
     struck.add(state);
-    // Anybody, where a group has no leader just then.
+    // Strike the leader, or member 0 if the group has no leader at that moment.
     await bed.strike(bed.leaderOf((state === SlotMoveState.COPYING ? from : to) ?? 0) ?? 0);
   };
   bed.expander.want({ partitions: 4 });

@@ -73,7 +73,7 @@ it("a damaged Mst member learns anew what is lost and keeps what it alone has", 
   expect((await grid.pod(1).admin.getStatus({}, options)).incarnation).toBe(incarnation);
   for (const ordinal of [0, 1]) await shows(ordinal, { ...shared, alone: "acknowledged" });
 
-  // The only one that keeps the generations has nobody to learn them from.
+  // The only member that stores the generations has no peer from which to recover them.
   await stopOdgm(grid.pod(0).odgm);
   expect(spoil(grid.pod(0).dataDir, "dear-7")).toBeGreaterThan(0);
   await restart(0);

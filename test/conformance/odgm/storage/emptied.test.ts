@@ -14,12 +14,12 @@ import { COLLECTION, Grid } from "../support/members.ts";
 import { clearAll } from "../support/odgm-process.ts";
 
 const PARTITIONS = 2;
-/** In slots of both partitions. */
+/** These ids fall into slots of both partitions. */
 const IDS = Array.from({ length: 16 }, (_, at) => `object-${at}`);
 
 let grid: Grid;
 
-/** As after a move of half of the slots to partition 1, for the store that is there now. */
+/** Returns the spec for the current store after half of the slots have moved to partition 1. */
 function spec(incarnation: string): CollectionSpec {
   const content = grid.spec(PARTITIONS);
   return create(CollectionSpecSchema, {

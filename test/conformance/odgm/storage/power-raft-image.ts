@@ -21,7 +21,7 @@ const GROUP = 0 as GroupId;
 /** An object as the replica has it; its entries are texts. */
 export interface FoundObject {
   readonly value: Readonly<Record<string, string>> | undefined;
-  /** Of the object or its tombstone, in decimal. */
+  /** The version of the object or its tombstone, in decimal. */
   readonly version: string;
 }
 
@@ -36,7 +36,7 @@ export interface FoundReplica {
   readonly objects: Readonly<Record<string, FoundObject>>;
 }
 
-/** Nothing is written: what is applied stays in memory. */
+/** A committer that writes nothing, so applied entries stay in memory. */
 const NOWHERE: GroupCommitter = {
   openBatch: 1,
   add: () => undefined,

@@ -27,11 +27,11 @@ import { Load, problemsIn } from "../support/write-load.ts";
 const SEED = 20261122;
 const IMAGES = 30;
 const IMAGE_PROGRAM = join(import.meta.dirname, "power-raft-image.ts");
-/** Who is recorded. */
+/** The ordinal of the member that is recorded. */
 const RECORDED = 2;
 const recordings: Recording[] = [];
 
-/** What the member has promised by a moment. */
+/** The promises that the member had made by a given moment. */
 interface Promised {
   readonly atMs: number;
   readonly term: number;
@@ -165,7 +165,9 @@ async function problemsOfImage(
   return [...problems, `forgot its vote: ${JSON.stringify({ ...promised, found: found.term })}`];
 }
 
-/** In a process of its own: a store that the disk has lied to may end whoever maps it. */
+/**
+ * Reads the replica in a separate process, because mapping a corrupted store can crash the process.
+ */
 async function readApart(folder: string, ids: readonly string[]): Promise<FoundReplica> {
   const { stdout } = await promisify(execFile)(process.execPath, [IMAGE_PROGRAM, folder, ...ids]);
   return JSON.parse(stdout) as FoundReplica;

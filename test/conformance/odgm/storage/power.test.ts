@@ -91,7 +91,9 @@ async function problemsOfImage(image: CrashImage, history: History): Promise<rea
   }
 }
 
-/** As above in a process of its own: a store that the disk has lied to may end whoever maps it. */
+/**
+ * Checks the image in a separate process, because mapping a corrupted store can crash the process.
+ */
 async function problemsOfImageApart(
   image: CrashImage,
   history: History,

@@ -1,5 +1,5 @@
-// What the program does when its disk fills, fails or is damaged, and with stores of other formats.
-// The engine by itself is in test/conformance/kv.
+// Tests the program's behaviour when its disk fills, fails or is damaged, and with stores of other
+// formats. The engine by itself is in test/conformance/kv.
 import {
   closeSync,
   openSync,
@@ -68,7 +68,7 @@ async function stopped(objects: Readonly<Record<string, string>>): Promise<strin
   return dataDir;
 }
 
-/** How a read of a program on this folder fails. */
+/** Starts the program on this folder and returns the error with which a read fails. */
 async function refusalOf(dataDir: string): Promise<unknown> {
   const odgm = await startStandalone([{ name: cls }], { dataDir });
   const client = new DataClient(odgm.at("grpc"), cls);
@@ -87,7 +87,7 @@ describe("a program on a bad disk", () => {
     await writer.set("good", { k: "v" });
     writer.close();
     await stopOdgm(first);
-    // What compacts the file brings everything there first.
+    // Compaction first moves all data into the store file.
     expect(await compact(dataDir)).toMatchObject({ code: 0 });
     damage(join(dataDir, "store.mdb"), "precious-content");
     const second = await startStandalone([{ name: cls }], { dataDir });
@@ -230,7 +230,7 @@ describe("odgm compact", () => {
     for (const id of Object.keys(many)) await client.delete(id);
     client.close();
     await stopOdgm(odgm);
-    // As if an earlier one had been killed.
+    // Leave the partial file of an earlier compaction that was killed.
     writeFileSync(join(dataDir, "store.mdb.compact"), "half");
     const { code, log } = await compact(dataDir);
     expect([code, log]).toEqual([

@@ -20,7 +20,7 @@ import { launch } from "./odgm-process.ts";
 /** Name of the OdgmCollection. */
 export const NAME = "cart";
 
-/** What the collection is. */
+/** The configuration of the collection under test. */
 export interface BedShape {
   readonly shardType: "Basic" | "Raft" | "Mst";
   readonly members: number;
@@ -40,7 +40,7 @@ export interface BedShape {
   }[];
 }
 
-/** What differs from job to job. */
+/** The fields that differ from job to job. */
 export type RunOf =
   | Omit<Extract<BackupJob, { kind: "backup" }>, Common>
   | Omit<Extract<BackupJob, { kind: "restore" }>, Common>;
@@ -111,7 +111,7 @@ export class BackupBed {
     return report === undefined ? ended : { ...ended, report };
   }
 
-  /** What the operator would say. */
+  /** Builds the job as the operator would. */
   job(target: JobTarget, job: RunOf): BackupJob {
     const collection = {
       name: NAME,
@@ -144,7 +144,7 @@ export class BackupBed {
   async #read(id: string): Promise<string> {
     const { obj } = await this.data.raw.get(this.data.to(id), options);
     if (obj === undefined) throw new Error(`object ${id} has gone`);
-    // Where it is may differ.
+    // Ignore the metadata, because the object's location may differ.
     const { metadata, ...content } = toJson(ObjDataSchema, obj) as Record<string, unknown>;
     assert(metadata !== undefined, "an object says where it is");
     return createHash("sha256").update(JSON.stringify(content)).digest("hex");

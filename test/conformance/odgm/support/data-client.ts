@@ -13,7 +13,7 @@ export interface Listed {
   readonly cursor: Uint8Array | undefined;
 }
 
-/** One class and partition behind one address. */
+/** A client for one class and partition at one address. */
 export class DataClient {
   readonly raw: GrpcClient<typeof DataService>;
   readonly clsId: string;

@@ -13,7 +13,7 @@ import { DurableFunction, eventually } from "./durable-function.ts";
 import type { MemberProgram } from "./members.ts";
 import { COLLECTION, options } from "./members.ts";
 
-/** What a call has beside its object. */
+/** The options of a call, apart from its object. */
 export interface CallOf {
   readonly fn?: string;
   readonly key?: string;

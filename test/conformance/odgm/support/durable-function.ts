@@ -19,7 +19,7 @@ import { COLLECTION, options } from "./members.ts";
 
 type Call = ServerUnaryCall<ObjectInvocationRequest, InvocationResponse>;
 
-/** How long a member may take on a busy machine. */
+/** Wait options with a deadline that is long enough for a member on a busy machine. */
 export const eventually = (what: string) => ({ what, deadlineMs: 30_000, intervalMs: 10 });
 
 /** The text of a payload. */

@@ -40,7 +40,7 @@ type Request = InvocationRequest | ObjectInvocationRequest;
  */
 export class EventTarget {
   readonly told: Told[] = [];
-  /** What is answered; a function may do things first. */
+  /** Produces the response status. A test can replace this function to act before answering. */
   answer: (told: Told) => ResponseStatus | Promise<ResponseStatus> = () => ResponseStatus.OKAY;
   #server: Server | undefined;
   #port = 0;
@@ -74,7 +74,7 @@ export class EventTarget {
     this.#server = server;
   }
 
-  /** Nobody is there any more. */
+  /** Stops the server, so that further calls fail. */
   stop(): void {
     this.#server?.forceShutdown();
     this.#server = undefined;
@@ -91,7 +91,7 @@ export class EventTarget {
     );
   }
 
-  /** What this function was told about these objects, in order. */
+  /** Returns the events that this function received about these objects, in order. */
   about(fn: string, object?: string): readonly Told[] {
     return this.told.filter(
       (told) => told.fn === fn && (object === undefined || told.info?.source_object_id === object),
@@ -106,7 +106,7 @@ function toldOf(call: ServerUnaryCall<Request, unknown>): Told {
     Object.entries(call.metadata.getMap()).map(([name, value]) => [name, String(value)]),
   );
   const isJson = payload[0] === "{".charCodeAt(0);
-  // A test that sees something else fails by what it expects of it.
+  // Other payloads are not parsed. A test that receives one fails on its own expectations.
   const json = isJson
     ? (JSON.parse(Buffer.from(payload).toString()) as { readonly event_info?: EventInfoJson })
     : {};

@@ -20,14 +20,14 @@ import { COLLECTION } from "./members.ts";
 const PASS_MS = 30;
 const CALL = { timeoutMs: 2_000 };
 
-/** What the collection shall be. */
+/** The desired configuration of the collection. */
 export interface Shape {
   readonly shardType: "Basic" | "Mst" | "Raft";
   readonly replicas: number;
   readonly partitions: number;
   readonly resolvedClassJson: string;
   readonly options: Readonly<Record<string, string>>;
-  /** Where its functions are; none if absent. */
+  /** The routes to the collection's functions. If absent, it has no functions. */
   readonly routes?: NonNullable<OdgmCollectionSpec["routes"]>;
   /** The functions as members get them, in place of `routes`. */
   readonly functions?: WantedCollection["functions"];
@@ -78,7 +78,7 @@ export class Expander {
     await this.#running;
   }
 
-  /** From now on. */
+  /** Changes the desired configuration of the collection. */
   want(change: Partial<Shape>): void {
     this.#shape = { ...this.#shape, ...change };
   }
@@ -126,7 +126,7 @@ export class Expander {
     const committed = newest(statuses);
     this.committed = committed;
     const { partitions } = this.#shape;
-    // Of all that was observed only the members are looked at.
+    // Only the members of the observed state are read here.
     const observed = { members, pods: [] } as unknown as Observed;
     this.groups = groupsSeen(observed, committed, partitions);
     const next = nextGeneration(committed, this.#wanted(observed, committed));

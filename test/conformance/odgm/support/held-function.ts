@@ -9,7 +9,7 @@ import { serviceDefinition } from "#operators/oaas/grpc/definition.ts";
 /** A call that has begun. */
 export interface Begun {
   readonly payload: string;
-  /** Of an exclusive call; else empty. */
+  /** The token of an exclusive call. Empty for other calls. */
   readonly token: string;
   readonly header: (name: string) => string;
   /** The payload comes back if no other text is given. */
@@ -17,7 +17,7 @@ export interface Begun {
   fail(code: number, message: string): void;
 }
 
-/** What a function hands on with everything that it calls. */
+/** Returns the headers that a function forwards with every call that it makes. */
 export function handedOn({ header }: Begun): Record<string, string> {
   const names = ["traceparent", "tracestate", "x-oprc-exclusive", "x-oprc-caller"];
   return Object.fromEntries(names.map((name) => [name, header(name)]).filter(([, text]) => text));

@@ -33,16 +33,18 @@ export interface MemberPod {
   admin: GrpcClient<typeof OdgmAdmin>;
 }
 
-/** What is run as a member, if not the sources. */
+/** The program to run as a member instead of the current sources. */
 export type MemberProgram = Pick<LaunchOptions, "main" | "nodeArgs" | "env"> & {
-  /** Nothing that they say to anybody is encrypted. */
+  /** Whether the members communicate without any encryption. */
   readonly isPlain?: boolean;
 };
 
 /** Call options of the operator. */
 export const options = { timeoutMs: 10_000 };
 
-/** An authority, certificates of everybody, and members that are started. */
+/**
+ * A test grid: a certificate authority, the certificates of all parties, and the started members.
+ */
 export class Grid {
   readonly #authority: Authority;
   readonly #home: string;

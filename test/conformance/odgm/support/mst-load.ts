@@ -12,7 +12,7 @@ import { movingId, PATIENT, put, read, soon } from "./slot-bed.ts";
 export const CLIENTS = 4;
 const KEYS = 6;
 
-/** What one client knows of a key of its own. */
+/** A client's knowledge of one of its own keys. */
 export interface Own {
   readonly id: string;
   /** Newest value that was acknowledged, and newest that was asked for. */
@@ -74,7 +74,8 @@ export class Load {
   }
 
   async #delete(own: Own): Promise<void> {
-    // Whoever has not seen the object deletes nothing.
+    // Delete only after reading the latest value, because a replica that has not seen the object
+    // deletes nothing.
     if (own.told !== own.asked || (await read(this.#bed, own.id)).text !== String(own.told)) return;
     const response = await fetch(this.#bed.url(`/${own.id}`), {
       method: "DELETE",
@@ -82,12 +83,15 @@ export class Load {
     });
     if (response.ok) own.isDeleted = true;
     else this.failures.push(`delete: ${response.status} ${await response.text()}`);
-    // Whether it was done nobody knows: it is not looked at any more.
+    // The outcome of the request is unknown, so the key is no longer checked.
     if (!response.ok) this.owned.splice(this.owned.indexOf(own), 1);
   }
 }
 
-/** What is wrong with a key as a reader sees it; undefined if nothing is. */
+/**
+ * Describes the fault in the value that a reader sees for a key, or returns undefined if it is
+ * correct.
+ */
 function wrongWith({ told, asked, isDeleted }: Own, value: string | undefined): string | undefined {
   if (isDeleted) return value === undefined ? undefined : `shows ${value} and was deleted`;
   const isThere = value !== undefined && Number(value) >= told && Number(value) <= asked;

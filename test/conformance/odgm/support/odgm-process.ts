@@ -58,7 +58,7 @@ export async function clearAll(): Promise<void> {
   for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
 }
 
-/** What {@link launch} runs. */
+/** The options of {@link launch}. */
 export interface LaunchOptions {
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
@@ -66,7 +66,7 @@ export interface LaunchOptions {
   readonly wrapper?: readonly string[];
   /** Another build of the program than its sources. */
   readonly main?: string;
-  /** What Node itself is told. */
+  /** The flags for Node itself. */
   readonly nodeArgs?: readonly string[];
 }
 

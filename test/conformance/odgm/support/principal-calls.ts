@@ -1,5 +1,5 @@
-// What the tests of principals share: a class with every kind of function, and calls on the link as
-// a gateway makes them.
+// Shared helpers for the tests of principals: a class with every kind of function, and calls on the
+// link as a gateway makes them.
 import type { DescMessage, MessageInitShape } from "@bufbuild/protobuf";
 import { create, toBinary } from "@bufbuild/protobuf";
 
@@ -147,7 +147,10 @@ export async function storedPrincipals(target: EventTarget, id: string) {
   return { call: await on(""), steps, send: await on("-send"), alarm: await on("-alarm") };
 }
 
-/** What {@link storedPrincipals} returns if all calls but the alarm have run for this principal. */
+/**
+ * The result that {@link storedPrincipals} returns if all calls but the alarm have run for this
+ * principal.
+ */
 export function ranFor(principal: string) {
   return { call: principal, steps: [principal, principal], send: principal, alarm: THE_CLASS };
 }

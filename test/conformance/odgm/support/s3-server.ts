@@ -8,7 +8,7 @@ import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 
 const PAGE = 2;
-/** What tests sign with. */
+/** The credentials with which tests sign their requests. */
 export const S3_KEYS = { accessKeyId: "test", secretAccessKey: "secret" };
 
 interface Tls {
@@ -19,10 +19,10 @@ interface Tls {
 /** The server. It also answers as STS, and as the agent of EKS Pod Identity. */
 export class S3Server {
   readonly objects = new Map<string, Buffer>();
-  /** So many of the next requests are answered with 503. */
+  /** The number of upcoming requests that are answered with 503. */
   busy = 0;
   readonly #uploads = new Map<string, Buffer[]>();
-  /** As with Object Lock: uploads need a checksum, and deletes are refused. */
+  /** Simulates Object Lock: uploads need a checksum, and deletes are refused. */
   isLocked = false;
   /** The session token of the last signed request. */
   sessionToken: string | undefined;

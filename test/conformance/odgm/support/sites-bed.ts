@@ -28,7 +28,7 @@ type Environment = Readonly<Record<string, string>>;
 
 /** One site and its member. The store and the link's port stay over restarts. */
 export class Site {
-  /** Carries what other members send to this one. */
+  /** The link that carries the traffic from other members to this one. */
   readonly inbound = new SlowLink({ oneWayMs: 0 });
   readonly number: number;
   /** The identity that its store is formatted with. */
@@ -74,14 +74,14 @@ export class Site {
     return BigInt(this.number + 1);
   }
 
-  /** Its CollectionSite, without functions. */
+  /** The site's CollectionSite entry, without functions. */
   get entry() {
     const { number } = this;
     const environment = `site-${number}`;
     return { number, environment, cluster: "c", namespace: "shop", name: `cart-${environment}` };
   }
 
-  /** Its CollectionMember. */
+  /** The site's CollectionMember entry. */
   get member() {
     const { id, ordinal, incarnation } = this;
     return { id, ordinal, incarnation, linkAddress: this.#linkAddress };

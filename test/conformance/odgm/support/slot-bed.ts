@@ -21,10 +21,10 @@ import { clearAll } from "./odgm-process.ts";
 /** Objects that lie still: each is listed once, always. */
 export const STILL = Array.from({ length: 120 }, (_, at) => `still-${String(at).padStart(3, "0")}`);
 
-/** As long as a client waits on a machine that is busy with other tests. */
+/** The header for a timeout that is long enough on a machine busy with other tests. */
 export const PATIENT = { "x-oprc-timeout-ms": "25000" };
 
-/** How long something may take on a busy machine. */
+/** Wait options with a deadline that is long enough for a busy machine. */
 export const soon = (what: string) => ({ what, deadlineMs: 120_000, intervalMs: 20 });
 
 /** Members, a gateway before them, and the operator's part. */
@@ -89,7 +89,7 @@ export class Bed {
     return `${this.gateway?.url ?? ""}/api/class/${COLLECTION}/objects${path}`;
   }
 
-  /** Ordinal of the member that leads; undefined while nobody does. */
+  /** Returns the ordinal of the partition's leader, or undefined while it has none. */
   leaderOf(partition: number): number | undefined {
     return this.expander.groups.find((group) => group.partition === partition)?.leader;
   }

@@ -6,7 +6,7 @@ import type { DataClient } from "./data-client.ts";
 
 /** One write that was sent, in order of sending. */
 export interface SentWrite {
-  /** What both entries hold afterwards; undefined = the object was deleted. */
+  /** The value of both entries after the write. Undefined if the object was deleted. */
   readonly value: string | undefined;
   readonly version: bigint;
   /** Milliseconds since the epoch, rounded up; Infinity = no answer was seen. */
@@ -108,7 +108,7 @@ export interface FoundState {
   readonly version: bigint;
 }
 
-/** As {@link problemsOf}, of whatever `read` finds. */
+/** Like {@link problemsOf}, but checks the values that `read` returns. */
 export async function problemsIn(
   history: History,
   cutAtMs: number,
@@ -117,7 +117,7 @@ export async function problemsIn(
   const problems: string[] = [];
   for (const [id, writes] of history) {
     const acked = writes.findLastIndex((write) => write.ackedAtMs <= cutAtMs);
-    // What was sent after the last acknowledged one may or may not have got there.
+    // Writes that were sent after the last acknowledged one may or may not have been applied.
     const possible = writes.slice(Math.max(acked, 0));
     if (acked === -1) possible.unshift({ value: undefined, version: 0n, ackedAtMs: 0 });
     const found = await read(id);

@@ -1,5 +1,5 @@
-// Calls at a set pace, whether or not earlier ones have been answered, and what the caller saw.
-// They go through node:http: `fetch` needs so much CPU that its own delay would be measured.
+// Sends calls at a fixed rate without waiting for earlier answers, and records the results. The
+// calls go through node:http: `fetch` needs so much CPU that its own delay would be measured.
 import { Agent, request } from "node:http";
 
 const TIMEOUT_MS = 30_000;
@@ -12,7 +12,7 @@ export interface Tally {
   readonly failed: number;
   /** Failed, or over the goal. */
   readonly late: number;
-  /** Of the successful ones; undefined without any. */
+  /** The 95th percentile of the successful calls' latency. Undefined if no call succeeded. */
   readonly p95Ms: number | undefined;
 }
 
@@ -21,7 +21,7 @@ export class Load {
   url = "";
   perSecond = 0;
   goalMs = Infinity;
-  /** No call starts while so many are under way. */
+  /** No new call starts while this many calls are in flight. */
   inFlightMax = 500;
   #inFlight = 0;
   readonly #ended: { readonly atMs: number; readonly ms: number; readonly isOk: boolean }[] = [];

@@ -11,12 +11,18 @@ export interface Worker {
   readonly slots?: number;
   /** HTTP status of its answers. */
   readonly status?: number;
-  /** It ends at its start, and is declared with another protocol and a timeout that no call meets. */
+  /**
+   * The function exits at startup, and is declared with another protocol and a timeout that no call
+   * meets.
+   */
   readonly isBroken?: true;
-  /** It is called on one object, one call at a time. */
+  /** The function is called on a single object, one call at a time. */
   readonly isHot?: true;
   readonly podsMin?: number;
-  /** With an upper bound it has an autoscaler; its cpu request is then so high that cpu adds no pod. */
+  /**
+   * With this upper bound, the function gets an autoscaler. Its cpu request is then so high that
+   * cpu adds no pod.
+   */
   readonly podsMax?: number;
 }
 

@@ -1,5 +1,5 @@
-// What goals promise, as scenarios that throw when a promise is broken and answer their figures.
-// `test/e2e/goals` runs short forms of two, `npm run bench -- goals` all at full length.
+// Scenarios for the guarantees of goals. Each throws if a guarantee is broken and returns its
+// figures. `test/e2e/goals` runs short forms of two, `npm run bench -- goals` all at full length.
 import assert from "node:assert/strict";
 
 import { Dice } from "#controllers/runtime/testing/index.ts";
@@ -109,7 +109,7 @@ export async function hotObject(subject: Subject) {
 /** Several calls are under way at once, so that callers hold connections to several pods. */
 const GOOD: Worker = { waitMs: 600, slots: 100, podsMin: 2 };
 
-/** A version, and what the package must say of it. */
+/** A bad version of the function, and the status that the package must report for it. */
 export interface BadVersion {
   readonly worker: Worker;
   readonly message: RegExp;
@@ -154,7 +154,7 @@ async function refuse(subject: Subject, { worker, message }: BadVersion) {
   return { seconds, newPods, message: told, ...subject.load.last(subject.seconds - start) };
 }
 
-/** All bad versions, and then a good one, which must stay. */
+/** Deploys all bad versions and then a good one, which must not be rolled back. */
 export async function versions(subject: Subject) {
   const bad = await badVersions(subject, Object.values(BAD_VERSIONS));
   await goodMinute(subject);

@@ -16,7 +16,7 @@ import { GOAL_MS, workerPackage } from "./package.ts";
 /** Pause between two samples, and the span of calls that each one holds. */
 export const SAMPLE_SECONDS = 10;
 
-/** One moment. */
+/** The measurements at one moment. */
 export interface Sample extends Tally {
   readonly seconds: number;
   /** Replicas of the Deployment. */
@@ -33,7 +33,7 @@ export class Subject {
   readonly samples: Sample[] = [];
   readonly load = new Load();
   readonly prometheus: ClusterPrometheus;
-  /** As of the last sample. */
+  /** The runtime object as of the last sample. */
   runtime: AnyObject | undefined;
   readonly #world: World;
   readonly #name: string;
@@ -45,7 +45,7 @@ export class Subject {
     this.prometheus = prometheus;
   }
 
-  /** Runs a scenario and removes what it has made. */
+  /** Runs a scenario and removes the resources that it created. */
   static async run<T>(world: World, name: string, scenario: (subject: Subject) => Promise<T>) {
     const prometheus = await startClusterPrometheus(world);
     const subject = new Subject(world, name, prometheus);

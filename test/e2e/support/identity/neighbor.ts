@@ -30,7 +30,7 @@ export interface ProbeResult {
 /** The deployed package of the other team. */
 export interface Neighbor {
   readonly gateway: GatewayClient;
-  /** One signed by a gateway and one signed by the team's own data pod. */
+  /** Two credentials: one signed by a gateway and one signed by the team's own data pod. */
   readonly credentials: readonly string[];
   request(request: ProbeRequest): Promise<ProbeResult>;
 }

@@ -26,7 +26,7 @@ export interface Client {
   download(prefix: string, folder: string): Promise<void>;
 }
 
-/** Where the clients work. */
+/** The bucket that the clients use, and how they reach it. */
 export interface Access {
   readonly bucket: string;
   /** The entries of the Secret, with an endpoint that this host reaches. */
@@ -53,7 +53,7 @@ export async function ensurePrograms(): Promise<Programs> {
   };
 }
 
-/** All five. It creates restic's repository in the bucket. */
+/** Opens all five S3 clients and creates restic's repository in the bucket. */
 export async function openClients(programs: Programs, access: Access): Promise<readonly Client[]> {
   return [
     awsCli(programs.aws, access),

@@ -33,7 +33,7 @@ export class Rounds {
     this.#folder = folder;
   }
 
-  /** One round. */
+  /** Runs one round with this client. */
   async run(client: Client): Promise<Stored> {
     const prefix = `${client.name}-${(this.#count += 1)}`;
     const folder = join(this.#folder, prefix);

@@ -1,4 +1,4 @@
-// What the scenario of several sites (scenario.ts) needs of its clusters. real-bed.ts has real
+// The cluster interface that the multi-site scenario (scenario.ts) uses. real-bed.ts has real
 // nodes; test/integration/sites runs the pods as processes.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -19,16 +19,19 @@ export const ONE_WAY_MS = 50;
 
 /** One cluster of a bed. */
 export interface Site {
-  /** Also its context in {@link Bed.kubeconfigPath}. */
+  /** The site's name, which is also its context in {@link Bed.kubeconfigPath}. */
   readonly name: string;
-  /** In {@link NAMESPACE}. */
+  /** A client for the site's {@link NAMESPACE}. */
   readonly kube: Kube;
   /** `host:port` of its gateway, which a power failure does not change. */
   readonly address: string;
   readonly gateway: GatewayClient;
-  /** Its relay, as other clusters reach it. */
+  /** The address at which other clusters reach the site's relay. */
   readonly peerAddress: string;
-  /** Its API server, as other clusters reach it; the certificate is for `kubernetes`. */
+  /**
+   * The address at which other clusters reach the site's API server. The certificate is for
+   * `kubernetes`.
+   */
   readonly server: string;
 }
 

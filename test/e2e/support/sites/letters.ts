@@ -9,7 +9,7 @@ const CLASS = "sites.Mailbox";
 const PAUSE_MS = 500;
 const TIMEOUT_MS = 5_000;
 
-/** One client per gateway, until they are stopped. */
+/** Runs one client per gateway until the clients are stopped. */
 export class Letters {
   readonly #acknowledged: string[] = [];
   readonly #running: readonly Promise<void>[];

@@ -11,7 +11,7 @@ const SAMPLE = join(import.meta.dirname, "../../../../config/samples/sites/packa
 
 /** The environments of the sample. */
 export const NAMES: readonly string[] = ["cloud", "edge-a", "edge-b"];
-/** Far beyond what a quiet machine needs. */
+/** A deadline far above the time that an idle machine needs. */
 export const DEADLINE_MS = 300_000;
 /** The Raft class, with two partitions. */
 export const MAILBOX = "sites.Mailbox";

@@ -23,7 +23,10 @@ import {
 
 const WHOLE = { cloud: "Ready", "edge-a": "Ready", "edge-b": "Ready" } as const;
 const ODGM = "app.kubernetes.io/component=odgm";
-/** Of each client. Three clusters share the machine, and busier clients would starve them. */
+/**
+ * The pause between the calls of each client. Three clusters share the machine, and busier clients
+ * would starve them.
+ */
 const PAUSE_MS = 150;
 /** Replaces the Raft pods. Later steps keep it, or they would replace the pods again. */
 const EDIT = { telemetry: { logLevel: "Info" } };
@@ -130,7 +133,7 @@ export class Scenario {
     await this.#bed.powerOff(away);
     try {
       await this.writesGoOn(`${name} stopped`);
-      // Its pods and its operator start while it is still cut off.
+      // The site's pods and operator start while the site is still cut off.
       await this.#bed.powerOn(away);
       await write(away, READING, `restarted-${name}`, name);
     } finally {

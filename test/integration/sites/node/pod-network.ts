@@ -6,13 +6,16 @@ import { readFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { isIP, Server, Socket } from "node:net";
 
-/** What the pods of one cluster can reach; the content of the file POD_NETWORK. */
+/**
+ * The addresses that the pods of one cluster can reach. This is the content of the file
+ * POD_NETWORK.
+ */
 export interface PodNetwork {
   /** Addresses that begin with one of these belong to the cluster. */
   readonly prefixes: readonly string[];
   /** Address by name, without `.cluster.local`. */
   readonly names: Readonly<Record<string, string>>;
-  /** From `address:port` of a Service to a ready pod. */
+  /** Maps the `address:port` of each Service to a ready pod. */
   readonly endpoints: Readonly<Record<string, { readonly host: string; readonly port: number }>>;
 }
 

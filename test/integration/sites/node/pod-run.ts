@@ -19,7 +19,7 @@ const PRELOAD = join(import.meta.dirname, "pod-network.ts");
 const PROBE_MS = 250;
 const RESTART_MS = 1_000;
 
-/** What a pod gets from its node. */
+/** The settings that a node provides to a pod. */
 export interface PodSetting {
   readonly address: string;
   readonly programs: Programs;

@@ -22,7 +22,7 @@ const SYNC_MS = 250;
 const HEARTBEAT_MS = 3_000;
 const WRITER = { fieldManager: "process-node" };
 
-/** What a node needs. */
+/** The options of a node. */
 export interface NodeOptions {
   readonly kubeconfigPath: string;
   /** Address of the API server. */
@@ -45,7 +45,7 @@ export class ProcessNode {
   readonly #reader: Reader;
   readonly #abort = new AbortController();
   readonly #ended: Promise<unknown>;
-  /** By namespace and name. An entry is removed when its process has ended. */
+  /** The running pods by namespace and name. An entry is removed when its process has ended. */
   readonly #runs = new Map<string, PodRun>();
   readonly #stopping = new Set<PodRun>();
   /** The status that was last written for each run. */

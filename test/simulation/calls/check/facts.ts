@@ -1,4 +1,5 @@
-// What the invariants derive from a history. A run has committed if its object's final log has it.
+// The facts that the invariants derive from a history. A run has committed if its object's final
+// log has it.
 import type { History, Invoke, Run } from "../program/history.ts";
 import { METHOD_MS, TICK } from "../program/interpreter.ts";
 import type { Fault, Plan } from "../program/plan.ts";

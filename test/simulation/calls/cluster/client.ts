@@ -1,4 +1,4 @@
-// What users do: calls, reads, direct writes and `oaas calls`.
+// The users' operations: calls, reads, direct writes and `oaas calls`.
 import { assert } from "#api/base/index.ts";
 import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";

@@ -102,7 +102,10 @@ export function specOf(
   });
 }
 
-/** What a generation gains once all members and runners of its class are upgraded. */
+/**
+ * Returns the fields that a generation gains once all members and runners of its class are
+ * upgraded.
+ */
 export function callFormatOf(spec: CollectionSpec, { holds }: ClassPlan): Partial<CollectionSpec> {
   const functions = spec.functions.map((fn) => ({
     ...fn,

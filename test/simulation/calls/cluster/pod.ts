@@ -9,7 +9,7 @@ import { Process } from "../machine/kernel.ts";
 /** A program that can be killed and started again. */
 export class Pod {
   readonly disk: Disk | undefined;
-  /** Its current or last life. */
+  /** The pod's current or most recent process. */
   process: Process;
   readonly #main: () => Promise<unknown>;
 

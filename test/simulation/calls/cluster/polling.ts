@@ -1,4 +1,4 @@
-// How the director waits for a cluster whose pods can be away.
+// Helpers with which the director waits for a cluster whose pods may be down.
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { machine } from "../machine/globals.ts";

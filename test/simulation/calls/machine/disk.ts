@@ -25,7 +25,7 @@ export class Disk implements Store {
   readonly #items = new SortedMap<StoreItem>();
   /** Commits that readers do not see yet, the oldest first. */
   readonly #queued: Changes[] = [];
-  /** What undoes each visible commit since the last sync, the oldest first. */
+  /** The changes that undo each visible commit since the last sync, oldest first. */
   readonly #undo: Changes[] = [];
   #freeAtMs = 0;
 
@@ -62,7 +62,7 @@ export class Disk implements Store {
     });
   }
 
-  /** What a backup reads. */
+  /** Returns the snapshot that a backup reads. */
   snapshot(
     range: StoreRange,
     atMoment: () => void,
@@ -105,7 +105,7 @@ export class Disk implements Store {
     return Promise.resolve({ checked: this.#items.size, damaged: 0 });
   }
 
-  /** Returns what undoes the changes. */
+  /** Applies the changes and returns the changes that undo them. */
   #apply(changes: Changes): Changes {
     const undo = changes.map(([key]) => [key, this.#items.get(key)] as const);
     for (const [key, item] of changes) {

@@ -11,7 +11,7 @@ import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { Kernel, Timer } from "./kernel.ts";
 import { Network } from "./network.ts";
 
-/** What the replaced functions work on. */
+/** The simulated machine on which the replaced global functions operate. */
 export interface Machine {
   readonly kernel: Kernel;
   readonly network: Network;

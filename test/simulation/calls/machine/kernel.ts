@@ -11,16 +11,19 @@ const BATCH = 128;
 /** A seed with more tasks is in a busy loop. */
 const TASKS_MAX = 2_000_000;
 
-/** One life of a simulated program. */
+/** One run of a simulated program, from its start to its end. */
 export class Process {
   readonly name: string;
   /** Reset by a kill, after which none of its tasks runs. */
   isAlive = true;
-  /** Its tasks wait until then, as under SIGSTOP. */
+  /** The process's tasks wait until this time, as under SIGSTOP. */
   pausedUntilMs = 0;
-  /** How far its system clock is ahead. */
+  /** How far the process's system clock is ahead. */
   clockErrorMs = 0;
-  /** Its packets wait until then, except those from and to the processes that `reaches` accepts. */
+  /**
+   * The process's packets wait until `untilMs`, except those from and to the processes that
+   * `reaches` accepts.
+   */
   isolation: { readonly untilMs: number; reaches(peer: Process): boolean } | undefined;
 
   constructor(name: string) {
@@ -166,7 +169,10 @@ function isEarlier(a: Task, b: Task): boolean {
   return a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order);
 }
 
-/** What `setTimeout`, `setInterval` and `setImmediate` return. It keeps the async context. */
+/**
+ * The handle that `setTimeout`, `setInterval` and `setImmediate` return. It keeps the async
+ * context.
+ */
 export class Timer extends AsyncResource {
   readonly #kernel: Kernel;
   readonly #ms: number;

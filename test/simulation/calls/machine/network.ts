@@ -15,7 +15,7 @@ export class Socket extends EventEmitter {
   writable = true;
   destroyed = false;
   peer: Socket | undefined;
-  /** Set by a fault: what this end writes is lost. */
+  /** Set by a fault. All data that this end writes is then lost. */
   isMuted = false;
   readonly #kernel: Kernel;
   /** When the last packet of this end arrives. Later ones do not overtake it. */

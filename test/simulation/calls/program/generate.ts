@@ -28,7 +28,7 @@ const KINDS: readonly Kind[] = [
 const LEAF_KINDS: readonly Kind[] = ["sleep", "step", "race", "sell", "refuse", "fail", "hang"];
 const DEPTH_MAX = 2;
 
-/** Where an action stands. */
+/** The context in which an action is generated. */
 interface Scope {
   readonly object: number;
   readonly isDurable: boolean;

@@ -70,7 +70,7 @@ export interface Listed {
 
 /** The observations of one seed. */
 export class History {
-  /** By id. */
+  /** All method runs, indexed by id. */
   readonly runs: Run[] = [];
   readonly requests: Invoke[] = [];
   readonly reads: { object: number; startMs: number; endMs: number; seen: readonly number[] }[] =

@@ -24,7 +24,7 @@ export interface Argument {
   readonly path: string;
 }
 
-/** What the methods of a seed share, across the lives of their runners. */
+/** The state that the methods of a seed share across restarts of their runners. */
 export interface Stage {
   readonly kernel: Kernel;
   readonly history: History;

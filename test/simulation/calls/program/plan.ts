@@ -1,4 +1,4 @@
-// What a seed does, as plain data: the cluster, the programs that clients call, and the faults.
+// The plan of a seed, as plain data: the cluster, the programs that clients call, and the faults.
 
 /** The classes, one per package. */
 export const CLASSES = ["shop.Cart", "bank.Account"] as const;
@@ -111,7 +111,7 @@ export interface ClassPlan {
   readonly isIsolated: boolean;
 }
 
-/** One seed. */
+/** The complete plan of one seed. */
 export interface Plan {
   /** Seeds the delays and all randomness of the programs under test. */
   readonly seed: number;

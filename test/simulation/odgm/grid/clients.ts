@@ -14,7 +14,7 @@ import type { Reply } from "./shard-calls.ts";
 import { leaderOf, look, replyOf, writeOf } from "./shard-calls.ts";
 import type { World } from "./world.ts";
 
-/** What clients need to know of the grid. */
+/** The parts of the grid that the clients use. */
 export interface ClientWorld {
   readonly world: World;
   readonly network: Network;
@@ -27,7 +27,7 @@ export interface ClientWorld {
   violation(text: string): void;
 }
 
-/** How many there are and what they do. */
+/** The number of clients and their behaviour. */
 export interface ClientTuning {
   readonly clients: number;
   readonly objects: number;
@@ -37,7 +37,7 @@ export interface ClientTuning {
   readonly thinkMs: number;
 }
 
-/** Who asks again, and how it is recognised. */
+/** Whether a client retries, and how its retries are recognised. */
 type Mode = "session" | "key" | "none";
 
 interface Client {
@@ -48,13 +48,13 @@ interface Client {
   readonly sequences: Map<GroupId, number>;
   /** The session in each group; a new name for each, so that nothing old means it. */
   readonly sessions: Map<GroupId, string>;
-  /** Asks what it is told to and nothing else. */
+  /** Whether the client sends only the requests that it is given. */
   readonly isOnce: boolean;
-  /** Who is said to lead. */
+  /** The leader of each group, as last reported to this client. */
   readonly leaders: Map<GroupId, MemberId>;
   /** Version that this client was last told, by object. */
   readonly seen: Map<string, number>;
-  /** Its newest write, by group: where a later read of any replica has to have got. */
+  /** The client's newest write in each group. A later read from any replica must include it. */
   readonly marks: Map<
     GroupId,
     { readonly mark: SessionMark; readonly id: string; readonly version: number }
@@ -94,7 +94,7 @@ export class Clients {
   private readonly open = new Set<Request>();
   private order = 0;
   private isEnding = false;
-  /** Counts, so that a test can see what happened. */
+  /** Counters from which a test can see which outcomes occurred. */
   readonly seen = { told: 0, reads: 0, unknown: 0, again: 0, followerReads: 0, unanswered: 0 };
 
   constructor(around: ClientWorld, tuning: ClientTuning) {
@@ -115,12 +115,12 @@ export class Clients {
     }));
   }
 
-  /** They begin, one after the other. */
+  /** Starts the clients, one after the other. */
   start(): void {
     for (const client of this.clients) this.think(client);
   }
 
-  /** They begin nothing new. */
+  /** Stops the clients from beginning new requests. */
   stop(): void {
     this.isEnding = true;
   }
@@ -130,7 +130,7 @@ export class Clients {
     return Array.from({ length: this.tuning.objects }, (_, at) => `o${at}`);
   }
 
-  /** True when nobody waits for anything. */
+  /** True when no request is open. */
   get isIdle(): boolean {
     return this.open.size === 0;
   }
@@ -207,7 +207,7 @@ export class Clients {
     }
   }
 
-  /** One attempt. */
+  /** Makes one attempt at the request. */
   private ask(request: Request): void {
     if (request.isOver) return;
     const { client, group, input } = request;
@@ -347,7 +347,10 @@ export class Clients {
     );
   }
 
-  /** Who may ask twice may be refused by one copy of the question while another is on its way. */
+  /**
+   * Abandons a request. If it may be sent twice, one copy can be refused while another is still in
+   * transit.
+   */
   private leave(request: Request): void {
     if (request.isInDoubt || request.identity !== undefined) this.giveUp(request);
     else this.forget(request);
@@ -365,7 +368,7 @@ export class Clients {
     this.history.push({ client: client.name, key: `${group}/${id}`, input, callAt, told });
   }
 
-  /** It may have happened, or may still. */
+  /** Gives up on a request that may have taken effect, or still may. */
   private giveUp(request: Request): void {
     const { client, group, id, input, callAt } = request;
     this.end(request);
@@ -373,7 +376,7 @@ export class Clients {
     this.history.push({ client: client.name, key: `${group}/${id}`, input, callAt });
   }
 
-  /** It has not happened. */
+  /** Drops a request that certainly had no effect. */
   private forget(request: Request): void {
     this.seen.unanswered += 1;
     this.end(request);
@@ -454,7 +457,7 @@ export class Clients {
     );
   }
 
-  /** One last read of every object, wherever it is answered. */
+  /** Reads every object one last time, from any replica that answers. */
   lastReads(): void {
     const last: Client = {
       name: "last",

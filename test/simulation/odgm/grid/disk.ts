@@ -15,7 +15,7 @@ export interface DiskSpeed {
   toMs: number;
 }
 
-/** What is durable where. */
+/** Tracks how much of the written data is durable. */
 interface Marked {
   written: number;
   /** End of what was written at the last sync, and at the one before. */
@@ -23,7 +23,7 @@ interface Marked {
   vouched: number;
 }
 
-/** What a machine's disk holds. */
+/** The contents of a machine's disk. */
 export class Backend {
   disk: MemoryDisk;
   checkpoint: MemoryCheckpoint;
@@ -50,7 +50,7 @@ export class Backend {
     return true;
   }
 
-  /** What a power failure leaves takes the place of what was. */
+  /** Replaces the disk's contents with those that survive a power failure. */
   loseTail(rng: Rng): void {
     const power = new Power();
     const { capacityBytes } = this.disk.faults;
@@ -67,7 +67,7 @@ export class Backend {
     delete this.checkpoint.faults.failNext;
   }
 
-  /** For one process. */
+  /** Opens the disk and the checkpoint for one process. */
   openedBy(loop: Loop, rng: Rng): { readonly disk: Disk; readonly checkpoint: MemoryCheckpoint } {
     const { disk, checkpoint, speed } = this;
     const wait = (): Promise<void> =>
@@ -129,7 +129,7 @@ export class Backend {
     return true;
   }
 
-  /** From now on there is room for so many bytes more, or without end. */
+  /** Limits the disk's free space to `leftBytes`. Undefined removes the limit. */
   fill(leftBytes: number | undefined): void {
     const { disk, checkpoint } = this;
     if (leftBytes === undefined) {
@@ -149,7 +149,7 @@ const PAGE = 2_000;
 interface Timing {
   readonly loop: Loop;
   readonly backend: Backend;
-  /** What a sync takes. */
+  /** Waits for the duration of a sync. */
   readonly wait: () => Promise<void>;
 }
 
@@ -157,7 +157,7 @@ interface Timing {
 class TimedDisk implements Disk {
   private readonly inner: MemoryDisk;
   private readonly timing: Timing;
-  /** What files are called now, by what they were opened as. */
+  /** The current name of each file, keyed by the name under which it was opened. */
   private readonly called = new Map<string, { name: string }>();
 
   constructor(inner: MemoryDisk, timing: Timing) {

@@ -36,8 +36,8 @@ export interface ReadMachine {
 }
 
 /**
- * Those whose state can be read for a comparison. What has rotted at rest is refused to whoever
- * reads it first, and mended then; perhaps nobody has.
+ * Returns the machines whose state can be read for a comparison. Data that has rotted at rest fails
+ * its first read and is repaired only then, and that read may not have happened yet.
  */
 export function unrotten<T extends Pick<ReadMachine, "isRotten">>(
   machines: readonly T[],
@@ -45,7 +45,7 @@ export function unrotten<T extends Pick<ReadMachine, "isRotten">>(
   return machines.filter(({ isRotten }) => !isRotten);
 }
 
-/** What the function has heard. */
+/** Tracks the events that the function has received. */
 export class EventWatch {
   private readonly rng: Rng;
   private readonly violation: (text: string) => void;

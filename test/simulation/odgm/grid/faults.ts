@@ -8,7 +8,7 @@ import type { Network } from "./network.ts";
 import type { Operator } from "./operator.ts";
 import type { World } from "./world.ts";
 
-/** What faults are done to. */
+/** The parts of the grid into which faults are injected. */
 export interface FaultWorld {
   readonly world: World;
   readonly network: Network;
@@ -20,7 +20,7 @@ export interface FaultWorld {
   trace(line: string): void;
 }
 
-/** How much of it there is. */
+/** The frequency and extent of the faults. */
 export interface FaultTuning {
   /** Between two faults, on average. */
   readonly everyMs: number;
@@ -32,7 +32,7 @@ export interface FaultTuning {
   readonly among?: readonly string[];
 }
 
-/** One kind of fault; false if it was not possible just now. */
+/** Injects one kind of fault. Returns false if the fault is not possible at the moment. */
 type Fault = (faults: Faults) => boolean;
 
 /** Faults that hit one machine hit one that leads this often. */
@@ -60,12 +60,12 @@ export class Faults {
     this.kinds = some.length === 0 ? all : some;
   }
 
-  /** Which kinds there are in this seed. */
+  /** The kinds of fault that this seed uses. */
   get names(): readonly string[] {
     return this.kinds.map(([name]) => name);
   }
 
-  /** They begin. */
+  /** Starts injecting faults. */
   start(): void {
     const { world, rng } = this.around;
     world.after(this.tuning.everyMs * 2 * rng.next(), () => {
@@ -83,7 +83,7 @@ export class Faults {
     if (fault(this)) count(name);
   }
 
-  /** No more of it: everything that can be repaired is. */
+  /** Stops injecting faults and repairs all damage that can be repaired. */
   stop(): void {
     this.isOver = true;
     this.around.network.heal();
@@ -100,7 +100,7 @@ export class Faults {
     world.after(ms[0] + rng.next() * (ms[1] - ms[0]), run);
   }
 
-  /** Some machine whose process runs. */
+  /** Picks a machine whose process is running. */
   running(): Machine | undefined {
     const running = this.around.machines().filter(({ process }) => process !== undefined);
     const leading = running.filter(({ process }) => (process?.host.stats().leading ?? 0) > 0);
@@ -109,7 +109,7 @@ export class Faults {
     return from[Math.floor(rng.next() * from.length)];
   }
 
-  /** Some machine that may lose what it has acknowledged. */
+  /** Picks a machine that may safely lose data that it has acknowledged. */
   expendable(): Machine | undefined {
     const machine = this.running();
     if (machine === undefined || this.tuning.beyondRepair) return machine;
@@ -201,7 +201,7 @@ const KINDS: Readonly<Record<string, Fault>> = {
     machine?.end("power");
     return machine !== undefined;
   },
-  // In the middle of whatever the disk is asked for next.
+  // Cuts the power in the middle of the next disk operation.
   "power-cut-midway": (faults) => {
     const machine = faults.running();
     return machine?.backend.failPowerAfter(1 + faults.upTo(12)) === true;
@@ -230,7 +230,7 @@ const KINDS: Readonly<Record<string, Fault>> = {
     loop?.pause(faults.upTo(4) === 0 ? 100 + faults.upTo(2_500) : 700 + faults.upTo(900));
     return loop !== undefined;
   },
-  // In the middle of a call.
+  // Stalls the process in the middle of a call.
   "stall-midway": (faults) => {
     const { loop } = faults.running() ?? {};
     loop?.pauseLater(faults.upTo(40), 700 + faults.upTo(900));
@@ -269,7 +269,7 @@ const KINDS: Readonly<Record<string, Fault>> = {
     machine.end(faults.upTo(2) === 0 ? "kill" : "power");
     return true;
   },
-  // Nobody may ever read it, so it can stay there.
+  // The damaged data may never be read, so the damage can remain.
   "bit-rot-at-rest": (faults) => {
     const machine = faults.expendable();
     if (machine?.backend.rotCheckpoint(faults.around.rng) !== true) return false;

@@ -30,7 +30,7 @@ import type { Stage, Story } from "./stage.ts";
 import { Watch } from "./watch.ts";
 import { World } from "./world.ts";
 
-/** What one simulation is. */
+/** The parameters of one simulation. */
 export interface GridTuning {
   readonly machines: number;
   readonly groups: number;
@@ -54,7 +54,7 @@ export interface GridTuning {
   readonly sites?: number;
 }
 
-/** What a story may use of a grid of Raft groups. */
+/** The parts of a grid of Raft groups that a story may use. */
 export interface GridStage extends Stage<Machine> {
   readonly operator: Operator;
   /** Starts a machine with a plan of its own. The others reach it; no other plan lists it. */
@@ -168,7 +168,10 @@ export class Grid {
     };
   }
 
-  /** Its groups have the numbers of ours but another history, so the watch leaves them out. */
+  /**
+   * Creates a foreign machine. Its groups have the same numbers as ours but another history, so the
+   * watch ignores them.
+   */
   private newOutsider(member: MemberId, plan: Plan): Machine {
     const observer: Machine["observer"] = {
       log: this.observer(member).log,
@@ -208,7 +211,10 @@ export class Grid {
     };
   }
 
-  /** Runs it to its end. A promise that nobody waits for and that fails ends a process. */
+  /**
+   * Runs the simulation to its end. An unhandled rejection is a violation, because it would end a
+   * real process.
+   */
   async run(story?: Story<GridStage>): Promise<void> {
     const unhandled = (cause: unknown): void => this.violation(`unhandled: ${describe(cause)}`);
     process.on("unhandledRejection", unhandled);
@@ -257,7 +263,7 @@ export class Grid {
     for (const machine of this.machines.values()) machine.upgrade();
     await world.pass(IDLE_MS, () => clients.isIdle);
     const isWell = (): boolean => this.violations.length > 0 || this.isWell();
-    // What may never heal is not waited for long.
+    // Wait only briefly for a grid that may be beyond repair.
     await world.pass(beyondRepair ? HEAL_MS / 8 : HEAL_MS, isWell);
     const healed = this.isWell();
     if (!healed && !beyondRepair) this.violation(`liveness: ${this.describe()}`);
@@ -291,7 +297,7 @@ export class Grid {
     });
   }
 
-  /** Somebody leads each group. */
+  /** Whether every group has a leader. */
   private isLed(): boolean {
     return this.operator.plan.groups.every(({ number }) =>
       [...this.machines.values()].some(
@@ -322,7 +328,7 @@ export class Grid {
     await this.world.pass(HEAL_MS, () => this.isWell());
   }
 
-  /** As many events as changes, once there was time to hand them out. */
+  /** Checks that there are as many events as changes, after allowing time for their delivery. */
   private async checkEvents(events: EventWatch): Promise<void> {
     const wrong = (): readonly string[] =>
       this.operator.plan.groups.flatMap(({ number, members }) => {
@@ -331,7 +337,7 @@ export class Grid {
       });
     await this.world.pass(IDLE_MS, () => wrong().length === 0);
     for (const text of wrong()) this.violation(`events: ${text}`);
-    // What became of the last ones is on its way through the logs.
+    // The outcomes of the last operations are still being replicated through the logs.
     await this.world.pass(HEAL_MS, () => this.isWell());
   }
 
@@ -354,7 +360,8 @@ export class Grid {
     let count = 0;
     for (const range of stateRanges(state.number)) {
       for (const { key, value, index } of state.scan(range)) {
-        // Its own record says how far it is, and the prefix is the replica's own affair.
+        // Skip the replica's own progress record, and ignore the key prefix, which is local to the
+        // replica.
         if (key.byteLength <= 6) continue;
         digest ^= xxh3(Buffer.concat([key.subarray(4), Buffer.from(` ${index} `), value]));
         count += 1;

@@ -8,7 +8,7 @@ import type { World } from "./world.ts";
 export const EPOCH_MS = 1_800_000_000_000;
 /** Timers come up to so much late. */
 const TIMER_LATE_MS = 1.5;
-/** What happens between two looks at the clock takes about so long. */
+/** The approximate time that passes between two readings of the clock. */
 const LOOK_MS = 0.02;
 /** An event-loop turn takes at least so long. */
 const TURN_MS = 0.01;
@@ -48,19 +48,19 @@ export class Loop implements Timers, Clock {
     return Math.max(this.world.nowMs, this.pausedUntilMs);
   }
 
-  /** It stands still for so long. */
+  /** Pauses the event loop for `ms`. */
   pause(ms: number): void {
     this.pausedUntilMs = this.atMs + ms;
   }
 
-  /** It stands still for so long after it has looked at its clock so many times. */
+  /** Pauses the event loop for `ms` after it has read its clock `looks` times. */
   pauseLater(looks: number, ms: number): void {
     this.pauseIn = { looks, ms };
   }
 
   readonly monotonicMs = (): number => {
     const { pauseIn } = this;
-    // Whoever looks again and again sees that time passes.
+    // Each reading advances the clock, so that code which polls it sees time pass.
     this.pause(LOOK_MS);
     if (pauseIn !== undefined) {
       pauseIn.looks -= 1;
@@ -75,11 +75,11 @@ export class Loop implements Timers, Clock {
   readonly nowMs = (): number =>
     Math.floor(EPOCH_MS + this.atMs * this.clock.rate + this.clock.wallOffsetMs);
 
-  /** Something arrives from outside: it is taken when the loop runs. */
+  /** Queues an external event, which is handled when the loop runs. */
   arrive(run: () => void): void {
     if (this.isOver) return;
     if (this.world.nowMs < this.pausedUntilMs) {
-      // What waited long is taken in no particular order: timers may be first or last.
+      // After a long pause, queued events run in no particular order: timers may be first or last.
       const isLong = this.pausedUntilMs - this.world.nowMs > TIMER_LATE_MS;
       const atMs = this.pausedUntilMs + (isLong ? this.rng.next() * TIMER_LATE_MS : 0);
       this.world.at(atMs, () => this.arrive(run));

@@ -15,7 +15,7 @@ import type { GroupTuning, ProcessObserver } from "./process.ts";
 import { Process } from "./process.ts";
 import type { World } from "./world.ts";
 
-/** What machines share. */
+/** The environment that all machines share. */
 export interface Surroundings {
   readonly world: World;
   readonly network: Network;
@@ -23,7 +23,7 @@ export interface Surroundings {
   readonly tuning: GroupTuning;
   machine(member: MemberId): Machine | undefined;
   trace(line: string): void;
-  /** Something that must never happen. */
+  /** Reports the violation of an invariant. */
   violation(text: string): void;
 }
 
@@ -46,15 +46,15 @@ export class Machine {
   /** While it runs. */
   process: Process | undefined;
   loop: Loop | undefined;
-  /** Its disk is gone, or not to be used. */
+  /** Whether the machine's disk is gone or must not be used. */
   isLost = false;
-  /** What it acknowledged may be gone, until it has learned it anew. */
+  /** Whether the machine may have lost acknowledged data that it has not yet received again. */
   isHurt = false;
   /** An operation of the disk fails or has failed: the process does not outlive the news. */
   isDoomed = false;
-  /** Something that it holds has rotted and may not have been seen yet. */
+  /** Whether the machine holds rotted data that may not have been detected yet. */
   isRotten = false;
-  /** It is started again by itself. */
+  /** Whether the process restarts automatically. */
   private restarts = true;
   private readonly around: Surroundings;
   private readonly firstPlan: () => Plan;
@@ -93,7 +93,7 @@ export class Machine {
       },
       (cause: unknown) => {
         if (loop.isOver) return;
-        // As the program does: it ends and is started again.
+        // Like the real program, the process exits and is restarted.
         if (isNoSpace(cause) || backend.power.isOff)
           this.end(backend.power.isOff ? "power" : "kill");
         else this.around.violation(`start: ${member}: ${errorMessage(cause)}`);
@@ -154,13 +154,15 @@ export class Machine {
     this.process?.engine.checkpoint().catch((cause: unknown) => this.told(cause));
   }
 
-  /** What an order to it came to, if it failed; one whose store has failed ends anyway. */
+  /**
+   * Handles the failure of a command to the machine. A process whose store has failed ends anyway.
+   */
   told(cause: unknown): void {
     if (this.isLost || this.process === undefined || this.backend.power.isOff) return;
     this.around.violation(`order refused: ${this.member}: ${errorMessage(cause)}`);
   }
 
-  /** It starts again only when it is told to. */
+  /** Turns automatic restarts off or on. */
   keepDown(isDown: boolean): void {
     this.restarts = !isDown;
     if (!isDown) this.start();
@@ -211,7 +213,7 @@ export class Machine {
                 }),
               );
             };
-            // As a link hands it in: a part of something larger.
+            // Deliver the message as a slice of a larger buffer, as a real link does.
             const handed = Buffer.concat([PREFIX, bytes]);
             peer.process?.host.receive(this.member, handed.subarray(PREFIX.byteLength), answer);
           });

@@ -75,8 +75,8 @@ export class MstGrid {
   }
 
   /**
-   * What becomes of one of the members, with 1 nothing: by the seed, so that whoever wants one of
-   * these knows where to find it.
+   * The change that happens to one member, where 1 means none. It follows from the seed, so a seed
+   * for each change is easy to find.
    */
   private get change(): number {
     return Math.floor(this.seed / 6) % 6;
@@ -157,7 +157,7 @@ export class MstGrid {
     this.network.heal();
     for (const { backend, clock } of this.machines.values()) {
       Object.assign(backend.speed, { fromMs: 0.3, toMs: 2 });
-      // A power cut that was to come in the middle of something comes no more.
+      // Cancel any power cut that is still scheduled for a later disk operation.
       backend.failPowerAfter(Number.POSITIVE_INFINITY);
       clock.wallOffsetMs = Math.max(-SKEW_MS, Math.min(SKEW_MS, clock.wallOffsetMs));
     }
@@ -180,8 +180,8 @@ export class MstGrid {
   }
 
   /**
-   * It comes back to a group that has purged deletions of which it never heard, in half of the runs
-   * some time before it hears anything.
+   * A member returns to a group that has purged deletions which the member never saw. In half of
+   * the runs, it receives no messages for some time after its return.
    */
   private async leaveOneOut(): Promise<void> {
     const first = await this.settled();
@@ -196,8 +196,8 @@ export class MstGrid {
   }
 
   /**
-   * Its log rots where it holds what the others have, too. What it takes while it is alone is
-   * nowhere else when it finds out.
+   * A member's log rots in a part that the others also hold. When the member detects this, the
+   * writes that it accepted while isolated exist nowhere else.
    */
   private async damageOne(): Promise<void> {
     const first = await this.settled();
@@ -328,14 +328,17 @@ export class MstGrid {
     this.readers.wrote({ ...what, atMs: loop.atMs }, by, this.anyMachine);
   }
 
-  /** Who writes after what it has seen wins over it; what got no answer is left alone. */
+  /**
+   * A write wins over the values that its replica has seen. Objects with an unanswered write are
+   * left alone.
+   */
   private isSeen({ id, told, asked }: Owned, machine: MstMachine): boolean {
     const shard = servingAt(machine, id);
     if (shard === undefined || told !== asked) return false;
     return told === 0 || valueOf(shard, id) === told;
   }
 
-  /** For good: where the newest value can be seen, and nobody writes it any more. */
+  /** Deletes the object permanently, on a replica that shows its newest value. No write follows. */
   private deleteOwned(owned: Owned): void {
     const machine = this.anyMachine;
     if (machine === undefined || owned.told === 0 || !this.isSeen(owned, machine)) return;
@@ -492,7 +495,7 @@ export class MstGrid {
   }
 }
 
-/** Runs one; what was violated. */
+/** Runs one simulation and returns its violations. */
 export async function runMstGrid(seed: number, recorder: Recorder): Promise<readonly string[]> {
   const grid = new MstGrid(seed, recorder);
   await grid.run();

@@ -24,7 +24,7 @@ import { MstClock } from "./mst-clock.ts";
 import type { Network } from "./network.ts";
 import type { World } from "./world.ts";
 
-/** What machines share. */
+/** The environment that all machines share. */
 export interface MstSurroundings {
   readonly world: World;
   readonly network: Network;
@@ -34,22 +34,24 @@ export interface MstSurroundings {
   nodes(): readonly string[];
   trace(line: string): void;
   violation(text: string): void;
-  /** Something happened that runs are for. */
+  /** Counts an event that the runs are meant to cover. */
   count(what: string): void;
 }
 
-/** What the operator says. */
+/** The membership that the operator announces. */
 export interface MstMembership {
   readonly generation: bigint;
   /** Replicas of each partition. */
   readonly members: readonly (readonly string[])[];
-  /** Of each partition those that are to go and hand over what they have. */
+  /** For each partition, the members that are leaving and must hand over their data. */
   readonly retiring?: readonly (readonly string[])[];
-  /** Who has gone so. */
+  /** The members that have left after such a handover. */
   readonly retired?: readonly string[];
-  /** Of each partition the generation that gave a member its replica, if not the first. */
+  /**
+   * For each partition, the generation in which a member got its replica, unless it was the first.
+   */
   readonly since?: readonly ReadonlyMap<string, bigint>[];
-  /** How far the move from partition 0 to 1 is; undefined before it began. */
+  /** The state of the move from partition 0 to 1. Undefined before the move begins. */
   readonly move?: GroupMove["state"] | "over" | undefined;
 }
 
@@ -95,7 +97,7 @@ export class MstMachine {
   loop: Loop | undefined;
   time: MstClock | undefined;
   membership: MstMembership;
-  /** It was taken out of the group. */
+  /** Whether the machine was removed from the group. */
   isGone = false;
   private readonly around: MstSurroundings;
   private opened:
@@ -183,13 +185,16 @@ export class MstMachine {
     });
   }
 
-  /** Nothing of any partition is left on its disk. */
+  /** Whether the machine's disk holds no data of any partition. */
   get isClear(): boolean {
     const { opened } = this;
     return opened !== undefined && ![1, 2].some((number) => hasRemains(opened.store, number));
   }
 
-  /** What one process keeps of acks and cuts never goes back, unless it begins anew. */
+  /**
+   * Wraps a store to check that a process's stored acks and cuts never go back, unless it starts
+   * afresh.
+   */
   private watched(store: Store): Store {
     const marks = new Map<number, DurableMark>();
     return {

@@ -9,7 +9,7 @@ import type { World } from "./world.ts";
 
 /** Between two looks. */
 const LOOK_MS = 100;
-/** Of a member that could be told, each time. */
+/** The probability that a reachable member is informed in each round. */
 const TOLD_SHARE = 0.5;
 
 type Move = NonNullable<MstMembership["move"]>;
@@ -17,7 +17,7 @@ type Move = NonNullable<MstMembership["move"]>;
 /** A member that is to go. */
 interface Leaving {
   readonly node: string;
-  /** Who serves in its place first. */
+  /** The member that first serves in place of the leaving one. */
   readonly next: string | undefined;
   readonly gone: () => void;
   step: "waits" | "joining" | "handing";
@@ -58,7 +58,7 @@ export class MstOperator {
     return [...this.all()].filter(({ node }) => this.has(node) || this.idle.has(node));
   }
 
-  /** Whether something is on its way, or somebody does not know yet that it has arrived. */
+  /** Whether a move is in progress, or a member has not yet learned that it is complete. */
   get isMoving(): boolean {
     const { members, move, generation } = this.membership;
     if (this.leaving !== undefined || (members.length > 1 && move !== "over")) return true;
@@ -74,7 +74,10 @@ export class MstOperator {
     this.look();
   }
 
-  /** Who has left and is still there is a member again, whether it knows that it had left or not. */
+  /**
+   * Makes a node that has left but still exists a member again, even if it never learned that it
+   * had left.
+   */
   bringBack(node: string): void {
     this.say({ members: this.membership.members.map((replicas) => [...replicas, node]) });
     this.look();
@@ -88,7 +91,7 @@ export class MstOperator {
     this.look();
   }
 
-  /** Another member takes the place of this one, wherever it is; everybody knows at once. */
+  /** Replaces a member with another one in all partitions, and informs all members at once. */
   replace(gone: string, next: string): void {
     const members = this.membership.members.map((replicas) =>
       replicas.map((replica) => (replica === gone ? next : replica)),
@@ -110,7 +113,7 @@ export class MstOperator {
     };
   }
 
-  /** Everybody but those who are away learns of it. */
+  /** Announces the membership to all members except those that are away. */
   private announce(members: readonly (readonly string[])[]): void {
     this.say({ members });
     for (const machine of this.machines) machine.join(this.membership);
@@ -120,7 +123,7 @@ export class MstOperator {
     const before = this.membership;
     const generation = before.generation + 1n;
     const next = { ...before, ...change };
-    // As controllers/odgm-collection/plan/placement.ts has it on record.
+    // Compute `since` as controllers/odgm-collection/plan/placement.ts records it.
     const since = next.members.map((_, partition) => {
       const had = before.members[partition] === undefined ? undefined : holders(before, partition);
       return new Map(
@@ -152,7 +155,7 @@ export class MstOperator {
     });
   }
 
-  /** Everybody serves by the newest generation. */
+  /** Whether all members serve the newest generation. */
   private get isKnown(): boolean {
     const { generation } = this.membership;
     return this.machines.every(
@@ -160,7 +163,7 @@ export class MstOperator {
     );
   }
 
-  /** As controllers/odgm-collection/plan/handover.ts decides. */
+  /** Advances a member's departure by the rules of controllers/odgm-collection/plan/handover.ts. */
   private leave(leaving: Leaving): void {
     const { members, move, retiring = [], retired = [] } = this.membership;
     if (!this.isKnown) return;
@@ -214,7 +217,9 @@ export class MstOperator {
     });
   }
 
-  /** As controllers/odgm-collection/plan/slots.ts decides. */
+  /**
+   * Returns the next step of the move by the rules of controllers/odgm-collection/plan/slots.ts.
+   */
   private nextStep(): Move | undefined {
     const { members, move } = this.membership;
     const { isKnown } = this;

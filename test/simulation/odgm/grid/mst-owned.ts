@@ -7,7 +7,7 @@ import type { MstShard } from "#workloads/odgm/shards/mst/mst-shard.ts";
 
 import type { MstMachine } from "./mst-machine.ts";
 
-/** What is known of one object of one client. */
+/** The known state of one object of one client. */
 export interface Owned {
   readonly id: string;
   /** Newest value that was acknowledged, and newest that was asked for. */
@@ -15,7 +15,7 @@ export interface Owned {
   asked: number;
   /** Deleted, which was acknowledged, by a replica that had shown the newest value. */
   isDeleted: boolean;
-  /** Its deletion was asked for. */
+  /** Whether the object's deletion has been requested. */
   isBusy: boolean;
 }
 
@@ -31,7 +31,7 @@ export function setOf(id: string, value: number): ObjectWrite {
   return { kind: "mutate", id, sets: [{ key: "v", value: bytes }], deletes: [], create: true };
 }
 
-/** What a replica shows of it. */
+/** Returns the object's value on this replica. */
 export function valueOf(shard: MstShard, id: string): number | undefined {
   const { value } = shard.getValue(id, "v");
   let text: string | undefined;

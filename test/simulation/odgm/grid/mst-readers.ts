@@ -14,7 +14,7 @@ interface Told {
   readonly atMs: number;
 }
 
-/** Where somebody reads. */
+/** The replica from which a reader reads. */
 interface Place {
   readonly machine: MstMachine;
   readonly shard: MstShard;
@@ -58,7 +58,7 @@ export class MstReaders {
     });
   }
 
-  /** Somebody reads everything there. */
+  /** Reads all objects on this machine. */
   look(machine: MstMachine | undefined): void {
     const boundMs = BOUNDS_MS[Math.floor(this.rng.next() * BOUNDS_MS.length)] ?? 0;
     for (const shard of machine?.shards ?? []) {
@@ -88,7 +88,7 @@ export class MstReaders {
   }
 
   private check({ owned, value }: Told, { machine, shard }: Place, promise: string): void {
-    // It may have moved while the reader waited.
+    // The object may have moved while the reader waited.
     if (servingAt(machine, owned.id) !== shard) return;
     const { node } = machine;
     const shown = valueOf(shard, owned.id);

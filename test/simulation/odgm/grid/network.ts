@@ -2,7 +2,7 @@ import type { Rng } from "#api/base/index.ts";
 
 import type { World } from "./world.ts";
 
-/** What the network does to everything, until it is told otherwise. */
+/** The network conditions that apply to all messages until they are changed. */
 export interface Weather {
   lossShare: number;
   repeatShare: number;
@@ -10,11 +10,11 @@ export interface Weather {
   delayMs: number;
 }
 
-/** From whom to whom. */
+/** The sender and the receiver of a message. */
 export interface Way {
   readonly from: string;
   readonly to: string;
-  /** False: it arrives once at most, whatever the weather. */
+  /** If false, the message arrives at most once under all network conditions. */
   readonly repeats?: boolean;
 }
 
@@ -47,7 +47,7 @@ export class Network {
     this.count = count;
   }
 
-  /** Nothing arrives from `from` at `to`, or does again. */
+  /** Cuts or restores the link from `from` to `to`. */
   cut(from: string, to: string, isCut: boolean): void {
     const link = `${from}>${to}`;
     if (isCut) this.cuts.add(link);
@@ -60,7 +60,7 @@ export class Network {
     Object.assign(this.weather, { lossShare: 0, repeatShare: 0, delayMs: 0 });
   }
 
-  /** Carries something that is sent at `atMs`; it may never arrive, or more than once. */
+  /** Carries a message that is sent at `atMs`. The message may be lost or duplicated. */
   carry(way: Way, atMs: number, run: () => void): void {
     const { weather, rng } = this;
     const link = `${way.from}>${way.to}`;

@@ -1,6 +1,6 @@
 import type { Model } from "../../../support/linearizability.ts";
 
-/** What clients do to an object. */
+/** An operation of a client on an object. */
 export type ObjectInput =
   | { readonly kind: "read" }
   | { readonly kind: "write"; readonly value: string }
@@ -14,20 +14,23 @@ export interface ObjectState {
   readonly value: string | undefined;
 }
 
-/** What is told: of a write the version after it, of a refused check the actual one. */
+/**
+ * The result of an operation. A write returns the new version, and a failed check the actual
+ * version.
+ */
 export type ObjectOutput = string;
 
-/** What a read tells. */
+/** Formats the result of a read. */
 export function readOutput(version: number, value: string | undefined): ObjectOutput {
   return `${version} ${value ?? "-"}`;
 }
 
-/** What a write tells. */
+/** Formats the result of a write. */
 export function writtenOutput(version: number): ObjectOutput {
   return `v${version}`;
 }
 
-/** What a check that does not hold tells. */
+/** Formats the result of a failed version check. */
 export function mismatchOutput(actual: number): ObjectOutput {
   return `is ${actual}`;
 }

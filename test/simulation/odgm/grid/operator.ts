@@ -8,7 +8,7 @@ import type { Machine } from "./machine.ts";
 import type { Plan, PlannedGroup } from "./plan.ts";
 import type { World } from "./world.ts";
 
-/** What the operator can do. */
+/** The parts of the grid that the operator can act on. */
 export interface OperatorWorld {
   readonly world: World;
   readonly rng: Rng;
@@ -30,7 +30,7 @@ const TELL_SHARE = 0.7;
 export class Operator {
   private readonly around: OperatorWorld;
   plan: Plan;
-  /** How often members were changed. */
+  /** The number of membership changes so far. */
   changes = 0;
 
   constructor(around: OperatorWorld, plan: Plan) {
@@ -55,7 +55,7 @@ export class Operator {
     world.after(LOOK_MS * (0.5 + rng.next()), () => this.look());
   }
 
-  /** True if every group is led by somebody who says that the plan is reached. */
+  /** True if every group has a leader that reports the plan as reached. */
   get isReached(): boolean {
     return this.plan.groups.every((group) => this.reached(group));
   }
@@ -67,7 +67,7 @@ export class Operator {
     });
   }
 
-  /** True if every group is led by somebody whose group has exactly the members of the plan. */
+  /** True if every group has a leader whose group has exactly the members of the plan. */
   get isThere(): boolean {
     return this.plan.groups.every(({ number, members }) =>
       this.around.machines().some((machine) => {
@@ -115,7 +115,10 @@ export class Operator {
     this.around.trace(`operator: generation ${generation + 1}: ${text}`);
   }
 
-  /** Some change of one group that keeps everything that it holds; false if there is none now. */
+  /**
+   * Makes a random change to one group that preserves its data. Returns false if none is possible
+   * now.
+   */
   change(): boolean {
     if (!this.isReached) return false;
     const { rng } = this.around;
@@ -131,7 +134,7 @@ export class Operator {
     return true;
   }
 
-  /** Who leads now is first, so that leadership need not move. */
+  /** Puts the current leader first, so that leadership need not move. */
   private ledFirst({ number, members }: PlannedGroup): readonly MemberId[] {
     const leads = (member: MemberId): boolean =>
       this.around

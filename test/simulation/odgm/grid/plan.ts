@@ -1,4 +1,4 @@
-// What the operator of a simulated grid wants, as the members store it: who holds which group.
+// The plan of a simulated grid's operator, as the members store it: which members hold which group.
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 
@@ -10,7 +10,7 @@ export interface PlannedGroup {
   readonly members: readonly MemberId[];
 }
 
-/** One generation. */
+/** One generation of the plan. */
 export interface Plan {
   readonly generation: number;
   /** With sites: how many there are, and the name of the history. */

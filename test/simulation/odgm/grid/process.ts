@@ -34,7 +34,10 @@ const LIMITS: EngineLimits = {
   putsMax: 50,
 };
 
-/** So that a snapshot of a few objects is many messages, and never quite done. */
+/**
+ * Small limits, so that a snapshot of a few objects takes many messages and is usually still in
+ * progress.
+ */
 const PORTIONS = { messageBytes: 200, turnRecords: 3, lastKeys: 2 };
 
 /** How groups behave in one simulation. */
@@ -47,18 +50,18 @@ export interface GroupTuning {
   readonly smallPortions: boolean;
 }
 
-/** What a process tells of itself. */
+/** Receives the reports of a process. */
 export interface ProcessObserver {
   log(level: "info" | "warn" | "error", message: string, fields: LogFields): void;
   /** A replica may have another role. */
   changed(group: Group): void;
   /** A shard was opened. */
   opened(group: GroupId, shard: RaftShard, loop: Loop): void;
-  /** What a group's machine is fed with goes through here. */
+  /** Wraps a group's state machine, so that all its input passes through the observer. */
   watched(member: MemberId, options: GroupOptions): GroupOptions["machine"];
 }
 
-/** What a process runs on. */
+/** The environment in which a process runs. */
 export interface ProcessOptions {
   readonly member: MemberId;
   readonly backend: Backend;
@@ -73,10 +76,10 @@ export interface ProcessOptions {
   readonly onStoreFailure: (cause: unknown) => void;
 }
 
-/** How a start ended. */
+/** The result of starting a process. */
 export type Started =
   | { readonly kind: "ready"; readonly process: Process }
-  /** Nothing can be made of the store: a person, or another member, has to help. */
+  /** The store is unusable, and needs the help of a person or another member. */
   | { readonly kind: "refused"; readonly message: string };
 
 const PLAN = systemKey("applied/simulated");
@@ -205,7 +208,10 @@ export class Process {
     for (const group of plan.groups) this.place(group, plan.generation);
   }
 
-  /** As `ServedCollection` does: what is here stays until its group has let go of it. */
+  /**
+   * Places a group as `ServedCollection` does: a local replica stays until its group has released
+   * it.
+   */
   private place(planned: PlannedGroup, generation: number): void {
     const { number, members } = planned;
     const { member, tuning } = this.options;
@@ -264,7 +270,7 @@ export class Process {
     const group = this.groups.get(number);
     if (group !== undefined) observer.changed(group);
     if (this.shards.get(number)?.takesPart !== false) return;
-    // Not while the group is telling of it.
+    // Defer the work, because the group is still inside its callback.
     loop.endOfTurn(() => {
       const planned = this.plan.groups.find((each) => each.number === number);
       assert(planned !== undefined, "a group that was opened is in every later plan");

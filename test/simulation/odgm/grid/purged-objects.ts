@@ -18,7 +18,7 @@ interface PurgedState extends ObjectState {
 
 const PURGED = readOutput(0, undefined);
 
-/** As `OBJECT_MODEL`, except that versions may jump between two lives. They never repeat. */
+/** Like `OBJECT_MODEL`, but versions may jump when an object is recreated. They never repeat. */
 export const PURGED_MODEL: Model<PurgedState, AnsweredInput, ObjectOutput> = {
   initial: { version: 0, value: undefined, isExact: false },
   step({ version, value, isExact }, input) {

@@ -19,7 +19,7 @@ const PAUSE_MS = 50;
 const TOKEN_SHARE = 0.15;
 const TOKEN_OBJECTS = 3;
 
-/** What the purges need of the grid. */
+/** The parts of the grid that the purges use. */
 export interface PurgeWorld {
   readonly rng: Rng;
   readonly violation: (text: string) => void;

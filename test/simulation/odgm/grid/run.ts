@@ -1,11 +1,12 @@
-// Which grid a seed gets: mostly small ones, some large, some with faults that nobody can mend.
+// Chooses the grid for a seed. Most grids are small, some are large, and some suffer irreparable
+// faults.
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
 import type { Recorder } from "../recorder.ts";
 import type { GridTuning } from "./grid.ts";
 import { Grid } from "./grid.ts";
 
-/** One in so many is large, and one in so many goes beyond repair. */
+/** One in LARGE_EVERY seeds is large, and one in BEYOND_EVERY suffers irreparable faults. */
 const LARGE_EVERY = 60;
 const BEYOND_EVERY = 12;
 /** The seeds with these remainders by 7 purge. */
@@ -13,7 +14,7 @@ const PURGING = [0, 4];
 /** Keeps the draws that choose a grid apart from those in it. */
 const APART = 3_000_000_000;
 
-/** What this seed gets. */
+/** Returns the simulation parameters for this seed. */
 export function tuningOf(seed: number, steps?: number): GridTuning {
   const rng = seededRng(seed + APART);
   const pick = (count: number): number => Math.floor(rng.next() * count);
@@ -55,7 +56,7 @@ export function tuningOf(seed: number, steps?: number): GridTuning {
   return { ...tuning, hasPurges: false, hasEvents: tuning.oldShare === 0 && seed % 2 === 0 };
 }
 
-/** Runs one; what was violated. */
+/** Runs one simulation and returns its violations. */
 export async function runGrid(
   options: { readonly seed: number; readonly steps?: number },
   recorder: Recorder,

@@ -1,4 +1,4 @@
-// What a client asks of a shard, and what the answers mean to it.
+// The requests that a client sends to a shard, and the interpretation of the answers.
 import { assertNever, utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
@@ -13,13 +13,13 @@ export type Reply =
   | { readonly kind: "told"; readonly output: ObjectOutput }
   /** Surely not done. */
   | { readonly kind: "refused"; readonly leader: MemberId | undefined }
-  /** Nobody will ever know. */
+  /** The outcome of the attempt will never be known. */
   | { readonly kind: "lost" }
   | { readonly kind: "doubt" };
 
 /** The reason by which a write may have been carried out, or may be yet. */
 const DOUBTFUL = "OUTCOME_UNKNOWN";
-/** Those after which only an earlier attempt can have been. */
+/** The error codes after which only an earlier attempt can have taken effect. */
 const EXPIRED = new Set(["SESSION_EXPIRED", "REQUEST_SETTLED"]);
 
 /**
@@ -55,7 +55,9 @@ export function look(
   });
 }
 
-/** Who leads, as far as this replica knows; undefined if that is here or nobody. */
+/**
+ * Returns the leader that this replica knows, or undefined if it leads itself or knows no leader.
+ */
 export function leaderOf(shard: RaftShard): MemberId | undefined {
   const { lead } = shard;
   return lead.kind === "elsewhere" ? (lead.incarnation as MemberId) : undefined;
@@ -73,7 +75,7 @@ export function writeOf(
   return { kind: "mutate", id, sets: [{ key: "v", value }], deletes: [], create: true, ...check };
 }
 
-/** What a write's outcome says to who asked. */
+/** Converts a write's outcome into the reply for the client. */
 export function replyOf(outcome: WriteOutcome, shard: RaftShard): Reply {
   switch (outcome.kind) {
     case "done":

@@ -1,5 +1,5 @@
-// What a story may use of a simulated grid. A story runs once the clients have begun and before the
-// random faults do, so it can also say how soon something must happen.
+// The parts of a simulated grid that a story may use. A story runs once the clients have begun and
+// before the random faults do, so it can also say how soon something must happen.
 import type { Rng } from "#api/base/index.ts";
 
 import type { Network } from "./network.ts";

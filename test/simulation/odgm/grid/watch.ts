@@ -25,7 +25,7 @@ export class Watch {
   private readonly applied = new Map<string, Applied>();
   private readonly violation: (text: string) => void;
   private readonly trueMs: () => number;
-  /** Highest term that somebody led. */
+  /** The highest term that had a leader. */
   terms = 0;
 
   constructor(violation: (text: string) => void, trueMs: () => number) {

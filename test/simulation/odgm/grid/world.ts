@@ -16,7 +16,7 @@ export class World {
   private readonly heap: Event[] = [];
   private order = 0;
   private events = 0;
-  /** Something that may resolve promises has happened. */
+  /** Whether an event has occurred that may resolve promises. */
   isStirred = false;
   /** Called with what an event throws; the world goes on. */
   onError: (cause: unknown) => void = (cause) => {

@@ -16,7 +16,7 @@ export type Outage = "site-cut" | "site-stopped" | "site-lost";
 const RESUME_MS = 5_000;
 const PROBE_EVERY_MS = 100;
 
-/** Begins an outage, and returns what ends it. */
+/** Begins an outage and returns a function that ends it. */
 export function beginOutage(
   stage: GridStage,
   map: SiteMap,

@@ -1,5 +1,5 @@
-// What happens to a Raft grid over several sites. One story runs without other faults; then
-// a site fails once more, at any step of the random faults and changes of members.
+// Stories for a Raft grid that spans several sites. One story runs without other faults; then a
+// site fails once more, at any step of the random faults and changes of members.
 import { assert } from "#api/base/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 

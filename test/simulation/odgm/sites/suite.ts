@@ -14,7 +14,9 @@ import type { RaftPlot } from "./raft-stories.ts";
 import { raftStory } from "./raft-stories.ts";
 import { SiteMap } from "./site-map.ts";
 
-/** By the remainder of the seed; the one after the last is Mst. */
+/**
+ * The plots, chosen by the remainder of the seed. The remainder after the last plot selects Mst.
+ */
 const PLOTS: readonly RaftPlot[] = [
   ...(["site-cut", "site-stopped", "site-lost", "link-flaps", "other-history"] as const),
   ...(["site-cut", "site-stopped", "site-lost", "site-cut", "site-stopped"] as const),

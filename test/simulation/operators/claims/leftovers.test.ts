@@ -1,4 +1,4 @@
-// What the CSI controller cleans up after claims that were deleted before they were bound.
+// Tests the CSI controller's cleanup after claims that were deleted before they were bound.
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
 import { claimVolumeMetadata } from "#api/workload/rawstor/claim-volume.ts";

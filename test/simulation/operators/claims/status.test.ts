@@ -1,4 +1,4 @@
-// What status and Events say about failed mounts, waiting I/O and full disks.
+// Tests how status and Events report failed mounts, waiting I/O and full disks.
 import { afterEach, beforeEach, expect, it } from "@jest/globals";
 
 import { RAWSTOR_MAP, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";

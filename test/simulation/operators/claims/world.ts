@@ -159,7 +159,7 @@ export class ClaimWorld {
     this.server.userPatch(KINDS.PersistentVolume, key, { status: { phase } }, "status");
   }
 
-  /** What the deletion of its namespace does to a claim. */
+  /** Deletes a claim in the way that the deletion of its namespace does. */
   async deleteWithNamespace(claim: string): Promise<void> {
     this.phase(`pvc-${claim}`, "Released");
     this.server.userDelete(RAWSTOR_VOLUME, { namespace: SHOP, name: `pvc-${claim}` });
@@ -189,7 +189,7 @@ export class ClaimWorld {
     await this.change(id, { kind: "open", holder: "h", node: "n1", attach: { kind: "new" } });
   }
 
-  /** As mds would store it. */
+  /** Applies a change to the map and stores it as mds would. */
   async change(id: string, change: MapChange): Promise<void> {
     const before = this.map(id)?.spec;
     const outcome = before && changeMap(before, change);

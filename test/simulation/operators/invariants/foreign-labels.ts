@@ -2,9 +2,7 @@ import type { Invariant } from "#controllers/runtime/testing/index.ts";
 import type { World } from "../world/world.ts";
 import { FOREIGN_LABEL } from "../world/users.ts";
 
-/**
- * What others put on our children stays there as long as the object lives.
- */
+/** Labels that others put on our child objects stay for as long as the object exists. */
 export const foreignLabelsStay: Invariant<World> = {
   name: "foreign-labels",
   source: "drift revert of owned fields only",

@@ -17,7 +17,7 @@ export const formatByRecord: Invariant<World> = {
   name: "format-by-record",
   source: "a store is formatted only as its record intends",
   begin(world, violated) {
-    // Somebody may delete the record while a call that it allows is on its way.
+    // A user may delete the record while a call that it authorized is in transit.
     const deleted = new Map<string, Live<ConfigMap>>();
     world.sim.server.storage.subscribe(({ type, kind, stored }) => {
       if (type !== "DELETED" || kind.kind !== "ConfigMap") return;
@@ -25,7 +25,7 @@ export const formatByRecord: Invariant<World> = {
       deleted.set(keyText(keyOf(object)), object);
     });
     world.fleet.witness((deed) => {
-      // What was on record when the call was made may never have been by now.
+      // A restore may have removed the record that existed when the call was made.
       if (deed.kind !== "formatted" || world.sim.isJustRestored) return;
       const { namespace, name: pod, ordinal } = deed.pod;
       const set = pod.slice(0, pod.lastIndexOf("-"));

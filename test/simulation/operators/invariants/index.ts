@@ -1,4 +1,4 @@
-// What holds for the oaas operator at every moment of every run, besides what holds for every operator.
+// The invariants of the oaas operator, in addition to those that hold for every operator.
 import type { Invariant } from "#controllers/runtime/testing/index.ts";
 
 import type { World } from "../world/world.ts";

@@ -31,7 +31,10 @@ function upToDate(collection: Live<OdgmCollection>): boolean {
   return ready && observedGeneration === collection.metadata.generation;
 }
 
-/** What must be left; undefined where the policy had not reached claims and volumes yet. */
+/**
+ * Returns the objects that must remain, or undefined if the policy had not yet reached claims and
+ * volumes.
+ */
 function expectation(world: World, collection: Live<OdgmCollection>): Expected | undefined {
   const { namespace = "", name, uid } = collection.metadata;
   const { suspend, deletionPolicy: policy } = effectiveOdgmCollection(collection.spec);
@@ -66,7 +69,8 @@ function expectation(world: World, collection: Live<OdgmCollection>): Expected |
 function judge(world: World, expected: Expected): readonly string[] {
   const { name, uid, policy, claims, identity, identityKey } = expected;
   const stored = one(world.sim.server, KINDS.ConfigMap, identityKey);
-  // Whoever has not heard of the end yet may apply it again: then it goes with its owner again.
+  // A controller that has not seen the deletion yet may apply the object again. The object is then
+  // deleted with its owner again.
   const isGoing = stored?.metadata.ownerReferences?.some((owner) => owner.uid === uid) === true;
   const record = isGoing ? undefined : stored?.data?.["identity"];
   const found: string[] = [];
@@ -91,7 +95,10 @@ export const retention: Invariant<World> = {
   source: "deletionPolicy Retain: data outlives its owner",
   begin(world, violated) {
     const expected = new Map<string, Expected | undefined>();
-    /** Who had the name last: a collection takes over what was left, and goes by its own policy. */
+    /**
+     * The latest collection of each name. A collection adopts the leftovers and applies its own
+     * policy.
+     */
     const newest = new Map<string, string>();
     world.sim.server.storage.subscribe(({ kind, type, stored, actor }) => {
       if (kind.plural !== COLLECTIONS.plural) return;

@@ -19,10 +19,10 @@ const WORKLOADS = new Set([
   "persistentvolumeclaims",
   "persistentvolumes",
 ]);
-/** Until a container that ended is started again. */
+/** The delay before a container that has ended is restarted. */
 const RESTART_MS = 10_000;
 
-/** What is on a disk; no superblock: it is blank. */
+/** The contents of a disk. A disk without a superblock is blank. */
 export interface Disk {
   superblock?: { readonly cluster: string; readonly target: string; readonly incarnation: string };
   objects: number;
@@ -42,7 +42,7 @@ export interface Formatted {
  * workloads/ost.
  */
 export class Disks {
-  /** By path; each node has its own paths here. */
+  /** The disks by path. In this simulation, each node has its own paths. */
   readonly byPath = new Map<string, Disk>();
   readonly #sim: SimWorld;
   readonly #dice: Dice;
@@ -74,7 +74,7 @@ export class Disks {
     return disk;
   }
 
-  /** What the program behind this status address says; undefined if nobody answers. */
+  /** Returns the status of the program at this address, or undefined if no program answers. */
   status(url: string): OstStatus | undefined {
     const disk = this.#behind(url);
     if (disk?.superblock === undefined) return undefined;
@@ -92,7 +92,10 @@ export class Disks {
     };
   }
 
-  /** As `/closed` of the program behind this status address; false if nobody answers. */
+  /**
+   * Acts as the `/closed` endpoint of the program at this address. Returns false if no program
+   * answers.
+   */
   turn(url: string, { kind, holder }: CloseDisk | OpenDisk): boolean {
     const disk = this.#behind(url);
     if (disk?.superblock === undefined) return false;

@@ -202,7 +202,7 @@ const formatByRecord: Invariant<RawstorWorld> = {
   },
 };
 
-/** A target with objects on its disk goes only if somebody has accepted that by name. */
+/** A target with objects on its disk is removed only if a user has accepted the loss by name. */
 const dataKept: Invariant<RawstorWorld> = {
   name: "data-kept",
   source: "controllers/ost-target/plan/finalize.ts",
@@ -220,7 +220,10 @@ const dataKept: Invariant<RawstorWorld> = {
   },
 };
 
-/** What people do at the end: valid targets, disks that may go, losses accepted by name. */
+/**
+ * Applies the users' final repairs: they make targets valid, release disks and accept losses by
+ * name.
+ */
 export function mend(world: RawstorWorld, round: number): readonly string[] {
   const { sim, disks } = world;
   if (round === 0) {
@@ -260,7 +263,9 @@ function untoldCounts({ sim, disks }: RawstorWorld): readonly string[] {
   });
 }
 
-/** Not Ready alone is no reason: the status is old while no operator leads. */
+/**
+ * A target that is not Ready need not be lost, because its status is stale while no operator leads.
+ */
 function isLost({ sim, disks }: RawstorWorld, name: string): boolean {
   const target = one(sim.server, TARGETS, { namespace: "", name });
   if (target === undefined || isReady(target)) return false;
@@ -275,7 +280,10 @@ function isReady(target: object): boolean {
   return conditionsOf(target).some((item) => item.type === "Ready" && item.status === "True");
 }
 
-/** What people want of targets, in order, each but the last time to be there; and what disturbs. */
+/**
+ * Draws the users' intents for targets, in order, and the disturbances. Only a target's last intent
+ * may delete it.
+ */
 export function rawstorIntents(dice: Dice): {
   readonly intents: readonly Intent<RawstorWorld>[];
   readonly disturbances: readonly Action<RawstorWorld>[];

@@ -1,5 +1,5 @@
-// Collections whose data is in the memory of their pods: whatever pods go, and however many at once,
-// the collection serves again, and no person is asked.
+// Tests collections that keep their data in pod memory. After the loss of any pods, the collection
+// serves again without manual action.
 import { describe, expect, it } from "@jest/globals";
 
 import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";

@@ -1,4 +1,5 @@
-// What goals have raised stays, with the real controllers of packages, runtimes and collections.
+// Tests that values raised by goals stay raised, with the real controllers of packages, runtimes
+// and collections.
 import { expect, it } from "@jest/globals";
 
 import type { OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";

@@ -17,7 +17,7 @@ describe("an API server that is restored from a backup", () => {
           users.put("p0");
           await sim.clock.advance(1_000 * seed);
           sim.backUp();
-          // What is written from here on is not told to anybody before it is undone.
+          // No watcher sees the writes from here on before they are undone.
           sim.server.holdWatches();
           await sim.clock.advance(8_000);
           expect(sim.restore(2_000)).toBe(true);

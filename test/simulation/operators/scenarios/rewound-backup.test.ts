@@ -7,7 +7,7 @@ import { simulate } from "#controllers/runtime/testing/index.ts";
 
 import { oaasSimulation } from "../oaas.ts";
 
-/** Before anybody has looked again, and after everybody has. */
+/** One wait ends before any controller has reconciled again, and the other after all have. */
 const WAITS_MS = [3_000, 40_000];
 
 describe("an API server that gives the same versions out again", () => {

@@ -61,7 +61,7 @@ export class SimCluster {
     this.#server.userDelete(KINDS.Pod, key, "Background", KCM);
   }
 
-  /** What its process alone knew is gone with it. */
+  /** Handles the end of a pod. State that only its process held is lost. */
   #ended(pod: Live<Pod>): void {
     const volume = dataVolumeOf(this.#server, pod);
     if (volume === undefined) return;
@@ -217,7 +217,7 @@ export class SimCluster {
     const podIP = `10.0.${this.#addresses >> 8}.${this.#addresses & 0xff}`;
     const conditions = [{ type: "Ready", status: "True" }];
     this.#status(KINDS.Pod, pod, { phase: "Running", podIP, conditions });
-    // Its groups may have a majority now, and elect.
+    // The member's groups may now have a majority and elect a leader.
     this.#fleet.changed(`${podIP}:${ADMIN_PORT}`);
   }
 

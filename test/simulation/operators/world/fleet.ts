@@ -16,7 +16,7 @@ const ADMIN_PORT = 8082;
 /** How long the conversion of one partition to Raft takes. */
 const CONVERSION_MS = 1_500;
 
-/** What the operator made a member do, after it was done. Read by invariants. */
+/** A completed action that the operator made a member perform. The invariants read these. */
 export type MemberDeed =
   | { readonly kind: "formatted"; readonly format: StoreFormat; readonly pod: PodAt }
   | {
@@ -27,11 +27,11 @@ export type MemberDeed =
   | {
       readonly kind: "discarded";
       readonly volume: string;
-      /** What was still kept there; see {@link Fleet.holdings}. */
+      /** The data that the store still held. See {@link Fleet.holdings}. */
       readonly holdings: readonly string[];
     };
 
-/** Where a member runs. */
+/** Identifies the pod in which a member runs. */
 export interface PodAt {
   readonly namespace: string;
   readonly name: string;
@@ -47,7 +47,7 @@ export class Fleet {
   readonly begunAnew = new Set<string>();
   /** True once any formatted store was lost. */
   hasLost = false;
-  /** Addresses that nobody reaches for now. */
+  /** The addresses that are currently unreachable. */
   readonly unreachable = new Set<string>();
   readonly #server: FakeApiServer;
   readonly #dice: Dice;
@@ -74,7 +74,7 @@ export class Fleet {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Told what members were made to do. */
+  /** Registers a listener for the actions that members are made to perform. */
   witness(tell: (deed: MemberDeed) => void): void {
     this.#witnesses.push(tell);
   }
@@ -103,7 +103,7 @@ export class Fleet {
     return store;
   }
 
-  /** What is on this volume is no more. */
+  /** Destroys the data on this volume. */
   lose(volume: string): void {
     const lost = this.storeOf(volume);
     const { format } = lost;
@@ -123,7 +123,7 @@ export class Fleet {
     this.lose(volume);
   }
 
-  /** As the member answers. Throws {@link MemberError} if it does not. */
+  /** Returns the member's status. Throws {@link MemberError} if the member does not answer. */
   status(address: string): MemberStatus {
     const { store, pod } = this.#at(address);
     const { format } = store;
@@ -241,7 +241,10 @@ export class Fleet {
     this.#lookAtGroups();
   }
 
-  /** Whoever had this place before is on a volume that was kept and that nobody mounts again. */
+  /**
+   * Abandons the earlier store of this ordinal, whose volume was retained but is never mounted
+   * again.
+   */
   #giveUp(successor: MemberStore, { identity, ordinal }: StoreFormat): void {
     for (const store of this.stores.values()) {
       if (store === successor || store.format?.identity !== identity) continue;
@@ -266,7 +269,7 @@ export class Fleet {
     return { store, format };
   }
 
-  /** What was committed is known to every voter that runs. */
+  /** Passes the committed spec to every running voter. */
   #share(format: StoreFormat, spec: CollectionSpec): void {
     const group = this.#group(format, "meta");
     if (group === undefined) return;
@@ -347,7 +350,8 @@ export class Fleet {
     for (const [key, group] of this.#groups) {
       group.look();
       if (!key.endsWith("/meta") || group.committed === undefined) continue;
-      // Who comes back or has just joined learns what was committed meanwhile.
+      // A member that returns or has just joined learns the spec that was committed in the
+      // meantime.
       const leader = this.#storeOf(group.leader ?? "");
       if (leader?.format !== undefined) this.#share(leader.format, group.committed);
     }
@@ -360,7 +364,7 @@ export class Fleet {
     return undefined;
   }
 
-  /** Where the process of this store runs. */
+  /** Returns the address of the process that runs this store. */
   #addressOf(incarnation: string): string | undefined {
     const volume = this.#storeOf(incarnation)?.volume;
     if (volume === undefined) return undefined;

@@ -8,14 +8,14 @@ import type { CollectionSpec, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 import { RaftRole, RaftStatusSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 
-/** What a group needs to know of the members. Members are named by incarnation. */
+/** A group's view of its members. Members are named by incarnation. */
 export interface Members {
-  /** Its process runs on its own store. */
+  /** Whether the member's process runs on its own store. */
   isUp(member: string): boolean;
-  /** Its store is there, with or without a process. */
+  /** Whether the member's store exists, with or without a process. */
   exists(member: string): boolean;
   isResigned(member: string): boolean;
-  /** Its status may be another one. */
+  /** Signals that the member's status may have changed. */
   changed(member: string): void;
   schedule(delayMs: number, run: () => void): void;
 }
@@ -29,18 +29,18 @@ interface Wanted {
 const LEARNING_LOOKS = 2;
 const LOOK_MS = { min: 200, max: 1_200 } as const;
 
-/** One group. */
+/** A simulated Raft group. */
 export class SimGroup {
   voters: readonly string[];
   leader: string | undefined;
-  /** What was committed, of a meta group. */
+  /** The committed spec, if this is a meta group. */
   committed: CollectionSpec | undefined;
   readonly #learners = new Map<string, number>();
   readonly #wanted = new Map<string, Wanted>();
   readonly #members: Members;
   readonly #dice: Dice;
   #term = 0n;
-  /** How it was when its members were last told. */
+  /** The group's state when its members were last notified. */
   #told = "";
   #isScheduled = false;
 
@@ -62,13 +62,13 @@ export class SimGroup {
     return this.voters.includes(member) || this.#learners.has(member);
   }
 
-  /** A member learns what the group shall look like. */
+  /** Tells a member the desired configuration of the group. */
   tell(member: string, wanted: Wanted): void {
     this.#wanted.set(member, wanted);
     this.#soon();
   }
 
-  /** Something may have happened to a member. */
+  /** Re-evaluates the group after a member's state may have changed. */
   look(): void {
     this.#elect();
     const isSettled = this.#steer();
@@ -82,7 +82,10 @@ export class SimGroup {
     if (!isSettled) this.#soon();
   }
 
-  /** As this member knows it; undefined if it has no part in it. */
+  /**
+   * Returns the group's status as this member knows it, or undefined if the member is not in the
+   * group.
+   */
   statusOf(member: string): RaftStatus | undefined {
     if (!this.holds(member)) return undefined;
     const wanted = this.#wanted.get(member);
@@ -134,7 +137,10 @@ export class SimGroup {
     this.#term += 1n;
   }
 
-  /** One step of the leader towards what it knows is wanted; true if there is nothing to do. */
+  /**
+   * Moves the leader one step towards the desired state that it knows. Returns true if no step is
+   * needed.
+   */
   #steer(): boolean {
     const { leader } = this;
     const wanted = leader === undefined ? undefined : this.#wanted.get(leader);

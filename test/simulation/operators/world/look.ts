@@ -6,12 +6,14 @@ import type { Kind, Live, ObjectKey } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 import type { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 
-/** All objects of a kind, by namespace and name. Shared: not to be changed. */
+/**
+ * Returns all objects of a kind, by namespace and name. They are shared and must not be changed.
+ */
 export function all<T extends object>(server: FakeApiServer, kind: Kind<T>): readonly Live<T>[] {
   return server.storage.list(kind).map((stored) => stored.object as unknown as Live<T>);
 }
 
-/** One object. Shared: not to be changed. */
+/** Returns one stored object. The object is shared and must not be changed. */
 export function one<T extends object>(
   server: FakeApiServer,
   kind: Kind<T>,
@@ -25,7 +27,9 @@ export function isInMemory({ spec }: Live<Pod>): boolean {
   return spec?.volumes?.some(({ emptyDir }) => emptyDir?.medium === "Memory") === true;
 }
 
-/** What a data pod keeps its store on: a volume's name, or one for its own memory. */
+/**
+ * Returns the name of the volume that holds a data pod's store. A store in memory also gets a name.
+ */
 export function dataVolumeOf(server: FakeApiServer, pod: Live<Pod>): string | undefined {
   const { name, namespace = "", uid } = pod.metadata;
   if (isInMemory(pod)) return `memory of ${uid}`;

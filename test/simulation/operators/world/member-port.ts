@@ -1,5 +1,5 @@
-// The collection port of one operator process: the real one of operators/oaas, over members behind a
-// network that is late and sometimes cut, and certificates that are signed by nobody.
+// The collection port of one operator process. It is the real port of operators/oaas, with unsigned
+// certificates and with members behind a slow network that is sometimes cut.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { create } from "@bufbuild/protobuf";
 

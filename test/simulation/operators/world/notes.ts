@@ -12,13 +12,13 @@ import { all, one } from "./look.ts";
 import type { World } from "./world.ts";
 
 const KEY = { namespace: NAMESPACE, name: "notes" };
-/** Of the collection. */
+/** The number of partitions of the collection. */
 export const PARTITIONS = 4;
 
-/** What a script can do and see. */
+/** The actions and observations that are available to a script. */
 export class Notes {
   readonly world: World;
-  /** What members still held when their disks went. */
+  /** The data that members still held when their disks were deleted. */
   readonly discarded: string[] = [];
   /** Pods that were up at the worst moment. */
   fewestUp = Number.POSITIVE_INFINITY;

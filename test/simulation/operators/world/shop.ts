@@ -38,7 +38,7 @@ export function applyShop({ sim }: World, classes: Classes): void {
   sim.server.userApply(PACKAGES, object);
 }
 
-/** Some of three classes. Only class C ever has the policy Delete. */
+/** Draws a subset of three classes. Only class C ever has the policy Delete. */
 export function drawClasses(dice: Dice, shardType: "Basic" | "Raft"): Classes {
   const names = ["A", "B", "C"].filter(() => dice.chance(0.7));
   return Object.fromEntries(

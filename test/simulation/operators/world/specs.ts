@@ -1,4 +1,4 @@
-// What people write into packages: drawn specs that are accepted, and some that are not.
+// Random package specs as users would write them, both valid and invalid.
 import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 
@@ -12,12 +12,12 @@ export const SHAPES = [
   { name: "p2", template: "Edge", partitions: 4, provider: "Memory" },
 ] as const;
 
-/** One package: its name and what it asks for. `p0` has one member, the others two. */
+/** The name and the requirements of one package. `p0` has one member, and the others have two. */
 export type Shape = (typeof SHAPES)[number];
 
 const FUNCTIONS = ["echo", "random", "counter"] as const;
 
-/** Accepted by everybody; may be suspended or disabled. */
+/** Draws a spec that all controllers accept. It may be suspended or disabled. */
 export function goodSpec(shape: Shape, dice: Dice): Spec {
   const names = FUNCTIONS.filter((_, index) => index === 0 || dice.chance(0.3));
   const min = dice.int(1, 3);
@@ -45,7 +45,7 @@ export function goodSpec(shape: Shape, dice: Dice): Spec {
   };
 }
 
-/** Refused by the package itself, by something below it, or as not served. */
+/** Draws a spec that is refused by the package, by one of its children, or as not served. */
 export function badSpec(shape: Shape, dice: Dice): Spec {
   const spec = goodSpec(shape, dice);
   const [deployment] = spec.deployments ?? [];

@@ -51,13 +51,16 @@ export function collectionsIn(generation: CollectionSpec | undefined): readonly 
   );
 }
 
-/** One store. */
+/** The simulated store of one member. */
 export class MemberStore {
   readonly volume: string;
   format: StoreFormat | undefined;
   served: CollectionSpec | undefined;
   committed: CollectionSpec | undefined;
-  /** Of the process, not of the disk: ends when its pod does. */
+  /**
+   * Whether the member has resigned. The flag belongs to the process and is reset when the pod
+   * ends.
+   */
   resigned = false;
 
   constructor(volume: string) {
@@ -65,8 +68,8 @@ export class MemberStore {
   }
 
   /**
-   * As the admin service answers; `raftOf` tells of its replicas of Raft groups, `hears` whether
-   * another member serves by the same generation and can be learned from.
+   * Returns the status as the admin service would. `raftOf` reports the store's Raft replicas, and
+   * `hears` whether another member serves the same generation and can be learned from.
    */
   status(
     raftOf: (group: number | "meta") => RaftStatus | undefined,

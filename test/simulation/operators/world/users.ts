@@ -22,11 +22,11 @@ export const PLAIN_KINDS: readonly Kind[] = [
 ];
 /** Kinds whose objects people spoil by hand. */
 const CHILD_KINDS: readonly Kind[] = [...PLAIN_KINDS, KINDS.StatefulSet, RUNTIMES, COLLECTIONS];
-/** The label that people put on children; nobody but they may take it away. */
+/** The label that users put on children. Only they may remove it. */
 export const FOREIGN_LABEL = "example.com/mine";
 const PACKAGE_TYPE = { apiVersion: "oaas.io/v1alpha1", kind: "OPackage" } as const;
 
-/** What people act on. */
+/** The parts of the world that the simulated users act on. */
 export interface UsersOptions {
   readonly server: FakeApiServer;
   readonly cluster: SimCluster;
@@ -46,13 +46,13 @@ export class Users {
   /** Objects by uid that carry a label of ours. */
   readonly labelled = new Map<string, KindId>();
   /**
-   * True once an identity record was deleted by hand. Records are rebuilt from formatted stores:
-   * whoever loses the record and all stores has lost the data, and nothing settles any more.
+   * True once an identity record was deleted by hand. Records are rebuilt from formatted stores, so
+   * if the record and all stores are lost, the data is lost and the run cannot settle.
    */
   #recordGone = false;
   /** Packages whose last spec cannot become Ready: refused, suspended or disabled. */
   readonly #spoilt = new Set<Shape["name"]>();
-  /** What messages asked for the last time. */
+  /** The actions that messages most recently asked the users to take. */
   readonly #advised = new Set<string>();
   readonly #wanted = new Map<Shape, Spec | undefined>();
   readonly #server: FakeApiServer;
@@ -74,18 +74,18 @@ export class Users {
     });
   }
 
-  /** True once somebody has deleted an identity record by hand. */
+  /** True once a user has deleted an identity record by hand. */
   get recordGone(): boolean {
     return this.#recordGone;
   }
 
-  /** A package comes, or is changed to something valid. */
+  /** Creates a package, or gives an existing one a valid spec. */
   edit(): string {
     const shape = this.#dice.pick(this.#shapes);
     return this.#apply(shape, goodSpec(shape, this.#dice), "put");
   }
 
-  /** A package is changed to something that is refused. */
+  /** Gives a package a spec that is refused. */
   spoil(): string {
     const shape = this.#dice.pick(this.#shapes);
     return this.#apply(shape, badSpec(shape, this.#dice), "spoil");
@@ -127,7 +127,9 @@ export class Users {
     this.#server.userDelete(PACKAGES, { namespace: NAMESPACE, name });
   }
 
-  /** From now on people want this package so, or not at all; they do what is to be done for it. */
+  /**
+   * Sets the spec that the users want for this package, or none, and makes the necessary changes.
+   */
   want(shape: Shape, spec: Spec | undefined): void {
     this.#wanted.set(shape, spec);
     this.insist();
@@ -227,7 +229,7 @@ export class Users {
     return `${found.kind.kind} ${found.live.metadata.name}`;
   }
 
-  /** Puts a label of somebody else on an object. */
+  /** Puts a third party's label on an object. */
   label(kind: Kind, live: Live): void {
     const metadata = { ...keyOf(live), labels: { [FOREIGN_LABEL]: "yes" } };
     const { apiVersion, kind: name } = live as unknown as KubeObject;
@@ -315,7 +317,7 @@ export class Users {
   }
 }
 
-/** What a message asks a person to annotate. */
+/** Extracts the annotation that a message asks the user to set. */
 function adviceIn(text: string): { readonly name: string; readonly value: string } | undefined {
   const [, name, value] = /annotation (\S+)=([\w-]+)/.exec(text) ?? [];
   if (name !== undefined && value !== undefined) return { name, value };

@@ -33,7 +33,7 @@ export class World {
       ...(packages === undefined ? {} : { packages }),
     });
     server.storage.subscribe(({ kind, type, stored, actor }) => {
-      // Nobody finds a volume that the restored cluster has never heard of.
+      // A volume that the restored cluster does not know can never be found again.
       if (actor !== "restore" || type !== "DELETED" || kind.plural !== "persistentvolumes") return;
       const { name } = stored.object.metadata;
       this.fleet.lose(name);
@@ -53,7 +53,7 @@ export class World {
     server.userPatch(KINDS.Node, { namespace: "", name: "node-1" }, { status }, "status");
   }
 
-  /** What data pods that are there keep their stores on. */
+  /** Returns the volumes on which the existing data pods keep their stores. */
   claimedVolumes(): ReadonlySet<string> {
     const { server } = this.sim;
     return new Set(all(server, KINDS.Pod).flatMap((pod) => dataVolumeOf(server, pod) ?? []));

@@ -1,5 +1,5 @@
-// What the control plane does for the volume: it asks for snapshots and deletes them, reads them
-// as a clone does, removes retired copies, and opens the volume while no user has it.
+// Simulates the volume's control plane, which asks for snapshots and deletes them, reads them as a
+// clone does, removes retired copies, and opens the volume while no user has it.
 import { stripeChangeOf } from "#api/workload/rawstor/volume/stripe-handover.ts";
 import { hasSnapshotWork, snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";

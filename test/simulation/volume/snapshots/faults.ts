@@ -1,5 +1,5 @@
-// What goes wrong with a volume that has snapshots: every fault of ../faults.ts on any stripe, and
-// the faults below.
+// The faults of a volume that has snapshots: every fault of ../faults.ts on any stripe, and the
+// faults below.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
@@ -80,7 +80,7 @@ function restoreMaps(world: SnapshotWorld, backup: readonly RawstorMapSpec[]): b
       old !== undefined &&
       isQuiet(stripe) &&
       leadsToCurrent(stripe, old) &&
-      // What only the lost map knew is lost with it.
+      // Information that only the lost map held is lost with the map.
       stripe.holders.every(({ disk }) => disk.epoch === stripe.maps.spec.epoch),
   );
   if (!isUsable || pairs.every(({ stripe, old }) => stripe.maps.spec === old)) return false;

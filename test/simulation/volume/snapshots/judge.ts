@@ -22,15 +22,15 @@ const SECTOR = 512;
  */
 export type Content = ReadonlyMap<number, readonly number[]>;
 
-/** What was seen of a snapshot when it became Ready. */
+/** The observed state of a snapshot when it became Ready. */
 export interface Taken {
   readonly layer: string;
   readonly sizeBytes: number;
-  /** By the index of the stripe. */
+  /** The snapshot's content, indexed by stripe. */
   readonly contents: readonly Content[];
 }
 
-/** What the judge looks at, and where it reports. */
+/** The parts of the world that the judge inspects and reports to. */
 interface JudgedWorld {
   readonly time: SimTime;
   readonly shape: Shape;
@@ -57,7 +57,7 @@ export function sectorsOf(block: Uint8Array): readonly number[] {
 export class SnapshotJudge {
   /** When each snapshot that was not deleted was first requested, by id. */
   readonly wanted = new Map<string, number>();
-  /** Those of them that have been Ready. */
+  /** The snapshots that have been Ready. */
   readonly taken = new Map<string, Taken>();
   readonly #world: JudgedWorld;
 

@@ -1,4 +1,4 @@
-// Snapshots that something holds up: an older target, or a write-back that never ends.
+// Tests snapshots that are delayed by an older target or by a write-back that never ends.
 import { expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";

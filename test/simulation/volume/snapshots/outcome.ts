@@ -1,4 +1,4 @@
-// What must hold once the faults have ended and the volume has had time to recover.
+// The conditions that must hold once the faults have ended and the volume has had time to recover.
 import { readyLayers } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 
 import type { SimDisk } from "../sim-disk.ts";

@@ -14,7 +14,7 @@ import type { SimTime } from "../sim-time.ts";
 /** The id of the volume, which is also that of stripe 0. */
 export const VOLUME_ID = "v";
 
-/** How a simulated volume is made. */
+/** The layout of a simulated volume. */
 export interface Shape {
   /** Undefined for a volume without stripes. */
   readonly layout: StripeLayout | undefined;

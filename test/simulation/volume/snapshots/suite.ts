@@ -34,7 +34,7 @@ function shapeOf(dice: Dice): Shape {
   };
 }
 
-/** One seed while it runs. */
+/** The running simulation of one seed. */
 class Run {
   readonly world: SnapshotWorld;
   readonly workload: Workload;
@@ -193,7 +193,7 @@ export const suite: Suite = {
     "cut-handed": 45,
     "cut-punched": 60,
     "cut-removed": 55,
-    // What became of the snapshots.
+    // These counts cover the outcomes of the snapshots.
     ready: 2_300,
     "ready-striped": 3_300,
     "ready-by-mds": 270,

@@ -1,4 +1,4 @@
-// What users do with the volume. They work slowly most of the time, and in bursts while a target
+// The workload on the volume. Users work slowly most of the time, and in bursts while a target
 // works on layers, because only then can a write race with that work.
 import { piecesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";

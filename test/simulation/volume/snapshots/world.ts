@@ -28,7 +28,7 @@ export interface User {
   readonly client: SimClient;
   /** Undefined until it has the volume. */
   opened: OpenedStripes | undefined;
-  /** Its acknowledged writes that no flush has covered. */
+  /** The user's acknowledged writes that no flush has covered. */
   readonly unflushed: Set<Written>;
 }
 
