@@ -43,7 +43,7 @@ export interface DiskSpec {
   readonly large?: number;
   /** Folders for OstTarget per node, `/var/lib/rawstor/disks/disk-1` and so on; 2 by default. */
   readonly raw?: number;
-  /** Size of each of them in MiB; 512 by default. */
+  /** The size of each raw disk in MiB. The default is 512. */
   readonly rawMib?: number;
 }
 

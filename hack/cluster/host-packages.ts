@@ -9,9 +9,9 @@ import type { CommandRunner } from "./run.ts";
 export interface HostProgram {
   /** Name in PATH, or an absolute path of which one of several may exist. */
   readonly program: string;
-  /** Places besides PATH where it may be. */
+  /** Locations outside PATH where the program may be. */
   readonly places?: readonly string[];
-  /** Debian package that brings it. */
+  /** The Debian package that contains the program. */
   readonly package: string;
   /** The program's purpose, for the message when it cannot be installed. */
   readonly purpose: string;

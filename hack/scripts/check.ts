@@ -1,4 +1,5 @@
-// `npm run check [-- --only types,tidy]`: what needs no cluster; the same count at the end.
+// `npm run check [-- --only types,tidy]` runs the checks that need no cluster, and prints the same
+// closing count as `npm test`.
 import { runSteps } from "./runner/run.ts";
 import { CHECK_STEPS } from "./runner/steps.ts";
 

@@ -43,7 +43,7 @@ async function removeClusters(options: DownOptions): Promise<void> {
   }
 }
 
-/** On a cluster that is not ours: what we applied goes, kinds and foreign namespaces stay. */
+/** Removes our objects from a cluster that we do not own. The CRDs and other namespaces stay. */
 async function uninstall(cluster: Cluster): Promise<void> {
   const remove = ["delete", "--ignore-not-found", "--wait", "--timeout=180s", "-f", "-"];
   // The samples first: the operator that undoes them must still be there.

@@ -70,7 +70,7 @@ describe("new code", () => {
   const PERIOD_MS = 10_000;
   const version = (n: number): string =>
     SAMPLE.replace("return this.items;", `return { version: ${n} } as never;`);
-  /** Every third one does not compile. */
+  /** Every third version does not compile. */
   const isBroken = (n: number): boolean => n % 3 === 0;
   const running = async (): Promise<number | undefined> =>
     ((await call("ben", "list", null)) as { version?: number }).version;

@@ -1,4 +1,5 @@
-// A StorageClass selects two small targets. What was refused for lack of room there can be deleted.
+// A StorageClass selects two small targets. A claim that was refused there for lack of space can be
+// deleted.
 import { afterAll, beforeAll, it } from "@jest/globals";
 
 import { deploySnapshots, removeSnapshots } from "#hack/scripts/deploy/snapshots.ts";

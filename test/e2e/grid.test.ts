@@ -208,7 +208,8 @@ describe("a disk that is lost", () => {
   });
 
   it("leaves members that carry the group without the one that never lost anything", async () => {
-    // 1 and 2 were made anew: with 0 away everything rests on what they have learned.
+    // Members 1 and 2 were recreated. With member 0 away, all data must come from their new
+    // replicas.
     const place = await placeOf(0);
     await lose(`${place.pod} killed, the new members alone`, () => killProcess(world, place));
     await grid.whole(90_000, 3);

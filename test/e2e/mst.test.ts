@@ -97,8 +97,8 @@ describe("a class without consistency and with two replicas", () => {
     isOver = true;
     await writing;
     console.log(`${acknowledged.length} writes acknowledged, ${refused.length} refused`);
-    // None promises that replicas become equal, not when: what a replica acknowledged alone just
-    // before it died comes to the other one when it is back.
+    // Consistency None promises that replicas converge, but not when. A write that only a dying
+    // replica acknowledged reaches the other replica after it returns.
     for (const id of acknowledged) {
       const written = { text: id.replace("note-", "t"), count: "1" };
       await eventually(`${id} is as it was written, wherever it is read`, 10_000, async () => {

@@ -27,7 +27,10 @@ afterAll(async () => {
   await world.dispose();
 }, 300_000);
 
-/** Runs the command in the folder; answers what it printed, with the errors if it fails, and tells the time. */
+/**
+ * Runs the command in the folder and reports its duration. Returns its output, including the errors
+ * if it fails.
+ */
 function oaas(...args: readonly string[]): Promise<string> {
   const env = { ...process.env, KUBECONFIG: world.cluster.kubeconfigPath };
   const startedAt = performance.now();

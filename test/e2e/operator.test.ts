@@ -1,4 +1,5 @@
-// The operator dies, is away, is replaced. What it does at rest: ost-target.test.ts.
+// Tests an operator that is killed, absent or replaced. The idle operator is tested in
+// ost-target.test.ts.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { eventually, waitCondition } from "./support/kube.ts";

@@ -415,7 +415,7 @@ describe("a new image", () => {
   it("never takes two targets at a time", async () => {
     const image = "oaas-operator.local/does-not-exist:1";
     for (const name of ["one", "two"]) await apply(name, { ...(await specOf(name)), image });
-    // The first cannot come back, so the second goes on serving with what it has.
+    // The first target cannot come back, so the second keeps serving the data that it has.
     const down = await eventually("one target to go down", SECONDS_90, async () => {
       const targets = await Promise.all(["one", "two"].map((name) => get(name)));
       return targets.find((target) => condition(target, "Ready")?.reason === "ImagePullFailed");

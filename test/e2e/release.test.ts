@@ -32,7 +32,7 @@ async function helm(...args: readonly string[]): Promise<void> {
 const apply = async (name: string): Promise<unknown> =>
   await world.kubectl("apply", "--server-side", "-f", world.path(name));
 
-/** Ready pods of the gateway, and what each asks for. */
+/** Describes the gateway's ready pods and the CPU that each requests. */
 async function gateway(): Promise<string> {
   const cpu = "{.spec.template.spec.containers[0].resources.requests.cpu}";
   const fields = `jsonpath={.status.readyReplicas} ${cpu}`;

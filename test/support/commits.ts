@@ -45,7 +45,7 @@ class Session {
     this.#process.stderr?.setEncoding("utf8").on("data", (text: string) => (this.#said += text));
   }
 
-  /** The one line that the statement answers. */
+  /** Runs a statement and returns its single line of output. */
   ask(statement: string): Promise<string> {
     return new Promise((resolve, reject) => {
       const { stdout, stdin } = this.#process;
@@ -110,7 +110,7 @@ export class Commits {
     return [...this.#counts];
   }
 
-  /** Waits until every client has had so many further commits acknowledged. */
+  /** Waits until every client has had `each` further commits acknowledged. */
   async more(each = 10): Promise<void> {
     const before = [...this.#counts];
     await eventually(

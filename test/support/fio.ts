@@ -6,7 +6,7 @@ import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 /** The path of fio on Debian and Ubuntu. */
 export const FIO = "/usr/bin/fio";
 
-/** Installs it unless it is there. */
+/** Installs fio if it is missing. */
 export async function ensureFio(purpose: string): Promise<void> {
   const program = { program: "fio", places: [FIO], package: "fio", purpose };
   await ensureHostPrograms(hostRunner, (line) => process.stderr.write(`${line}\n`), [program]);

@@ -13,7 +13,7 @@ export interface GoProgram {
   readonly name: string;
   /** The folder of go.mod. */
   readonly module: string;
-  /** The package of `main` in it: "./etcd". */
+  /** The path of the `main` package inside the module, for example "./etcd". */
   readonly main: string;
 }
 

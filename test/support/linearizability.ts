@@ -60,7 +60,7 @@ export function checkLinearizable<State, In, Out>(
   return { kind: "linearizable" };
 }
 
-/** A call or a return in the list of what is not ordered yet. */
+/** A call or a return in the list of operations that are not ordered yet. */
 interface Event {
   readonly kind: "call" | "return";
   /** Position of the operation in the history. */
@@ -205,7 +205,10 @@ export type RegisterInput =
 export type CasInput =
   RegisterInput | { readonly kind: "cas"; readonly expect: string; readonly value: string };
 
-/** Result of a read: what was there. Of a write: "". Of a compare-and-set: whether it was set. */
+/**
+ * The result of an operation: the value for a read, "" for a write, and for a compare-and-set
+ * whether it succeeded.
+ */
 export type CasOutput = string | boolean;
 
 /** A register that can be compared and set. `initial` is what it holds at first. */
@@ -250,7 +253,10 @@ export function checkRegisters(
   return checkLinearizable(relevant, registerModel());
 }
 
-/** A violation as lines for people: the order that got furthest, then what has no place in it. */
+/**
+ * Formats a violation as readable lines: the order that got furthest, and then the operations that
+ * do not fit into it.
+ */
 export function tellViolation<In, Out>(
   verdict: Verdict<In, Out> & { readonly kind: "violation" },
 ): readonly string[] {

@@ -141,7 +141,7 @@ export class LocalVolume {
     await this.#targets[at]?.start();
   }
 
-  /** Another node takes the volume; what is mounted here is fenced off. */
+  /** Opens the volume as another node, which fences off the mount on this one. */
   async openElsewhere(): Promise<BlockDevice> {
     const mds = `127.0.0.1:${String(this.#mds.port)}`;
     return await openVolume({ mds, volumeId: ID, node: "elsewhere" });

@@ -33,7 +33,7 @@ export class OaasDev {
     }
   }
 
-  /** Everything that it has printed. */
+  /** Everything that the process has printed. */
   get output(): string {
     return this.#output;
   }

@@ -23,7 +23,7 @@ export interface ReceivedSpan {
 export interface OtelCollector {
   readonly grpcUrl: string;
   readonly httpUrl: string;
-  /** Everything that it has received so far. */
+  /** Returns all spans that the collector has received so far. */
   spans(): readonly ReceivedSpan[];
   stop(): Promise<void>;
 }

@@ -18,7 +18,7 @@ export interface Registry {
   readonly address: string;
   /** Credentials file, as `skopeo login` writes it, for REGISTRY_AUTH_FILE. */
   readonly loggedIn: string;
-  /** The same with a wrong password. */
+  /** A credentials file with a wrong password. */
   readonly wrongPassword: string;
   /** `GET /v2/...` of every request so far. */
   readonly requests: () => Promise<readonly string[]>;

@@ -52,7 +52,7 @@ async function commitOf(revision: string): Promise<string> {
   throw new Error(`this clone has no commit ${revision}: ${advice}`);
 }
 
-/** Complete or not there. */
+/** Checks out a commit atomically: the folder is either complete or absent. */
 async function checkOut(commit: string, root: string): Promise<void> {
   const scratch = `${root}.part`;
   await rm(scratch, { recursive: true, force: true });

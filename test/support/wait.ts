@@ -35,7 +35,7 @@ export async function waitUntil<T>(
     const leftMs = options.deadlineMs - (performance.now() - startedMs);
     const seen = await look(condition, Math.max(leftMs, 1));
     if (seen.kind === "answer" && isAnswer(seen.answer)) return seen.answer;
-    // The deadline usually interrupts a look, and the previous one tells what is missing.
+    // The deadline usually interrupts a poll, so the previous poll's result shows what is missing.
     if (seen.kind !== "silence") completed = seen;
     if (performance.now() - startedMs >= options.deadlineMs) throw timeoutError(completed, options);
     await delay(options.intervalMs ?? 100);

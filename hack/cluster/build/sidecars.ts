@@ -18,7 +18,7 @@ import { SIDECARS } from "./published.ts";
 
 const BUILD_DEADLINE_MS = 40 * 60_000;
 
-/** The name under which Kubernetes publishes one. */
+/** Returns the image name under which Kubernetes publishes a sidecar. */
 export function sidecarImage({ name, version }: PublishedProgram): string {
   return `registry.k8s.io/sig-storage/${name}:${version}`;
 }

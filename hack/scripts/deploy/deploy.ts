@@ -14,7 +14,7 @@ const OVERLAYS = join(ROOT, "config", "overlays");
 const FIELD_MANAGER = "oaas-doors";
 const ROLLOUT_TIMEOUT = "180s";
 
-/** Told about progress, one line at a time. */
+/** Receives progress messages, one line at a time. */
 export type Say = (line: string) => void;
 
 /** A folder of config/overlays for a throw-away cluster. */

@@ -1,5 +1,5 @@
-// The cluster of the end-to-end tests: brought up with the system on it before the tests' clocks
-// run, once for all files; what to keep when one failed; and its end.
+// Manages the cluster of the end-to-end tests. It is started and installed once for all files,
+// before any test timeout runs. This file also saves its logs after a failure, and removes it.
 import { createHash } from "node:crypto";
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";

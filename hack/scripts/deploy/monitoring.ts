@@ -14,7 +14,9 @@ import type { Say } from "./deploy.ts";
 
 const RULES = join(import.meta.dirname, "..", "..", "..", "config", "monitoring", "rules.yaml");
 
-/** Starts what does not run yet; answers the address of Prometheus. */
+/**
+ * Starts the monitoring components that are not running yet, and returns the address of Prometheus.
+ */
 export async function deployMonitoring(cluster: Cluster, say: Say): Promise<string> {
   const { spec } = parse(readFileSync(RULES, "utf8")) as { readonly spec: object };
   const options = { runner: hostRunner, say };

@@ -18,7 +18,7 @@ const LOOK_MS = 50;
 /** Options for running a child process. */
 export interface RunOptions {
   readonly env?: Readonly<Record<string, string>>;
-  /** Output is told in one piece at the end. */
+  /** Whether the output is printed in one piece at the end. */
   readonly isQuiet?: boolean;
   /** File that it writes last, and how long it may go on after that before it is ended. */
   readonly last?: { readonly path: string; readonly lingerMs: number };

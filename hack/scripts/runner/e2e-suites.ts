@@ -48,7 +48,7 @@ export const SHORT_E2E: readonly E2eSuite[] = [
 export const GUARDING_DATA: readonly E2eSuite[] = [
   { name: "handover", minutes: 10, about: CLAIMS },
   { name: "backup", minutes: 2.5, isNamespaced: true, about: BACKUPS },
-  // Stored formats select it too.
+  // A change to a stored format also selects this suite.
   {
     name: "upgrade",
     minutes: 12,

@@ -35,7 +35,7 @@ export class Executor {
     mkdirSync(REPORTS, { recursive: true });
   }
 
-  /** Installs and builds what it can; returns the needs that stay unmet. */
+  /** Installs and builds the prerequisites where possible, and returns those that stay unmet. */
   async provide(needs: readonly Need[]): Promise<Unmet> {
     if (needs.length === 0) return {};
     const path = join(REPORTS, "needs.json");

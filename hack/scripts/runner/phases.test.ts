@@ -16,7 +16,7 @@ interface Scene {
   readonly budgetSeconds?: number;
   /** Spent on builds before the first suite. */
   readonly startSeconds?: number;
-  /** Every batch takes so many times its expected time. */
+  /** The factor by which every batch exceeds its expected time. */
   readonly slowdown?: number;
   readonly failing?: string;
   readonly interruptedIn?: string;

@@ -28,7 +28,7 @@ import { ROOT } from "./tree.ts";
 
 const FIRST_RELEASE = "c029429";
 
-/** Each one throws if the need cannot be met. */
+/** The provider of each prerequisite. A provider throws if it cannot meet its prerequisite. */
 const PROVIDERS: Readonly<Record<Need, () => Promise<void> | void>> = {
   async cluster() {
     const engine = (await chooseEngine({ say })).name;

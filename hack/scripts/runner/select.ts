@@ -12,7 +12,7 @@ import { isWithin } from "./tree.ts";
 
 /** A suite that the run wants. */
 export interface Selected extends Suite {
-  /** The time budget never cuts it. */
+  /** Whether the suite runs regardless of the time budget. */
   readonly isRequired: boolean;
   readonly reason: string;
 }

@@ -23,7 +23,10 @@ export interface Suite {
   readonly about: readonly string[];
   /** Files and folders whose own change concerns the suite; what they use is not followed. */
   readonly harness?: readonly string[];
-  /** Further code that it runs. A change to them, or to what they use, outdates a pass. */
+  /**
+   * Further code that the suite runs. A change to this code or its dependencies invalidates a
+   * recorded pass.
+   */
   readonly system?: readonly string[];
   /** Marks a suite that checks for data loss. Such a suite runs before equally urgent ones. */
   readonly guardsData?: boolean;

@@ -113,7 +113,7 @@ async function run(
   await farewell(cluster, endpoint.forwarded ? undefined : endpoint.url, prometheus);
 }
 
-/** Volumes with ext4 need none of them. */
+/** Installs the optional storage programs, which volumes with ext4 do not need. */
 async function storagePrograms(): Promise<void> {
   try {
     await ensureHostPrograms(hostRunner, say, STORAGE_PROGRAMS);

@@ -32,7 +32,7 @@ export class Server {
     this.pathOf = pathOf;
   }
 
-  /** Starts one of its processes. */
+  /** Starts one of the server's processes. */
   spawn(argv: readonly string[], cwd: string, env: NodeJS.ProcessEnv = process.env): void {
     const [program = "", ...args] = argv;
     const child = spawn(program, args, { cwd, env, stdio: ["ignore", "pipe", "pipe"] });

@@ -72,7 +72,7 @@ export const startOurs: Start = async (folder, started) => {
   await oursAt(ROOT, process.env)(folder, started);
 };
 
-/** The same from the sources in `root`. */
+/** Starts our server from the sources in `root`. */
 export const oursAt =
   (root: string, env: NodeJS.ProcessEnv): Start =>
   async (folder, started) => {

@@ -12,7 +12,7 @@ export interface Row {
 interface Column {
   readonly title: string;
   readonly color: string;
-  /** The axis ends at a multiple of it. */
+  /** The axis ends at a multiple of this value. */
   readonly unit: number;
   readonly hasGoal?: true;
   readonly of: (sample: Sample) => number | undefined;

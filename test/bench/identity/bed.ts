@@ -44,7 +44,7 @@ export function pathOf(side: Side, { name }: User): string {
   return `/api/namespaces/${NAMESPACES[side]}/class/${COLLECTION}/objects/login:${name}`;
 }
 
-/** Signs in so many users, whose names start with `prefix`. */
+/** Signs in the given number of users, whose names start with `prefix`. */
 export async function signIn(
   provider: OidcProvider,
   prefix: string,

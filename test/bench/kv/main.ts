@@ -105,7 +105,10 @@ async function benchWrites(batch: number, target: number): Promise<void> {
   for (const folder of [logDir, lmdbDir]) rmSync(folder, { recursive: true });
 }
 
-/** A million objects: loading, what checkpoints take of the loop meanwhile, and a restart. */
+/**
+ * Measures a million objects: loading, the event-loop time that checkpoints take meanwhile, and a
+ * restart.
+ */
 async function benchObjects(): Promise<void> {
   const folder = scratch();
   const first = await openLog(folder);
@@ -151,7 +154,7 @@ async function benchObjects(): Promise<void> {
   rmSync(folder, { recursive: true });
 }
 
-/** Resident memory of this process: all of it, and without what is mapped from files. */
+/** Reports this process's resident memory, both in total and without mapped files. */
 function resident(when: string): void {
   const status = readFileSync("/proc/self/status", "utf8");
   const mib = (name: string): number =>
@@ -167,7 +170,10 @@ function resident(when: string): void {
   });
 }
 
-/** A process that finds the objects: how soon they can be read, and what a listing of all costs. */
+/**
+ * Reopens the store, and measures how soon its objects can be read and the cost of listing them
+ * all.
+ */
 async function benchReopen(folder: string): Promise<void> {
   const openedMs = performance.now();
   const store = await openLog(folder);

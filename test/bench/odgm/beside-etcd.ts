@@ -155,7 +155,10 @@ async function writeEtcd(etcd: EtcdSubject, load: WriteLoad): Promise<Run> {
 
 /** Acknowledged writes before a kill, so that it meets a subject under load. */
 const BEFORE_KILL = 50;
-/** A write that is not answered is tried at another member after so long; etcd's probe too. */
+/**
+ * The timeout after which an unanswered write is retried at another member. The etcd probe uses it
+ * too.
+ */
 const PROBE_TIMEOUT_MS = 250;
 const PROBE_PAUSE_MS = 5;
 

@@ -19,7 +19,7 @@ export interface Upstream {
   readonly gateway: string;
   /** host:port of its grid. */
   readonly odgm: string;
-  /** A class of it with one partition. */
+  /** An upstream class with one partition. */
   readonly cls: string;
 }
 
@@ -35,7 +35,7 @@ export interface BesideUpstreamOptions {
   readonly say: (line: string) => void;
 }
 
-/** V8 compiles the last of what is often called only after some hundred thousand calls. */
+/** V8 finishes compiling the hot code only after several hundred thousand calls. */
 const WARM_UP_SECONDS = 15;
 
 type At = "gateway" | "odgm";
@@ -92,7 +92,7 @@ export async function besideUpstream(
       [surface.at.odgm],
       new RecordRequests(COLLECTION, valueOf(valueBytes)),
     );
-    // Every key is there before any is read.
+    // Write every key before any is read.
     const everything = { ...grpc("set"), all: true };
     await ours("gateway", everything);
     await theirs("gateway", everything);

@@ -161,8 +161,9 @@ function count(told: { requests: number; bytes: number }, message: MstMessage): 
 /** Keys of a page on average. */
 const FANOUT = 16;
 /**
- * What a page costs on the wire on the way to a differing key: such a page has 32 keys on average
- * (a key is more likely in a large one), of about 54 bytes with digest and child, and its request.
+ * The bytes on the wire for a page on the path to a differing key, including its request. Such a
+ * page has 32 keys on average (a key is more likely in a large page), each about 54 bytes with
+ * digest and child.
  */
 const PAGE_BYTES = 2048;
 

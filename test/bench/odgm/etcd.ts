@@ -133,7 +133,7 @@ export class EtcdSubject {
     };
   }
 
-  /** Kills the leader; answers what starts it again and waits until it is back. */
+  /** Kills the leader. Returns a function that restarts it and waits until it is back. */
   async killLeader(): Promise<() => Promise<void>> {
     const address = await this.leader();
     const member = this.#members.find(({ client }) => client === address);

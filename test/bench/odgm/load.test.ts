@@ -18,7 +18,10 @@ class Counting implements OperationSource {
   }
 }
 
-/** A subject that answers in the next turn, each operation taking so much of a clock of its own. */
+/**
+ * A subject that answers in the next turn. Each operation advances the subject's own clock by a set
+ * time.
+ */
 class Subject {
   nowMs = 0;
   inFlight = 0;

@@ -21,7 +21,7 @@ export type Outcome =
   | { readonly kind: "missing" }
   | { readonly kind: "failed"; readonly reason: string };
 
-/** Begins an operation and tells once how it ended. */
+/** Begins an operation and reports its outcome exactly once. */
 export type Execute = (operation: Operation, done: (outcome: Outcome) => void) => void;
 
 /** Supplies the operations of a load run. */
@@ -124,7 +124,7 @@ class Run {
     setTimeout(() => this.#beginDue(everyMs), 1);
   }
 
-  /** The last one ends the run if nothing more is due. */
+  /** Ends the run after the last operation, if no further operation is due. */
   #endOpen(): void {
     const nowMs = this.#nowMs();
     if (this.#inFlight > 0) return;

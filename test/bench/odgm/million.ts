@@ -13,7 +13,7 @@ import { load, valueOf } from "./ycsb.ts";
 /** Largest page of a listing. */
 const PAGE = 1024;
 const LOAD_CONCURRENCY = 256;
-/** Targets are about so many objects. */
+/** The number of objects from which the targets apply. */
 const JUDGED_AT = 1_000_000;
 
 /** The number and size of the objects, and the kind of shard that holds them. */

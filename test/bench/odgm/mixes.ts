@@ -11,7 +11,7 @@ export type MixName = "A" | "B" | "C" | "D" | "E" | "F";
 /** One operation of a workload mix. */
 export interface Operation {
   readonly kind: Kind;
-  /** The record; of an insert the new one. */
+  /** The record to operate on. For an insert, this is the new record. */
   readonly record: number;
   /** Most records that a scan answers; 0 for others. */
   readonly length: number;

@@ -123,7 +123,7 @@ export class RecordClient {
     this.#stream().call(call, (reply) => done(reply.code === status.OK ? DONE : failed(reply)));
   }
 
-  /** The ids of a page, or why there is none. */
+  /** Returns the ids of one page, or the reason for the failure. */
   list(after: string | undefined, limit: number): Promise<readonly string[]> {
     return new Promise((resolve, reject) => {
       this.#list(this.#stream(), { after, limit }, (found) => {

@@ -1,4 +1,4 @@
-// The lines that are printed: one JSON object per figure, with what it was measured on.
+// The report format: one JSON object per figure, with the environment in which it was measured.
 
 /** One measured figure in the report. */
 export interface Line {
@@ -10,7 +10,7 @@ export interface Line {
   readonly unit: string;
   /** Median of ours by the reference, over the pairs. */
   readonly ratio?: number;
-  /** The smallest and the largest of them. */
+  /** The smallest and the largest of the ratios. */
   readonly ratioSpread?: readonly [number, number];
   readonly target?: string;
   /** Whether the figure meets its target. Set only if it has a target. */
@@ -24,7 +24,7 @@ export interface Target {
   ok(figure: { readonly value: number; readonly ratio?: number }): boolean;
 }
 
-/** Below so much, in the unit of the figure. */
+/** A target that requires a value below `limit`, in the unit of the figure. */
 export function below(limit: number, unit: string): Target {
   return { text: `< ${limit} ${unit}`, ok: ({ value }) => value < limit };
 }
@@ -36,7 +36,7 @@ export function atLeastTimes(factor: number): Target {
   return { text: `>= ${factor.toFixed(1)}x`, ok };
 }
 
-/** Exactly so much. */
+/** A target that requires exactly this value. */
 export function exactly(wanted: number): Target {
   return { text: `= ${wanted}`, ok: ({ value }) => value === wanted };
 }

@@ -168,7 +168,7 @@ export class GridSubject {
     if (code !== 0) throw new Error(`odgm ended with ${String(code)}:\n${log}`);
   }
 
-  /** Starts it again, where the others expect it. */
+  /** Restarts a member on its previous ports. */
   async restart(member: MemberPod): Promise<void> {
     const { ports } = member.odgm;
     const at = (name: string, port: number): readonly string[] => [name, `127.0.0.1:${port}`];

@@ -61,7 +61,7 @@ interface Told {
   readonly p99Ms: number;
 }
 
-/** Calls what listens at `address` (host:port). Throws if a call failed. */
+/** Runs the load tool against `address` (host:port). Throws if a call failed. */
 export async function runTool(tool: string, address: string, flags: Flags): Promise<Run> {
   const argv =
     flags.protocol === "rest" ? restArgv(address, flags) : grpcArgv(tool, address, flags);
@@ -158,7 +158,7 @@ export class Surface {
     return new Surface(grid, gateway, { odgm, folder });
   }
 
-  /** Calls one of the two, see {@link runTool}. */
+  /** Runs the load tool against odgm or the gateway. See {@link runTool}. */
   async call(tool: string, at: "odgm" | "gateway", flags: Flags): Promise<CountedRun> {
     const cpu = (): number => this.#grid.cpuSeconds() + cpuSeconds(this.#gateway.pid);
     const before = cpu();

@@ -41,7 +41,7 @@ type Path = (typeof PATHS)[number];
 
 /** Measures unary calls with one Basic shard, a gateway in front of it and an echo function. */
 export async function unary(options: UnaryOptions, reporter: Reporter): Promise<void> {
-  // A process of its own, as in its pod: what this one does must not hold it up.
+  // Run the function in its own process, as in a pod, so that this process cannot delay it.
   const nodeOptions = nodeArgs("sdk/samples/echo").join(" ");
   const functionEnv = { [FUNCTION_ENV.port]: "0", NODE_OPTIONS: nodeOptions };
   const served = "functions are served";
@@ -69,7 +69,7 @@ async function records(
     const protocol = path === "gateway-rest" ? "rest" : "grpc";
     return surface.call(tool, path === "direct" ? "odgm" : "gateway", { ...flags, protocol });
   };
-  // Every key is there before any is read.
+  // Write every key before any is read.
   const everything = { operation: "set", size: valueBytes, concurrency, keys, all: true } as const;
   await surface.call(tool, "odgm", everything);
   for (const path of PATHS) await call(path, "set", WARM_UP_SECONDS);

@@ -43,7 +43,8 @@ export async function ycsb(options: YcsbOptions, reporter: Reporter): Promise<vo
     (a, b) => Number(inserting.includes(a)) - Number(inserting.includes(b)),
   );
   for (const mix of mixes) {
-    // Another generator goes on where this one ended: what it began is there by then.
+    // A new generator continues where the last one ended. All inserts of the last one are complete
+    // by then.
     const operations = new Operations(mix, { records, draw: seededRng(records).next });
     const { loop, seconds } = options;
     await runLoad({ source: operations, execute: client.execute, loop, seconds: WARM_UP_SECONDS });
@@ -57,7 +58,7 @@ export async function ycsb(options: YcsbOptions, reporter: Reporter): Promise<vo
   await subject.end();
 }
 
-/** Writes so many records, numbered from 0; throws if one is not acknowledged. */
+/** Writes the given number of records, numbered from 0; throws if one is not acknowledged. */
 export async function load(
   client: RecordClient,
   records: number,
@@ -111,7 +112,7 @@ function tell(
   }
   reporter.tell({ bench: "ycsb.failed", of, value: failed, unit: "1", target: exactly(0) });
   if (failed > 0) process.stderr.write(`bench: ${failuresText(result)}\n`);
-  // A replica of an Mst shard may not have yet what another has acknowledged.
+  // A replica of an Mst shard may still lack a write that another replica has acknowledged.
   const target = shard === "Mst" && replicas > 1 ? undefined : exactly(0);
   reporter.tell({ bench: "ycsb.missing", of, value: missing, unit: "1", target });
 }

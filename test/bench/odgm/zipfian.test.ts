@@ -39,7 +39,8 @@ describe("ranks", () => {
       const share = 1 / (rank + 1) ** THETA / zeta;
       expect(Math.abs((counts.get(rank) ?? 0) / TIMES / share - 1)).toBeLessThan(0.03);
     }
-    // Beyond the first two Gray's inverse is an approximation: judged by what ranks take together.
+    // Beyond the first two ranks, Gray's inverse is an approximation, so check the total share of a
+    // range of ranks.
     const shareOf = (from: number, to: number): number =>
       [...counts].reduce((sum, [rank, n]) => (rank >= from && rank < to ? sum + n : sum), 0) /
       TIMES;

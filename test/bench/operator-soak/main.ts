@@ -146,7 +146,8 @@ async function soak(): Promise<boolean> {
       const samples = await churnAndSample(churn, running.pid);
       const cpu = cpuSeconds(running.pid) - cpuBefore;
       running.assertAlive();
-      // Foreign changes are undone within seconds; what is wrong after that stays wrong.
+      // Foreign changes are undone within seconds, so a deviation that remains after this wait is
+      // permanent.
       await sleep(15_000);
       const wrong = await churn.wrong();
       for (const line of wrong.slice(0, 10)) say(line);

@@ -13,7 +13,7 @@ const STALL_MS = 90_000;
 export interface Finished {
   /** The time from the first request until the last object is done. */
   readonly allMs: number;
-  /** Per object, sorted. */
+  /** The duration for each object, sorted. */
   readonly eachMs: readonly number[];
 }
 
@@ -67,7 +67,7 @@ export class Load {
     );
   }
 
-  /** Deletes them and waits until all are gone. */
+  /** Deletes the objects and waits until all are gone. */
   delete(count: number): Promise<Finished> {
     return this.#each(
       count,

@@ -58,7 +58,10 @@ function readRaw(path: string): readonly RunResult[] {
   return text.split("\n").map((line) => JSON.parse(line) as RunResult);
 }
 
-/** Subjects in turns and either first in turn: what else goes on, and a cold start, meets both. */
+/**
+ * Runs the subjects alternately and varies which goes first, so that background load and cold
+ * starts affect both.
+ */
 async function runPairs(count: number): Promise<void> {
   const options = {
     count,

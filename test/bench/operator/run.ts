@@ -165,7 +165,7 @@ class Run {
     await this.#quiet(running);
     const restartCpuSeconds = cpuSeconds(running.pid);
     const restartRequests = this.#requests(position);
-    // Long enough for both collectors to give back what the start has cost.
+    // Wait until both garbage collectors have released the memory that the startup used.
     await sleep(10_000);
     const memory = memoryMb(running.pid);
     return {

@@ -39,7 +39,10 @@ const FOLDER = import.meta.dirname;
 const ROOT = join(FOLDER, "..", "..", "..");
 const LIBRARY = "sigs.k8s.io/controller-runtime";
 
-/** Flags of Node in the images of our operators: what is measured is what is deployed. */
+/**
+ * Returns the Node flags of our operators' images, so that the benchmark measures the deployed
+ * configuration.
+ */
 function imageFlags(): readonly string[] {
   const text = readFileSync(join(ROOT, "operators", "oaas", "Dockerfile"), "utf8");
   const entrypoint = /^ENTRYPOINT (.*)$/m.exec(text)?.[1] ?? "[]";
@@ -97,7 +100,7 @@ export interface RunningSubject {
   readonly metrics: string;
   /** SIGTERM; resolves when it has ended, fails if it ended badly. */
   stop(): Promise<void>;
-  /** Throws if it has ended by itself. */
+  /** Throws if the subject's process has exited unexpectedly. */
   assertAlive(): void;
 }
 

@@ -21,7 +21,7 @@ export class Elections {
     return Object.values(this.byGroup).reduce((sum, count) => sum + count, 0);
   }
 
-  /** The same for each group that had any. */
+  /** The elections of each group that had any. */
   get byGroup(): ByGroup {
     const changed = [...this.#terms].filter(([, { first, last }]) => last > first);
     return Object.fromEntries(changed.map(([group, one]) => [group, Number(one.last - one.first)]));

@@ -44,7 +44,7 @@ export class Kept {
     this.#root = join(folder, OWN_FOLDER);
   }
 
-  /** The path of a file or folder in it. */
+  /** Returns the path of a file or folder inside the kept folder. */
   at(name: string): string {
     return join(this.#root, name);
   }

@@ -1,7 +1,10 @@
 // Decides whether the memory of each process stays level under a long load.
 import type { Footprint, Role } from "./probes.ts";
 
-/** The growth that still counts as level: a share of the earlier value, or at least so many MB. */
+/**
+ * The growth that still counts as level: a share of the earlier value, or at least a fixed number
+ * of MB.
+ */
 const TOLERANCES = {
   heapMb: { share: 0.05, leastMb: 2 },
   memoryMb: { share: 0.05, leastMb: 10 },

@@ -21,7 +21,7 @@ import { QEMU_PROGRAMS, startQemuMirror } from "./qemu.ts";
 
 const SIZE_MIB = 128;
 const SIZE_BYTES = SIZE_MIB << 20;
-/** Ctrl-C ends the load, and what was started is cleared as ever. */
+/** Ctrl-C ends the load, and the usual cleanup still runs. */
 const interrupted = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => interrupted.abort());
 const run = (program: string, args: readonly string[]) =>
@@ -31,7 +31,7 @@ interface Load {
   readonly rw: "randread" | "randwrite";
   readonly bs: "4k" | "1m";
   readonly depth: number;
-  /** Every write is durable before the next: what a database waits for. */
+  /** Whether every write is durable before the next one begins, as a database requires. */
   readonly sync?: boolean;
 }
 

@@ -18,7 +18,7 @@ export const QEMU_PROGRAMS: readonly HostProgram[] = [
   { program: "qemu-storage-daemon", package: "qemu-system-common", purpose: "is the peer" },
 ];
 
-/** Registers what undoes a step; the caller runs these in reverse order. */
+/** Registers a function that undoes a step. The caller runs these functions in reverse order. */
 export type Defer = (end: () => Promise<unknown>) => void;
 
 const run = promisify(execFile);

@@ -16,9 +16,7 @@ function apply(
 
 const IMAGE_1 = { name: "one", image: "1" };
 
-/**
- * Server-side apply: who owns what, what is taken over, what is let go.
- */
+/** The cases for server-side apply: field ownership, taking fields over and releasing them. */
 export const APPLY_CASES: readonly Case[] = [
   {
     name: "apply creates, repeats and changes",

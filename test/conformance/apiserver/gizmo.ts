@@ -104,7 +104,7 @@ export const GIZMO_CRD: KubeObject & { readonly spec: object } = {
   },
 };
 
-/** A gizmo as one sends it. */
+/** Builds a Gizmo object as a client sends it. */
 export function gizmo(name: string, spec?: object, metadata: object = {}): object {
   return {
     apiVersion: `${GIZMO.group}/${GIZMO.version}`,

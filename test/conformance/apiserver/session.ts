@@ -16,7 +16,7 @@ export interface CallOptions {
   readonly accept?: "metadata" | "metadata-list";
 }
 
-/** Any answer's document. */
+/** The JSON document of any response. */
 export type Document = Readonly<Record<string, unknown>> & {
   readonly metadata: {
     readonly name: string;
@@ -33,7 +33,7 @@ const TYPES = {
   json: "application/json-patch+json",
 } as const;
 const SETTLE_ROUNDS = 100;
-/** Times, texts, and what an Event has from its earlier version. */
+/** The fields that are not compared: times, messages, and the deprecated fields of an Event. */
 const LEFT_OUT = /^(time|message|deprecated.*)$/;
 
 /**
@@ -140,7 +140,7 @@ export class Session {
     return lines;
   }
 
-  /** Waits until what is at `path` is gone, or as `check` wants it. */
+  /** Waits until the object at `path` is gone or satisfies `check`. */
   async until(path: string, check: (found: Document | undefined) => boolean): Promise<void> {
     for (let round = 0; round < SETTLE_ROUNDS; round += 1) {
       const { status, body } = await this.#driver.transport.request({ method: "GET", path });

@@ -60,7 +60,7 @@ export class FaultServer {
   handshakes = 0;
   /** Asked before every request; undefined lets it through. May change the cluster meanwhile. */
   intercept: (request: SeenRequest) => Refusal | undefined = () => undefined;
-  /** False: the CRD is not there yet. */
+  /** Whether the CRD is installed yet. */
   isServed = true;
   /** The folder for this server's files. */
   readonly folder: string;
@@ -101,7 +101,8 @@ export class FaultServer {
   }
 
   async close(): Promise<void> {
-    // Closing breaks what is open, and a watch that breaks is a fault: here nothing shall fail.
+    // End the watches cleanly first. Closing would break them, and a broken watch counts as a
+    // fault.
     this.api.endWatches();
     await this.api.close();
     this.#server.closeAllConnections();

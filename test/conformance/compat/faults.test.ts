@@ -64,8 +64,8 @@ function mark(side: Side): void {
 }
 
 /**
- * Creates an object and waits until it is seen: events come in the order of their changes, so
- * what was to be seen of earlier changes has been.
+ * Creates an object and waits until it is seen. Events arrive in order, so all earlier changes have
+ * been seen by then.
  */
 async function barrier(): Promise<void> {
   markers++;

@@ -142,7 +142,10 @@ export class RunningSample {
     });
   }
 
-  /** Gives an order and waits until it is carried out or refused; what it has told meanwhile. */
+  /**
+   * Sends a command and waits until it is carried out or refused. Returns the facts that the sample
+   * reported meanwhile.
+   */
   async obey(command: Fact): Promise<readonly Fact[]> {
     const before = this.facts.length;
     this.#child.send(command);

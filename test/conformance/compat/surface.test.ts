@@ -1,4 +1,5 @@
-// controllers/compat has what the package has: to the compiler, and at run time.
+// Tests that controllers/compat has the same API as the package, both for the compiler and at run
+// time.
 
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -106,7 +107,10 @@ function faceOf(side: Side): {
   return { exports: exported.map(({ name }) => name), members: Object.fromEntries(members) };
 }
 
-/** Parameters by name, `?` after optional ones, and what is returned, up to type arguments. */
+/**
+ * Describes a signature by its parameter names, with `?` after optional ones, and its return type
+ * without type arguments.
+ */
 function shapeOf(checker: ts.TypeChecker, signature: ts.Signature): string {
   const parameters = signature.parameters.map((parameter) => {
     const declaration = parameter.valueDeclaration as ts.ParameterDeclaration;

@@ -1,4 +1,5 @@
-// Pods may have IPv4, IPv6 or both: what listens on all addresses answers on either.
+// Pods may have IPv4, IPv6 or both, so a server that listens on all addresses must answer on
+// either.
 import { connect } from "node:net";
 import { join } from "node:path";
 

@@ -1,5 +1,5 @@
-// The gateway's HTTP/1.1 over real sockets: what clients may do, and what they and handlers should
-// not.
+// Tests the gateway's HTTP/1.1 over real sockets, with both valid and invalid behaviour of clients
+// and handlers.
 import type { IncomingMessage } from "node:http";
 import { Agent, request as httpRequest } from "node:http";
 import type { AddressInfo, Socket } from "node:net";

@@ -39,7 +39,7 @@ const LATE = 1;
 
 interface Told {
   readonly ends: string[];
-  /** The caller was told that it surely did not leave. */
+  /** Whether the caller was told that the call was certainly not sent. */
   mustNotRun: boolean;
 }
 

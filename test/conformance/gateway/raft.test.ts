@@ -188,7 +188,10 @@ describe("when the leader dies under writes from outside", () => {
 });
 
 describe("when the leader goes silent and no connection ends", () => {
-  /** The leader by what all three say: one that was silent may still take itself for it. */
+  /**
+   * Returns the leader on which all three members agree. A member that was silent may still
+   * consider itself the leader.
+   */
   async function agreed(): Promise<MemberPod> {
     return waitUntil(
       async () => {

@@ -118,7 +118,7 @@ function linkTo(port: number, silentMs?: number): StreamClient {
   return new StreamClient({ target, service: "DataStream", log: silentLogger, ...limits });
 }
 
-/** Another link to the same place, for which a peer counts as silent after so long. */
+/** Replaces the link with one that considers a peer silent after `silentMs`. */
 async function relink(silentMs: number): Promise<void> {
   link.close();
   link = linkTo(network.port, silentMs);

@@ -41,7 +41,7 @@ it.each([1, WATCHERS])(
     const isShown = (): boolean => woken.every(({ values }) => values.at(-1) === 1);
     await waitUntil(isShown, { what: "the new result", deadlineMs: 20_000, intervalMs: 10 });
     const tookMs = Date.now() - startedMs;
-    // The write, and one run for all callers.
+    // The count is the write plus a single function run that all callers share.
     expect((await bed.metric("oaas_function_calls_total")) - callsBefore).toBe(2);
 
     const afterBytes = await bed.metric(RESIDENT);

@@ -1,5 +1,5 @@
-// Web pages of another origin. What browsers ask and are told is tried everywhere; a page in a real
-// one where Chromium is installed.
+// Tests web pages of another origin. The browser's requests and their responses are always tested.
+// A page in a real browser is tested where Chromium is installed.
 import type { Server } from "node:http";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";

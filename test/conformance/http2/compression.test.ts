@@ -1,5 +1,5 @@
-// Compressed messages of gRPC: what grpc-js sends is taken by our programs, what is
-// malformed or would become too large is refused.
+// Tests compressed gRPC messages. Our programs accept those of grpc-js, and refuse those that are
+// malformed or would become too large.
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { deflateSync, gzipSync } from "node:zlib";

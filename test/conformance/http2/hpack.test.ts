@@ -166,7 +166,8 @@ describe("HPACK and nghttp2", () => {
   }
 
   it("agree about all characters", async () => {
-    // Among so many short codes the Huffman code of each pays, so that nghttp2 uses it.
+    // With this many short codes around it, Huffman coding pays off for each character, so nghttp2
+    // uses it.
     const requests = CHARACTERS.map((one) => ({
       "x-a": `${"e".repeat(12)}${one}${"e".repeat(12)}`,
     }));
@@ -178,7 +179,7 @@ describe("HPACK and nghttp2", () => {
   });
 });
 
-/** The fields of the answer, without what Node notes beside them. */
+/** Returns the fields of the response, without the extra entries that Node adds. */
 async function ask(
   session: ClientHttp2Session,
   fields: Readonly<Record<string, string>>,

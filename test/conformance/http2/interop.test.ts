@@ -34,7 +34,7 @@ const SERVED: Readonly<Record<string, (stream: Stream, fields: FieldList) => Str
       data: (chunk) => {
         isWhole &&= isRight(chunk, bytes);
         bytes += chunk.length;
-        // Now and then it has no time.
+        // Pause the stream now and then, as a busy handler would.
         stream.hold();
         setImmediate(() => stream.release());
       },

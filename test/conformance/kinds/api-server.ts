@@ -67,7 +67,7 @@ export class ApiServer {
   readonly cluster: Cluster;
   readonly #server: string;
   readonly #agent: Agent;
-  /** resourceVersion of what was stored last, by path of the object. */
+  /** The resourceVersion of the last stored version of each object, by path. */
   readonly #versions = new Map<string, string>();
 
   private constructor(cluster: Cluster, server: string, agent: Agent) {

@@ -205,7 +205,8 @@ describe("immutable fields", () => {
         message: refused,
       });
 
-      // Unset: cannot be set, but what it means may be written out, and then still holds.
+      // An unset field cannot be set, except to its explicit default, and it stays immutable after
+      // that.
       expect((await api.create(make(held.base, "unset"), { dryRun: false })).ok).toBe(true);
       expect(await api.update(make(held.set, "unset"), { dryRun: true })).toMatchObject({
         ok: false,
@@ -272,7 +273,7 @@ describe("what a user sees", () => {
   });
 
   it("one command lists every kind", async () => {
-    // The others are there from the tests before.
+    // The other objects still exist from the previous tests.
     const target = { claim: { name: "c" } };
     const backup = manifest("OdgmBackup", { collections: ["a"], target }, "listed");
     expect((await api.create(backup, { dryRun: false })).ok).toBe(true);

@@ -18,7 +18,7 @@ export interface HeldField {
   readonly set: object;
   readonly other: object;
   /**
-   * Spec with what unset means written out; leave out where unset means nothing that can be
+   * The spec with the meaning of the unset field written out. Omit it if that meaning cannot be
    * written.
    */
   readonly written?: object;

@@ -1,4 +1,5 @@
-// Prints what a store holds, "key:index" in order of the keys; fails if it cannot be opened whole.
+// Prints a store's content as "key:index" in key order. Fails if the store cannot be opened
+// completely.
 import { openLogStore } from "#workloads/platform/kv/index.ts";
 
 const [folder = ""] = process.argv.slice(2);

@@ -55,7 +55,7 @@ async function record(stub?: readonly "fdatasync"[]): Promise<{
   readonly acked: readonly Acked[];
 }> {
   const dataDir = scratch();
-  // Made before: what is recorded begins with a store.
+  // Create the store beforehand, so that the recording begins with an existing store.
   spawnSync(process.execPath, [WRITER, dataDir, "0"], { stdio: "inherit" });
   const running = await startRecording({
     command: [process.execPath, WRITER, dataDir, String(ROUNDS)],

@@ -64,7 +64,7 @@ async function start(allowsPlaintext: boolean): Promise<string> {
   return `127.0.0.1:${server.port}`;
 }
 
-/** Asks for a volume that there is not. */
+/** Asks for a volume that does not exist. */
 async function ask(address: string, tlsFolder: string | undefined): Promise<string> {
   const dial = await dialMds(address, tlsFolder);
   const ids = { volumeId: UID, holder: "h", onClose: () => dial.close() };

@@ -1,5 +1,6 @@
 // The specs that are mutated: samples, and the documents of the controllers' tests that set every
-// served field. What a schema cannot say about values is said here, each with its reason.
+// served field. Facts about values that a schema cannot express are stated here, each with its
+// reason.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -46,7 +47,7 @@ function sample(name: string, kind: string): Manifest {
   return found.manifest;
 }
 
-/** The same spec under a name that fits everywhere. */
+/** Returns the spec under a name that is valid everywhere. */
 function base(name: string, manifest: Manifest, change: object = {}): Base {
   const { apiVersion, kind, spec } = manifest;
   const metadata = { name };

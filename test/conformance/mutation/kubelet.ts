@@ -8,7 +8,7 @@ import type { KubeObject, Live } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 import type { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 
-/** Annotation of a claim: what happens to it when its StatefulSet goes. */
+/** The annotation that records the fate of a claim when its StatefulSet is deleted. */
 const WHEN_DELETED = "kubelet.test/when-deleted";
 
 /**

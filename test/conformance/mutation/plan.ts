@@ -16,15 +16,15 @@ export interface Mutation {
   readonly values: readonly unknown[];
   /** The same without it; absent if it cannot be taken away. */
   readonly without?: unknown;
-  /** The value in the base, if it is a text: what others may refer to. */
+  /** The value in the base, if it is a string. Other fields may refer to it. */
   readonly name?: string;
   /** The property cannot change any more once the object is there. */
   readonly isHeld: boolean;
 }
 
 /**
- * Mutations that the server accepts, the most telling base first. Ends with what the server said last
- * if there is none.
+ * Yields the mutations that the server accepts, the most informative base first. If there is none,
+ * it ends with the server's last message.
  */
 export async function* planMutations(
   api: ApiServer,
@@ -49,7 +49,10 @@ export async function* planMutations(
   return last;
 }
 
-/** Specs in which the property has what it needs beside it, the base itself first. */
+/**
+ * Yields specs in which the property has the sibling fields that it needs, starting with the base
+ * itself.
+ */
 function* surroundings(
   spec: unknown,
   { kind, property, schema }: { kind: string; property: Property; schema: Schema },

@@ -12,7 +12,10 @@ import { KINDS as OWN_KINDS } from "../kinds/api-server.ts";
 
 /** The effects of an object as comparable text, without versions, times and uids. */
 export interface Snapshot {
-  /** Everything that our controllers have made, by kind and name; and what members were told. */
+  /**
+   * All objects that our controllers have created, by kind and name, and the specs that members
+   * received.
+   */
   readonly children: Readonly<Record<string, string>>;
   /** The status of the object itself. */
   readonly status: string;
@@ -28,7 +31,7 @@ const UID = /uid-\d+/g;
 /** The number and the time of a restore differ from run to run. */
 const RESTORE = /\\"restore\\":\d+,\\"finishedBy\\":\\"[^\\]+\\"/g;
 
-/** Takes it. */
+/** Takes the snapshot of an object's effects. */
 export function snapshotOf(
   server: FakeApiServer,
   of: {

@@ -35,8 +35,8 @@ const ALIKE: readonly (readonly string[])[] = [
 ];
 
 /**
- * Parents of the property as samples have them, nearest first: what to put where, so that all that
- * belongs to it is there.
+ * Returns the property's parents as the samples have them, nearest first. Each is a value with its
+ * path, and contains all fields that belong with the property.
  */
 export function samplesWith(kind: string, property: Property): readonly Part[] {
   const sources = [
@@ -72,7 +72,7 @@ function partsOf(kind: string, steps: readonly Step[]): readonly unknown[] {
   return spellings(steps).flatMap((spelling) => valuesIn(kind, spelling));
 }
 
-/** A value and where it goes. */
+/** A value and the path at which to put it. */
 export interface Part {
   readonly steps: readonly Step[];
   readonly value: unknown;

@@ -32,8 +32,8 @@ interface Seen {
 }
 
 /**
- * Plays mutations on a world and tells what came of them. One world per base is kept as long as it
- * is as it was.
+ * Applies mutations to a world and reports their results. Each base keeps its world for as long as
+ * that world is unchanged.
  */
 export class Stage {
   readonly #kind: string;
@@ -177,7 +177,9 @@ function specsOf({ values, without }: Mutation): readonly unknown[] {
   return without === undefined ? values : [...values, without];
 }
 
-/** Children of our own kinds, which say themselves that they cannot serve what is in them. */
+/**
+ * Matches children of our own kinds, which report by themselves if they cannot serve their spec.
+ */
 const OWN = /^(ClassRuntime|OdgmCollection) /;
 
 /** Lists the changes that a refused spec has caused. There should be none. */

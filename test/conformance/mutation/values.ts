@@ -1,5 +1,5 @@
-// Values for a property, from its schema alone: two that are legal, at the ends of what is allowed,
-// and those that are not.
+// Derives values for a property from its schema alone: two legal values at the limits of its range,
+// and illegal ones.
 import type { Schema } from "./schema.ts";
 
 /** For each pattern of a string in our CRDs, a short text of it and how to make a long one. */

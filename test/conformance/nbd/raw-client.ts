@@ -1,5 +1,6 @@
-// An NBD client that sends exactly what a test says, also what QEMU never would. Its numbers are
-// written out from the specification, so that it shares nothing with the server.
+// An NBD client that sends exactly the bytes that a test specifies, even those that QEMU never
+// would. Its numbers are written out from the specification, so that it shares nothing with the
+// server.
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { connect } from "node:net";

@@ -1,5 +1,5 @@
-// kill -9 in the middle of writes: what was acknowledged as durable is there. (The page cache
-// survives a killed process; what a power loss takes is in power.test.ts.)
+// Tests kill -9 during writes: writes that were acknowledged as durable survive. The page cache
+// outlives a killed process, so power loss is tested in power.test.ts.
 import { afterEach, describe, expect, it } from "@jest/globals";
 
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
@@ -16,7 +16,7 @@ const BLOCKS_PER_WORKER = 64;
 
 afterEach(() => scratch.clear());
 
-/** A block that says which write it is. */
+/** Returns a block whose content identifies its write. */
 function block(worker: number, version: number): Buffer {
   const buffer = Buffer.alloc(BLOCK, worker);
   buffer.writeUInt32LE(version, 0);

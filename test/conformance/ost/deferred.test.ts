@@ -140,8 +140,8 @@ describe("deferred writes", () => {
     await object.flush();
     ost.kill("SIGKILL");
     await ost.ended;
-    // The kernel keeps a page that it could not write as if the disk had it. The byte stands for
-    // what the disk still has.
+    // The kernel keeps a page that it could not write as if it were on disk. This byte stands for
+    // the old data that the disk still has.
     const log = join(dataDir, "recent", "deferred");
     writeFileSync(log, Buffer.from([1]), { flag: "r+" });
     writeFileSync(join(dataDir, "failed-syncs"), "1\n");

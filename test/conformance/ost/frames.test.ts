@@ -40,7 +40,7 @@ beforeEach(async () => {
     found.push(...frames);
     rejection = reject;
   });
-  // Like a pool that lends the memory again at once.
+  // The callback behaves like a pool that reuses the memory at once.
   writer = new FrameWriter(sender, volumeResponseFormat, (payload) => payload.fill(0xee));
 });
 

@@ -43,13 +43,16 @@ const operation = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("restart" as const) }) },
 );
 
-/** More than a block, and no whole one. */
+/** Ranges that are longer than a block but cover no whole block. */
 const TWO_EDGES = [
   { kind: "write" as const, range: { offset: 0, length: 3 * 4096 }, sync: false },
   { kind: "discard" as const, range: { offset: 100, length: 4097 }, sync: false },
 ];
 
-/** Ends what is served, also after a run that failed: an open server keeps the process. */
+/**
+ * Functions that stop the servers, even after a failed run, because an open server keeps the
+ * process alive.
+ */
 const ends = new Set<() => Promise<void>>();
 
 async function serve(dataDir: string) {

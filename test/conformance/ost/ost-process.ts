@@ -42,7 +42,7 @@ export interface Ended {
 export interface OstProcess {
   readonly pid: number;
   readonly port: number;
-  /** Present if it was started with health. */
+  /** The health port, if the target was started with one. */
   readonly healthPort: number;
   kill(signal: NodeJS.Signals): void;
   readonly ended: Promise<Ended>;
@@ -52,7 +52,7 @@ export interface OstProcess {
 export interface StartOptions {
   readonly dataDir: string;
   readonly args?: readonly string[];
-  /** Absent: it may format. */
+  /** Forbids formatting the disk. If absent, the target may format it. */
   readonly noFormat?: boolean;
   /** Command to put in front, for example strace. */
   readonly wrapper?: readonly string[];
@@ -142,7 +142,7 @@ export async function startOst(options: StartOptions): Promise<OstProcess> {
   };
 }
 
-/** Starts it where it is expected to end by itself. */
+/** Runs the target for a test in which it is expected to exit by itself. */
 export function runOst(options: StartOptions): Promise<Ended> {
   return spawnOst(options).ended;
 }

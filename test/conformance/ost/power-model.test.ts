@@ -1,4 +1,5 @@
-// The recorder itself: what it reads from a trace, what it calls durable, what its images hold.
+// Tests the recorder itself: how it reads a trace, which changes it considers durable, and the
+// content of its images.
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -34,7 +34,7 @@ afterEach(async () => {
 interface Sent {
   readonly version: number;
   readonly answeredAtMs: number;
-  /** When it was known to be durable. */
+  /** The time at which the write was known to be durable. */
   durableAtMs: number;
 }
 
@@ -50,7 +50,7 @@ interface History {
 const main = "0190aaaa-bbbb-7ccc-8ddd-000000000001" as ObjectId;
 const spare = (n: number) =>
   `0190aaaa-bbbb-7ccc-9ddd-${n.toString(16).padStart(12, "0")}` as ObjectId;
-/** Date.now() is rounded down; what is acknowledged counts from the next millisecond. */
+/** Date.now() is rounded down, so an acknowledgement counts from the next millisecond. */
 const nowMs = () => Date.now() + 1;
 
 /** Every sector says which block and version it is of. */

@@ -1,4 +1,5 @@
-// A client that does exactly what a test says, on one TCP connection, with no retry and no opinion.
+// A client on one TCP connection that sends exactly the messages of a test, without retries or
+// checks.
 import { connect } from "node:net";
 import type { Socket } from "node:net";
 

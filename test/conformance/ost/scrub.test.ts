@@ -68,7 +68,7 @@ it("finds damage in data, in a hole and in a short last block, until they are wr
   expect(metrics).toContain("rawstor_ost_damaged_blocks 3");
   await stopOst(ost);
 
-  // Without another scrub, a restart still knows them.
+  // After a restart, the target still knows the damaged blocks without another scrub.
   const next = await start(dataDir, 0);
   expect((await statusOf(next)).damage).toEqual(found.damage);
   const peer = await peerOf(next);

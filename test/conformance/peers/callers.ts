@@ -1,4 +1,4 @@
-// Callers in every site that write and read without a pause, and remember what they were told.
+// Callers in every site that write and read without a pause, and record the answers.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { isNotDone } from "#api/workload/reasons.ts";

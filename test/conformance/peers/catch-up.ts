@@ -1,5 +1,5 @@
-// A site returns after a cut and is far behind, while the uplinks carry only 10 Mbit/s. What it
-// lacks competes with the heartbeats and writes of both followers for the leader's uplink.
+// A site returns after a cut and is far behind, while the uplinks carry only 10 Mbit/s. The data
+// that it lacks competes with the heartbeats and writes of both followers for the leader's uplink.
 import { randomBytes } from "node:crypto";
 
 import type { LinkShape } from "#test/support/slow-link.ts";
@@ -70,7 +70,7 @@ export async function catchUp(
   };
 }
 
-/** Writes at least so many bytes, and answers how many. */
+/** Writes at least `bytes` bytes, and returns the number written. */
 async function writeLarge({ data }: Site, bytes: number): Promise<number> {
   const text = randomBytes(VALUE_BYTES / 2).toString("hex");
   const perRound = Math.ceil(bytes / VALUE_BYTES / ROUNDS);

@@ -109,9 +109,9 @@ export function replaceFile(path: string, text: string): void {
 /** The gateway program as a relay. */
 export interface RelayProgram extends Program {
   readonly port: number;
-  /** Rewrites its list, which it reads soon. */
+  /** Rewrites the relay's address list, which the relay soon rereads. */
   list(addresses: readonly string[]): void;
-  /** The value of one line of its metrics. */
+  /** Returns the value of one series in the relay's metrics. */
   metric(series: string): Promise<number>;
 }
 

@@ -193,7 +193,8 @@ export class OurSide implements Side {
     for (const message of this.links.take(from, to)) {
       // Difference: an old leader is told of a newer term whatever the options are.
       if (message.kind === "newer-term" && !this.tellsNewerTerm) continue;
-      // Difference: our votes tell what is committed. Left out here, to compare the rest.
+      // Unlike the reference, our vote replies carry the commit state. It is left out here to
+      // compare the rest.
       const isReply = message.kind === "vote-reply" || message.kind === "pre-vote-reply";
       const plain = isReply ? { ...message, commitTerm: 0 } : message;
       this.step(to, { kind: "receive", message: plain });
@@ -316,7 +317,8 @@ export class TheirSide implements Side {
   }
 
   private send(id: MemberId, message: TheirMessage): void {
-    // A copy, because its messages share what is changed later: the snapshot of the storage.
+    // Copy the message, because the reference's messages share the storage's snapshot, which
+    // changes later.
     const copy = new pbModule.Message(message);
     if (message.type === MessageType.MsgSnap) {
       const { index, term, confState } = message.snapshot.metadata;

@@ -31,7 +31,7 @@ interface Input {
 }
 
 const CLIENTS = 6;
-/** Answers before the kill, and again after it. */
+/** The number of answers to wait for before the kill, and again after it. */
 const ANSWERS = 300;
 const NONE = "NoSuchKey";
 const REFUSED = "PreconditionFailed";

@@ -1,5 +1,5 @@
-// A class from its source in real programs: calls that hold each other's objects end, and what
-// callers were told has happened exactly once although the programs die meanwhile.
+// Tests a class built from source, in real programs. Calls that hold each other's objects finish,
+// and every acknowledged call has happened exactly once although the programs are killed.
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
@@ -99,7 +99,7 @@ afterAll(async () => {
   await stop();
 });
 
-/** Runs all jobs, so many at the same time, while the programs are killed. */
+/** Runs all jobs, `callers` at a time, while the programs are killed. */
 async function underKills(callers: number, jobs: readonly (() => Promise<unknown>)[]) {
   const left = [...jobs];
   const work = async (): Promise<void> => {

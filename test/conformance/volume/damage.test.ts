@@ -79,7 +79,7 @@ it("each copy is mended from the other, and a block that both have lost is tried
     );
   expect(needs()).toBe(false);
 
-  // More than one answer of a target lists.
+  // More blocks than one answer of a target can list.
   const many = Array.from({ length: 300 }, (_, block) => block);
   await Promise.all([rot("a", many), rot("b", [300, 2047])]);
   await untilDamage("300,2");

@@ -1,5 +1,6 @@
-// A router that sends faster than publications are carried out has to wait: what a client holds is
-// bounded, and nothing is lost. The router is a few lines around the codec, so that it sends at once.
+// A router that sends faster than publications are carried out has to wait: a client's buffer is
+// bounded, and nothing is lost. The router is a few lines around the codec, so that it sends at
+// once.
 import { once } from "node:events";
 import type { AddressInfo, Socket } from "node:net";
 import { createServer } from "node:net";

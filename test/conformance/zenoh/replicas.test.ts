@@ -52,7 +52,10 @@ describe.each(["Raft", "Mst"])("%s replicas", (shardType) => {
     await clearAll();
   });
 
-  /** Versions of replicated objects count their writes; replicas that merge count what they take. */
+  /**
+   * Counts the writes from the versions of the objects. A merging replica counts the writes that it
+   * accepts.
+   */
   async function writes(): Promise<number> {
     const versions = await Promise.all(IDS.map(async (id) => clients[0]?.version(id)));
     return shardType === "Raft" ? versions.reduce((sum, one) => sum + Number(one), 0) : taken();
@@ -66,7 +69,10 @@ describe.each(["Raft", "Mst"])("%s replicas", (shardType) => {
     return (await Promise.all(counts)).reduce((sum, count) => sum + count, 0);
   }
 
-  /** Leaderships have gone where they shall be; what is published while one moves may be lost. */
+  /**
+   * Whether every leadership has reached its preferred member. A publication may be lost while one
+   * moves.
+   */
   async function isSettled(): Promise<boolean> {
     if (shardType === "Mst") return true;
     const statuses = grid.pods.map(({ admin }) => admin.getStatus({}, options));

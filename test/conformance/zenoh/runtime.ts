@@ -48,7 +48,7 @@ export class ZenohNode {
     return node;
   }
 
-  /** Ends it and waits for that. */
+  /** Ends the process and waits for its exit. */
   async end(): Promise<void> {
     started.delete(this);
     this.#child.kill("SIGKILL");

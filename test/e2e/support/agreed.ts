@@ -9,7 +9,7 @@ export interface Agreed {
   readonly world: World;
   readonly collection: Collection;
   readonly traffic: Traffic;
-  /** Ends the load, and removes all of it. */
+  /** Stops the load and removes everything that was set up. */
   close(): Promise<void>;
 }
 

@@ -3,7 +3,10 @@ import type { AnyObject, Condition } from "./kube.ts";
 import { condition, eventually } from "./kube.ts";
 import type { World } from "./world.ts";
 
-/** A call's own time; what the gateway says in the end is wanted, so it is less than ours. */
+/**
+ * The deadline of a call. It is shorter than the client's timeout, so that the gateway's final
+ * answer is received.
+ */
 const DEADLINE_MS = 3_000;
 const PATIENCE_MS = 5_000;
 /** Members are asked every second; a member that is silent for as long again is missed. */
@@ -61,7 +64,7 @@ export class Collection {
     );
   }
 
-  /** Waits until it is not Ready for this reason. */
+  /** Waits until the collection is not Ready, with this reason. */
   async notReady(reason: string, deadlineMs: number): Promise<Condition> {
     return await eventually(
       `Ready=False ${reason}`,

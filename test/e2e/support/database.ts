@@ -30,7 +30,7 @@ exec BIN/postgres -D /data/main -c 'listen_addresses=*' -c unix_socket_directori
 /** The pod's name. */
 export const DATABASE_POD = `${NAME}-0`;
 
-/** Starts a database; answers how it is reached. */
+/** Starts a database and returns its address. */
 export async function startDatabase(world: World): Promise<DatabaseAddress> {
   const start = await prepareDatabases(world);
   return await start(NAME);

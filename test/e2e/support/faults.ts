@@ -92,8 +92,8 @@ export async function takeBack(world: World, { pod, node }: Place): Promise<void
 }
 
 /**
- * A node hears nothing of what other nodes and their pods send; what it sends arrives, and it
- * and the host (clients, API server) hear each other. Ends with {@link hear}.
+ * Drops the packets that other nodes and their pods send to this node. Its own packets still
+ * arrive, as does traffic with the host (clients, API server). {@link hear} ends the fault.
  */
 export async function deafen(world: World, node: string): Promise<void> {
   await onNode(world, node, ...(await deafness(world, node, "-A")));
@@ -117,7 +117,7 @@ const FOREIGN = "not-ours";
 export async function fillDisk(world: World, place: Place, percent: number): Promise<void> {
   const file = `${place.folder}/${FOREIGN}`;
   if (percent === 100) {
-    // cat ends with an error when the disk is full, which is what is wanted.
+    // cat is expected to fail once the disk is full.
     await onNode(world, place.node, "sh", "-c", `! cat /dev/zero >> ${file} 2> /dev/null`);
     return;
   }

@@ -37,7 +37,7 @@ export function podOnClaim(claimName: string, script: string = SCRIPT): Record<s
 
 /** The progress that a writer has printed. */
 export interface Progress {
-  /** Lines that it found at its start. */
+  /** The number of lines that the writer found at its start. */
   readonly found: number;
   /** The number of its last synced line. */
   readonly last: number;

@@ -17,7 +17,7 @@ export class RetryingClient {
   retries = 0;
   /** The duration of the slowest call, including its retries. */
   longestMs = 0;
-  /** The first one ends the client. */
+  /** The first failure, which stops the client. */
   failure: string | undefined;
   readonly #running: Promise<void>;
   #isOver = false;

@@ -23,7 +23,7 @@ export interface ToolImage {
   readonly programs: readonly string[];
   /** The files that the programs read. */
   readonly files?: readonly string[];
-  /** Folders with everything in them, likewise. */
+  /** Folders that the programs read, with all their contents. */
   readonly folders?: readonly string[];
 }
 

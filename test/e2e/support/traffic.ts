@@ -19,13 +19,13 @@ const CLIENTS = 9;
 const PAUSE_MS = 30;
 /** The number of objects of one partition that are in use at the same time. */
 const OBJECTS_AT_ONCE = 2;
-/** An object is left alone after so many operations, or after one of unknown outcome. */
+/** An object is left alone after this many operations, or after one of unknown outcome. */
 const OPERATIONS_PER_OBJECT = 40;
 /** The deadline that is sent to the gateway. The client waits a little longer for the answer. */
 const DEADLINE_MS = 3_000;
 const PATIENCE_MS = 4_000;
 const CONNECT_MS = 1_000;
-/** After so many calls a client that had to turn to another gateway tries its own again. */
+/** After this many calls a client that had to turn to another gateway tries its own again. */
 const CALLS_AWAY_MAX = 100;
 /** Far beyond every target: only that writes come back at all is waited for. */
 const DEADLINE_OF_WRITES_MS = 60_000;
@@ -173,7 +173,7 @@ export class Traffic {
     readonly partitions: number;
     /** `host:port` of gateways; a client turns to the next one when a request gets no answer. */
     readonly addresses: readonly string[];
-    /** Between two operations of one client. */
+    /** The pause between two operations of one client. */
     readonly pauseMs?: number;
   }) {
     const { cls, partitions, addresses, pauseMs = PAUSE_MS } = options;

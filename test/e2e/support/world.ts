@@ -22,7 +22,9 @@ export interface World {
   readonly gateway: GatewayClient;
   /** `host:port` of the gateways' node port, by node. */
   readonly gateways: ReadonlyMap<string, string>;
-  /** Deletes the file's packages, data and namespace; does not wait for what is left to go. */
+  /**
+   * Deletes the file's packages, data and namespace, without waiting for the deletion to finish.
+   */
   dispose(): Promise<void>;
 }
 

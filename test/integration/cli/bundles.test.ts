@@ -1,4 +1,5 @@
-// Classes with imports: what the CLI builds from them, and what the runner's `check` makes of that.
+// Tests classes with imports: the bundles that the CLI builds from them, and the runner's `check`
+// of those bundles.
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";

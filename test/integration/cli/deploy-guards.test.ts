@@ -24,7 +24,7 @@ jest.setTimeout(180_000);
 
 const config = new KubeConfig();
 let live: PackageObject | undefined;
-/** Undefined: the user may not list them. */
+/** The ClassRuntimes that the server lists. Undefined if the user may not list them. */
 let runtimes: readonly object[] | undefined;
 /**
  * The statuses that successive reads of the package return after an apply. The last one repeats.

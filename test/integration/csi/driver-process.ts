@@ -28,7 +28,9 @@ export class NodeOfTest {
     return this.#start("keeper");
   }
 
-  /** Resolves when it answers and has begun to take over what the keeper holds. */
+  /**
+   * Starts the driver. Resolves when it answers and has begun to take over the keeper's volumes.
+   */
   driver(flags: readonly string[] = []): Promise<ChildProcess> {
     // Most tests write at the staging path, without a pod.
     return this.#start("all", ["--unused-seconds=3600", ...flags]);

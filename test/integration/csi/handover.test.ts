@@ -192,7 +192,7 @@ afterEach(async () => {
   await bed.stop();
 });
 
-// Other processes do the I/O: this one serves it.
+// Writes from another process, because this process serves the I/O.
 async function write(pod: string, text: string, how: "cached" | "synced"): Promise<void> {
   const script = `printf %s "$1" > "$0/file"${how === "synced" ? ' && sync "$0/file"' : ""}`;
   await run("sh", ["-c", script, pod, text]);

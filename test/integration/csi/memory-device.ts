@@ -12,7 +12,7 @@ export class MemoryDevice implements BlockDevice {
     this.bytes = Buffer.alloc(sizeBytes);
   }
 
-  /** Makes it larger, as the owner of a volume does. */
+  /** Enlarges the device, as the owner of a volume does. */
   resize(sizeBytes: number): void {
     this.bytes = Buffer.concat([this.bytes], sizeBytes);
   }

@@ -13,7 +13,10 @@ export interface ServerIdentity {
   readonly key: string;
 }
 
-/** Makes a new authority and what it signs; `name` tells it from its predecessor. */
+/**
+ * Creates a new authority and a server certificate signed by it. `name` distinguishes it from its
+ * predecessor.
+ */
 export async function createServerIdentity(name: string): Promise<ServerIdentity> {
   x509.cryptoProvider.set(webcrypto);
   const generate = (): Promise<webcrypto.CryptoKeyPair> =>

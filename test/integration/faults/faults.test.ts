@@ -1,5 +1,6 @@
-// What connections to a real API server go through, and what becomes of an operator: it never ends,
-// misses no deletion, floods nobody, and is back soon. Recovery times and request rates are printed.
+// Tests an operator under faults of its connections to a real API server. It must not exit, miss a
+// deletion or flood the server, and it must recover soon. Recovery times and request rates are
+// printed.
 
 import { afterAll, afterEach, beforeAll, describe, expect, it, jest } from "@jest/globals";
 
@@ -16,7 +17,9 @@ jest.setTimeout(60_000);
 
 /** Above this an operator with four watches and a lease is a nuisance to a server in trouble. */
 const REQUESTS_PER_MINUTE_MAX = 900;
-/** The first moments of a recovery are busy and short: rates are of at least so long. */
+/**
+ * Rates are measured over at least this window, because the start of a recovery is a short burst.
+ */
 const WINDOW_MS = 5_000;
 const GONE_STATUS = JSON.stringify({
   type: "ERROR",
@@ -111,7 +114,7 @@ function startOperator(namespace: string, options: Partial<ManagerOptions>): Ope
   };
 }
 
-/** True once caches, children and status are what the widgets on the server ask for. */
+/** True once the caches, children and status match the widgets on the server. */
 async function isRight(
   { namespace, view }: Operator,
   texts: Record<string, string>,
@@ -154,7 +157,7 @@ function refusedGaps(): readonly (readonly [string, readonly number[]])[] {
 interface Fault {
   readonly name: string;
   readonly options?: Partial<ManagerOptions>;
-  /** Begins the fault. What it answers is run while users change things, and ends the fault. */
+  /** Begins the fault. The returned function runs while users make changes, and ends the fault. */
   begin(): Promise<() => Promise<void>>;
   /** The duration of the fault, excluding the time taken to begin and end it. */
   readonly lastsMs: number;
@@ -396,7 +399,8 @@ describe("an operator survives", () => {
         });
       },
     });
-    // The server itself said 410: what was deleted meanwhile is only known from the list.
+    // The server itself answered 410, so only the relist reveals the objects that were deleted
+    // meanwhile.
     expect((await operator.relists())["expired"]).toBeGreaterThan(0);
   });
 });

@@ -14,7 +14,7 @@ export interface SeenRequest {
   readonly method: string;
   /** The request's URL, including the query. */
   readonly url: string;
-  /** 0 until it is answered. */
+  /** The response status, or 0 until the request is answered. */
   readonly status: number;
 }
 
@@ -38,7 +38,7 @@ interface Exchange {
 export class FaultProxy {
   /** Every request, oldest first; tests may clear it. */
   readonly seen: SeenRequest[] = [];
-  /** Asked for every request; undefined passes it on. */
+  /** Called for every request. If it returns undefined, the request is forwarded. */
   answer: (request: IncomingMessage) => Answer | undefined = () => undefined;
   /** Bearer tokens that become others on their way. */
   readonly tokens = new Map<string, string>();
@@ -58,7 +58,7 @@ export class FaultProxy {
       this.#serve(request, response),
     );
     this.#server.on("secureConnection", () => this.#handshakes++);
-    // A client that does not trust us, or goes away, is what this is about.
+    // Clients that distrust the certificate or disconnect are expected in these tests.
     this.#server.on("tlsClientError", (_error, socket) => socket.destroy());
     this.#server.on("connection", (socket: Socket) => {
       this.#sockets.add(socket);
@@ -189,7 +189,7 @@ export class FaultProxy {
       });
       answer.on("error", () => request.socket.destroy());
     });
-    // The API server is away: what a client behind a dumb balancer sees is a broken connection.
+    // The API server is down. A client behind a simple load balancer sees a broken connection.
     onward.on("error", () => request.socket.destroy());
     response.on("close", () => {
       this.#exchanges.delete(exchange);

@@ -12,7 +12,7 @@ export interface Load {
   readonly cpuCores: number;
 }
 
-/** Whose series they are. */
+/** Identifies the owner of the exported series. */
 export interface Exported {
   readonly namespace: string;
   readonly class: string;

@@ -1,5 +1,5 @@
 // The operator's own program on a real API server with the real controllers of Kubernetes; the test
-// says how pods are and what is measured.
+// supplies the pods' state and the measurements.
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 
 import type { RunningService } from "../../support/services/index.ts";

@@ -40,7 +40,7 @@ afterAll(async () => {
   await folder?.remove();
 });
 
-/** Calls objects of the class until Prometheus has a rate for so many partitions. */
+/** Calls objects of the class until Prometheus has a rate for the given number of partitions. */
 async function measure(cls: string, partitions: number, objectOf: (call: number) => string) {
   let calls = 0;
   const read = async (): Promise<void> => {

@@ -1,5 +1,5 @@
-// Figures of classes from a real Prometheus, and what is said of one that does not answer as it
-// should.
+// Tests the figures of classes from a real Prometheus, and the messages for a Prometheus that
+// answers incorrectly.
 import { createServer } from "node:http";
 import type { RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";

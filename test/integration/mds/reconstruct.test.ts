@@ -43,7 +43,7 @@ async function serve(): Promise<RunningMds> {
   return startMds({ ...config, kubeconfig: cluster.kubeconfigPath }, silentLogger);
 }
 
-/** Runs the command; what it prints, and how it ends. */
+/** Runs the command, and returns its output and exit code. */
 async function run(isWritten: boolean): Promise<{ readonly code: number; readonly text: string }> {
   const lines: string[] = [];
   const flags = { keyFile, kubeconfig: cluster.kubeconfigPath, without: [], volume: [] };

@@ -1,5 +1,5 @@
-// Routes and members over real mutual TLS on loopback: who is admitted, what a certificate that is
-// replaced does to a living watch, and what a member that goes away and comes back looks like.
+// Tests routes and members over real mutual TLS on loopback: which clients are admitted, how a
+// replaced certificate affects an open watch, and how a member appears when it leaves and returns.
 import { once } from "node:events";
 
 import { create } from "@bufbuild/protobuf";

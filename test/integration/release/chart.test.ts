@@ -22,7 +22,10 @@ beforeAll(async () => {
 
 afterAll(async () => await release?.remove());
 
-/** Objects by kind, namespace and name, without what differs between the forms by intent. */
+/**
+ * Returns the objects by kind, namespace and name, without the intended differences between the
+ * forms.
+ */
 function comparable(text: string): Readonly<Record<string, object>> {
   const found = objectsOf(text).map((object) => {
     const { kind, metadata } = object;

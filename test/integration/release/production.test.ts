@@ -1,4 +1,4 @@
-// values-production.yaml: what it turns on, and the notes about what is off.
+// Tests the features that values-production.yaml turns on, and the notes about those that are off.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 

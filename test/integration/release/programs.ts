@@ -8,7 +8,9 @@ import { HELM_VERSION } from "#hack/cluster/versions.ts";
 import { ensureCachedFolder } from "#test/support/cached-folder.ts";
 import { ensureCondaProgram } from "#test/support/conda.ts";
 
-/** Absolute path of Helm. Throws with what was tried. */
+/**
+ * Returns the absolute path of Helm. If none is found, the error lists the sources that were tried.
+ */
 export async function ensureHelm(): Promise<string> {
   const folder = await ensureCachedFolder(`helm-${HELM_VERSION}`, async (scratch) => {
     const said: string[] = [];

@@ -87,7 +87,7 @@ export class UnpackedRelease {
     return join(this.folder, "oaas-operator");
   }
 
-  /** Never rejects for an exit code. */
+  /** Runs Helm. A non-zero exit code does not reject the promise. */
   async tryHelm(args: readonly string[], kubeconfig = "/dev/null"): Promise<CommandResult> {
     const env = { KUBECONFIG: kubeconfig, HELM_CACHE_HOME: join(this.folder, "cache") };
     return await hostRunner.run([this.#helm, ...args], { env, timeoutMs: 120_000 });

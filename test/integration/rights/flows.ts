@@ -10,7 +10,7 @@ export interface PackageShape {
   readonly name: string;
   readonly functions: readonly string[];
   readonly template: "Dev" | "Cloud";
-  /** Without it nothing is deployed. */
+  /** Whether the package is deployed. */
   readonly deployed: boolean;
   readonly dependencies?: readonly string[];
   readonly deletionPolicy?: "Retain" | "Delete";
@@ -48,7 +48,7 @@ export function packageOf(shape: PackageShape, namespace: string): object {
   };
 }
 
-/** Waits until a kind has so many objects. */
+/** Waits until a kind has the given number of objects. */
 async function untilCount(world: World, kind: string, namespace: string, count: number) {
   await eventually(`${count} ${kind} in ${namespace}`, async () => {
     return (await world.list(kind, namespace)).length === count;

@@ -4,7 +4,7 @@
 /** Which part of an operator's rights; see `OperatorRights` of hack/gen/rbac.ts. */
 export type Part = "own" | "served" | "cluster";
 
-/** Rights that are granted for what the flows do not do. */
+/** Rights that are granted for actions which the flows do not exercise. */
 export interface UnusedRights {
   readonly operator: typeof OAAS | typeof RAWSTOR;
   readonly part: Part;

@@ -94,7 +94,8 @@ export class World {
   /** Runs the program of an operator as its ServiceAccount. */
   async run(name: OperatorName, flags: readonly string[] = []): Promise<Running> {
     const namespace = `${name}-system`;
-    // A pod of its Deployment, which no node runs: it tells the images of what the operator runs.
+    // Get a pod of the operator's Deployment. No node runs it, but it names the images of the
+    // operator's workloads.
     const pod = await eventually(`${name} has a pod`, async () => {
       const pods = await this.list("pods", namespace);
       return pods.find(({ metadata }) => metadata.name.startsWith(`${name}-operator-`));

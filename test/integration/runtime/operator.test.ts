@@ -1,5 +1,5 @@
-// The operator framework against a real kube-apiserver: what the fake server's tests claim must
-// hold here too.
+// Tests the operator framework against a real kube-apiserver, to confirm the results of the tests
+// with the fake server.
 
 import { describe, expect, it, jest } from "@jest/globals";
 

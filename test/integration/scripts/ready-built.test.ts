@@ -1,5 +1,6 @@
 // Programs that are ready built, from sources of this test: a folder in PATH, a release served on
-// loopback, a micromamba that writes files. What a source cannot give comes from the next one.
+// loopback, a micromamba that writes files. A program that one source lacks comes from the next
+// one.
 import { createHash } from "node:crypto";
 import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";

@@ -1,4 +1,5 @@
-// A signal ends a run of several steps, as that of `npm test`: whole, and with what it has started.
+// Tests that a signal ends a whole run of several steps, such as `npm test`, including the
+// processes that it started.
 import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
 import { join } from "node:path";

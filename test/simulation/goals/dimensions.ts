@@ -1,4 +1,4 @@
-// The simulation of requests, data replicas and partitions: what is drawn, and what must hold.
+// The simulation of requests, data replicas and partitions: its random inputs and its invariants.
 import type { ClassRuntimeSpec, EnforcementDimension } from "#api/oaas/v1alpha1/index.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 
@@ -93,7 +93,7 @@ class Run {
     if (model.hotShare > 0.5) this.#count("hot-data");
   }
 
-  /** The same load for a while. */
+  /** Runs a phase of constant load. */
   phase(): void {
     const world = this.#world;
     world.rps = (this.#model.podRps * this.#dice.pick([1, 5, 15, 30, 60])) / 10;

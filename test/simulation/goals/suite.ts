@@ -56,7 +56,8 @@ export function simulate(options: SeedOptions): Promise<SeedReport> {
   const run = new Run(new FunctionWorld(shape, faults, dice.fork(), min), { min, max });
   run.note(JSON.stringify({ shape, faults, min, max }));
   for (let phase = 0; phase < steps; phase += 1) {
-    // Up to what the most pods carry with some room; a hot object gets more than it can serve.
+    // The load stays safely below the capacity of the maximum number of pods, but a hot object gets
+    // more than it can serve.
     const share = dice.int(2, 65) / 100;
     run.phase(isHot ? podRps * 1.5 : share * max * podRps, { isHot, isHonest: faults.wrong === 0 });
   }
@@ -103,7 +104,7 @@ class Run {
     this.lines.push(line);
   }
 
-  /** The same load for a while. */
+  /** Runs a phase of constant load. */
   phase(rps: number, { isHot, isHonest }: { readonly isHot: boolean; readonly isHonest: boolean }) {
     const world = this.#world;
     const changes: Change[] = [];

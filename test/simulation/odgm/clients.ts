@@ -15,7 +15,10 @@ export type ClientBug = "read-without-asking" | "acknowledge-on-append" | "run-r
 
 const KEYS = ["x", "y", "z"];
 const VALUES = 5;
-/** A client that has heard nothing for so many events asks again, and after so many gives up. */
+/**
+ * A client retries after PATIENCE events without an answer, and gives up after ATTEMPTS_MAX
+ * attempts.
+ */
 const PATIENCE = 60;
 const ATTEMPTS_MAX = 3;
 const [WRITE, CAS] = [1, 2];

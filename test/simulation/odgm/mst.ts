@@ -40,7 +40,7 @@ export function runMst(
   check(group, recorder);
 }
 
-/** A planned removal: the others have what it has before it goes. */
+/** Simulates a planned removal: the other members receive a member's data before it leaves. */
 function replaceOldest(group: Group, node: string, clockOffsetMs: number): void {
   group.settle(2);
   const [oldest] = group.members.keys();

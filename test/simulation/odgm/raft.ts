@@ -1,4 +1,5 @@
-// A Raft group under faults: which one a seed gets, how long it runs, what is looked at.
+// Simulates a Raft group under faults: the group that a seed gets, the length of the run, and the
+// checks.
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { Cluster } from "#workloads/core/grid/raft/testing/cluster.ts";
 
@@ -12,7 +13,7 @@ const STEPS = 1_500;
 const FAULTS = new Set(
   "lose repeat crash cut change compact transfer damage link-down stall".split(" "),
 );
-/** Between two looks at whether the logs match. */
+/** The number of steps between two checks that the logs match. */
 const LOOK_STEPS = 100;
 const NUMBERS = 1_000_000;
 /**

@@ -50,7 +50,7 @@ function formatEmpty(
   });
 }
 
-/** A bug and who sees it. */
+/** A deliberate bug and the invariant that detects it. */
 export interface Bug {
   readonly name: string;
   /** Name of the invariant. */

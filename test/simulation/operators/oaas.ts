@@ -1,4 +1,5 @@
-// The simulation of the oaas operator: its real controllers, what people do to them, and its rules.
+// The simulation of the oaas operator: its real controllers, the users' actions, and its
+// invariants.
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
 import { odgmCollectionController } from "#controllers/odgm-collection/reconcile.ts";

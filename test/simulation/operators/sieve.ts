@@ -12,7 +12,7 @@ import { badSpec, goodSpec, SHAPES } from "./world/specs.ts";
 import { PLAIN_KINDS } from "./world/users.ts";
 import type { World } from "./world/world.ts";
 
-/** Keeps what is wanted apart from every other draw of the seed. */
+/** Separates the random draws of intents from all other draws of the seed. */
 const INTENTS_SEED = 0x51e7e;
 const ADDRESS = /\b10\.\d+\.\d+\.\d+/g;
 const INCARNATION = /\binc-\d+-[0-9a-f]+/g;

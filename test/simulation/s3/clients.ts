@@ -14,7 +14,7 @@ import type {
 
 import type { World } from "./world.ts";
 
-/** Objects of the second one expire. */
+/** The bucket names. Objects in the second bucket expire. */
 export const BUCKETS = ["main", "brief"] as const;
 /** UTF-16 sorts the last two the other way round. */
 const KEYS = ["a", "b", "c", "d/1", "d/2", "e", "f", "g", "h", "i", "\uffee", "\u{1f600}"];

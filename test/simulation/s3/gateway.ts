@@ -15,7 +15,10 @@ export class Gateway {
   readonly name: string;
   readonly store: Store;
   readonly sweeper: Sweeper;
-  /** A dead gateway gets no answer and no timer again. What it has sent still arrives. */
+  /**
+   * A dead gateway gets no answer and no timer again. Requests that it has already sent still
+   * arrive.
+   */
   isDead = false;
   /** Answers and timers wait until then. */
   pausedUntilMs = 0;
@@ -148,7 +151,7 @@ export class Gateway {
     return segments;
   }
 
-  /** The sweeper logs what it catches, so a logged bug is a violation. */
+  /** The sweeper logs the exceptions that it catches, so a logged bug is a violation. */
   #log(): Logger {
     const world = this.#world;
     const write: Logger["warn"] = (message, fields = {}) => {

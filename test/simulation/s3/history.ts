@@ -5,7 +5,10 @@ export type Input =
   | { readonly kind: "read" }
   | { readonly kind: "write"; readonly value: string; readonly expect?: string | undefined };
 
-/** Ends a call: with what was read, "done" or "refused"; without, it had no effect. */
+/**
+ * Ends a call with the value that was read, "done" or "refused". Without an output, the call had no
+ * effect.
+ */
 export type Finish = (output?: string) => void;
 
 interface Call {

@@ -18,7 +18,7 @@ import { NAMESPACE, targetOf } from "./site.ts";
 /** The hub's location, as network cuts name it. */
 export const HUB = "hub";
 
-/** The spec of a site's OdgmCollection, without what the group tells it. */
+/** The spec of a site's OdgmCollection, without the fields that the group supplies. */
 export function collectionSpecOf(spec: OdgmGroupSpec): OdgmCollectionSpec {
   const routes = [{ name: "add", url: `http://add-${spec.revision ?? ""}:8080` }];
   return {

@@ -15,7 +15,7 @@ const ACTION_SHARE = 0.09;
 interface Action {
   readonly name: string;
   readonly weight: number;
-  /** Answers what was done; undefined if it is not possible now. */
+  /** Performs the action and returns its description, or undefined if it is not possible now. */
   readonly run: (world: SitesWorld) => string | undefined;
 }
 

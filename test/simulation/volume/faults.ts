@@ -29,7 +29,7 @@ export interface FaultWorld {
 export interface Fault {
   readonly name: string;
   readonly weight?: number;
-  /** False: it cannot happen now. */
+  /** Injects the fault. Returns false if the fault is not possible now. */
   strike(world: FaultWorld, dice: Dice): boolean;
 }
 

@@ -56,7 +56,7 @@ function countCompared({ disk }: SimTarget): { regions: number } {
   return count;
 }
 
-/** Leaves what a client leaves that dies while its writes have reached only one replica. */
+/** Creates the state left by a client that died after its writes had reached only one replica. */
 function interruptWrites(target: SimTarget, regions: readonly number[], value: number): void {
   for (const region of regions) {
     target.disk.mark(at(region), 4096);

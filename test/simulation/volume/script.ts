@@ -7,7 +7,7 @@ import { VolumeWorld } from "./world.ts";
 /** A block of 4 KiB. */
 export const page = (value: number): Uint8Array => new Uint8Array(4096).fill(value);
 
-/** Lets time pass until it is over. */
+/** Advances simulated time until the call has settled. */
 export async function soon<T>(world: VolumeWorld, call: Promise<T>): Promise<T> {
   let isOver = false;
   const over = (): void => void (isOver = true);

@@ -36,7 +36,10 @@ export interface LiveObject {
   flush(): void;
 }
 
-/** The places at which the power can fail; each names what has just become durable or was done. */
+/**
+ * The points at which the power can fail. Each names the step that has just completed or become
+ * durable.
+ */
 export const STEPS = [
   ...["flushed", "created", "kept", "changed", "filled", "completed"],
   ...["marked", "handed", "punched", "removed"],

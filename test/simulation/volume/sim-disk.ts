@@ -77,7 +77,7 @@ export class SimDisk {
   /** The entries of `#checksums` before the changes in `#durable`. */
   readonly #durableChecksums = new Map<number, bigint | undefined>();
 
-  /** Whether it has no object of the volume. */
+  /** Whether the disk has no object of the volume. */
   get isEmpty(): boolean {
     return this.sizeBytes === undefined;
   }

@@ -12,7 +12,7 @@ import type { ChangeAnswer, MapService, VolumeView } from "#workloads/rawstor/vo
 import type { SimClient } from "./sim-target.ts";
 import type { SimTime } from "./sim-time.ts";
 
-/** The one true map. */
+/** The authoritative map of the volume. */
 export class SimMaps {
   spec: RawstorMapSpec;
   /** No client can reach the service before this time. */
@@ -77,7 +77,7 @@ export class SimMaps {
     return true;
   }
 
-  /** The service as one client has it. */
+  /** Returns the map service as one client sees it. */
   serviceFor(client: SimClient): MapService {
     const call = async <T>(act: () => T, isLeaveOut = false): Promise<T> => {
       if (isLeaveOut) this.leaveOutsInFlight += 1;

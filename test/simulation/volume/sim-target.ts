@@ -37,7 +37,7 @@ export type TargetEvent = Step | "fill-started" | "layer-repaired" | "crashed";
 export class SimTarget {
   readonly name: string;
   readonly disk = new SimDisk();
-  /** Clients that it does not hear, by node. */
+  /** The nodes whose clients cannot reach this target. */
   readonly cut = new Set<string>();
   /** Adds to the time of each request. */
   delayMs = 0;
@@ -87,7 +87,7 @@ export class SimTarget {
     };
   }
 
-  /** The program ends and begins again after so long. */
+  /** Crashes the program and restarts it after `downMs`. */
   crash(downMs: number, losesPower: boolean): void {
     this.run += 1;
     this.hasFailed = true;
@@ -225,8 +225,8 @@ class SimConnection implements VolumeTarget {
   }
 
   /**
-   * Has the target do it and answers what came of it. Rejects as the real client does: at once if
-   * the connection is broken, after its time if there is no answer.
+   * Runs an action on the target and returns its result. Rejects as the real client does: at once
+   * if the connection is broken, and after the timeout if there is no answer.
    */
   ask<T>(act: (target: SimTarget) => T | Promise<T>, options: AskOptions = {}): Promise<T> {
     const target = this.#target;

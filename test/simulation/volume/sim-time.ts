@@ -15,7 +15,7 @@ export class SimTime {
   #order = 0;
   readonly #heap: Event[] = [];
 
-  /** Runs once after so long unless the returned function is called before. */
+  /** Runs once after `delayMs` unless the returned function is called before. */
   after(delayMs: number, run: () => void): () => void {
     const event: Event = { atMs: this.nowMs + Math.max(0, delayMs), order: this.#order, run };
     this.#order += 1;

@@ -99,7 +99,7 @@ it("follows the targets when the map is an old backup's", async () => {
 it("fences off the client before, whose writes land nowhere", async () => {
   const world = worldWithCopies(2);
   const first = await opened(world);
-  // The targets alone tell it.
+  // Cut the client off from the map service, so that it can learn only from the targets.
   world.maps.cut.add("node-x");
   const second = await opened(world, "node-y");
   const fenced = { code: "RAWSTOR_FENCED" };

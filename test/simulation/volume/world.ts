@@ -1,5 +1,5 @@
-// The world of one seed: targets, the map, clients that use the volume one after another or believe
-// to, and what goes wrong. Everything follows from the seed.
+// The world of one seed: the targets, the map, the faults, and clients that use the volume in turn
+// or believe that they do. Everything follows from the seed.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
@@ -22,7 +22,7 @@ import { SimTime } from "./sim-time.ts";
 
 const BLOCK = CHECKSUM_BLOCK_BYTES;
 const SIZE_BYTES = 4 * REGION_BYTES;
-/** Users write to these only, so that they meet. */
+/** Users write only to these blocks, so that their writes collide. */
 const BLOCKS = [0, 1, 2, 3, 4, 5, 511, 512, 513, 514, 1022, 1023];
 /** Users seldom access these blocks, so the marks of their regions are cleared between accesses. */
 const COLD_BLOCKS = [1100, 1600];

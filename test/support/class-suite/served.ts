@@ -1,4 +1,5 @@
-// The suite for a class behind a gateway, with what only servers have: REST, deadlines and a process.
+// Runs the suite for a class behind a gateway, and adds the tests that need servers: REST,
+// deadlines and a process.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";

@@ -25,7 +25,7 @@ export interface BadSector {
   readonly file: string;
   /** The position in the file divided by {@link PAGE_BYTES}. */
   readonly page: number;
-  /** Whether it stays bad when it is rewritten. */
+  /** Whether the sector stays bad when it is rewritten. */
   readonly isPermanent: boolean;
 }
 

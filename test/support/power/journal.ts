@@ -32,7 +32,7 @@ export type DataChange = Timed & { readonly inode: Inode } & (
 
 /** A change of a folder's content. */
 export type NameChange = Timed & {
-  /** Folders whose fsync makes it durable, relative. */
+  /** The relative paths of the folders whose fsync makes the change durable. */
   readonly parents: readonly string[];
 } & (
     | { readonly kind: "link"; readonly path: string; readonly inode: Inode }

@@ -1,5 +1,4 @@
-// The words of the test services: which there are, where one can come from, what one is when it
-// runs.
+// The types of the test services: their names, their sources, and the handle of a running service.
 
 /** A program that tests need beside them. */
 export type ServiceName = "etcd" | "prometheus";
@@ -12,7 +11,7 @@ export interface RunningService {
   stop(): Promise<void>;
 }
 
-/** A service that cannot be had or did not start; the message says what would help. */
+/** Thrown if a service is unavailable or did not start. The message suggests a remedy. */
 export class ServiceError extends Error {
   override readonly name = "ServiceError";
 }

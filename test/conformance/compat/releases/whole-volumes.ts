@@ -22,7 +22,7 @@ const WRITES = ["first", "second", "third"].map((text, at) => {
   return { offset: 1_000 + at * 5_000, bytes: Buffer.alloc(9_000, text) };
 });
 
-/** The whole volume after so many writes; after all of them by default. */
+/** Returns the volume's content after `count` writes, or after all writes by default. */
 export function contentAfter(count: number = WRITES.length): Buffer {
   const content = Buffer.alloc(SIZE_BYTES);
   for (const { offset, bytes } of WRITES.slice(0, count)) bytes.copy(content, offset);

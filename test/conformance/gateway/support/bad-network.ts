@@ -16,7 +16,7 @@ const HALT_MS_MAX = 700;
 export class BadNetwork {
   /** The port to which connections are forwarded. Undefined if no server listens. */
   port: number | undefined;
-  /** False = bytes pass as they are. */
+  /** If false, bytes pass through without faults. */
   isBad = true;
   readonly #rng: Rng;
   readonly #sockets = new Set<Socket>();

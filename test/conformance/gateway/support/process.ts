@@ -10,7 +10,7 @@ import { PROGRAM_ENV } from "#test/support/program-env.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..", "..");
 
-/** A program that has said that it serves. */
+/** A program that has reported that it is serving. */
 export interface Program {
   readonly pid: number;
   readonly fields: Readonly<Record<string, unknown>>;

@@ -15,7 +15,7 @@ export interface ServerCertificate {
   readonly expiresAtMs: number;
 }
 
-/** Makes a certificate that is valid for so many days. */
+/** Makes a certificate that is valid for the given number of days. */
 export async function serverCertificate(days = 1): Promise<ServerCertificate> {
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({

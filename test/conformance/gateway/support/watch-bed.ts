@@ -163,7 +163,7 @@ export class WatchBed {
     this.runner = await startProgram("runner", args, "functions are served", env, RUNNER);
   }
 
-  /** Starts a member again where the others expect it. */
+  /** Restarts a member on its previous ports. */
   async restartMember(ordinal: number): Promise<void> {
     const { odgm } = this.grid.pod(ordinal);
     const listen = ["--listen", odgm.at("grpc"), "--link-listen", odgm.at("link")];

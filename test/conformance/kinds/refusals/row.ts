@@ -6,6 +6,6 @@ export interface Refusal {
   readonly spec: unknown;
   /** Path that the message must contain. */
   readonly field: string;
-  /** Further text that it must contain. */
+  /** Further text that the refusal message must contain. */
   readonly says?: string;
 }

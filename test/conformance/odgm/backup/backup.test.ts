@@ -100,7 +100,7 @@ describe("a backup", () => {
       const missing = first === -1 ? [] : ids.slice(first);
       expect(missing.filter((id) => after.has(id))).toEqual([]);
     }
-    // A deleted object goes on where it was.
+    // A deleted object continues from its previous version.
     await other.data.set("gone", { a: "2" });
     await bed.data.set("gone", { a: "2" });
     expect(await other.data.version("gone")).toBe(await bed.data.version("gone"));

@@ -1,5 +1,6 @@
-// Calls that come back to the object of the call that they were made for, on real members: they run
-// beside it where both functions are Reentrant, are refused at once where not, and nobody else gets in.
+// Tests calls that return to the object of the call that caused them, on real members. They run
+// beside that call if both functions are Reentrant, and are refused at once otherwise. Other calls
+// stay excluded.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";
 

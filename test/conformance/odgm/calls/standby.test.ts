@@ -84,7 +84,8 @@ describe("a function that stands by", () => {
   it("is called by another replica when they are gone, also if they died before", async () => {
     await grid.kill(0);
     expect(await call("spare")).toBe("answered");
-    // Upstream hears of changes only: who starts after the last one would never serve.
+    // Upstream only learns of changes, so a member that starts after the last change would never
+    // serve.
     await grid.kill(1);
     await grid.start(1);
     expect(await call("spare")).toBe("answered");

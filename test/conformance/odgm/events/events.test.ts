@@ -50,7 +50,7 @@ const TRIGGERS: readonly Trigger[] = [
   },
 ];
 
-/** A function of ours that changes what it is told of. */
+/** A function that modifies the object of the event that it receives. */
 async function writeAgain({ payload }: Invocation): Promise<Answer> {
   loops += 1;
   const { event_info: info } = JSON.parse(Buffer.from(payload).toString()) as Triggered;

@@ -1,4 +1,5 @@
-// Clients of odgm that ask and do not read: what waits for all of them is bounded.
+// Tests clients of odgm that do not read their responses. The data buffered for all of them is
+// bounded.
 import type { ClientHttp2Session } from "node:http2";
 import { connect } from "node:http2";
 

@@ -66,7 +66,7 @@ const pod = (ordinal: number): MemberPod => grid.pod(ordinal);
 
 const kill = (ordinal: number): Promise<void> => grid.kill(ordinal);
 
-/** Starts it again where the others expect it. */
+/** Restarts a member on its previous ports. */
 async function restart(ordinal: number): Promise<void> {
   const { ports } = pod(ordinal).odgm;
   const at = (name: string, port: number): readonly string[] => [name, `127.0.0.1:${port}`];
@@ -115,7 +115,7 @@ async function leaderAmong(ordinals: readonly number[]): Promise<number> {
   return leader;
 }
 
-/** The group is as the newest generation wants it. */
+/** Waits until the group matches the newest generation. */
 async function reached(ordinals: readonly number[]): Promise<void> {
   await waitUntil(
     async () => {
@@ -126,7 +126,7 @@ async function reached(ordinals: readonly number[]): Promise<void> {
   );
 }
 
-/** Tries until it is taken; only what was surely not done is tried again. */
+/** Retries a write until it is accepted. It retries only attempts that certainly had no effect. */
 async function persist(ordinal: number, id: string, text: string): Promise<void> {
   await waitUntil(
     async () => {

@@ -1,4 +1,4 @@
-// kill -9 in the middle of writes: what was acknowledged is there, whole requests only.
+// Tests kill -9 during writes. Acknowledged writes survive, and no request is partly applied.
 import { afterAll, describe, expect, it } from "@jest/globals";
 
 import { DataClient } from "../support/data-client.ts";

@@ -1,5 +1,6 @@
-// A member of an Mst collection whose log has lost an acknowledged write: it comes back by itself,
-// under the identity it had, with what the others have and with what it had acknowledged alone.
+// Tests a member of an Mst collection whose log has lost an acknowledged write. It recovers by
+// itself under its old identity, with the data of the others and the writes that only it had
+// acknowledged.
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { ShardState } from "#api/gen/oaas-admin_pb.ts";
@@ -29,7 +30,7 @@ afterAll(async () => {
   await clearAll();
 });
 
-/** Starts it again where the other one expects it. */
+/** Restarts a member on its previous ports. */
 async function restart(ordinal: number): Promise<void> {
   const { ports } = grid.pod(ordinal).odgm;
   await grid.start(ordinal, [

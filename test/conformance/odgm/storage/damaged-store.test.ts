@@ -81,7 +81,8 @@ describe("a Raft member whose log is damaged", () => {
       { what: "member 2 to be ready again", deadlineMs: 60_000 },
     );
     expect(healed.incarnation).toBe(before.incarnation);
-    // The two others are gone from now on, one by one: what is read is what this member has learned.
+    // The other two members now go away one by one, so reads return only data that this member has
+    // learned.
     await set(writer, "after", "x");
     writer.close();
     await stopOdgm(pod(0).odgm);

@@ -183,7 +183,8 @@ describe("power loss of a member of a Raft group", () => {
     const problems: string[] = [];
     let isFirst = true;
     for await (const image of recording.crashImages(SEED, IMAGES)) {
-      // Once as the other test reads: what it finds wrong there is the disk, not the reading.
+      // Read once in the same way as the other test, to show that its failures come from the disk
+      // and not from the reader.
       const read = isFirst ? readApart : readReplica;
       isFirst = false;
       const found = await problemsOfImage(image, of, read);

@@ -251,7 +251,7 @@ function readFormat(dataDir: string): Readonly<Record<string, unknown>> {
   return JSON.parse(readFileSync(join(dataDir, "format.json"), "utf8")) as Record<string, unknown>;
 }
 
-/** Takes away what version 2 added; everything has been brought to LMDB before. */
+/** Removes the files that version 2 added. All data has been moved to LMDB beforehand. */
 async function makeVersion1(dataDir: string): Promise<void> {
   rmSync(join(dataDir, "log"), { recursive: true });
   const format = { ...readFormat(dataDir), formatVersion: 1 };

@@ -43,7 +43,7 @@ export async function writeLeaf(
     readonly uri: string;
     readonly by: Authority;
     readonly trusted?: readonly Authority[];
-    /** An IP address, for clients that go by it. */
+    /** An IP address, for clients that verify the server by address. */
     readonly address?: string;
     /** Lifetime from now; an hour by default. */
     readonly validMs?: number;

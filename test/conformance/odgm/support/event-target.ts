@@ -22,7 +22,7 @@ export interface EventInfoJson {
   readonly context: Readonly<Record<string, string>>;
 }
 
-/** A call as it came. */
+/** A call as the function received it. */
 export interface Told {
   readonly fn: string;
   readonly object: string | undefined;
@@ -36,7 +36,8 @@ export interface Told {
 type Request = InvocationRequest | ObjectInvocationRequest;
 
 /**
- * A function that events call: it keeps what it was told, answers as the test says, and can be away.
+ * A function that events call. It records its calls, answers as the test specifies, and can be
+ * stopped.
  */
 export class EventTarget {
   readonly told: Told[] = [];
@@ -80,7 +81,7 @@ export class EventTarget {
     this.#server = undefined;
   }
 
-  /** The first calls that are about this object, once there are so many. */
+  /** Waits for the first `count` calls about this object, and returns them. */
   whenTold(object: string, count: number): Promise<readonly Told[]> {
     return waitUntil(
       () => {

@@ -40,8 +40,8 @@ export interface Shape {
 }
 
 /**
- * The operator's part in a collection of real members: its own plan of the next generation, from
- * what the members say, proposed and handed out step by step.
+ * Plays the operator for a collection of real members. It runs the operator's real plan on the
+ * members' status, and proposes and distributes each generation step by step.
  */
 export class Expander {
   readonly #grid: Grid;
@@ -145,7 +145,8 @@ export class Expander {
       const isBehind = member?.kind === "known" && member.status.generation < next.spec.generation;
       if (isBehind) await admin.apply({ spec: next.spec }, CALL);
     }
-    // An answer may be lost: what was handed out is told once, by a pass that got so far.
+    // An answer may be lost, so each distributed generation is reported once, by a pass that gets
+    // this far.
     if (next.spec.generation === this.#told) return;
     this.#told = next.spec.generation;
     await this.#onGeneration(next.spec);

@@ -1,5 +1,5 @@
 // Load from outside on a collection whose replicas all take writes. Every key has one client that
-// writes rising values, so that what must be there in the end is known.
+// writes rising values, so the expected final state is known.
 import { waitUntil } from "#test/support/wait.ts";
 
 import { DataClient } from "./data-client.ts";
@@ -8,7 +8,7 @@ import { COLLECTION } from "./members.ts";
 import type { Bed } from "./slot-bed.ts";
 import { movingId, PATIENT, put, read, soon } from "./slot-bed.ts";
 
-/** Clients of one load. */
+/** The number of clients in one load. */
 export const CLIENTS = 4;
 const KEYS = 6;
 
@@ -98,7 +98,7 @@ function wrongWith({ told, asked, isDeleted }: Own, value: string | undefined): 
   return told === 0 || isThere ? undefined : `shows ${value}, acknowledged was ${told}`;
 }
 
-/** Waits until each of these members shows what was acknowledged, and nothing that was deleted. */
+/** Waits until each of these members shows all acknowledged writes and no deleted object. */
 export async function checkOwned(load: Load, pods: readonly MemberPod[]): Promise<void> {
   for (const { odgm } of pods) {
     const client = new DataClient(odgm.at("grpc"), COLLECTION);

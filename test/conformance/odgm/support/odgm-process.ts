@@ -18,7 +18,7 @@ export interface Ended {
   readonly log: string;
 }
 
-/** Ports by name, as the program says them. */
+/** The ports by name, as the program reports them. */
 export interface Ports {
   readonly grpc: number;
   readonly link: number;
@@ -70,7 +70,7 @@ export interface LaunchOptions {
   readonly nodeArgs?: readonly string[];
 }
 
-/** Starts it where it may end by itself. */
+/** Starts the program for a test in which it may exit by itself. */
 export function launch(options: LaunchOptions): {
   readonly child: ChildProcess;
   readonly ended: Promise<Ended>;
@@ -126,7 +126,7 @@ export async function startOdgm(options: LaunchOptions): Promise<OdgmProcess> {
   };
 }
 
-/** Ends it with SIGTERM and waits. */
+/** Ends the process with SIGTERM and waits for its exit. */
 export async function stopOdgm(odgm: OdgmProcess): Promise<Ended> {
   odgm.kill("SIGTERM");
   return odgm.ended;

@@ -1,5 +1,5 @@
-// Real members behind the real gateway, and the operator that brings them more partitions: what the
-// tests of moving slots share.
+// Shared setup for the tests of moving slots: real members behind the real gateway, and an operator
+// that adds partitions.
 import { join } from "node:path";
 
 import { expect } from "@jest/globals";
@@ -121,7 +121,7 @@ export async function put(
   });
 }
 
-/** Reads it. */
+/** Reads an object through the gateway. */
 export async function read(bed: Bed, id: string) {
   const response = await fetch(bed.url(`/${id}/entries/k`), { headers: PATIENT });
   return {
@@ -131,7 +131,10 @@ export async function read(bed: Bed, id: string) {
   };
 }
 
-/** Pages through everything; the ids of what lies still, in the order in which they came. */
+/**
+ * Pages through all objects, and returns the ids of those that are not being written, in the order
+ * of the listing.
+ */
 async function listStill(bed: Bed, failures: string[]): Promise<readonly string[]> {
   const ids: string[] = [];
   let cursor = "";

@@ -1,5 +1,5 @@
-// Writers that know what was acknowledged: each request sets two entries to one number, counts the
-// version, sometimes deletes the object whole.
+// Writers that track their acknowledged writes. Each request sets two entries to one number and
+// counts the version, and some requests delete the whole object.
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { DataClient } from "./data-client.ts";
@@ -45,7 +45,7 @@ export class Load {
     this.#stopped = true;
   }
 
-  /** Resolves once so many writes have been acknowledged. */
+  /** Resolves once `count` writes have been acknowledged. */
   reached(count: number): Promise<void> {
     return new Promise((resolve) => {
       this.#waiting = { count, resolve };

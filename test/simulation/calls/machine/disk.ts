@@ -18,7 +18,7 @@ import type { Kernel } from "./kernel.ts";
 /** Keys with their new records; undefined deletes. */
 type Changes = readonly (readonly [string, StoreItem | undefined])[];
 
-/** The store of one member across its lives. */
+/** The store of one member, which survives the member's restarts. */
 export class Disk implements Store {
   readonly #kernel: Kernel;
   readonly #syncMs: number;
@@ -77,7 +77,7 @@ export class Disk implements Store {
     });
   }
 
-  /** Call it when the member is killed. */
+  /** Simulates the crash of the disk's member. Call this when the member is killed. */
   crash(): void {
     for (const changes of this.#queued.splice(0)) this.#undo.push(this.#apply(changes));
     const kept = Math.floor(this.#kernel.between(0, this.#undo.length + 1));

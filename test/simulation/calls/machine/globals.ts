@@ -38,7 +38,7 @@ export function enter(next: Machine): void {
   active = next;
 }
 
-/** Call it once, before the programs are loaded. */
+/** Replaces the global functions. Call this once, before the programs are loaded. */
 export function replaceGlobals(): void {
   replaceTime();
   replaceRandomness();

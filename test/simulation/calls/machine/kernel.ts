@@ -47,7 +47,7 @@ export class Kernel {
   current = this.director;
   nowMs = 0;
   tasks = 0;
-  /** Receives what a task throws, and unhandled rejections. */
+  /** Receives the exceptions of tasks, and unhandled rejections. */
   readonly onCrash: (cause: unknown) => void;
   /** A binary heap, the earliest task first. */
   readonly #heap: Task[] = [];

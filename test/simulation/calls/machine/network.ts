@@ -160,7 +160,7 @@ export class Network {
     return ends.filter(({ owner, destroyed }) => owner === process && !destroyed);
   }
 
-  /** Closes all connections of the process. What it has sent still arrives. */
+  /** Closes all connections of the process. Data that it has sent still arrives. */
   disconnect(process: Process): void {
     for (const { client, server } of this.#connections) {
       if (client.owner === process) client.destroy();

@@ -24,14 +24,14 @@ export interface Run extends Span {
   readonly id: number;
   readonly path: string;
   readonly call: Call;
-  /** The name of the member that has asked for it. */
+  /** The name of the member that requested this run. */
   readonly member: string | undefined;
   /** The object's log when the body began. */
   readonly seen: readonly number[];
   /** Set when the runner answers. The body of a run that the host abandons never ends. */
   answeredMs?: number;
   readonly invokes: Invoke[];
-  /** The names of the steps that it has asked for. */
+  /** The names of the steps that the run has requested. */
   readonly steps: string[];
   readonly sends: Send[];
   /** The winning step of each race, by the id of the race. */

@@ -138,7 +138,7 @@ export function actionsOf(body: readonly Action[]): readonly Action[] {
   return body.flatMap((one) => ("branches" in one ? [one, ...actionsOf(one.branches)] : [one]));
 }
 
-/** The call and all that it can cause. */
+/** Returns the call and all calls that it can cause. */
 export function callsOf(call: Call): readonly Call[] {
   const children = actionsOf(call.body).flatMap((action) => {
     if (action.kind === "transfer") return [action.debit, action.credit, action.refund];

@@ -33,7 +33,7 @@ export interface ClientTuning {
   readonly objects: number;
   /** Bytes added to every value. */
   readonly padding: number;
-  /** Between two requests of one client, up to so much. */
+  /** The longest pause between two requests of one client. */
   readonly thinkMs: number;
 }
 
@@ -43,7 +43,7 @@ type Mode = "session" | "key" | "none";
 interface Client {
   readonly name: string;
   readonly mode: Mode;
-  /** Waits so long for an answer. */
+  /** How long the client waits for an answer. */
   readonly patienceMs: number;
   readonly sequences: Map<GroupId, number>;
   /** The session in each group; a new name for each, so that nothing old means it. */
@@ -139,7 +139,7 @@ export class Clients {
     return from[Math.floor(this.around.rng.next() * from.length)];
   }
 
-  /** Calls and answers in one order. */
+  /** Returns the next position in the single order of all calls and answers. */
   private tick(): number {
     this.order += 1;
     return this.order;
@@ -420,7 +420,7 @@ export class Clients {
     );
   }
 
-  /** A read of any replica that has to show what this client wrote. */
+  /** Reads from any replica, which must show this client's own write. */
   private readOwn(client: Client, group: GroupId): void {
     const own = client.marks.get(group);
     const machine = this.pick(this.around.machines());

@@ -18,7 +18,7 @@ export interface DiskSpeed {
 /** Tracks how much of the written data is durable. */
 interface Marked {
   written: number;
-  /** End of what was written at the last sync, and at the one before. */
+  /** The end of the written data at the last sync (`synced`) and at the one before (`vouched`). */
   synced: number;
   vouched: number;
 }
@@ -41,8 +41,9 @@ export class Backend {
   }
 
   /**
-   * The power fails after so many operations more; never if that is infinite. False if it has failed
-   * already: it is back only with {@link loseTail}, although the process may not have heard yet.
+   * Makes the power fail after `operations` more operations, or never if that is infinite. Returns
+   * false if it has already failed. It returns only with {@link loseTail}, although the process may
+   * not have noticed yet.
    */
   failPowerAfter(operations: number): boolean {
     if (this.power.isOff) return false;
@@ -61,7 +62,7 @@ export class Backend {
     if (rest !== undefined) this.checkpoint.faults.capacityBytes = rest;
   }
 
-  /** The process that used it is gone, what it wrote is not. */
+  /** Detaches the disk from its ended process, and keeps the data that the process wrote. */
   disown(): void {
     delete this.disk.faults.failNext;
     delete this.checkpoint.faults.failNext;
@@ -96,7 +97,7 @@ export class Backend {
     this.marks.delete(name);
   }
 
-  /** A process has read and synced all of it. */
+  /** Records that a process has read and synced the whole disk. */
   reopened(): void {
     this.marks = new Map();
   }
@@ -142,7 +143,7 @@ export class Backend {
   }
 }
 
-/** Keys of shards, and not what tells whose the store is. */
+/** The key range of the shards, without the record of the store's identity. */
 const EVERYTHING = { start: new Uint8Array(1), end: new Uint8Array(4).fill(0xff) };
 const PAGE = 2_000;
 

@@ -23,7 +23,7 @@ const RULES = rulesText("sim.Object", {
   ],
 });
 const POLL_MS = 100;
-/** The function answers within so long ... */
+/** The function answers within this time ... */
 const ANSWER_MS = 20;
 /** ... or, in this share of the calls, is away. */
 const AWAY_SHARE = 0.1;

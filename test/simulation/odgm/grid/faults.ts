@@ -22,7 +22,7 @@ export interface FaultWorld {
 
 /** The frequency and extent of the faults. */
 export interface FaultTuning {
-  /** Between two faults, on average. */
+  /** The average time between two faults. */
   readonly everyMs: number;
   /** Share of all kinds that a seed uses. */
   readonly share: number;
@@ -94,7 +94,7 @@ export class Faults {
     }
   }
 
-  /** Undone after a while, between so long and so long. */
+  /** Undoes a fault after a random delay within the range `ms`. */
   undo(ms: readonly [number, number], run: () => void): void {
     const { world, rng } = this.around;
     world.after(ms[0] + rng.next() * (ms[1] - ms[0]), run);

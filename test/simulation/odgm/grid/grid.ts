@@ -44,7 +44,7 @@ export interface GridTuning {
   readonly waitsForPlan: boolean;
   /** Share of the machines that begin with the release before. */
   readonly oldShare: number;
-  /** Clocks run so much faster or slower, at most. */
+  /** The most by which clocks run faster or slower. */
   readonly drift: number;
   /** Every change calls a function. */
   readonly hasEvents: boolean;

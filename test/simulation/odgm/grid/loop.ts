@@ -6,11 +6,11 @@ import type { World } from "./world.ts";
 
 /** The true wall-clock time at which a world begins. */
 export const EPOCH_MS = 1_800_000_000_000;
-/** Timers come up to so much late. */
+/** The most by which a timer fires late. */
 const TIMER_LATE_MS = 1.5;
 /** The approximate time that passes between two readings of the clock. */
 const LOOK_MS = 0.02;
-/** An event-loop turn takes at least so long. */
+/** The minimum duration of an event-loop turn. */
 const TURN_MS = 0.01;
 
 /** The clocks of a machine; they outlive its processes. */
@@ -107,7 +107,7 @@ export class Loop implements Timers, Clock {
     this.world.at(this.atMs + TURN_MS, () => this.arrive(run));
   };
 
-  /** Resolves after so long; never if the process ends before. */
+  /** Resolves after `ms`, or never if the process ends first. */
   sleep(ms: number): Promise<void> {
     return new Promise((resolve) => {
       this.world.at(this.atMs + ms, () =>

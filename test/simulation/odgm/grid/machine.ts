@@ -43,7 +43,7 @@ export class Machine {
   readonly clock: MachineClock;
   /** Feature level of the release that runs here from the next start on. */
   supports: number;
-  /** While it runs. */
+  /** The machine's process, while one is running. */
   process: Process | undefined;
   loop: Loop | undefined;
   /** Whether the machine's disk is gone or must not be used. */
@@ -117,7 +117,7 @@ export class Machine {
     this.end(this.backend.power.isOff ? "power" : "lost");
   }
 
-  /** The process ends in the middle of what it does; it comes back unless the disk is lost. */
+  /** Ends the process abruptly. It restarts unless the disk is lost. */
   end(how: Ending): void {
     const { world, rng, trace } = this.around;
     if (how === "lost") this.isLost = true;
@@ -142,7 +142,7 @@ export class Machine {
     if (isOld && this.process?.isUnwell !== false) this.end("kill");
   }
 
-  /** Whole again, if it is. */
+  /** Marks the machine as intact again if it has recovered. */
   look(): void {
     if (this.process === undefined || this.isRotten || this.isDoomed) return;
     if (!this.process.isUnwell) this.isHurt = false;

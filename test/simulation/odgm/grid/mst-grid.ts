@@ -115,7 +115,7 @@ export class MstGrid {
     machine.start();
   }
 
-  /** Runs it to its end. */
+  /** Runs the simulation to its end. */
   async run(story?: Story<Stage<MstMachine>>): Promise<void> {
     const { world, network, rng } = this;
     const stage: Stage<MstMachine> = {
@@ -163,7 +163,7 @@ export class MstGrid {
     }
   }
 
-  /** A planned removal: the others have what it has before it goes. */
+  /** Prepares a planned removal: the other members receive a member's data before it leaves. */
   private async settled(): Promise<string> {
     this.heal();
     await this.world.pass(SETTLE_MS);

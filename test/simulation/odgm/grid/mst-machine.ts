@@ -92,7 +92,7 @@ export class MstMachine {
   readonly node: string;
   readonly backend = new Backend();
   readonly clock: MachineClock;
-  /** While a process runs. */
+  /** The machine's shards, while a process is running. */
   shards: readonly (MstShard | undefined)[] = [];
   loop: Loop | undefined;
   time: MstClock | undefined;
@@ -221,7 +221,7 @@ export class MstMachine {
     this.around.violation(`marks: ${this.node} goes back from ${before} to ${after}`);
   }
 
-  /** The process ends in the middle of what it does, and comes back. */
+  /** Ends the process abruptly and restarts it later. */
   end(how: "kill" | "power"): void {
     const { world, rng, trace } = this.around;
     if (this.loop !== undefined) {
@@ -290,7 +290,7 @@ export class MstMachine {
     }: {
       readonly loop: Loop;
       readonly to: string;
-      /** Absent: it asks for the clock. */
+      /** The partition of the request. If absent, the request asks for the clock. */
       readonly partition?: number;
       readonly isMove?: boolean;
       readonly payload: Uint8Array;

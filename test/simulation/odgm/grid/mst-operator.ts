@@ -7,7 +7,7 @@ import type { MstMachine, MstMembership } from "./mst-machine.ts";
 import { holders } from "./mst-machine.ts";
 import type { World } from "./world.ts";
 
-/** Between two looks. */
+/** The interval at which the operator checks the members. */
 const LOOK_MS = 100;
 /** The probability that a reachable member is informed in each round. */
 const TOLD_SHARE = 0.5;
@@ -34,7 +34,7 @@ export class MstOperator {
   private readonly rng: Rng;
   private readonly all: () => Iterable<MstMachine>;
   private leaving: Leaving | undefined;
-  /** Members that have left and are still there. */
+  /** Members that have left the group but still exist. */
   private readonly idle = new Set<string>();
   private isLooking = false;
 
@@ -99,7 +99,7 @@ export class MstOperator {
     this.announce(members);
   }
 
-  /** Takes one out of the group; what comes back brings it back. */
+  /** Takes a member out of the group, and returns a function that brings it back. */
   leaveOut(node: string): () => void {
     const had = this.membership.members.map((replicas) => replicas.includes(node));
     const rest = (): string[][] =>

@@ -1,5 +1,5 @@
-// Objects of a simulated Mst partition that one client each writes, with rising values: what is
-// known of them, and how a value is written and read.
+// Objects of a simulated Mst partition that each have a single writer with rising values. This file
+// tracks their state, and writes and reads their values.
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { scanFields, WireWriter } from "#workloads/core/net/protobuf/index.ts";

@@ -22,13 +22,13 @@ interface Place {
 
 const WAIT_MS = 2_000;
 const BOUNDS_MS = [150, 600, 3_000];
-/** Clocks drift by at most so much, and so much passes while a replica looks at its own. */
+/** The maximum drift of clocks, and the time that passes while a replica reads its clock. */
 const DRIFT = 1.02;
 const LOOK_MS = 1;
 
 /**
- * Readers of a simulated Mst partition. Some carry the mark of their session's last write, some take
- * nothing that is older than a bound: whom a replica answers, it shows what was promised.
+ * Readers of a simulated Mst partition. Some carry the mark of their session's last write, and some
+ * accept no data older than a bound. A replica that answers must meet these guarantees.
  */
 export class MstReaders {
   private readonly told: Told[] = [];

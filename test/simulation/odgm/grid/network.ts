@@ -6,7 +6,7 @@ import type { World } from "./world.ts";
 export interface Weather {
   lossShare: number;
   repeatShare: number;
-  /** Added to every message, up to so much. */
+  /** The maximum delay that is added to each message. */
   delayMs: number;
 }
 
@@ -34,7 +34,7 @@ const JITTER_MS = 0.4;
  */
 export class Network {
   readonly weather: Weather = { lossShare: 0, repeatShare: 0, delayMs: 0 };
-  /** Undefined: all machines are in one site. */
+  /** The sites of the machines. Undefined if all machines are in one site. */
   geography: Geography | undefined;
   private readonly world: World;
   private readonly rng: Rng;

@@ -10,7 +10,7 @@ export type ObjectInput =
 /** The object; a deleted one keeps its version. */
 export interface ObjectState {
   readonly version: number;
-  /** Undefined: it does not exist. */
+  /** The object's value, or undefined if the object does not exist. */
   readonly value: string | undefined;
 }
 

@@ -6,7 +6,7 @@ import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 export interface PlannedGroup {
   readonly number: GroupId;
   readonly founders: readonly MemberId[];
-  /** The first one shall lead. */
+  /** The members of the group. The first one is the preferred leader. */
   readonly members: readonly MemberId[];
 }
 

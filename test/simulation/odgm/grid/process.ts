@@ -154,7 +154,7 @@ export class Process {
     sweepExpired(member, host.world, log);
   }
 
-  /** Opens what is on the disk; `first` is the plan of a disk that holds none. */
+  /** Opens the store on the disk. `first` is the plan to use if the disk holds none. */
   static async start(options: ProcessOptions, first: Plan): Promise<Started> {
     let found: OpenOutcome;
     let stored: Uint8Array | undefined;

@@ -52,7 +52,7 @@ export function tuningOf(seed: number, steps?: number): GridTuning {
     const calmer = { faults, faultMs: steps ?? faultMs + 4_000, oldShare: 0 };
     return { ...tuning, ...calmer, hasPurges: true, hasEvents: false };
   }
-  // The release before knows no events: what is written while it takes part calls nothing.
+  // The previous release has no events, so writes trigger no function while it takes part.
   return { ...tuning, hasPurges: false, hasEvents: tuning.oldShare === 0 && seed % 2 === 0 };
 }
 

@@ -63,7 +63,7 @@ export function leaderOf(shard: RaftShard): MemberId | undefined {
   return lead.kind === "elsewhere" ? (lead.incarnation as MemberId) : undefined;
 }
 
-/** The write that a request comes to; every value has so many bytes more. */
+/** Builds the write for a request, with every value padded by the given number of bytes. */
 export function writeOf(
   { id, input }: { readonly id: string; readonly input: ObjectInput },
   padding: number,

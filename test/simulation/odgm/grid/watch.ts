@@ -49,7 +49,7 @@ export class Watch {
     }
   }
 
-  /** The machine of a replica, and what it is fed with. */
+  /** Wraps a replica's state machine to observe its input. */
   watched(member: MemberId, options: GroupOptions): GroupMachine {
     const { machine, group } = options;
     return {

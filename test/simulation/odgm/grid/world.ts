@@ -8,8 +8,8 @@ interface Event {
 }
 
 /**
- * Virtual time of one simulated grid: what is going to happen, in order. An event runs to its end
- * before the next one, with the promises that it resolves.
+ * The virtual time of one simulated grid, with its ordered queue of future events. Each event,
+ * including the promises that it resolves, finishes before the next one starts.
  */
 export class World {
   nowMs = 0;
@@ -18,12 +18,14 @@ export class World {
   private events = 0;
   /** Whether an event has occurred that may resolve promises. */
   isStirred = false;
-  /** Called with what an event throws; the world goes on. */
+  /** Called with any exception that an event throws. The simulation then continues. */
   onError: (cause: unknown) => void = (cause) => {
     throw cause;
   };
 
-  /** Runs at that time, or next if it is past. Returns what cancels it. */
+  /**
+   * Schedules `run` at `atMs`, or next if that time has passed. Returns a function that cancels it.
+   */
   at(atMs: number, run: () => void): () => void {
     this.order += 1;
     const event: Event = { atMs: Math.max(atMs, this.nowMs), order: this.order, run };
@@ -33,12 +35,12 @@ export class World {
     };
   }
 
-  /** Runs after so long. */
+  /** Schedules `run` after `ms`. */
   after(ms: number, run: () => void): () => void {
     return this.at(this.nowMs + ms, run);
   }
 
-  /** Lets so much time pass, or less if `isDone` says so before. */
+  /** Advances time by `ms`, or until `isDone` returns true. */
   async pass(ms: number, isDone: () => boolean = () => false): Promise<void> {
     const endMs = this.nowMs + ms;
     while (!isDone()) {

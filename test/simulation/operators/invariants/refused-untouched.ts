@@ -12,8 +12,8 @@ function present(world: World, uid: string): Live<OPackage> | undefined {
 }
 
 /**
- * As long as a package is there, what runs for it goes on, also while it is refused: every spec that
- * is accepted in this world wants its deployment, so no operator ever deletes a ClassRuntime of it.
+ * While a package exists, its workloads keep running, even if its spec is refused. Every accepted
+ * spec in this world asks for its deployment, so no operator ever deletes one of its ClassRuntimes.
  */
 export const refusedUntouched: Invariant<World> = {
   name: "refused-untouched",

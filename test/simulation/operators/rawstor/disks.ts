@@ -104,7 +104,10 @@ export class Disks {
     return true;
   }
 
-  /** Clients leave so many objects on a disk; as many as it takes, none if it is not served. */
+  /**
+   * Sets the number of objects that clients keep on a disk, as far as the disk accepts them. An
+   * unserved disk accepts none.
+   */
   keep(path: string, objects: number): number | undefined {
     const disk = this.at(path);
     const isServed = all(this.#sim.server, KINDS.Pod).some(
@@ -187,7 +190,9 @@ export class Disks {
     server.userApply(KINDS.Pod, pod, KCM);
   }
 
-  /** The kubelet and the program: serves, or ends with the code of what is wrong. */
+  /**
+   * Simulates the kubelet and the program, which either serves or exits with the code of its fault.
+   */
   #run(pod: Live<Pod>): void {
     if (pod.status?.phase === "Running" && isReady(pod)) return;
     const path = this.pathOf(pod);

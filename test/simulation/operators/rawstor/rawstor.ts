@@ -28,8 +28,8 @@ const PREFIX = "/var/lib/rawstor/disks";
 const NAMES = ["disk-a", "disk-b"] as const;
 
 /**
- * The simulation of the rawstor operator: its real controllers, disks of nodes, what people do, and
- * what must never happen to a disk.
+ * The simulation of the rawstor operator: its real controllers, disks of nodes, the users' actions,
+ * and the invariants that protect disks.
  */
 export class RawstorWorld {
   readonly sim: SimWorld;
@@ -42,7 +42,7 @@ export class RawstorWorld {
     sim.server.userApply(KINDS.Node, node);
   }
 
-  /** Has a target of this name be so, or not be there. */
+  /** Sets the desired spec of the named target. Undefined asks for its deletion. */
   want(name: string, spec: Partial<OstTarget["spec"]> | undefined): void {
     const live = one(this.sim.server, TARGETS, { namespace: "", name });
     if (spec !== undefined) this.put(name, spec);

@@ -15,7 +15,7 @@ const TARGETS = defineKind<OstTarget>(OST_TARGET);
 const KEY = { namespace: "", name: "disk-a" };
 const PATH = "/var/lib/rawstor/disks/disk-a";
 
-/** A target that serves an empty disk, and then what happens to it. */
+/** Starts a target that serves an empty disk, and then runs the script on it. */
 async function run(script: (world: RawstorWorld) => Promise<void>, seed = 1): Promise<void> {
   const { violations } = await simulate(
     rawstorSimulation({

@@ -1,5 +1,5 @@
-// A list that takes seconds is of the past when it is complete. What the operator has written while
-// it was under way stands above it.
+// A list that takes seconds is already stale when it completes. The operator's own writes from that
+// period take precedence over it.
 import { describe, expect, it } from "@jest/globals";
 
 import { simulate } from "#controllers/runtime/testing/index.ts";

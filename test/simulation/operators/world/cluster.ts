@@ -56,7 +56,7 @@ export class SimCluster {
     });
   }
 
-  /** A pod dies; its set makes it anew. */
+  /** Kills a pod, which its StatefulSet then recreates. */
   killPod(key: ObjectKey): void {
     this.#server.userDelete(KINDS.Pod, key, "Background", KCM);
   }

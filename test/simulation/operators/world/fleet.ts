@@ -198,7 +198,10 @@ export class Fleet {
     return store.served?.generation ?? 0n;
   }
 
-  /** A process has ended or begun: what it had resigned from it may lead again. */
+  /**
+   * Records that a process has ended or started. The member may again lead the groups from which it
+   * had resigned.
+   */
   restarted(volume: string): void {
     const store = this.stores.get(volume);
     if (store !== undefined) this.#unresign(store);

@@ -89,7 +89,7 @@ export class Notes {
   }
 }
 
-/** Brings up the collection on three nodes, runs the script, and says what was violated. */
+/** Brings up the collection on three nodes, runs the script, and returns the violations. */
 export async function runNotes(
   { seed, shape }: { readonly seed: number; readonly shape: Partial<OdgmCollectionSpec> },
   script: (notes: Notes) => Promise<void>,

@@ -1,4 +1,4 @@
-// A package whose classes share one grid, and what people do to it.
+// A package whose classes share one grid, and the users' actions on it.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollection, OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
 import { gridClassOf } from "#api/workload/oaas/programs/grid.ts";

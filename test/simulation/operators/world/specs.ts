@@ -5,7 +5,7 @@ import type { Dice } from "#controllers/runtime/testing/index.ts";
 /** Spec of a package. */
 export type Spec = OPackage["spec"];
 
-/** Shape per package: what cannot be changed while there is data. */
+/** The shape of each package: the settings that cannot be changed while it has data. */
 export const SHAPES = [
   { name: "p0", template: "Dev", partitions: 2, provider: "Volume" },
   { name: "p1", template: "Edge", partitions: 4, provider: "Volume" },

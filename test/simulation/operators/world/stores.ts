@@ -183,7 +183,7 @@ export class MemberStore {
     return true;
   }
 
-  /** True if it serves this generation only now. */
+  /** Applies a spec. Returns true if the store did not serve this generation before. */
   doApply(spec: CollectionSpec): boolean {
     const { format, served } = this;
     if (format === undefined) throw new MemberError("STORE_EMPTY");

@@ -32,7 +32,7 @@ export interface UsersOptions {
   readonly cluster: SimCluster;
   readonly fleet: Fleet;
   readonly dice: Dice;
-  /** The packages that there are; of both shapes if not given. */
+  /** The packages that exist. By default, there is one of each shape. */
   readonly packages?: readonly Shape["name"][];
 }
 
@@ -118,7 +118,7 @@ export class Users {
     const { policy = "Retain", ...rest } = change;
     const deployments = (good.deployments ?? []).map((one) => ({ ...one, deletionPolicy: policy }));
     this.#apply(shape, { ...good, deployments, ...rest }, "put");
-    // A script may have meant it to be refused.
+    // A script may have intended this spec to be refused.
     this.#spoilt.add(shape.name);
   }
 
@@ -135,7 +135,7 @@ export class Users {
     this.insist();
   }
 
-  /** Once more what people want, as a program that syncs a repository does it. */
+  /** Reapplies the desired specs, as a program that syncs a repository does. */
   insist(): void {
     for (const [shape, spec] of this.#wanted) {
       const live = this.#live(shape);
@@ -197,7 +197,7 @@ export class Users {
     const found = this.#child();
     if (found === undefined) return "nothing";
     const { kind, live } = found;
-    // Claims, and with them stores, may go along.
+    // Deleting these kinds may also delete the claims, and with them the stores.
     if (this.#recordGone && (kind === KINDS.StatefulSet || kind === COLLECTIONS)) return "nothing";
     const how = this.#dice.pick(["Background", "Foreground", "Orphan"] as const);
     this.#server.userDelete(kind, keyOf(live), how);

@@ -56,7 +56,7 @@ export class ControlPlane {
     void this.#readSnapshot();
   }
 
-  /** Repeats what a restored map has forgotten, as controllers do. */
+  /** Repeats the requests that a restored map has forgotten, as controllers do. */
   repeatRequests(): void {
     const world = this.#world;
     const [{ maps }] = world.stripes;

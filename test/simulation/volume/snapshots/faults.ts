@@ -15,7 +15,7 @@ import type { SnapshotWorld } from "./world.ts";
 export interface SnapshotFault {
   readonly name: string;
   readonly weight?: number;
-  /** False: it cannot happen now. */
+  /** Injects the fault. Returns false if the fault is not possible now. */
   strike(world: SnapshotWorld, dice: Dice): boolean;
 }
 

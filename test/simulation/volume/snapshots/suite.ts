@@ -84,7 +84,7 @@ class Run {
     workload.isOver = true;
   }
 
-  /** Lets the volume come to rest, and returns what does not. */
+  /** Lets the volume settle, and returns the problems that remain. */
   async heal(): Promise<readonly string[]> {
     const { world, workload } = this;
     const { time, stripes } = world;

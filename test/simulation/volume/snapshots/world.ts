@@ -26,7 +26,7 @@ const TIMEOUT_MS = 30_000;
 /** A client that wants the volume for reads and writes. */
 export interface User {
   readonly client: SimClient;
-  /** Undefined until it has the volume. */
+  /** The opened volume. Undefined until the user has opened it. */
   opened: OpenedStripes | undefined;
   /** The user's acknowledged writes that no flush has covered. */
   readonly unflushed: Set<Written>;
