@@ -83,7 +83,7 @@ describe("deletionPolicy", () => {
     const found = children(observe("minimal.yaml", { deletionPolicy }));
     const { object: _object, ...record } =
       found.find(({ object }) => object.kind === "ConfigMap") ?? {};
-    expect(record).toEqual(how);
+    expect(record).toEqual({ ...how, prerequisite: true });
     const { spec } = childOf<StatefulSet>(found, "StatefulSet");
     expect(spec?.persistentVolumeClaimRetentionPolicy).toEqual({
       whenDeleted: deletionPolicy,
@@ -196,25 +196,6 @@ describe("where a namespace refuses everything else", () => {
       ["odgm", ["Ingress", "Egress"]],
       ["odgm-job", ["Egress"]],
     ]);
-  });
-});
-
-describe("without an identity record", () => {
-  const { identity: _identity, ...observed } = observe("minimal.yaml");
-  const kinds = (seen: Observed) => children(seen).map(({ object }) => object.kind);
-
-  it("nothing that makes claims comes before the first one is stored", () => {
-    expect(kinds(observed)).toContain("ConfigMap");
-    expect(kinds(observed)).not.toContain("StatefulSet");
-  });
-
-  it("a StatefulSet that is there stays: not to be rendered is to be deleted", () => {
-    expect(kinds({ ...observed, set: { replicas: 1 } })).toContain("StatefulSet");
-  });
-
-  it("the StatefulSet of an earlier collection of this name changes nothing", () => {
-    const set = { replicas: 1, isPredecessors: true } as const;
-    expect(kinds({ ...observed, set })).not.toContain("StatefulSet");
   });
 });
 

@@ -77,6 +77,7 @@ export interface CollectionChild {
   readonly ownership?: "Reference" | "Label";
   readonly prune?: "Delete" | "Keep";
   readonly adopt?: boolean;
+  readonly prerequisite?: boolean;
 }
 
 /** All children, or why nothing is to be touched. */
@@ -178,21 +179,8 @@ export function render(
     ...renderServices(context),
     renderBudget(context),
     ...renderNetworkPolicies(observed.collection, context).map((object) => ({ object })),
-    // Claims without an identity record count as data of an unknown owner. The StatefulSet, which
-    // creates claims, is therefore rendered only once the record is stored, even if writing it
-    // fails.
-    ...(isFirst(context) ? [] : [{ object: renderStatefulSet(context) }]),
+    { object: renderStatefulSet(context) },
   ];
-}
-
-/**
- * True until the first identity record is stored. False if the StatefulSet already exists: leaving
- * it out would delete it, and under policy Delete also claims that have not been observed yet.
- */
-function isFirst({ observed, plan }: Context): boolean {
-  const { identity, claims, set } = observed;
-  if (set !== undefined && set.isPredecessors !== true) return false;
-  return identity === undefined && plan.identity !== undefined && claims.length === 0;
 }
 
 /**
@@ -215,9 +203,10 @@ function renderIdentity(context: Context): readonly CollectionChild[] {
   if (plan.identity === undefined) return [];
   const data = encodeIdentity(plan.identity);
   const object = configMap({ name: names.identity, namespace, labels, data });
+  // Claims without a record count as data of an unknown owner, so the StatefulSet waits for it.
+  const record = { object, adopt: true, prerequisite: true };
   const kept = effective.deletionPolicy === "Retain";
-  if (!kept) return [{ object, adopt: true }];
-  return [{ object, ownership: "Label", prune: "Keep", adopt: true }];
+  return [kept ? { ...record, ownership: "Label", prune: "Keep" } : record];
 }
 
 function renderServices(context: Context): readonly CollectionChild[] {

@@ -47,6 +47,7 @@ export interface TargetChild {
   readonly ownership: "Label";
   readonly prune?: "Delete" | "Keep";
   readonly adopt?: boolean;
+  readonly prerequisite?: boolean;
 }
 
 /** All children, or why nothing is to be touched. */
@@ -147,6 +148,7 @@ function renderChildren(
     ownership: "Label",
     prune: "Keep",
     adopt: true,
+    prerequisite: true,
   };
   if (!plan.serve) return [recorded];
   return [

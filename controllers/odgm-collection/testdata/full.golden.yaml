@@ -18,6 +18,7 @@ object:
       oaas.io/collection: shop.Order
       oaas.io/package: shop
 adopt: true
+prerequisite: true
 ---
 object:
   apiVersion: v1

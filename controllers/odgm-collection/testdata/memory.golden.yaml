@@ -16,6 +16,7 @@ object:
       app.kubernetes.io/part-of: oaas-operator
       oaas.io/collection: shop.Page
 adopt: true
+prerequisite: true
 ---
 object:
   apiVersion: v1

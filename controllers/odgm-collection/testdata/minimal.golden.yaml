@@ -15,9 +15,10 @@ object:
       app.kubernetes.io/name: odgm
       app.kubernetes.io/part-of: oaas-operator
       oaas.io/collection: shop.Cart
+adopt: true
+prerequisite: true
 ownership: Label
 prune: Keep
-adopt: true
 ---
 object:
   apiVersion: v1

@@ -17,6 +17,7 @@ object:
 ownership: Label
 prune: Keep
 adopt: true
+prerequisite: true
 ---
 object:
   apiVersion: v1

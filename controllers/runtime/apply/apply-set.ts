@@ -221,18 +221,23 @@ export class Applier {
     signal: AbortSignal,
   ): Promise<ApplyResult | undefined> {
     let first: ApplyResult | undefined;
+    let mayCreate = true;
     for (const one of planned) {
       if (one.step.kind === "unchanged") {
         this.#options.metrics.applySkipped.inc({ controller: this.#options.controller });
         progress.changes.push(changeOf(one.child.object, "Unchanged", one.child.cluster));
         continue;
       }
-      if (!isWritable(one)) continue;
+      if (!isWritable(one) || (one.step.kind === "create" && !mayCreate)) {
+        if (one.child.prerequisite === true) mayCreate = false;
+        continue;
+      }
       const result = await this.#writeOne(parent, one, names, progress, signal);
       if (result?.kind === "refused" && result.refusal.reason === REASONS.NameConflict) {
         return result;
       }
       first ??= result;
+      if (one.child.prerequisite === true && result !== undefined) mayCreate = false;
     }
     return first;
   }

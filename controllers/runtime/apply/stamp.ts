@@ -49,6 +49,8 @@ export interface StampedChild {
   readonly handOver?: string;
   /** See {@link PolicyChild.basedOn}. */
   readonly basedOn?: string;
+  /** See {@link PolicyChild.prerequisite}. */
+  readonly prerequisite?: true;
 }
 
 /** The parent of a set of children. */
@@ -136,6 +138,7 @@ export function stampChild(
     adopt: policy.adopt ?? false,
     ...(handOver === undefined ? {} : { handOver: ownerTextOf(handOver) }),
     ...(policy.basedOn === undefined ? {} : { basedOn: policy.basedOn }),
+    ...(policy.prerequisite === true ? { prerequisite: true } : {}),
   };
 }
 

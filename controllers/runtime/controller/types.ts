@@ -124,6 +124,11 @@ export interface PolicyChild {
    */
   readonly basedOn?: string;
   /**
+   * If true, the children that are rendered after this one are created only once it is in place.
+   * Those that already exist are still updated.
+   */
+  readonly prerequisite?: boolean;
+  /**
    * The child's cluster, by the name under which it was added to the manager. The child's kind must
    * be declared with `clusters: "Any"`. Defaults to the manager's own cluster.
    */
