@@ -1,4 +1,5 @@
-// Bugs, as opposed to outcomes and failures: an assertion that does not hold ends the process.
+// Assertions detect bugs, as opposed to expected outcomes and failures. A failed assertion ends the
+// process.
 
 /**
  * Thrown for a bug in the program. Never catch it to continue. Assertions stay on in production.
@@ -12,7 +13,7 @@ export function assert(condition: unknown, message: string): asserts condition {
   if (condition !== true && !condition) throw new AssertionError(message);
 }
 
-/** The end of an exhaustive switch; a value that gets here is a bug. */
+/** Marks the end of an exhaustive switch. A value that reaches it is a bug. */
 export function assertNever(value: never): never {
   throw new AssertionError(`unexpected value: ${JSON.stringify(value)}`);
 }

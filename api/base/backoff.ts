@@ -7,7 +7,7 @@ export interface Backoff {
   readonly maxMs: number;
 }
 
-/** Keeps the power finite after any number of attempts. */
+/** Caps the exponent, so that the delay stays finite after any number of attempts. */
 const DOUBLINGS_MAX = 40;
 
 /**

@@ -2,5 +2,5 @@
 
 declare const brand: unique symbol;
 
-/** `T` that only its own constructor function may make. */
+/** A `T` that only the type's own constructor function may create. */
 export type Brand<T, Name extends string> = T & { readonly [brand]: Name };

@@ -22,12 +22,17 @@ export class Circuit {
     return this.#probeAtMs === undefined;
   }
 
-  /** The rest of the pause; 0 once it is over, and while the circuit is closed. */
+  /**
+   * The remaining pause until the next probe; 0 once it is over, and while the circuit is closed.
+   */
   pauseLeftMs(nowMs: number): number {
     return Math.max(0, (this.#probeAtMs ?? nowMs) - nowMs);
   }
 
-  /** Undefined if the call is rejected. An admitted call must be followed by {@link release}. */
+  /**
+   * Admits a call, or returns undefined to reject it. An admitted call must be followed by
+   * {@link release}.
+   */
   admit(nowMs: number): Admission | undefined {
     if (this.isClosed) return "call";
     if (this.pauseLeftMs(nowMs) > 0 || this.#isProbing) return undefined;
@@ -35,19 +40,22 @@ export class Circuit {
     return "probe";
   }
 
-  /** The call has ended, with any outcome. */
+  /** Records that an admitted call has ended, with any outcome. */
   release(admission: Admission): void {
     if (admission === "probe") this.#isProbing = false;
   }
 
-  /** The endpoint answered. True if that closed the circuit. */
+  /** Records that the endpoint answered. Returns true if that closed the circuit. */
   answered(): boolean {
     const wasOpen = !this.isClosed;
     this.#probeAtMs = undefined;
     return wasOpen;
   }
 
-  /** A call got no answer. True if that opened the circuit, which takes `isTooMany`. */
+  /**
+   * Records that a call got no answer. Returns true if that opened the circuit, which happens only
+   * if `isTooMany` is set.
+   */
   failed(admission: Admission, isTooMany: boolean, nowMs: number): boolean {
     const wasClosed = this.isClosed;
     // Calls that were in flight when the circuit opened do not prolong the pause.

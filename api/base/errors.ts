@@ -1,5 +1,5 @@
-// Failures that cross a unit's edge. Outcomes that a caller must branch on are unions in return
-// types instead, and bugs are assertions.
+// Failures that one unit reports to another. Outcomes that a caller must branch on are unions in
+// return types instead, and bugs are assertions.
 
 /** Whether and when the same call may be tried again. */
 export type Retry =

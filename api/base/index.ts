@@ -1,4 +1,4 @@
-// Public face of the vocabulary under everything.
+// Public exports of `api/base`: the basic types and functions that all other code may use.
 export { ANY_HOST, hostToBind } from "./any-host.ts";
 export { assert, assertNever, AssertionError } from "./assert.ts";
 export { backoffMs } from "./backoff.ts";

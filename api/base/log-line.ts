@@ -1,7 +1,7 @@
 // Merges the fields of a log line without losing any. The loggers of both planes use it.
 import type { LogFields } from "./ports.ts";
 
-/** Keys that the line has already. */
+/** The keys that the logger itself writes into every line. */
 const OWN_KEYS: ReadonlySet<string> = new Set(["time", "level", "service", "message"]);
 
 /**

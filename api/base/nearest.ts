@@ -1,6 +1,6 @@
 // Suggests the known name that is closest to a misspelt one.
 
-/** Shared pairs of letters that make two names alike, of all pairs (Dice's coefficient). */
+/** Minimum share of common letter pairs at which two names are similar (Dice's coefficient). */
 const ALIKE_MIN = 0.35;
 
 /** The known name that is most like this one; undefined if none is. */

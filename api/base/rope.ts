@@ -1,13 +1,16 @@
-// Bytes that lie in several arrays, one behind the other. A large value between small fields is
-// referred to instead of copied; a socket takes such a list as it is.
+// A rope is a byte sequence stored in several consecutive arrays. A large value between small
+// fields is referenced instead of copied, and a socket can write such a list directly.
 
 /** A byte sequence made of several arrays, in order. None of the arrays may be mutated. */
 export type Rope = readonly Uint8Array[];
 
-/** Values from here on are referred to: to copy a smaller one costs less than another array. */
+/**
+ * Values of at least this size are referenced. Copying a smaller one costs less than adding another
+ * array.
+ */
 const REFERENCE_BYTES = 4096;
 
-/** Bytes of all arrays. */
+/** The total length in bytes. */
 export function ropeBytes(bytes: Uint8Array | Rope): number {
   if (bytes instanceof Uint8Array) return bytes.byteLength;
   let count = 0;
@@ -15,7 +18,7 @@ export function ropeBytes(bytes: Uint8Array | Rope): number {
   return count;
 }
 
-/** The bytes in one array; not a copy if they are in one already. */
+/** Concatenates the bytes into one array. A single array is returned without a copy. */
 export function joined(bytes: Uint8Array | Rope): Uint8Array {
   if (bytes instanceof Uint8Array) return bytes;
   const [first] = bytes;
@@ -39,28 +42,34 @@ export function copyTo(target: Uint8Array, at: number, bytes: Uint8Array | Rope)
   return end;
 }
 
-/** The large values of a writer, and where among its own bytes they belong. */
+/**
+ * The large values that a writer references instead of copying, with their positions in the
+ * writer's own bytes.
+ */
 export class References {
   readonly #items: { at: number; readonly value: Uint8Array }[] = [];
   #bytes = 0;
 
-  /** Whether a value is so large that it belongs here. */
+  /** Whether a value is large enough to be referenced instead of copied. */
   static isLarge(value: Uint8Array): boolean {
     return value.byteLength >= REFERENCE_BYTES;
   }
 
-  /** Bytes of all values. */
+  /** The total length of the referenced values. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** A value that comes after `at` bytes of the writer; no later one comes before it. */
+  /** Adds a value at offset `at` of the writer's bytes. Values must be added in order. */
   add(at: number, value: Uint8Array): void {
     this.#items.push({ at, value });
     this.#bytes += value.byteLength;
   }
 
-  /** The writer's bytes behind `from` have moved on by so many. */
+  /**
+   * Moves the values at or after offset `from` by `by` bytes, because the writer's bytes have
+   * moved.
+   */
   shift(from: number, by: number): void {
     for (const item of this.#items) if (item.at >= from) item.at += by;
   }

@@ -3,9 +3,12 @@
 // of it is taken. That costs a microsecond, and collecting it costs another. These arrays are
 // instead slices of one shared buffer.
 
-/** Bytes that are shared out before there are new ones. */
+/** Size of the shared buffer from which small arrays are cut. A full buffer is replaced. */
 const SHARED_BYTES = 16 * 1024;
-/** Larger arrays have memory of their own: they are worth it, and would leave much of it unused. */
+/**
+ * Larger arrays get their own buffer: the allocation pays off, and they would waste much of the
+ * shared one.
+ */
 const SHORT_BYTES_MAX = 2048;
 
 class SharedMemory {

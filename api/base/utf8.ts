@@ -12,7 +12,7 @@ declare class TextDecoder {
 const encoder = new TextEncoder();
 const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** A call of the encoder costs more than so many characters, one by one. */
+/** Up to this length, encoding character by character is faster than calling TextEncoder. */
 const SHORT_LENGTH_MAX = 64;
 
 /** UTF-8 bytes of `text`; lone surrogates become U+FFFD. */
@@ -37,7 +37,9 @@ export function utf8Decode(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** The longest beginning of `text` with at most `bytesMax` bytes in UTF-8 and no half character. */
+/**
+ * The longest prefix of `text` that has at most `bytesMax` bytes in UTF-8 and splits no character.
+ */
 export function cutUtf8(text: string, bytesMax: number): string {
   const bytes = utf8Encode(text);
   if (bytes.length <= bytesMax) return text;
@@ -46,7 +48,9 @@ export function cutUtf8(text: string, bytesMax: number): string {
   return utf8Decode(bytes.subarray(0, end)) ?? "";
 }
 
-/** The longest beginning of `text` of at most `lengthMax` units and no half character. */
+/**
+ * The longest prefix of `text` that has at most `lengthMax` UTF-16 units and splits no character.
+ */
 export function cutText(text: string, lengthMax: number): string {
   if (text.length <= lengthMax) return text;
   const last = text.charCodeAt(lengthMax - 1);

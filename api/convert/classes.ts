@@ -22,7 +22,10 @@ export interface PackageContext {
   readonly dependencies: ReadonlySet<string>;
 }
 
-/** One class. Its partitioning is Explicit: upstream's callers choose partitions themselves. */
+/**
+ * Converts one class. Its partitioning is Explicit, because upstream's callers choose partitions
+ * themselves.
+ */
 export function convertClass(field: Field, context: PackageContext): OPackageClass | undefined {
   const fields = field.fields();
   if (fields === undefined) return undefined;

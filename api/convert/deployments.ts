@@ -97,7 +97,9 @@ interface Grid {
   readonly log: Field | undefined;
 }
 
-/** The data section: fields of their own in Java, `odgm` in oaas-rs. */
+/**
+ * Converts a deployment's data settings: top-level fields in Java, the `odgm` section in oaas-rs.
+ */
 function gridOf(fields: Fields, className: string | undefined, context: PackageContext): Grid {
   const inner = fields.get("odgm")?.fields();
   for (const item of inner?.get("collections")?.items() ?? []) {
@@ -213,7 +215,7 @@ function convertAssignment(field: Field): ShardAssignment | undefined {
   return { owners, ...assignment };
 }
 
-/** Whole numbers of a list. */
+/** Reads a list of integers. */
 export function integers(field: Field | undefined): readonly number[] {
   return field?.items().flatMap((item) => item.integer(INT64) ?? []) ?? [];
 }

@@ -84,7 +84,10 @@ function functionName(fields: Fields, packageName: string | undefined): string |
   return field.refuse(`${JSON.stringify(text)} cannot be the name of a function`);
 }
 
-/** `config`: in Java {timeout, env, custom}, in oaas-rs the environment itself. */
+/**
+ * Converts `config`, which is {timeout, env, custom} in Java and the environment variables
+ * themselves in oaas-rs.
+ */
 function configOf(fields: Fields): {
   readonly timeout: Field | undefined;
   readonly env: readonly EnvVar[];
@@ -198,7 +201,7 @@ function knativeProvision(fields: Fields, config: readonly EnvVar[]): Provisione
   return { provision: { knative: { image: text, ...knative } }, scale: undefined };
 }
 
-/** Java writes -1 for a number of `knative` that is not set, and for the port also 0. */
+/** Java writes -1 for an unset number in `knative`, and also 0 for an unset port. */
 function ifSet(field: Field | undefined, unset: readonly string[] = ["-1"]): Field | undefined {
   return field?.source.kind === "scalar" && unset.includes(field.source.text) ? undefined : field;
 }

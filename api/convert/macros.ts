@@ -1,5 +1,5 @@
-// Upstream's macros: flows of functions. Java names the object of a step by a sign or by the step
-// that has made it; here both are templates.
+// Converts upstream's macros, which are workflows of functions. Java names the object of a step by
+// a symbol or by the step that created it; both become templates here.
 
 import type { Macro, MacroStep } from "../oaas/v1alpha1/index.ts";
 

@@ -1,7 +1,9 @@
 // Numbers as Java writes them: a double has an exponent (`9.9E-01`) or a fraction (`1.0`) also
 // where it is whole. They are rewritten digit for digit, so nothing is rounded.
 
-/** Beyond this, a number is out of every range, and its digits would only cost memory. */
+/**
+ * A number with a larger exponent is outside every range, and expanding it would only waste memory.
+ */
 const EXPONENT_MAX = 400;
 
 /** The number without exponent: "9.9E-01" is "0.99". Any other text is returned as it is. */

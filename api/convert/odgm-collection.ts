@@ -49,7 +49,7 @@ function objectName(collection: string): string {
   return lower.slice(0, 63).replace(/-+$/, "");
 }
 
-/** Shard type and replicas, which must fit together. */
+/** Converts the shard type and the replica count, which must be compatible. */
 export function replication(
   type: Field | undefined,
   count: Field | undefined,
@@ -62,7 +62,7 @@ export function replication(
   return present<Pick<CollectionShape, "shardType" | "replicas">>({ shardType, replicas });
 }
 
-/** Assignments whose `primary` is a shard id, as upstream has it; ours is a member. */
+/** Converts shard assignments. Upstream's `primary` is a shard id, while ours is a member. */
 export function assignmentsOf(field: Field | undefined): readonly ShardAssignment[] | undefined {
   if (field === undefined) return undefined;
   return nonEmpty(field.items().flatMap((item) => assignmentOf(item) ?? []));

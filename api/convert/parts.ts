@@ -1,4 +1,4 @@
-// Pieces that occur in several of upstream's documents.
+// Converters for the sections that occur in several of upstream's documents.
 
 import type { NamedValue, Quantity } from "../meta/index.ts";
 import type {
@@ -21,7 +21,9 @@ export const INT64 = { min: 0, max: Number.MAX_SAFE_INTEGER } as const;
 /** The range of port numbers. */
 export const PORT = { min: 1, max: 65_535 } as const;
 
-/** The same object without members that are undefined: absent and undefined differ here. */
+/**
+ * Returns the object without its undefined properties, because absent and undefined differ here.
+ */
 export function present<T extends object>(object: {
   readonly [Key in keyof T]: T[Key] | undefined;
 }): T {
@@ -35,7 +37,10 @@ export function nonEmpty<T>(list: readonly T[]): readonly T[] | undefined {
   return list.length === 0 ? undefined : list;
 }
 
-/** A name that must be a DNS label, because it is one here too; anything else is refused. */
+/**
+ * Reads a name that must be a DNS label, because it becomes one after conversion. Any other name is
+ * refused.
+ */
 export function dnsLabel(field: Field | undefined, what: string): string | undefined {
   const text = field?.text();
   if (field === undefined || text === undefined) return undefined;
@@ -56,7 +61,7 @@ export function outputClassOf(field: Field | undefined): string | undefined {
   return text === undefined || /^(none|void)?$/i.test(text) ? undefined : classRef(text);
 }
 
-/** A map of strings as a list by name, in its order. */
+/** Converts a map of strings to a list of names and values, in the map's order. */
 export function namedValues(field: Field | undefined): readonly NamedValue[] | undefined {
   if (field === undefined) return undefined;
   return nonEmpty(
@@ -76,7 +81,7 @@ export function optionsOf(field: Field | undefined): readonly NamedValue[] | und
   return namedValues(field);
 }
 
-/** CPU and memory under upstream's names. */
+/** Converts CPU and memory amounts from upstream's field names. */
 export function resources(names: {
   readonly requestCpu: Field | undefined;
   readonly requestMemory: Field | undefined;
@@ -124,7 +129,7 @@ export function requirements(field: Field | undefined): Requirements | undefined
   return Object.keys(result).length === 0 ? undefined : result;
 }
 
-/** 99.95 as 0.9995, digit for digit. */
+/** Converts a percentage to a ratio without rounding: 99.95 becomes 0.9995. */
 function percentToRatio(field: Field): string | undefined {
   const text = withoutExponent(field.text() ?? "");
   const match = /^([0-9]{1,2})(?:\.([0-9]{1,7}))?$/.exec(text);
@@ -180,7 +185,7 @@ function logLevelOf(field: Field | undefined): LogLevel | undefined {
   return found;
 }
 
-/** Fields that upstream's services write; they are observed here, not declared. */
+/** Leaves out fields that upstream's services write. Here they are status, not spec. */
 export function leaveObserved(fields: Fields, ...names: readonly string[]): void {
   fields.leave("this is status, which the operator writes", ...names);
 }

@@ -1,5 +1,5 @@
-// Reading a foreign document without losing anything: every field is asked for by its names, every
-// value is taken exactly or refused, and fields that were not asked for are reported.
+// Reads an upstream document without losing anything: each field is looked up by its names, each
+// value is taken exactly or refused, and unread fields are reported.
 
 import { withoutExponent } from "./numbers.ts";
 import type { ScalarSource, Source } from "./source.ts";
@@ -7,7 +7,7 @@ import { entryOf } from "./source.ts";
 
 /** A warning or refusal that the conversion reports to the user. */
 export interface Note {
-  /** Path in the foreign document, such as `classes[0].state_spec`; empty for the whole. */
+  /** Path in the foreign document, such as `classes[0].state_spec`; empty for the root. */
   readonly path: string;
   /** Line in the text, from 1. */
   readonly line: number;
@@ -23,7 +23,10 @@ export class Notes {
   readonly refusals: Note[] = [];
 }
 
-/** A field: its path, its value, and where notes go. Absent fields and nulls are `undefined`. */
+/**
+ * A field with its path, its value and the collector of its warnings and errors. Absent fields and
+ * nulls are `undefined`.
+ */
 export class Field {
   readonly path: string;
   readonly source: Source;
@@ -44,7 +47,7 @@ export class Field {
     return undefined;
   }
 
-  /** A map; its fields must all be asked for before {@link Fields.done}. */
+  /** Reads the value as a map. All its fields must be read before {@link Fields.done}. */
   fields(): Fields | undefined {
     if (this.source.kind !== "map") return this.refuse("must be a map");
     return new Fields(this, this.source.entries, this.#notes);
@@ -68,13 +71,13 @@ export class Field {
     return [...this.source.entries].map(([key, value]) => [key, this.child(`[${key}]`, value)]);
   }
 
-  /** Text; numbers and booleans as they were written. */
+  /** Reads the value as text. Numbers and booleans are returned as they were written. */
   text(): string | undefined {
     const scalar = this.#scalar("text");
     return scalar?.text;
   }
 
-  /** A whole number, exactly; `1.0` and `1E3` are whole. */
+  /** Reads the value as an exact integer; `1.0` and `1E3` are accepted. */
   integer(range: { readonly min: number; readonly max: number }): number | undefined {
     const scalar = this.#scalar("a whole number");
     if (scalar === undefined) return undefined;
@@ -120,7 +123,7 @@ export class Field {
     return this.refuse(`${JSON.stringify(scalar.text)} is not one of ${known}`);
   }
 
-  /** Texts of a list. */
+  /** Reads the value as a list of strings. */
   texts(): readonly string[] {
     return this.items().flatMap((item) => item.text() ?? []);
   }

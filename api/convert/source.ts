@@ -1,10 +1,10 @@
-// YAML or JSON text to a tree that keeps what was written: `version: 1.0` is the text "1.0" and not
-// the number 1, `HTTP_PORT: 0080` is "0080". JSON is read as the YAML that it also is.
+// Parses YAML or JSON into a tree that keeps the original text of values: `version: 1.0` is the
+// text "1.0" and not the number 1, and `HTTP_PORT: 0080` is "0080". JSON is parsed as YAML.
 
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments, Scalar } from "yaml";
 import type { Document, Node } from "yaml";
 
-/** A value and where it stands. Lines count from 1. */
+/** A value and its position in the text. Lines count from 1. */
 export type Source =
   | {
       readonly kind: "map";
@@ -24,7 +24,7 @@ export interface ScalarSource {
   readonly type: "string" | "number" | "boolean" | "null";
 }
 
-/** A text that is neither YAML nor JSON. */
+/** A syntax error in YAML or JSON text. */
 export interface SyntaxProblem {
   readonly line: number;
   readonly message: string;
@@ -56,7 +56,7 @@ export function parseSource(
   return { documents: trees.filter((tree) => tree.kind !== "scalar" || tree.type !== "null") };
 }
 
-/** The entry of a map of fields under this name, in whatever case it is written. */
+/** Looks up the entry with this name, ignoring case. */
 export function entryOf(entries: ReadonlyMap<string, Source>, name: string): Source | undefined {
   const exact = entries.get(name);
   if (exact !== undefined) return exact;

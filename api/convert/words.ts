@@ -17,14 +17,14 @@ import type {
   Template,
 } from "../oaas/v1alpha1/index.ts";
 
-/** OClass.stateType. */
+/** Maps the values of upstream's `OClass.stateType` to ours. */
 export const STATE_TYPES: Readonly<Record<string, StateType>> = {
   NORMAL: "Normal",
   COLLECTION: "Collection",
   SINGLETON: "Singleton",
 };
 
-/** ConsistencyModel. */
+/** Maps the values of upstream's `ConsistencyModel` to ours. */
 export const CONSISTENCIES: Readonly<Record<string, Consistency>> = {
   NONE: "None",
   READ_YOUR_WRITE: "ReadYourWrites",
@@ -32,7 +32,7 @@ export const CONSISTENCIES: Readonly<Record<string, Consistency>> = {
   STRONG: "Strong",
 };
 
-/** FunctionAccessModifier. */
+/** Maps the values of upstream's `FunctionAccessModifier` to ours. */
 export const ACCESSES: Readonly<Record<string, Access>> = {
   PUBLIC: "Public",
   INTERNAL: "Internal",
@@ -49,14 +49,14 @@ export const FUNCTION_TYPES: Readonly<Record<string, FunctionType | "Wasm">> = {
   WASM: "Wasm",
 };
 
-/** OFunction.state. */
+/** Maps the values of upstream's `OFunction.state` to ours. */
 export const FUNCTION_STATES: Readonly<Record<string, FunctionState>> = {
   ENABLED: "Enabled",
   DISABLED: "Disabled",
   FROZEN: "Frozen",
 };
 
-/** KeySpecification.type. */
+/** Maps the values of upstream's `KeySpecification.type` to ours. */
 export const KEY_TYPES: Readonly<Record<string, KeyType>> = {
   STRING: "String",
   INTEGER: "Integer",
@@ -70,7 +70,7 @@ export const KEY_TYPES: Readonly<Record<string, KeyType>> = {
   FILE: "File",
 };
 
-/** StateSpecification.defaultProvider. */
+/** Maps the values of upstream's `StateSpecification.defaultProvider` to ours. */
 export const STORAGE_PROVIDERS: Readonly<Record<string, StorageProvider>> = {
   MEMORY: "Memory",
   PERSISTENT: "Volume",
@@ -78,7 +78,7 @@ export const STORAGE_PROVIDERS: Readonly<Record<string, StorageProvider>> = {
   FJALL: "Volume",
 };
 
-/** shard_type and its aliases. */
+/** Maps the values of upstream's `shard_type`, including aliases, to ours. */
 export const SHARD_TYPES: Readonly<Record<string, ShardType>> = {
   BASIC: "Basic",
   NONE: "Basic",
@@ -87,7 +87,7 @@ export const SHARD_TYPES: Readonly<Record<string, ShardType>> = {
   RAFT: "Raft",
 };
 
-/** Templates and their aliases. */
+/** Maps upstream's template names, including aliases, to ours. */
 export const TEMPLATES: Readonly<Record<string, Template>> = {
   DEV: "Dev",
   EDGE: "Edge",
@@ -101,7 +101,7 @@ export const TEMPLATES: Readonly<Record<string, Template>> = {
   KNSVC: "Knative",
 };
 
-/** ProvisionConfig.knative.pullPolicy. */
+/** Maps the values of upstream's `ProvisionConfig.knative.pullPolicy` to ours. */
 export const PULL_POLICIES: Readonly<Record<string, ImagePullPolicy>> = {
   ALWAYS: "Always",
   IFNOTPRESENT: "IfNotPresent",
@@ -115,14 +115,14 @@ export const ENFORCEMENT_MODES: Readonly<Record<string, EnforcementMode>> = {
   ENFORCE: "Enforce",
 };
 
-/** enforcement.dimensions. */
+/** Maps the values of upstream's `enforcement.dimensions` to ours. */
 export const DIMENSIONS: Readonly<Record<string, EnforcementDimension>> = {
   REPLICAS: "FunctionReplicas",
   CPU: "FunctionCpu",
   MEMORY: "FunctionMemory",
 };
 
-/** Levels of an env filter. */
+/** Maps the levels of a RUST_LOG filter to our log levels. */
 export const LOG_LEVELS: Readonly<Record<string, LogLevel>> = {
   TRACE: "Debug",
   DEBUG: "Debug",

@@ -14,15 +14,17 @@ export interface ChildIdentity {
   readonly namespace: string;
   readonly parentKind: string;
   readonly parentName: string;
-  /** Tells children of one kind apart; empty if there is only one. */
+  /** Distinguishes children of the same kind; empty if there is only one. */
   readonly childKey: string;
 }
 
-/** Most characters of a StatefulSet's name, so that the label of its pods' revision fits in 63. */
+/**
+ * Maximum length of a StatefulSet's name, so that its pods' revision label fits in 63 characters.
+ */
 export const STATEFUL_SET_NAME_MAX = 52;
-/** Most characters of names that become DNS labels. */
+/** Maximum length of names that become DNS labels. */
 export const NAME_MAX = 63;
-/** Most characters of a label's value. */
+/** Maximum length of a label value. */
 export const LABEL_VALUE_MAX = 63;
 
 const HASH_DIGITS = 8;
@@ -43,8 +45,8 @@ export function childName(identity: ChildIdentity): string {
 }
 
 /**
- * `text` as the value of a label: itself where it is one, else a readable prefix and 8 hex digits
- * of SHA-256 over the whole text, at most 63 characters.
+ * Converts `text` to a label value of at most 63 characters. A valid value is kept; any other
+ * becomes a readable prefix and 8 hex digits of the SHA-256 of the whole text.
  */
 export function labelValue(text: string): string {
   if (
@@ -62,7 +64,7 @@ export function labelValue(text: string): string {
   return prefix === "" ? digits : `${prefix}-${digits}`;
 }
 
-/** Every pass asks for the names of the same children again. */
+/** Caches the hash digits, because every reconcile pass computes the same child names. */
 const DIGITS = new Map<string, string>();
 const DIGITS_MAX = 4_096;
 

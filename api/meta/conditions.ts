@@ -2,14 +2,14 @@
 // terminal failure until an object is edited, Reconciling=True is work under way, both are absent
 // otherwise. Source: sigs.k8s.io/cli-utils pkg/kstatus/status.
 
-/** The summary that every object carries. */
+/** The summary condition, which every object has. */
 export const READY = "Ready";
 /** True while the controller is still working on the object; absent otherwise. */
 export const RECONCILING = "Reconciling";
 /** True if nothing will happen until an object is changed; absent otherwise. */
 export const STALLED = "Stalled";
 
-/** OPackage: the document is consistent in itself and with what it refers to. */
+/** OPackage: the spec is consistent, both internally and with the objects that it refers to. */
 export const VALID = "Valid";
 /** OPackage: every deployment has a plan. */
 export const PLANNED = "Planned";
@@ -78,7 +78,7 @@ export const REVOKED = "Revoked";
 export const DISK_HEALTHY = "DiskHealthy";
 /** OstTarget: the metadata servers know it. */
 export const REGISTERED = "Registered";
-/** OstTarget: nothing is left on it. */
+/** OstTarget: no data is left on the disk. */
 export const DRAINED = "Drained";
 /** OstTarget, only while true: a degraded volume needs it, so its pod is not evicted. */
 export const LAST_COPY = "LastCopy";

@@ -1,5 +1,5 @@
-// Public face of what all kinds share: condition types and reasons, names, child names, and
-// Kubernetes' own vocabulary.
+// Public exports of the definitions that all kinds share: condition types and reasons, names, child
+// names, and Kubernetes' own types.
 export * as conditions from "./conditions.ts";
 export {
   childName,

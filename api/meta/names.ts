@@ -26,7 +26,7 @@ export const LABELS = {
   environment: "oaas.io/environment",
   collection: "oaas.io/collection",
   function: "oaas.io/function",
-  /** Instead of `function`, on a Knative Service and its pods. */
+  /** Replaces the label `function` on a Knative Service and its pods. */
   knativeFunction: "oaas.io/knative-function",
   target: "rawstor.io/target",
   volume: "rawstor.io/volume",
@@ -37,7 +37,7 @@ export const LABELS = {
   lastCopy: "rawstor.io/last-copy",
   /** "true" on the pod of a target that is down and that no volume needs. */
   vacated: "rawstor.io/vacated",
-  /** The inventory: uid of the object of ours that renders this one. */
+  /** The inventory label: uid of the custom resource that renders this object. */
   oaasOwnerUid: "oaas.io/owner-uid",
   rawstorOwnerUid: "rawstor.io/owner-uid",
   /** Marks the Secrets with certificates, which the operator watches by metadata only. */
@@ -52,9 +52,15 @@ export const LABELS = {
   bundleOf: "oaas.io/bundle-of",
   /** On the operator's copies of those parts: uid of the ClassRuntime whose pods mount them. */
   bundleCopyFor: "oaas.io/bundle-copy-for",
-  /** On the Deployment and the Service of a function that scales to zero: its idle time. */
+  /**
+   * On the Deployment and the Service of a function that scales to zero: the idle time after which
+   * it does so.
+   */
   idleSeconds: "oaas.io/idle-seconds",
-  /** In the selector of such a Service while it selects no pod: milliseconds since the epoch. */
+  /**
+   * Added to the selector of a function's Service to make it select no pod, for scaling to zero.
+   * The value is the time, in milliseconds since the epoch.
+   */
   closedAt: "oaas.io/closed-at",
   /** On the Deployment and the Service of a function that scales by calls: calls per pod. */
   concurrency: "oaas.io/concurrency",
@@ -80,7 +86,10 @@ export const ANNOTATIONS = {
   vacatedPods: "rawstor.io/vacated-pods",
   /** Names the stale copy that may become the current one of a lost volume. */
   promoteCopy: "rawstor.io/promote-copy",
-  /** On a RawstorVolume, with the number of a loss of writes: its export admits clients again. */
+  /**
+   * On a RawstorVolume: acknowledges the loss of writes with this number, so that the export admits
+   * clients again.
+   */
   acknowledgeLostWrites: "rawstor.io/acknowledge-lost-writes",
   /** On an OstTarget, with the incarnation of its disk: it may be deleted with objects on it. */
   acceptDataLoss: "rawstor.io/accept-data-loss",
@@ -98,17 +107,20 @@ export const ANNOTATIONS = {
   s3Segment: "rawstor.io/s3-segment",
   /** In the pod template of S3 gateways: uid of the master Secret, so that a new one rolls them. */
   s3Master: "rawstor.io/s3-master",
-  /** RFC 3339 end of the certificate in such a Secret. */
+  /** On a certificate Secret: the certificate's expiry time, in RFC 3339. */
   certificateExpiry: "oaas.io/certificate-expiry",
-  /** Changes when a pod template must roll though nothing else in it did. */
+  /** In a pod template: changed to force a rollout when the rest of the template is unchanged. */
   restartedAt: "oaas.io/restarted-at",
   /** RFC 3339: when the run of a Job was due. */
   dueAt: "oaas.io/due-at",
-  /** Generation of spec for which the Job was made. */
+  /** The generation of the spec for which the Job was created. */
   generation: "oaas.io/generation",
-  /** On the Deployment of a function that scales to zero: digest of the edit that it has. */
+  /**
+   * On the Deployment of a function that scales to zero: digest of the spec and source that were
+   * applied to it.
+   */
   appliedEdit: "oaas.io/applied-edit",
-  /** On the Deployment of a function that scales by calls: its fewest and most pods. */
+  /** On the Deployment of a function that scales by calls: its replica bounds. */
   minReplicas: "oaas.io/min-replicas",
   maxReplicas: "oaas.io/max-replicas",
   /**
@@ -130,7 +142,10 @@ export const ANNOTATIONS = {
 export const FINALIZERS = {
   /** OPackage: ClassRuntimes in other clusters, and packages that depend on this one. */
   opackage: "oaas.io/opackage",
-  /** ClassRuntime and OdgmCollection: only where data is to be deleted or kept by hand. */
+  /**
+   * Finalizers of ClassRuntime and OdgmCollection. Only the second is in use: it holds a grid's
+   * class with deletionPolicy Delete until the grid has dropped it.
+   */
   classRuntime: "oaas.io/class-runtime",
   odgmCollection: "oaas.io/odgm-collection",
   ostTarget: "rawstor.io/ost-target",
@@ -165,7 +180,7 @@ export const FIELD_MANAGERS = {
 /** The value of `app.kubernetes.io/managed-by` on the objects that each operator creates. */
 export const MANAGED_BY = { oaas: "oaas-operator", rawstor: "rawstor-operator" } as const;
 
-/** Annotations of TLS Secrets: their CA bundle, the CA that has signed, and when to renew. */
+/** Annotations of TLS Secrets: their CA bundle, the signing CA, and the renewal time. */
 export const CERTIFICATE_ANNOTATIONS = {
   bundle: "oaas.io/tls-bundle",
   issuer: "oaas.io/tls-issuer",

@@ -1,7 +1,8 @@
-// Kubernetes quantities, exactly. The API server stores a quantity in canonical form ("0.5" comes
-// back as "500m"), so a rendered object has to be canonical as well, or it never equals what is
-// stored. Source: k8s.io/apimachinery/pkg/api/resource, "Quantity": no fractional digits, the
-// exponent or suffix as large as possible, the family of suffixes as written.
+// Exact parsing and formatting of Kubernetes quantities. The API server stores a quantity in
+// canonical form ("0.5" comes back as "500m"), so a rendered object has to be canonical as well, or
+// it never equals what is stored. Source: k8s.io/apimachinery/pkg/api/resource, "Quantity": no
+// fractional digits, the exponent or suffix as large as possible, the family of suffixes as
+// written.
 
 /** Family of the suffix: 1Ki, 1k or 1e3. */
 type Format = "Binary" | "Decimal" | "Exponent";
@@ -18,7 +19,7 @@ const binarySuffixes = ["Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
 const decimalSuffixes = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E"];
 const syntax = /^([+-]?)(\d+\.?\d*|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,3})?$/;
 
-/** The value of a quantity, rounded away from zero at 10^-9; undefined if it is none. */
+/** The value of a quantity, rounded away from zero at 10^-9; undefined if it is invalid. */
 export function parseQuantity(given: string | number): ParsedQuantity | undefined {
   const match = syntax.exec(String(given));
   if (match === null) return undefined;
@@ -45,7 +46,7 @@ export function formatQuantity(value: ParsedQuantity): string {
   return sign + scaled(magnitude, 1000n, decimalSuffixes);
 }
 
-/** The quantity as the API server writes it; text that is no quantity stays as it is. */
+/** The quantity in the API server's canonical form. Invalid text is returned unchanged. */
 export function canonicalQuantity(given: string | number): string {
   const parsed = parseQuantity(given);
   return parsed === undefined ? String(given) : formatQuantity(parsed);

@@ -1,4 +1,5 @@
-// Reasons of conditions and Events. One word, one meaning, for every kind; tools may rely on them.
+// Reasons of conditions and Events. Each has the same meaning for every kind, and tools may rely on
+// them.
 
 /** The reasons of all conditions and Events. */
 export const REASONS = {
@@ -23,7 +24,7 @@ export const REASONS = {
   Draining: "Draining",
   Deleting: "Deleting",
   Resyncing: "Resyncing",
-  // Refused until the object is edited.
+  // The spec is refused until the object is edited.
   Invalid: "Invalid",
   Unsupported: "Unsupported",
   NameConflict: "NameConflict",
@@ -34,11 +35,11 @@ export const REASONS = {
   AmbiguousHistory: "AmbiguousHistory",
   NotEmpty: "NotEmpty",
   AlreadyStarted: "AlreadyStarted",
-  // Stored calls.
+  // Reasons about stored calls.
   Retrying: "Retrying",
   DeadLetters: "DeadLetters",
   CallsFailing: "CallsFailing",
-  // Workload trouble, as the kubelet and the controllers of Kubernetes report it.
+  // Reasons about failing workloads, as the kubelet and the Kubernetes controllers report them.
   ImagePullFailed: "ImagePullFailed",
   CrashLooping: "CrashLooping",
   Unschedulable: "Unschedulable",
@@ -53,7 +54,7 @@ export const REASONS = {
   RollbackBlocked: "RollbackBlocked",
   KnativeFailed: "KnativeFailed",
   FunctionUrlRefused: "FunctionUrlRefused",
-  // Data trouble.
+  // Reasons about problems with stored data.
   IdentityLost: "IdentityLost",
   RetainedData: "RetainedData",
   IndexEmpty: "IndexEmpty",
@@ -84,22 +85,22 @@ export const REASONS = {
   OperatorMissing: "OperatorMissing",
   OperatorTooOld: "OperatorTooOld",
   CleanupTimedOut: "CleanupTimedOut",
-  // Rules.
+  // Reasons about access rules.
   Open: "Open",
   Protected: "Protected",
   FoldedIds: "FoldedIds",
   UnknownMethod: "UnknownMethod",
   ZenohNotServed: "ZenohNotServed",
   KnativeIngress: "KnativeIngress",
-  // Accepted settings without effect.
+  // Reasons about settings that are accepted but have no effect.
   UnknownOption: "UnknownOption",
   NoEffect: "NoEffect",
   DifferentSites: "DifferentSites",
   ImplicitShardType: "ImplicitShardType",
   ImplicitDurableCalls: "ImplicitDurableCalls",
-  // Upgrades.
+  // Reasons about upgrades.
   Deferred: "Deferred",
-  // Measurements.
+  // Reasons about metrics.
   NoData: "NoData",
   NoCollector: "NoCollector",
   Observed: "Observed",

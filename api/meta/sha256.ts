@@ -1,12 +1,13 @@
-// SHA-256 without a runtime: names of children must be computable in pure code, on both planes and
-// in a browser. Not for secrets (not constant time). Source: FIPS 180-4, sections 4.1.2 to 6.2.2.
+// SHA-256 in plain TypeScript, because names of children must be computable in pure code, on both
+// planes and in a browser. Not for secrets (not constant time). Source: FIPS 180-4, sections 4.1.2
+// to 6.2.2.
 
 const K = Uint32Array.from(constants());
 const INITIAL = Uint32Array.of(
   ...[0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a],
   ...[0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19],
 );
-/** Scratch of one call, which nothing can interrupt. */
+/** Scratch buffer. Calls can share it, because hashing is synchronous. */
 const SCHEDULE = new Uint32Array(64);
 
 /** The 32 bytes of SHA-256 over `data`. */
@@ -33,7 +34,9 @@ function digest(data: Uint8Array): Uint32Array {
   return state;
 }
 
-/** Message, 0x80, zeros, bit length as u64 big-endian; a multiple of 64 bytes. */
+/**
+ * Pads the message to a multiple of 64 bytes: 0x80, zeros, then the bit length as a big-endian u64.
+ */
 function pad(data: Uint8Array): Uint8Array<ArrayBuffer> {
   const size = Math.ceil((data.length + 9) / 64) * 64;
   const padded = new Uint8Array(size);

@@ -1,7 +1,7 @@
 // Network addresses as the settings of all programs write them: `host:port`.
 import { ANY_HOST } from "#api/base/index.ts";
 
-/** `host:port`, split. IPv6 hosts are written in brackets and kept without them here. */
+/** A parsed `host:port`. An IPv6 host is stored without its brackets. */
 export interface HostPort {
   readonly host: string;
   readonly port: number;
@@ -12,7 +12,7 @@ export function isLoopbackHost(host: string): boolean {
   return host === "localhost" || host === "::1" || /^127(\.\d{1,3}){3}$/.test(host);
 }
 
-/** `host:port`, `:port` (all addresses) or `[v6]:port`; undefined if it is none of them. */
+/** Parses `host:port`, `:port` (all addresses) or `[v6]:port`; undefined for any other text. */
 export function parseHostPort(text: string): HostPort | undefined {
   const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^\s:/[\]]*)):(\d{1,5})$/.exec(text);
   if (match === null) return undefined;

@@ -30,7 +30,7 @@ export interface ReasonRow {
   readonly code: (typeof GrpcCode)[keyof typeof GrpcCode];
   /** The HTTP status of a REST response. */
   readonly http: number;
-  /** Code in the body over REST, where it is another word than the reason. */
+  /** The code in a REST error body, if it differs from the reason. */
   readonly rest?: string;
   /** Set if REST responds with Retry-After, because the same request may succeed a little later. */
   readonly later?: true;
@@ -41,8 +41,8 @@ export interface ReasonRow {
    */
   readonly notDone?: true;
   /**
-   * A start, an election or a move that is under way ends it: worth waiting for as long as the
-   * caller does. Only beside `notDone`.
+   * The error ends when a startup, election or move in progress finishes, so a retry may wait until
+   * the caller's deadline. Set only together with `notDone`.
    */
   readonly passes?: true;
 }
@@ -101,9 +101,9 @@ export const REASON_ROWS = {
   CONDITION_FALSE: { code: failedPrecondition, http: 409 },
   VERSION_MISMATCH: { code: aborted, http: 412 },
   CAS_NOT_LOCAL: { code: failedPrecondition, http: 409 },
-  /** A write of an exclusive call, or of the holder of a turn, that is not the newest any more. */
+  /** A write comes from an exclusive call or turn holder that a newer one has superseded. */
   TOKEN_STALE: { code: aborted, http: 409 },
-  /** A call that comes back to an object whose running call waits for it. */
+  /** A nested call has reached an object whose running call is waiting for it. */
   CALL_CYCLE: { code: failedPrecondition, http: 409 },
   /** A call that holds an object would wait for one that an older call holds. */
   LOCK_CONFLICT: { code: aborted, http: 409, later: true },
@@ -113,13 +113,13 @@ export const REASON_ROWS = {
   CALL_RUNNING: { code: failedPrecondition, http: 409 },
   /** A dead letter cannot be queued again. */
   NOT_RETRYABLE: { code: failedPrecondition, http: 409 },
-  /** The idempotency key came with another request before. */
+  /** The idempotency key was already used with a different request. */
   KEY_REUSED: { code: failedPrecondition, http: 422 },
   /** The client session is unknown or expired, so it is unknown whether the write already ran. */
   SESSION_EXPIRED: { code: failedPrecondition, http: 409 },
   /** The write ran before, and the client has confirmed the answer already. */
   REQUEST_SETTLED: { code: failedPrecondition, http: 409 },
-  /** The function has answered, with more bytes than are kept. */
+  /** The function has answered, but its result was too large to be stored. */
   RESULT_NOT_KEPT: { code: failedPrecondition, http: 409 },
   /** The object has too many rows to be read whole. */
   TOO_MANY_ROWS: { code: failedPrecondition, http: 409 },
@@ -132,7 +132,7 @@ export const REASON_ROWS = {
   WRONG_MEMBER: { code: failedPrecondition, http: 409 },
   /** Returned only to callers that asked for hints. Other calls are forwarded to the leader. */
   NOT_LEADER: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
-  /** The group has no leader that is known here: nothing was proposed. */
+  /** This member knows no leader of the Raft group, so nothing was proposed. */
   NO_LEADER: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
   INCARNATION_MISMATCH: { code: failedPrecondition, http: 409 },
   OTHER_HISTORY: { code: failedPrecondition, http: 409 },
@@ -142,17 +142,17 @@ export const REASON_ROWS = {
   NOT_META_VOTER: { code: failedPrecondition, http: 409 },
   STORE_FORMATTED: { code: failedPrecondition, http: 409 },
 
-  // The member or shard cannot take it now.
+  // This reason and the next ones mean that the member or shard cannot serve the request now.
   STORE_EMPTY: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
   STORE_FOREIGN: { code: unavailable, http: 503, later: true, notDone: true },
   STORE_REFUSED: { code: unavailable, http: 503, later: true, notDone: true },
   NO_GENERATION: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
   NO_ROUTES: { code: unavailable, http: 503, later: true },
-  /** The slot of the object is on its way to this partition; it serves it in a moment. */
+  /** The object's slot is moving to this partition, which will serve it shortly. */
   SLOT_MOVING: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
   SHARD_NOT_READY: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
   SHUTTING_DOWN: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
-  /** A replica of a bounded class has not heard of another one for longer than the bound. */
+  /** A replica with bounded staleness has not heard from another replica within the bound. */
   STALE: { code: unavailable, http: 503, later: true, notDone: true },
   /** The replica did not catch up with the read's session token in time. */
   REPLICA_BEHIND: { code: unavailable, http: 503, later: true, notDone: true },
@@ -171,7 +171,8 @@ export const REASON_ROWS = {
   STORE_DAMAGED: { code: dataLoss, http: 502 },
   INTERNAL: { code: internal, http: 502, rest: "GRPC_ERROR" },
 
-  // The way there. LINK_DOWN and LINK_BUSY: surely not sent. LINK_LOST: sent, outcome unknown.
+  // Transport failures. After LINK_DOWN and LINK_BUSY the request was certainly not sent. After
+  // LINK_LOST it was sent, and its outcome is unknown.
   LINK_DOWN: {
     code: unavailable,
     http: 502,
@@ -193,14 +194,14 @@ export const REASON_ROWS = {
   FUNCTION_UNAVAILABLE: { code: unavailable, http: 502, later: true },
   /** The function is at its concurrency limit, and the call's turn did not come in time. */
   FUNCTION_BUSY: { code: resourceExhausted, http: 429, later: true },
-  /** The function's own gRPC status; upstream's contract takes it for an application error. */
+  /** The function's own gRPC status; upstream's contract treats it as an application error. */
   FUNCTION_STATUS: { code: unknown, http: 422, rest: "APP_ERROR" },
 } as const satisfies Readonly<Record<string, ReasonRow>>;
 
 /** One of {@link REASON_ROWS}. */
 export type Reason = keyof typeof REASON_ROWS;
 
-/** The row of a reason that came over the wire; undefined if it is none of ours. */
+/** Looks up a reason that was received over the network; undefined if it is unknown. */
 export function reasonRow(reason: string): ReasonRow | undefined {
   return Object.hasOwn(REASON_ROWS, reason) ? REASON_ROWS[reason as Reason] : undefined;
 }

@@ -34,7 +34,7 @@ export type OtlpProtocol = (typeof OTLP_PROTOCOLS)[number];
 
 /** How a program exports its spans. */
 export interface TracingConfig {
-  /** Complete: for HTTP it includes the path. */
+  /** The full URL; for HTTP it includes the path. */
   readonly url: string;
   readonly protocol: OtlpProtocol;
   /** Share of traces that are kept, 0 to 1. */
@@ -206,7 +206,7 @@ export function samplingRatioOf(telemetry: Telemetry | undefined): { samplingRat
   const { enabled, traces, samplingRatio } = telemetry ?? {};
   if (samplingRatio === undefined) return {};
   const ratio = Number(samplingRatio);
-  // 0 always counts: a class that switches tracing off must not get more spans by that.
+  // A ratio of 0 is always passed on. Otherwise, disabling tracing could give a class more spans.
   return ratio > 0 && (enabled === false || traces === false) ? {} : { samplingRatio: ratio };
 }
 

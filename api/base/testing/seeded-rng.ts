@@ -1,5 +1,5 @@
-// Randomness that can be had again: every test, simulation and recorded disk that draws from a seed
-// draws from here (mulberry32).
+// A reproducible random number generator (mulberry32). All seeded tests, simulations and recorded
+// disks use it.
 import type { Rng } from "../ports.ts";
 
 /** A random source that gives the same numbers for the same seed. Not for secrets. */

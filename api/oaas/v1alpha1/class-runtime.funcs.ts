@@ -11,7 +11,7 @@ import type { EnabledState } from "./opackage.ts";
 import type { DeletionPolicy } from "./requirements.ts";
 import { DEFAULT_DELETION_POLICY } from "./requirements.funcs.ts";
 
-/** Identity of the kind. */
+/** Group, version and names of the kind ClassRuntime. */
 export const CLASS_RUNTIME = {
   group: OAAS_GROUP,
   version: "v1alpha1",
@@ -27,7 +27,7 @@ export interface EffectiveClassRuntime {
   readonly state: EnabledState;
   readonly deletionPolicy: DeletionPolicy;
   readonly suspend: boolean;
-  /** Undefined if it has no data. */
+  /** Undefined if the class has no data. */
   readonly collection: EffectiveCollection | undefined;
 }
 

@@ -19,7 +19,7 @@ import type {
 } from "./class-spec.ts";
 import type { FunctionSpec } from "./function-spec.ts";
 
-/** Size of a data pod's claim that names none. */
+/** Default size of a data pod's volume claim. */
 export const DEFAULT_STORAGE_SIZE = "1Gi";
 
 /** A class with its defaults filled in. */
@@ -28,7 +28,7 @@ export interface EffectiveClass {
   readonly consistency: Consistency;
   readonly stalenessBoundSeconds: number | undefined;
   readonly persistent: boolean;
-  /** Undefined: objects live for ever. */
+  /** Undefined if objects never expire. */
   readonly ttlSeconds: number | undefined;
   readonly storage: EffectiveStorage;
   readonly partitioning: Partitioning;
@@ -39,7 +39,7 @@ export interface EffectiveClass {
 export interface EffectiveStorage {
   readonly provider: StorageProvider;
   readonly size: Quantity;
-  /** Undefined: the cluster's default. */
+  /** The StorageClass; undefined for the cluster's default. */
   readonly class: string | undefined;
 }
 
@@ -64,7 +64,7 @@ export interface EffectiveBinding {
   readonly outputClass: string | undefined;
   readonly concurrency: Concurrency;
   readonly defaultRoute: boolean;
-  /** Empty: it has none. */
+  /** The binding's condition; empty if it has none. */
   readonly condition: string;
   /** Options by name. */
   readonly defaultArgs: Readonly<Record<string, string>>;

@@ -1,6 +1,6 @@
-// A class: the state of its objects, the functions bound to it, what its events start. Written in a
-// package (ClassBody plus name and parents), carried down with inheritance resolved
-// (ResolvedClass).
+// The types that describe a class: the state of its objects, its bound functions, and the calls
+// that its events trigger. Users write a class in a package (ClassBody plus name and parents).
+// Child resources get it with inheritance resolved (ResolvedClass).
 
 import type { DnsLabel, Int32, NamedValue, Quantity } from "../../meta/index.ts";
 

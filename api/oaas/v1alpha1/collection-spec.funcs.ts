@@ -5,7 +5,7 @@ import { effectiveStorage } from "./class-spec.funcs.ts";
 import type { EffectiveStorage } from "./class-spec.funcs.ts";
 import type { CollectionShape, ShardType } from "./collection-spec.ts";
 
-/** A shape with its defaults filled in. */
+/** A collection's layout (`CollectionShape`) with its defaults filled in. */
 export interface EffectiveCollection {
   readonly partitions: number;
   readonly replicas: number;

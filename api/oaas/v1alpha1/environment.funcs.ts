@@ -6,7 +6,7 @@ import { OAAS_GROUP } from "../../meta/index.ts";
 import type { Environment, EnvironmentSpec, EnvironmentTier } from "./environment.ts";
 import type { Template } from "./requirements.ts";
 
-/** Identity of the kind. */
+/** Group, version and names of the kind Environment. */
 export const ENVIRONMENT = {
   group: OAAS_GROUP,
   version: "v1alpha1",
@@ -34,7 +34,7 @@ export interface EffectiveEnvironment {
   readonly kubeconfigKey: string | undefined;
 }
 
-/** The environment's template for all that Knative does not run: data pods and Deployments. */
+/** The environment's template for the pods that Knative does not run: data pods and Deployments. */
 export function podTemplateOf({
   defaultTemplate,
   tier,

@@ -1,4 +1,4 @@
-// Environment: one place where packages can run. The registry of environments, kept by admins.
+// Environment: a place where packages can run. Administrators maintain these objects.
 
 import type {
   DecimalString,

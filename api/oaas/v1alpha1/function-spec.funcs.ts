@@ -10,12 +10,15 @@ import type {
 } from "./function-spec.ts";
 import type { Scale } from "./scale.ts";
 
-/** Port of a function that names none. */
+/** Default port of a function. */
 export const DEFAULT_FUNCTION_PORT = 8080;
-/** Time for one call of a function that names none. */
+/** Default timeout of a function call. */
 export const DEFAULT_FUNCTION_TIMEOUT_MS = 30_000;
 
-/** A function with its defaults filled in. Numbers of pods depend on the template, not on this. */
+/**
+ * A function with its defaults filled in. Replica counts are not included, because they depend on
+ * the template.
+ */
 export interface EffectiveFunction {
   readonly type: FunctionType;
   readonly immutable: boolean;
@@ -56,7 +59,7 @@ export function provisionProtocol(provision: Provision | undefined): FunctionPro
   return (deployment ?? knative)?.protocol ?? staticProtocol ?? "Grpc";
 }
 
-/** A reference to something of a package. */
+/** A reference to a class or function of a package. */
 export interface PackageMember {
   readonly package: string;
   readonly name: string;
@@ -67,14 +70,17 @@ export function wireClassId(member: PackageMember): string {
   return `${member.package}.${member.name}`;
 }
 
-/** "Class" or "package.Class", seen from `ownPackage`: the last dot separates. */
+/** Parses "Class" or "package.Class" relative to `ownPackage`. The last dot is the separator. */
 export function parseClassRef(ref: string, ownPackage: string): PackageMember {
   const dot = ref.lastIndexOf(".");
   if (dot < 0) return { package: ownPackage, name: ref };
   return { package: ref.slice(0, dot), name: ref.slice(dot + 1) };
 }
 
-/** "function" or "package/function", seen from `ownPackage`; function names may contain dots. */
+/**
+ * Parses "function" or "package/function" relative to `ownPackage`. Function names may contain
+ * dots.
+ */
 export function parseFunctionRef(ref: string, ownPackage: string): PackageMember {
   const slash = ref.indexOf("/");
   if (slash < 0) return { package: ownPackage, name: ref };
@@ -84,7 +90,7 @@ export function parseFunctionRef(ref: string, ownPackage: string): PackageMember
 /** Calls in flight per pod at which Knative adds pods by default. */
 const KNATIVE_TARGET = 100;
 
-/** The scale of a function, which code and knative carry within themselves. */
+/** The scale settings of a function. For `code` and `knative`, they are nested in that section. */
 export function functionScale(spec: FunctionSpec): Scale {
   const { code, knative } = spec.provision ?? {};
   if (knative === undefined) return spec.scale ?? code?.scale ?? {};
@@ -92,7 +98,7 @@ export function functionScale(spec: FunctionSpec): Scale {
   return { min, ...(max === 0 ? {} : { max }), concurrency: concurrency || KNATIVE_TARGET };
 }
 
-/** Time without calls after which the function loses its pods; undefined: it keeps them. */
+/** The idle time after which the function scales to zero; undefined if it never does. */
 export function idleSecondsOf(spec: FunctionSpec): number | undefined {
   const { min, idleSeconds = 300 } = functionScale(spec);
   return min === 0 && spec.state !== "Frozen" ? idleSeconds : undefined;

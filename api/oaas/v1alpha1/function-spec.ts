@@ -1,5 +1,5 @@
-// A function: what runs, how it is scaled, what it promises. Written in a package, carried down to
-// the ClassRuntime unchanged.
+// The types that describe a function: its code, its scaling and its requirements. Users write it in
+// a package, and it is copied unchanged to the ClassRuntime.
 
 import type { DnsLabel, Int32 } from "../../meta/index.ts";
 

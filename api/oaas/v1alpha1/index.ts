@@ -1,4 +1,4 @@
-// Public face of the kinds of oaas.io/v1alpha1: types, identities, and what unset fields mean.
+// Public exports of oaas.io/v1alpha1: the types, identities and defaults of its kinds.
 export type * from "./callers.ts";
 export type * from "./class-runtime.ts";
 export type * from "./class-spec.ts";

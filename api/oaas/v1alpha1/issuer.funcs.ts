@@ -1,9 +1,11 @@
-// Issuer: its identity as a kind.
+// Identifies the kind Issuer to the API server.
 
 import type { KindId } from "../../meta/index.ts";
 import { OAAS_GROUP } from "../../meta/index.ts";
 
-/** Identity of the kind. The operator also runs in a cluster without its CRD. */
+/**
+ * Group, version and names of the kind Issuer. The operator also runs in a cluster without its CRD.
+ */
 export const ISSUER = {
   group: OAAS_GROUP,
   version: "v1alpha1",

@@ -3,7 +3,7 @@
 import type { KindId } from "../../meta/index.ts";
 import { OAAS_GROUP } from "../../meta/index.ts";
 
-/** Identity of the kind. */
+/** Group, version and names of the kind OdgmBackup. */
 export const ODGM_BACKUP = {
   group: OAAS_GROUP,
   version: "v1alpha1",
@@ -12,7 +12,7 @@ export const ODGM_BACKUP = {
   namespaced: true,
 } as const satisfies KindId;
 
-/** Identity of the kind. */
+/** Group, version and names of the kind OdgmRestore. */
 export const ODGM_RESTORE = {
   group: OAAS_GROUP,
   version: "v1alpha1",
@@ -21,13 +21,13 @@ export const ODGM_RESTORE = {
   namespaced: true,
 } as const satisfies KindId;
 
-/** Good backups that are kept where `keep` is not set. */
+/** Number of successful backups that are kept if `keep` is not set. */
 export const DEFAULT_BACKUPS_KEPT = 7;
 
-/** Region of a bucket where none is named. */
+/** Default region of a bucket. */
 export const DEFAULT_S3_REGION = "us-east-1";
 
-/** Longest time of a run where `job.deadlineSeconds` is not set. */
+/** Deadline of a run if `job.deadlineSeconds` is not set. */
 export const DEFAULT_BACKUP_DEADLINE_SECONDS = 86_400;
 
 /** Key of a CA bundle where `caRef.key` is not set. */

@@ -1,5 +1,5 @@
-// OdgmBackup and OdgmRestore: copies of collections outside of the cluster's data pods, and the way
-// back.
+// OdgmBackup and OdgmRestore: backups of collections outside of the data pods, and their
+// restoration.
 
 import type {
   DnsLabel,

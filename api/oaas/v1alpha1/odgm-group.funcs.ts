@@ -6,7 +6,10 @@ import { OAAS_GROUP } from "../../meta/index.ts";
 import type { GroupMember, ReplicationGroup, ShardType } from "./collection-spec.ts";
 import type { OdgmGroupSpec, OdgmGroupStatus } from "./odgm-group.ts";
 
-/** Identity of the kind. The operator also runs in a cluster without its CRD. */
+/**
+ * Group, version and names of the kind OdgmGroup. The operator also runs in a cluster without its
+ * CRD.
+ */
 export const ODGM_GROUP = {
   group: OAAS_GROUP,
   version: "v1alpha1",

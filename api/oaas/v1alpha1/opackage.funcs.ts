@@ -7,7 +7,7 @@ import type { DeploymentMember, OPackageDeployment } from "./opackage.ts";
 import type { DeletionPolicy, Template } from "./requirements.ts";
 import { DEFAULT_DELETION_POLICY } from "./requirements.funcs.ts";
 
-/** Identity of the kind. */
+/** Group, version and names of the kind OPackage. */
 export const OPACKAGE = {
   group: OAAS_GROUP,
   version: "v1alpha1",

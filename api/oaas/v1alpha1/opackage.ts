@@ -1,4 +1,4 @@
-// OPackage: classes, functions and where they are deployed. What users write.
+// OPackage, the resource that users write: classes, functions and their deployments.
 
 import type {
   DecimalString,

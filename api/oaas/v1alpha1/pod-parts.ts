@@ -1,5 +1,5 @@
-// The parts of a pod that a function may set: bounded subsets of core/v1, under its names. What is
-// not here (security context, host namespaces, privileges) is decided by the operator.
+// The parts of a pod that a function may set: bounded subsets of core/v1, with the same field
+// names. The operator decides all other settings (security context, host namespaces, privileges).
 
 import type {
   DnsLabel,

@@ -41,7 +41,7 @@ export interface EffectiveTelemetry {
   readonly metrics: boolean;
   readonly logs: boolean;
   readonly samplingRatio: Ratio;
-  /** Undefined: class and function. */
+  /** If undefined, the name is derived from the class and the function. */
   readonly serviceName: string | undefined;
   readonly logLevel: LogLevel;
 }

@@ -1,4 +1,4 @@
-// Non-functional requirements and how they are pursued: shared by packages and runtimes.
+// Non-functional requirements and their enforcement. Packages and runtimes share these types.
 
 import type { Int32, NamedValue, Quantity, Ratio } from "../../meta/index.ts";
 

@@ -16,7 +16,7 @@ describe("a schedule", () => {
     ["0 0 29 2 *", "2026-03-01T00:00:00", "2024-02-29T00:00:00"],
     ["0 9-17/4 * * mon-fri", "2026-03-01T12:00:00", "2026-02-27T17:00:00"],
     ["0 0 * * 7", "2026-03-05T00:00:00", "2026-03-01T00:00:00"],
-    // Both days are restricted: either will do.
+    // If both day fields are restricted, a match of either one is enough.
     ["0 0 13 * fri", "2026-03-12T00:00:00", "2026-03-06T00:00:00"],
     ["0 0 13 * fri", "2026-04-14T00:00:00", "2026-04-13T00:00:00"],
     // A day field that begins with a star restricts together with the other one.

@@ -7,7 +7,7 @@ import { assert } from "../../base/index.ts";
 
 import type { Timer } from "./class-spec.ts";
 
-/** A schedule that was read. */
+/** A parsed cron schedule. */
 export interface Schedule {
   /** The first due time after this one, both in milliseconds since the epoch. */
   readonly next: (afterMs: number) => number | undefined;
@@ -15,7 +15,10 @@ export interface Schedule {
 
 interface Field {
   readonly values: ReadonlySet<number>;
-  /** It begins with `*` or `?`. A day must then match both day fields, otherwise either. */
+  /**
+   * True if the field begins with `*` or `?`. A day must then match both day fields; otherwise one
+   * is enough.
+   */
   readonly isAny: boolean;
 }
 
@@ -23,7 +26,7 @@ const SECOND_MS = 1_000;
 const MONTHS = "jan feb mar apr may jun jul aug sep oct nov dec".split(" ");
 const WEEKDAYS = "sun mon tue wed thu fri sat".split(" ");
 const MONTH_DAYS = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
-/** The abbreviations of a CronJob. */
+/** The schedule abbreviations that a Kubernetes CronJob accepts. */
 const MACROS: ReadonlyMap<string, string> = new Map([
   ["@yearly", "0 0 1 1 *"],
   ["@annually", "0 0 1 1 *"],
@@ -117,7 +120,7 @@ function parseField(
     const number = (name: string): number =>
       names.includes(name) ? names.indexOf(name) + min : /^\d+$/.test(name) ? Number(name) : NaN;
     const from = any === undefined ? number(first ?? "") : min;
-    // With a step, a single number is where it begins.
+    // With a step, a single number is the start of a range that runs to the maximum.
     const otherwise = any === undefined && step === undefined ? from : max;
     const to = last === undefined ? otherwise : number(last);
     const by = step === undefined ? 1 : Number(step);

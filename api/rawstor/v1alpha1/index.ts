@@ -1,4 +1,4 @@
-// Public face of the kinds of rawstor.io/v1alpha1: types, identities, and what unset fields mean.
+// Public exports of rawstor.io/v1alpha1: the types, identities and defaults of its kinds.
 export type * from "./map-access.ts";
 export type * from "./map-source.ts";
 export type * from "./map-stripe.ts";

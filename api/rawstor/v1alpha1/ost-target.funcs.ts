@@ -5,7 +5,7 @@ import { RAWSTOR_GROUP } from "../../meta/index.ts";
 
 import type { Maintenance, OstTargetSpec } from "./ost-target.ts";
 
-/** Identity of the kind. */
+/** Group, version and names of the kind OstTarget. */
 export const OST_TARGET = {
   group: RAWSTOR_GROUP,
   version: "v1alpha1",

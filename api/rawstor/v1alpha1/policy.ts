@@ -1,4 +1,4 @@
-// How an object is cut up, copied and prepared. One type for volumes, and later for buckets.
+// How a Rawstor object is divided, replicated and transformed before it is stored.
 
 import type { DnsName, Int32, LabelSelector } from "../../meta/index.ts";
 

@@ -1,9 +1,9 @@
-// RawstorMap: its identity as a kind.
+// Identifies the kind RawstorMap to the API server.
 
 import type { KindId } from "../../meta/index.ts";
 import { RAWSTOR_GROUP } from "../../meta/index.ts";
 
-/** Identity of the kind. */
+/** Group, version and names of the kind RawstorMap. */
 export const RAWSTOR_MAP = {
   group: RAWSTOR_GROUP,
   version: "v1alpha1",

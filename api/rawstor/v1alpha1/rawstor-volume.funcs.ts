@@ -13,7 +13,7 @@ import type {
 } from "./policy.ts";
 import type { RawstorVolumeSpec, VolumeDeletionPolicy, VolumeMode } from "./rawstor-volume.ts";
 
-/** Identity of the kind. */
+/** Group, version and names of the kind RawstorVolume. */
 export const RAWSTOR_VOLUME = {
   group: RAWSTOR_GROUP,
   version: "v1alpha1",
@@ -22,7 +22,7 @@ export const RAWSTOR_VOLUME = {
   namespaced: true,
 } as const satisfies KindId;
 
-/** Port of an NBD export that names none. */
+/** Default port of an NBD export. */
 export const DEFAULT_NBD_PORT = 10809;
 
 /** Redundancy with its defaults filled in. */
@@ -34,7 +34,7 @@ export type EffectiveRedundancy =
 export interface EffectivePolicy {
   readonly chunkSize: ChunkSize;
   readonly redundancy: EffectiveRedundancy;
-  /** Stripes; 0: chosen by the operator. */
+  /** Number of stripes; 0 lets the operator choose. */
   readonly targets: number;
   readonly failureDomain: FailureDomain;
   readonly locality: Locality;

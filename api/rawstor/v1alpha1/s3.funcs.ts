@@ -3,7 +3,7 @@
 import type { KindId } from "../../meta/index.ts";
 import { RAWSTOR_GROUP } from "../../meta/index.ts";
 
-/** Identity of the kind. */
+/** Group, version and names of the kind S3Store. */
 export const S3_STORE = {
   group: RAWSTOR_GROUP,
   version: "v1alpha1",
@@ -12,7 +12,7 @@ export const S3_STORE = {
   namespaced: false,
 } as const satisfies KindId;
 
-/** Identity of the kind. */
+/** Group, version and names of the kind S3Bucket. */
 export const S3_BUCKET = {
   group: RAWSTOR_GROUP,
   version: "v1alpha1",
@@ -21,7 +21,7 @@ export const S3_BUCKET = {
   namespaced: true,
 } as const satisfies KindId;
 
-/** Identity of the kind. */
+/** Group, version and names of the kind S3Key. */
 export const S3_KEY = {
   group: RAWSTOR_GROUP,
   version: "v1alpha1",

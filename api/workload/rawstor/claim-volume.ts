@@ -28,7 +28,10 @@ export function claimVolumeMetadata(claim: string): {
   };
 }
 
-/** Either sign is enough, because backup and GitOps tools overwrite the label. */
+/**
+ * Whether the volume belongs to a claim. The label or the annotation is enough, because backup and
+ * GitOps tools overwrite the label.
+ */
 export function isClaimVolume({ labels, annotations }: Metadata): boolean {
   return (
     labels?.[LABELS.managedBy] === CSI_DRIVER_NAME || annotations?.[ANNOTATIONS.claim] !== undefined
@@ -40,7 +43,7 @@ export function isDataDeleted({ uid, annotations }: Metadata): boolean {
   return uid !== undefined && annotations?.[ANNOTATIONS.deleteData] === uid;
 }
 
-/** Whether the volume is still being made or filled, so that no claim can have got it. */
+/** Whether the volume is still being created or filled, so that no claim can be bound to it yet. */
 export function isIncomplete({ epoch, source }: RawstorMapSpec): boolean {
   return epoch === 0 || source !== undefined;
 }

@@ -1,7 +1,9 @@
 // The contract between the manifests in config/csi and the csi-driver image: names, paths,
 // parameters and the keys of a volume's context.
 
-/** Name of the driver: in CSIDriver, StorageClass, and of its folder below the kubelet's. */
+/**
+ * Name of the driver, used in the CSIDriver, in StorageClasses and for its kubelet plugin folder.
+ */
 export const CSI_DRIVER_NAME = "csi.rawstor.io";
 
 /** Folders and sockets on a node. */
@@ -50,7 +52,8 @@ export const csiParameters = {
 export const CSI_TOPOLOGY = { "topology.rawstor.io/volumes": "reachable" } as const;
 
 /**
- * How long reads and writes wait for a driver that is away, being replaced for example. After that
- * the keeper lets the volumes go, and they fail with I/O errors instead of hanging for ever.
+ * How long reads and writes wait for an absent driver, for example during its replacement. After
+ * that the keeper process releases the volumes, so that they fail with I/O errors instead of
+ * hanging forever.
  */
 export const CSI_ABSENCE_SECONDS = 600;

@@ -1,6 +1,6 @@
 // The ports, addresses and Secrets that the manifests, the clients and the mds image share.
 
-/** gRPC `rawstor.v1.Mds`, and HTTP for health and metrics. */
+/** Ports of mds: gRPC `rawstor.v1.Mds`, and HTTP for health and metrics. */
 export const mdsPorts = { grpc: 7778, health: 9090 } as const;
 
 /** The one address that a client in the cluster needs. */

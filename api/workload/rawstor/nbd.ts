@@ -4,7 +4,7 @@
 /** The first argument, which selects the program. */
 export const NBD_COMMAND = "nbd";
 
-/** NBD, and HTTP for health and metrics. */
+/** Ports of an export: NBD, and HTTP for health and metrics. */
 export const nbdPorts = { nbd: 10809, health: 9090 } as const;
 
 /**

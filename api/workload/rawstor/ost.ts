@@ -6,7 +6,10 @@ import { ANY_HOST, assertNever } from "#api/base/index.ts";
 import { parseQuantity } from "../../meta/quantity.ts";
 import { formatHostPort } from "../host-port.ts";
 
-/** Rawstor protocol; HTTP for health, status and metrics; mutual TLS for `/closed`. */
+/**
+ * Ports of an ost: the Rawstor protocol; HTTP for health, status and metrics; and mutual TLS for
+ * `/closed`.
+ */
 export const ostPorts = { protocol: 7777, health: 9090, admin: 9443 } as const;
 
 /**
@@ -144,10 +147,13 @@ export interface OstConfig {
   readonly adminListen: OstEndpoint;
   readonly dataDir: string;
   readonly format: OstFormatPolicy;
-  /** Identity that the superblock must name, and gets at format. Absent: any; drawn at format. */
+  /**
+   * The identity that the superblock must have; formatting writes it. If absent, any identity is
+   * accepted, and formatting generates one.
+   */
   readonly cluster?: string;
   readonly target?: string;
-  /** Sum of object sizes allowed. Absent: the size of the file system. */
+  /** Limit of the sum of all object sizes. Default: the size of the file system. */
   readonly capacityBytes?: number;
   /** The sizes of all objects may reach this share of the capacity. */
   readonly overcommitPercent: number;
@@ -157,7 +163,7 @@ export interface OstConfig {
   readonly publishedProtocol: boolean;
   /** WRITE payload in flight per connection, above which WRITE is answered -EBUSY. */
   readonly writeBacklogBytes: number;
-  /** Ids per LIST page at most. */
+  /** Maximum number of ids in one LIST page. */
   readonly listLimit: number;
   readonly connectionsMax: number;
   /** After an answer the event loop polls this long before it sleeps; 0 = sleep at once. */
@@ -175,7 +181,7 @@ export type OstLogLevel = (typeof ostLogLevels)[number];
 
 type Kind = "endpoint" | "text" | "bytes" | "count" | "boolean" | "policy" | "level";
 
-/** One setting: its key, environment name and flag, and what it takes. */
+/** One setting: its key, environment variable, flag and accepted values. */
 export interface OstOption {
   readonly key: keyof OstConfig;
   readonly env: string;
@@ -184,7 +190,7 @@ export interface OstOption {
   readonly description: string;
   /** The default, as a user would write it. If absent, the setting is optional and unset. */
   readonly fallback?: string;
-  /** Smallest and largest number that make sense. */
+  /** The smallest and largest accepted number. */
   readonly range?: readonly [number, number];
 }
 
@@ -353,7 +359,7 @@ export interface OstConfigProblem {
   readonly message: string;
 }
 
-/** A usable configuration, or everything that is wrong with the settings. */
+/** A valid configuration, or all problems with the settings. */
 export type OstConfigResult =
   | { readonly kind: "ok"; readonly config: OstConfig }
   | { readonly kind: "invalid"; readonly problems: readonly OstConfigProblem[] };
@@ -445,7 +451,7 @@ function parseValue(kind: Kind, text: string): Parsed {
   }
 }
 
-/** Bytes of a whole Quantity such as 512Mi, 10G or 4096; undefined if it is none. */
+/** Parses an integer Quantity such as 512Mi, 10G or 4096 into bytes; undefined if it is invalid. */
 function parseBytes(text: string): number | undefined {
   const nano = /^\d{1,15}([kMGTP]|[KMGTP]i)?$/.test(text) ? parseQuantity(text)?.nano : undefined;
   const bytes = nano === undefined ? NaN : Number(nano / 1_000_000_000n);
@@ -456,7 +462,7 @@ function parseBytes(text: string): number | undefined {
 export interface OstStatus {
   readonly cluster: string;
   readonly target: string;
-  /** UUID drawn when the disk was formatted. */
+  /** A random UUID that was generated when the disk was formatted. */
   readonly incarnation: string;
   readonly formatVersion: number;
   /**
@@ -470,7 +476,7 @@ export interface OstStatus {
   /** The layers of snapshots. Absent if there are none. */
   readonly layers?: {
     readonly count: number;
-    /** The disk space that they take now. */
+    /** The disk space that the layers use now. */
     readonly storedBytes: number;
     /** The disk space that is set aside for their growth. */
     readonly reservedBytes: number;
@@ -480,7 +486,9 @@ export interface OstStatus {
    * use.
    */
   readonly availableBytes: number;
-  /** The size of the largest copy of a volume that it takes now. Absent in older programs. */
+  /**
+   * The size of the largest copy of a volume that the target accepts now. Absent in older programs.
+   */
   readonly freeBytes?: number;
   readonly objects: number;
   /**
@@ -498,10 +506,13 @@ export interface OstStatus {
   readonly damage?: readonly OstDamage[];
 }
 
-/** Further objects are listed when these have been repaired. */
+/** Maximum number of damaged objects in a status. More are listed once these are repaired. */
 export const OST_DAMAGE_LISTED_MAX = 32;
 
-/** Further ranges of an object are listed when these have been repaired or overwritten. */
+/**
+ * Maximum number of damaged ranges listed per object. More are listed once these are repaired or
+ * overwritten.
+ */
 export const OST_DAMAGED_RANGES_MAX = 16;
 
 /** An object with damaged blocks or snapshots. */

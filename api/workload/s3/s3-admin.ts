@@ -89,9 +89,9 @@ export interface S3BucketSettings {
 
 /** A recorded bucket. */
 export interface S3BucketReport {
-  /** Drawn when the bucket is created, and never reused. */
+  /** A random id that is generated when the bucket is created, and never reused. */
   readonly id: string;
-  /** Exactly as they were last put. */
+  /** The settings exactly as the last PUT stored them. */
   readonly settings: S3BucketSettings;
   /** The bucket's usage at the last scan; absent before the first. */
   readonly usage?: S3Usage;
@@ -115,7 +115,7 @@ export interface S3KeySettings {
 
 /** A recorded key. */
 export interface S3KeyReport {
-  /** Exactly as they were last put. */
+  /** The settings exactly as the last PUT stored them. */
   readonly settings: S3KeySettings;
   /** Derived from the master key; the index does not hold it. */
   readonly secretAccessKey: string;

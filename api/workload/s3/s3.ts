@@ -12,15 +12,16 @@ export const S3_COMPONENT = "s3-gateway";
 export const S3_REGION = "rawstor";
 
 /**
- * S3 in plain text and with TLS, the admin API with mutual TLS, and health and metrics. /readyz
- * judges only the process: the operator must reach a gateway whose index is empty or down.
+ * Ports of a gateway: S3 in plain text and with TLS, the admin API with mutual TLS, and health and
+ * metrics. /readyz judges only the process: the operator must reach a gateway whose index is empty
+ * or down.
  */
 export const s3Ports = { s3: 8080, tls: 8443, admin: 8082, health: 9090 } as const;
 
 /** Environment variables of a gateway. `config` holds an {@link S3GatewayConfig} as JSON. */
 export const s3Env = { config: "S3_GATEWAY_CONFIG", pod: "POD_NAME", node: "NODE_NAME" } as const;
 
-/** The Secret from which a store's secret keys are derived. The operator draws it once. */
+/** The Secret from which a store's secret keys are derived. The operator generates it once. */
 export const s3Master = { entry: "key", bytes: 32 } as const;
 
 /**

@@ -36,7 +36,10 @@ export function accessOf({ allow, callers = {}, functions = [] }: ResolvedClass 
   };
 }
 
-/** Changes with every rule, key and caller setting of the class. Undefined if it is open. */
+/**
+ * A digest that changes with every rule, key and caller setting of the class. Undefined if the
+ * class has no rules.
+ */
 export function rulesDigest(
   namespace: string,
   cls: string,
@@ -54,7 +57,7 @@ export function rulesDigest(
   return sha256Hex(utf8Encode(JSON.stringify(parts))).slice(0, 32);
 }
 
-/** The report in this JSON value; undefined if it is none. */
+/** Parses a report from a JSON value; undefined if it is malformed. */
 export function parseRulesReport(value: unknown): RulesReport | undefined {
   const { digests } = (value ?? {}) as Readonly<Record<string, unknown>>;
   const isValid = Array.isArray(digests) && digests.every((one) => typeof one === "string");

@@ -28,8 +28,9 @@ export interface AttemptTerms {
   /** The durable call keeps its object between attempts. */
   readonly holds: boolean;
   /**
-   * The keys of an ordinary method's nested calls include its object, and number only equal calls.
-   * False while an older runner may repeat the call, and for a call that one has begun.
+   * If true, the idempotency keys of an ordinary method's nested calls include its object, and only
+   * equal calls are numbered. False while an older runner may repeat the call, and for a call that
+   * an older runner has begun.
    */
   readonly hasScopedKeys: boolean;
   /** A method that no access rule restricts waits for the call, so its error may carry causes. */
@@ -111,7 +112,10 @@ export interface AttemptReport {
   readonly isFatal: boolean;
   /** Why a fatal error is not retried, if its message does not say so. */
   readonly whyFinal?: string | undefined;
-  /** Some recorded steps that a final response has not reached. Any of them makes a dead letter. */
+  /**
+   * Some of the recorded steps that the final attempt did not reach. If there are any, the call
+   * becomes a dead letter.
+   */
   readonly unreached: readonly string[];
   /** Records that the dead letter leaves out, so that a manual retry runs their step again. */
   readonly forget: readonly string[];

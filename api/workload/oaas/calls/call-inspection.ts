@@ -96,10 +96,10 @@ export interface CallDetail extends CallSummary {
   readonly held_by?: { readonly id: string; readonly function: string };
 }
 
-/** The error code of a letter whose call has committed, but has skipped recorded steps. */
+/** The error code of a dead letter whose call has committed, but has skipped recorded steps. */
 export const SUCCEEDED_CODE = "OKAY";
 
-/** Whether this is the letter of a call that has committed. It cannot be retried. */
+/** Whether this is the dead letter of a call that has committed. It cannot be retried. */
 export function hasSucceeded({ state, last_error: error }: CallSummary): boolean {
   return state === "dead" && error?.code === SUCCEEDED_CODE;
 }

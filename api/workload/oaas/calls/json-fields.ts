@@ -14,13 +14,13 @@ export function parseFields(text: string | undefined): JsonFields | undefined {
   }
 }
 
-/** The value if it is an object. */
+/** Returns the value if it is an object. */
 export function fieldsOf(value: unknown): JsonFields | undefined {
   const isObject = typeof value === "object" && value !== null && !Array.isArray(value);
   return isObject ? (value as JsonFields) : undefined;
 }
 
-/** The value if it is a string. */
+/** Returns the value if it is a string. */
 export function textOf(value: unknown): string | undefined {
   return typeof value === "string" ? value : undefined;
 }
@@ -30,7 +30,7 @@ export function textsOf(value: unknown): readonly string[] {
   return Array.isArray(value) ? value.filter((one) => typeof one === "string") : [];
 }
 
-/** The value if it is a whole number of at least 0. */
+/** Returns the value if it is a non-negative integer. */
 export function countOf(value: unknown): number | undefined {
   return typeof value === "number" && Number.isSafeInteger(value) && value >= 0 ? value : undefined;
 }

@@ -35,7 +35,7 @@ export type StepKind = (typeof KINDS)[number];
 
 /** The details of a step besides its result. Older records have none of them. */
 export interface StepFacts {
-  /** Its place in the order in which the steps of the call have completed, from 1. */
+  /** The step's position in the order in which the call's steps completed, from 1. */
   readonly number?: number | undefined;
   /** The step's start and end times, by the runner's clock. */
   readonly startedAtMs?: number | undefined;
@@ -48,7 +48,7 @@ export interface StepFacts {
   /** The top-level step inside which it has run. */
   readonly within?: string | undefined;
   readonly failure?: Failure | undefined;
-  /** The error in the form from which the SDK revives it. */
+  /** The serialized error, from which the SDK recreates it. */
   readonly error?: string | undefined;
 }
 

@@ -5,8 +5,8 @@ export const LATER_MAX = 256;
 /** Longest delay of a queued call: ten years. */
 export const LATER_MS_MAX = 315_360_000_000;
 /**
- * Bytes that one call with an idempotency key may write: with its result they are one command of a
- * Raft log, which has at most 1 MiB.
+ * Maximum bytes that one call with an idempotency key may write. The writes and the result form one
+ * Raft command, which has at most 1 MiB.
  */
 export const EFFECT_BYTES_MAX = 448 * 1024;
 /** The error message for a call that exceeds `EFFECT_BYTES_MAX`. */
@@ -16,5 +16,5 @@ export const EFFECT_TOO_LARGE =
 
 /** A queued call whose name starts with this is an alarm: it runs as its class. */
 export const ALARM_NAME_PREFIX = "alarm ";
-/** Option of an alarm's call that has its id. */
+/** The call option that carries an alarm's id. */
 export const ALARM_OPTION = "oaas-alarm";

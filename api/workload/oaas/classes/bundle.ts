@@ -13,9 +13,9 @@ import { ANNOTATIONS, childName, LABELS, labelValue } from "../../../meta/index.
 
 /** Bytes of one part. As base64 it fits the 256 KiB annotation of `kubectl apply`. */
 export const BUNDLE_PART_BYTES = 180 * 1024;
-/** Bytes of a compressed bundle. */
+/** Maximum size of a compressed bundle. */
 export const BUNDLE_BYTES_MAX = 3 * 1024 * 1024;
-/** Bytes of the uncompressed module. Readers stop decompressing at this size. */
+/** Maximum size of the uncompressed module. Readers stop decompressing at this size. */
 export const BUNDLE_MODULE_BYTES_MAX = 32 * 1024 * 1024;
 
 /** The key in `binaryData` of a ConfigMap that holds the bytes of a part. */

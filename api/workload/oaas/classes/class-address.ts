@@ -3,14 +3,14 @@
 // the class first. A record stores that owner, and outlives both the class and the operator.
 import { childName, LABELS } from "../../../meta/index.ts";
 
-/** Path of a class at the gateway; without a namespace the short one. */
+/** Path of a class at the gateway. Without a namespace, it is the short address. */
 export function classPath(cls: string, namespace?: string): string {
   return namespace === undefined
     ? `/api/class/${cls}`
     : `/api/namespaces/${namespace}/class/${cls}`;
 }
 
-/** Header over REST, metadata over gRPC: the namespace of the class. */
+/** The REST header and gRPC metadata key that carries the namespace of the class. */
 export const NAMESPACE_HEADER = "x-oprc-namespace";
 
 /** Whether a text can be the name of a namespace. */
@@ -18,7 +18,7 @@ export function isNamespace(text: string): boolean {
   return /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(text);
 }
 
-/** The namespace of a member of a collection, by its URI SAN; empty if that is none of one. */
+/** The namespace in the URI SAN of a collection's member; empty if the SAN is not a member's. */
 export function namespaceOfMember(identity: string): string {
   return /^spiffe:\/\/[^/]+\/ns\/([^/]+)\/odgm\//.exec(identity)?.[1] ?? "";
 }
@@ -33,14 +33,14 @@ export interface ClassAddress {
   readonly others: readonly string[];
 }
 
-/** How the routing table names a class: by its short address if that is its own. */
+/** The name of a class in the routing table: its short address, if its namespace owns that. */
 export function routeName(cls: string, namespace: string, owner: string | undefined): string {
   return owner === undefined || owner === namespace ? cls : `${namespace}/${cls}`;
 }
 
 const COMPONENT = "class-address";
 
-/** Selects the records, ConfigMaps in the operator's namespace. */
+/** Label selector of the address records, which are ConfigMaps in the operator's namespace. */
 export const CLASS_ADDRESS_SELECTOR = `${LABELS.component}=${COMPONENT}`;
 
 /** Name, labels and data of the ConfigMap that keeps a record. */
@@ -62,7 +62,9 @@ export function classAddressName(cls: string): string {
   return childName({ ...identity, childKey: "address" });
 }
 
-/** The inverse of {@link encodeClassAddress}; undefined for data that is no record. */
+/**
+ * Parses the data that {@link encodeClassAddress} writes; undefined if it is not a valid record.
+ */
 export function parseClassAddress(
   data: Readonly<Record<string, string>> | undefined,
 ): ClassAddress | undefined {

@@ -2,7 +2,7 @@
 // message of a pod's init container, which holds 4,096 bytes. This file also has the names and
 // limits that the runner shares with the gateway, the data pods and the command line.
 
-/** Most bytes of a termination message. */
+/** Maximum size of a container's termination message. */
 export const REPORT_BYTES_MAX = 4096;
 
 /**
@@ -14,7 +14,7 @@ export const SYSTEM_ENTRY = "$oaas";
 /** Option of a call, and header of its result, with the type note of the JSON payload. */
 export const TYPE_NOTE = "oaas-types";
 
-/** Most bytes of the JSON Schemas of inputs: of one method, of a class, and of a package. */
+/** Maximum size of the JSON Schemas of inputs, per method, per class and per package. */
 export const INPUT_SCHEMA_BYTES_MAX = {
   method: 64 * 1024,
   class: 512 * 1024,
@@ -78,7 +78,7 @@ export function encodeCodeReport(report: CodeReport): string {
   return `methods ${words.join(" ")}`;
 }
 
-/** The letter of each true value, and letter and digits of each number above 0. */
+/** Encodes each true flag as its letter, and each positive number as its letter and digits. */
 function encodeFlags(flags: Readonly<Record<string, boolean | number | undefined>>): string {
   return Object.entries(flags)
     .filter(([, value]) => Number(value) > 0)

@@ -6,7 +6,7 @@ import { ROW_SEPARATOR } from "./tables.ts";
 
 /** The name of that table, and of the reference that restricts the members. */
 export const MEMBERS = "members";
-/** The beginning of the key of every member. */
+/** The prefix of every member's entry key. */
 export const MEMBER_PREFIX = MEMBERS + ROW_SEPARATOR;
 
 const MEMBER_BUILTINS: ReadonlySet<string> = new Set<BuiltinFunction>(["Add", "Remove", "List"]);

@@ -19,10 +19,12 @@ export interface CallFacts {
   };
 }
 
-/** Says why a call may not be made; undefined: it may. */
+/** Returns why the call is refused, or undefined if it is allowed. */
 export type Condition = (call: CallFacts) => string | undefined;
 
-/** Types are checked when a condition is read: an unknown name is found before any call. */
+/**
+ * Conditions are type-checked when they are parsed, so an unknown name is found before any call.
+ */
 const ENVIRONMENT = new Environment({ limits: PARSER_LIMITS })
   .registerVariable({
     name: "request",

@@ -41,8 +41,8 @@ export function isEntryValue(type: KeyType, data: Uint8Array): boolean {
 }
 
 /**
- * Bytes of a value that is given in the JSON of its type, Bytes as base64 in a JSON string;
- * undefined: it is not of the type, or the type has no such form.
+ * Converts a value from the JSON form of its type to bytes. The type Bytes is given as a base64
+ * string. Returns undefined if the value is not of the type, or if the type has no JSON form.
  */
 export function entryValueOfJson(type: KeyType, json: string): Uint8Array | undefined {
   const text = json.trim();

@@ -11,7 +11,7 @@ type Container = Record<string, unknown>;
 export function parseExactJson(text: string): unknown {
   const root = { value: JSON.parse(text) as unknown };
   if (!LONG_DIGITS.test(text)) return root.value;
-  // Both trees have one shape, and differ where the second has the digits of a number as a string.
+  // The second parse has the same structure, but holds long integers as strings.
   const quoted = { value: JSON.parse(quoteLongIntegers(text)) as unknown };
   const pairs: [Container, Container][] = [[root, quoted]];
   for (const [target, source] of pairs) {
@@ -30,7 +30,8 @@ export function encodeExactJson(value: unknown): string {
   try {
     return JSON.stringify(value ?? null);
   } catch (cause: unknown) {
-    // JSON.stringify is faster, but throws at a bigint. A RangeError means too deep a value.
+    // JSON.stringify is faster, but throws on a bigint. A RangeError means that the value is nested
+    // too deeply.
     if (cause instanceof RangeError) throw cause;
     return encodeValue(value);
   }

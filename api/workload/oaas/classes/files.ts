@@ -34,20 +34,20 @@ export interface BlobName {
   readonly random: string;
 }
 
-/** The text of a name. */
+/** Formats the name of a blob. */
 export function encodeBlobName({ owner, issuedAtMs, entry, random }: BlobName): string {
   const time = Math.floor(issuedAtMs / 1000).toString(16);
   return `f1-${owner}-${time.padStart(BLOB_DIGITS.time, "0")}-${entry}-${random}`;
 }
 
-/** Undefined if the text is no name, or one of a newer format. */
+/** Parses a blob name; undefined if the text is invalid or in a newer format. */
 export function parseBlobName(text: string): BlobName | undefined {
   const [, owner, time = "", entry = "", random = ""] = BLOB_NAME.exec(text) ?? [];
   if (owner === undefined) return undefined;
   return { owner, issuedAtMs: Number.parseInt(time, 16) * 1000, entry, random };
 }
 
-/** The name in the text of an entry; undefined if the text is anything else, also null. */
+/** The blob name in an entry's JSON; undefined for any other value, including null. */
 export function blobNameIn(json: string): string | undefined {
   const name = json.slice(1, -1);
   return json === `"${name}"` && BLOB_NAME.test(name) ? name : undefined;

@@ -9,5 +9,5 @@ export const WHOLE_READ_ROWS_MAX = 10_000;
 /** The same limit for the bytes of those rows, which must fit into one gRPC message. */
 export const WHOLE_READ_BYTES_MAX = 12 * 1024 * 1024;
 
-/** The JSON in the entry that has the name of a table. */
+/** The JSON value that marks a table. It is stored in the entry that has the table's name. */
 export const TABLE_MARKER = '{"$table":true}';

@@ -1,5 +1,5 @@
 // Upper bounds on what a regular expression costs, from its text alone. Neither compiling nor
-// matching can be interrupted, so both are paid for in advance.
+// matching can be interrupted, so both are charged to the budget in advance.
 
 /** The structure of a pattern. An `atom` matches in at most one way. */
 type Term =

@@ -1,7 +1,7 @@
 // `matches()` of CEL. The specification prescribes RE2, which takes time linear in the text.
 //
 // A pattern that only JavaScript accepts, such as one with a lookahead, runs on JavaScript's
-// backtracking engine instead. It pays for its worst case before it starts.
+// backtracking engine instead. Its worst case is charged in advance.
 import { RE2JS, RE2JSException } from "re2js";
 
 import { backtrackingSteps, linearSteps, programSizeBound } from "./pattern-cost.ts";
@@ -22,7 +22,9 @@ interface Pattern {
 /** The compiled patterns of one expression. */
 export class Patterns {
   readonly #compiled = new Map<string, Pattern>();
-  /** Patterns that this evaluation has paid for. A kept one costs as much as a new one. */
+  /**
+   * The patterns already charged to this evaluation. A cached pattern costs as much as a new one.
+   */
   readonly #paid = new Set<string>();
   #keptSize = 0;
 
@@ -68,7 +70,7 @@ function engineFor(source: string): Omit<Pattern, "size"> {
   };
 }
 
-/** Undefined if RE2 does not accept the pattern. */
+/** Compiles the pattern with RE2; undefined if RE2 rejects it. */
 function compileLinear(source: string): RE2JS | undefined {
   // RE2 writes JavaScript's \u00e9 as \x{00e9}.
   const respelled = source.replace(/\\(?:u([0-9a-fA-F]{4})|.)/gs, (escape, code?: string) =>

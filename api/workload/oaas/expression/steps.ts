@@ -41,7 +41,10 @@ const EXHAUSTED = new RangeError("the budget of steps is exhausted");
 /** Counts the steps of one evaluation at a time. Spending throws once the budget is exhausted. */
 export class Budget {
   #spent = 0;
-  /** The error that was paid for last. An error passes every node above its origin. */
+  /**
+   * The last error that was charged. An error propagates through every node above its origin, but
+   * is charged only once.
+   */
   #paidError: unknown;
 
   get isExhausted(): boolean {
@@ -59,7 +62,10 @@ export class Budget {
     if (this.isExhausted) throw EXHAUSTED;
   }
 
-  /** Pays for reading all of a value, which bounds every operation that is linear in it. */
+  /**
+   * Charges the cost of reading the whole value, which bounds every operation that is linear in its
+   * size.
+   */
   spendOnValue(value: unknown, depth = 0): void {
     if (typeof value === "string" || value instanceof Uint8Array) {
       this.spend(depth === 0 ? value.length : value.length / CHARACTERS_PER_COPY_STEP);

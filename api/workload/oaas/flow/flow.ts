@@ -13,18 +13,18 @@ export interface FlowStep {
   /** Undefined: a function of the macro's own class, without an object. */
   readonly target: Template | undefined;
   readonly args: readonly (readonly [name: string, value: Template])[];
-  /** Steps that have to end before. */
+  /** The steps that must finish before this one starts. */
   readonly after: readonly string[];
   readonly attemptsMax: number;
   readonly backoffMs: number;
   readonly timeoutMs: number | undefined;
 }
 
-/** A flow that can be carried out. */
+/** A validated flow, ready to run. */
 export interface Flow {
   readonly steps: readonly FlowStep[];
   readonly output: Template;
-  /** Some template looks at the state of the macro's object. */
+  /** True if a template reads the state of the macro's object. */
   readonly readsObject: boolean;
 }
 
@@ -34,12 +34,12 @@ export interface FlowProblem {
   readonly message: string;
 }
 
-/** The flow, or everything that is wrong with it. */
+/** The flow, or all of its validation problems. */
 export type FlowResult =
   | { readonly kind: "ok"; readonly flow: Flow }
   | { readonly kind: "invalid"; readonly problems: readonly FlowProblem[] };
 
-/** Most characters of a macro as JSON: it is stored with each of its runs. */
+/** Maximum length of a macro as JSON. The macro is stored with each of its runs. */
 export const MACRO_LENGTH_MAX = 65_536;
 
 const BACKOFF_MS = 100;
@@ -96,7 +96,7 @@ class FlowReader {
     };
   }
 
-  /** Reads one; steps whose results it uses are added to `after`. */
+  /** Parses a template, and adds the steps whose results it uses to `after`. */
   template(text: string, path: string, after: Set<string> | undefined): Template {
     const read = parseTemplate(text);
     if (read.kind === "invalid") {
@@ -110,7 +110,7 @@ class FlowReader {
     return read.template;
   }
 
-  /** Answers the step that a path begins with. */
+  /** Checks the root of a path. Returns the name of the step that the path refers to, if any. */
   #look(used: JsonPath, path: string): string | undefined {
     const [root, name] = used;
     if (root === undefined) return undefined;
@@ -136,7 +136,10 @@ class FlowReader {
   }
 }
 
-/** Names of steps of which each waits for the next, and the last is the first; undefined: none. */
+/**
+ * Finds a dependency cycle: each step waits for the next, and the last is the first again.
+ * Undefined if there is no cycle.
+ */
 function cycleOf(steps: readonly FlowStep[]): readonly string[] | undefined {
   const left = new Map(steps.map((step) => [step.name, step.after]));
   for (;;) {

@@ -1,4 +1,4 @@
-// Public face of the flows of macros.
+// Public exports for parsing the workflows of macros.
 export { MACRO_LENGTH_MAX, readFlow } from "./flow.ts";
 export type { Flow, FlowProblem, FlowResult, FlowStep } from "./flow.ts";
 export { evaluate, parseTemplate } from "./template.ts";

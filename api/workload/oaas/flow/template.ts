@@ -1,12 +1,13 @@
-// Templates of macros: paths into JSON, alone or inside of a text. A template that is one path has
-// the value itself, with its type; a text that is JSON, such as 3 or true, has that value, too.
+// Templates of macros are paths into JSON, either alone or embedded in text. A template that is a
+// single path evaluates to that value, with its type. Text that is valid JSON, such as 3 or true,
+// evaluates to that JSON value.
 
 import { encodeExactJson, parseExactJson } from "../classes/exact-json.ts";
 
-/** Names and indexes, from the root on. */
+/** Property names and array indexes, starting at the root. */
 export type JsonPath = readonly (string | number)[];
 
-/** A template that was read. */
+/** A parsed template. */
 export type Template =
   | { readonly kind: "value"; readonly value: unknown }
   | { readonly kind: "path"; readonly path: JsonPath }
@@ -57,8 +58,8 @@ export function pathText(path: JsonPath): string {
 }
 
 /**
- * The value of a template over `root`; undefined if its path leads nowhere. Throws with the path if
- * that leaves a hole in a text.
+ * Evaluates a template against `root`; undefined if its path does not exist. If a path that is
+ * embedded in text does not exist, throws an error that names it.
  */
 export function evaluate(template: Template, root: unknown): unknown {
   switch (template.kind) {

@@ -15,13 +15,13 @@ export const BACKUP_REPORT_PATH = "/dev/termination-log";
 export const BACKUP_PATHS = {
   /** The mount point of the target's claim. */
   target: "/backup",
-  /** A folder per collection, by its name. */
+  /** Holds one certificate folder per collection, named after the collection. */
   tls: "/tls",
   /** The folder with the CA bundle of an S3 server. */
   ca: "/s3-ca",
 } as const;
 
-/** Names of the credentials for S3 in the environment, those of all tools for S3. */
+/** The standard environment variables for S3 credentials. */
 export const S3_ENV = {
   accessKeyId: "AWS_ACCESS_KEY_ID",
   secretAccessKey: "AWS_SECRET_ACCESS_KEY",
@@ -52,7 +52,7 @@ export interface JobCollection {
   readonly name: string;
   /** Wire name, "package.Class". */
   readonly collection: string;
-  /** Tells several collections of one class apart. */
+  /** Distinguishes several collections of the same class. */
   readonly environment?: string;
   /** The link addresses (host:port) of seed members. Any that answers lists all the others. */
   readonly members: readonly string[];
@@ -66,7 +66,7 @@ export type JobTarget =
   | {
       readonly kind: "s3";
       readonly bucket: string;
-      /** Without slashes at its ends; may be empty. */
+      /** The key prefix, without leading or trailing slashes; may be empty. */
       readonly prefix: string;
       /** The URL of the S3 server; AWS if absent. */
       readonly endpoint?: string;
@@ -83,7 +83,7 @@ export type BackupJob =
       readonly kind: "backup";
       readonly collections: readonly JobCollection[];
       readonly target: JobTarget;
-      /** Good backups that stay; older ones go after this one has become good. */
+      /** Number of good backups to keep. Older ones are deleted after this backup has succeeded. */
       readonly keep: number;
       /** Absent in Jobs of older operators: no history is recorded and nothing is pruned. */
       readonly owner?: BackupOwner;
@@ -92,9 +92,15 @@ export type BackupJob =
       readonly kind: "restore";
       readonly collections: readonly JobCollection[];
       readonly target: JobTarget;
-      /** From 1 to 2^48 - 1, the same for every attempt of one restore and for no other restore. */
+      /**
+       * Identifies the restore, from 1 to 2^48 - 1. All attempts of one restore share the number,
+       * and no other restore has it.
+       */
       readonly restore: number;
-      /** RFC 3339: the newest backup that was begun by then. Absent: the newest. */
+      /**
+       * An RFC 3339 time: the newest backup that began by then is restored. If absent, the newest
+       * backup is.
+       */
       readonly at?: string;
       /** RFC 3339: backups that were finished later are ignored, so that retries choose alike. */
       readonly finishedBy?: string;
@@ -106,13 +112,13 @@ export type BackupJob =
       readonly replace?: boolean;
     };
 
-/** How a run went. */
+/** The result of a backup or restore run. */
 export type JobReport =
   | {
       readonly kind: "done";
       /** Name of the backup. */
       readonly backup: string;
-      /** RFC 3339: when it was begun. */
+      /** The start time of the backup, in RFC 3339. */
       readonly at: string;
       readonly objects: number;
       /** Bytes of its files. */
@@ -132,7 +138,7 @@ export type JobReport =
 /** The kubelet keeps 4 KiB of a report. */
 const MESSAGE_MAX = 2_000;
 
-/** The text of a report. */
+/** Serializes a report. */
 export function renderReport(report: JobReport): string {
   if (report.kind === "done") {
     return JSON.stringify({ ...report, warning: report.warning?.slice(0, MESSAGE_MAX) });
@@ -194,7 +200,7 @@ export function parseJob(
   if (job.target?.kind !== "folder" && job.target?.kind !== "s3") {
     return invalid('target.kind is neither "folder" nor "s3"');
   }
-  // The operator and this program are of one release: the rest is as it was rendered.
+  // The operator and this program are of the same release, so the other fields need no validation.
   return { kind: "ok", job: job as BackupJob };
 }
 

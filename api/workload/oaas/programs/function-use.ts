@@ -10,7 +10,7 @@ export const USE_HOLD_MS = 2_000;
 export interface UseReport {
   /** Age of the process; earlier calls are unknown. */
   readonly uptimeMs: number;
-  /** Grows whenever calls begin to wait for a function. */
+  /** A counter that increases whenever calls begin to wait for a function. */
   readonly waits: number;
   /** Time since the last call ended, by {@link serviceOfUrl}; 0 while a call runs or waits. */
   readonly idleMs: Readonly<Record<string, number>>;
@@ -21,7 +21,7 @@ export interface UseReport {
   readonly inFlight?: Readonly<Record<string, number>>;
 }
 
-/** Makes reports; see {@link USE_PATH}. */
+/** Produces the usage reports; see {@link USE_PATH}. */
 export interface UseReporter {
   report(seen: number | undefined): Promise<UseReport>;
 }
@@ -32,7 +32,7 @@ export function serviceOfUrl(url: string): string | undefined {
   return name === undefined ? undefined : `${namespace}/${name}`;
 }
 
-/** The report in this JSON value; undefined if it is none. */
+/** Parses a report from a JSON value; undefined if it is malformed. */
 export function parseUseReport(value: unknown): UseReport | undefined {
   const { uptimeMs, waits, idleMs, inFlight = {} } = (value ?? {}) as Record<string, unknown>;
   const maps = [idleMs, inFlight];

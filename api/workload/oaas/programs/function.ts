@@ -1,8 +1,8 @@
-// What a function container is promised: its port, and how it reaches the objects of its class. The
-// contract is upstream's (gRPC `oprc.OprcFunction` on HTTP_PORT, ODGM_SERVICE, ODGM_ENABLED); the
-// address in ODGM_SERVICE names a port that really listens, which upstream's did not.
+// The contract with a function container: its port, and how it reaches the objects of its class.
+// The contract is upstream's (gRPC `oprc.OprcFunction` on HTTP_PORT, ODGM_SERVICE, ODGM_ENABLED).
+// Unlike upstream's, the address in ODGM_SERVICE names a port that is really open.
 
-/** Port that a function serves when nothing else is said, and port of its Service. */
+/** The default port of a function's container, and the port of its Service. */
 export const FUNCTION_PORTS = { container: 8080, service: 80 } as const;
 
 /** Environment names that every function container gets. */
@@ -19,9 +19,12 @@ export const FUNCTION_ENV = {
   callerSigners: "OAAS_CALLER_SIGNERS",
 } as const;
 
-/** Calls under way are given their time when a pod ends; so long after its end it is not called. */
+/**
+ * Duration of the preStop hook. A terminating pod keeps serving for this long, until new calls no
+ * longer reach it.
+ */
 export const FUNCTION_PRE_STOP_SECONDS = 3;
-/** For what is left to do once the last call has been answered. */
+/** Time for a function to shut down after it has answered its last call. */
 const ENDING_SECONDS = 7;
 /**
  * How long a connection to an HTTP function takes new calls. Many servers go on answering open
@@ -29,7 +32,7 @@ const ENDING_SECONDS = 7;
  */
 export const HTTP_CONNECTION_SECONDS = ENDING_SECONDS - 2;
 
-/** Seconds between the deletion of a pod and its end, if its calls may take `timeoutMs`. */
+/** The termination grace period of a pod whose calls may take `timeoutMs`. */
 export function functionGraceSeconds(timeoutMs: number): number {
   return FUNCTION_PRE_STOP_SECONDS + Math.ceil(timeoutMs / 1000) + ENDING_SECONDS;
 }
@@ -137,10 +140,12 @@ function readTrust(
 }
 
 /**
- * Begins the message of the FUNCTION_UNAVAILABLE with which a class refuses, before its method
- * runs, a call that needs another version of its code or data pods.
+ * Prefix of the FUNCTION_UNAVAILABLE message with which a class refuses a call that needs another
+ * version of its code or data pods. The method has not run.
  */
 export const OTHER_VERSION_MESSAGE = "the call must wait for a rollout";
 
-/** Begins the message of a method that has failed because its data pods cannot be reached. */
+/**
+ * Prefix of the error message of a method that has failed because its data pods cannot be reached.
+ */
 export const STATE_AWAY_MESSAGE = "the state of its object cannot be reached";

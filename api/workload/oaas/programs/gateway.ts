@@ -1,7 +1,7 @@
 // The interface between the gateway image and its pod: ports, mounted paths, environment names and
-// their schema. One side renders, the other parses. Command line flags are turned into the same
-// names (flags win), so that there is one schema. Upstream's five names are honoured with and
-// without their prefix; our own only with it.
+// their schema. The operator's side renders the environment, and the gateway parses it. Command
+// line flags are turned into the same names (flags win), so that there is one schema. Upstream's
+// five names are honoured with and without their prefix; our own only with it.
 
 import { ANY_HOST } from "#api/base/index.ts";
 
@@ -21,7 +21,7 @@ export function gatewayAddress(systemNamespace: string): string {
   return `gateway.${systemNamespace}.svc:${GATEWAY_PORTS.api}`;
 }
 
-/** Names without the prefix `OPRC_GW_`. */
+/** The gateway's environment variables, without the prefix `OPRC_GW_`. */
 export const GATEWAY_ENV = {
   httpPort: "HTTP_PORT",
   requestTimeoutMs: "REQUEST_TIMEOUT_MS",
@@ -81,7 +81,7 @@ export type GatewayTargets =
       /** Expected URI SAN of that server, or the file that holds it. */
       readonly routingIdentity?: string;
       readonly routingIdentityFile?: string;
-      /** routes.json: table at start, read again whenever it changes. */
+      /** Path of routes.json. The table is read at startup and whenever the file changes. */
       readonly routesFile?: string;
     }
   | {
@@ -116,24 +116,24 @@ export interface GatewayConfig {
   readonly requestTimeoutMs: number;
   /** Largest request body and largest gRPC message. Upstream's default, 4 MiB. */
   readonly maxPayloadBytes: number;
-  /** Client connections at a time, on all ports together. */
+  /** Maximum concurrent client connections, over all ports. */
   readonly maxConnections: number;
   /** Memory for bodies that are still arriving. undefined: a sixth of the memory limit. */
   readonly maxIncomingBytes: number | undefined;
   /** How long an HTTP/1.1 connection without a request is kept. */
   readonly idleTimeoutMs: number;
-  /** Streams of watches at a time; more are refused. */
+  /** Maximum concurrent watch streams; further ones are refused. */
   readonly maxWatches: number;
   /**
-   * Further attempts of a call that is idempotent or was surely not sent. Upstream's name; its
-   * default is 0 and its retries never ran, ours is 2.
+   * Number of retries of a call that is idempotent or was certainly not sent. The default is 2. The
+   * name is upstream's, where the default is 0 and retries never run.
    */
   readonly retryAttempts: number;
-  /** Pause before the first further attempt; doubles. */
+  /** Delay before the first retry; it doubles with each further one. */
   readonly retryBackoffMs: number;
   /** Web pages of other origins that may read answers: `https://host[:port]`, or "*" alone. */
   readonly corsOrigins: readonly string[];
-  /** Cookies and HTTP authentication go with their calls. Never with "*". */
+  /** Allows cookies and HTTP authentication in cross-origin calls. Never combined with "*". */
   readonly corsCredentials: boolean;
   /** Refuses calls and writes from web pages of other origins that are not listed. */
   readonly checkOrigins: boolean;

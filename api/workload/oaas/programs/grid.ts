@@ -16,7 +16,7 @@ export function gridWireName(packageName: string, grid: string): string {
 
 /**
  * Names the data that the class at this position has on a store. A class that is deleted and
- * created again has the same stores at another position, and must not pass for the old one.
+ * created again has the same stores at another position, and must not be mistaken for the old one.
  */
 export function historyAt(position: number, store: string): string {
   return position === 0 ? store : `${store}.${position}`;

@@ -4,7 +4,7 @@ import type { CollectionFunction, CollectionSite, CollectionSpec } from "#api/ge
 
 import { collectionIdentity } from "./odgm-names.ts";
 
-/** Site n has the ordinals from n times this number on, and at most so many members. */
+/** Ordinals per site, which limits its members. Those of site n start at n times this number. */
 export const SITE_ORDINALS = 256;
 
 /** The highest number of a site: a pod's ordinal has at most six digits. */

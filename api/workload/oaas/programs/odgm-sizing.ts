@@ -1,6 +1,6 @@
 // The resource requests and capacity of data pods, for the controllers that plan their number.
 
-/** Most replicas of one partition. */
+/** Maximum number of replicas of one partition. */
 export const DATA_REPLICAS_MAX = 9;
 
 /** The requests of a data pod whose collection sets none. */

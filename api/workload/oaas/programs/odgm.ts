@@ -27,7 +27,7 @@ export const ODGM_PORT_NAMES = {
   health: "health",
 } as const;
 
-/** Paths on the health port. All judge the process, never a quorum or the store's state. */
+/** Probe paths on the health port. They check only the process, never a quorum or the store. */
 export const ODGM_PROBES = { live: "/healthz", ready: "/readyz", metrics: "/metrics" } as const;
 
 /** Paths inside the container. The program writes below `data` only. */
@@ -36,7 +36,10 @@ export const ODGM_PATHS = { data: "/data", tls: "/tls", fileSecrets: "/file-secr
 /** How ids of a hashed collection become slots: XXH3-64 (id bytes, seed 0) modulo the count. */
 export const ODGM_SLOTS = { count: 4096, hashVersion: 1 } as const;
 
-/** Classes that one grid can hold over its life: keys have room for so many positions. */
+/**
+ * Maximum number of classes that a grid can hold over its lifetime, limited by the position field
+ * in keys.
+ */
 export const GRID_POSITIONS_MAX = 2047;
 
 /** Every environment name that the program reads. */
@@ -79,7 +82,10 @@ export const ODGM_ENV = {
   logFormat: "LOG_FORMAT",
 } as const;
 
-/** Names of the seeds and of upstream that have no effect, each with the reason. */
+/**
+ * Environment variables that are accepted but have no effect, such as upstream's, each with the
+ * reason.
+ */
 export const ODGM_ENV_NOT_SERVED: Readonly<Record<string, string>> = {
   ODGM_NODE_ADDR: "addresses of members are given in ODGM_MEMBERS, as ID=HOST:PORT",
   ODGM_MAX_SESSIONS: "one Zenoh session carries everything",
@@ -128,7 +134,7 @@ export interface OdgmPodConfig {
   readonly linkIdentities: readonly string[];
   /** host:port through which functions of other classes are called. */
   readonly gateway: string;
-  /** host:port of the Zenoh routers in whose network it serves, too. */
+  /** host:port of the Zenoh routers through which the member also serves requests. */
   readonly zenohRouters?: readonly string[];
   /** True if one of the collection's classes has File keys. */
   readonly hasFiles?: boolean;
@@ -198,7 +204,10 @@ export type OdgmRole =
       readonly ordinal: number;
       readonly linkListen: HostPort;
       readonly adminListen: HostPort;
-      /** undefined = plaintext (loopback only, asked for by name). */
+      /**
+       * TLS settings; undefined for plaintext, which must be requested explicitly and needs
+       * loopback.
+       */
       readonly tls:
         | {
             readonly folder: string;
@@ -232,7 +241,7 @@ export interface OdgmConfig {
   /** undefined = no health server (standalone without --health-listen). */
   readonly healthListen: HostPort | undefined;
   readonly dataDir: string;
-  /** Has a folder for the Secret of each class with File keys. */
+  /** A directory with one subfolder for the Secret of each class with File keys. */
   readonly fileSecretsDir: string | undefined;
   readonly reflection: boolean;
   /** The maximum length of an object id; at most 160, the limit of the store's key layout. */
@@ -241,7 +250,10 @@ export interface OdgmConfig {
   readonly entryKeys: boolean;
   /** The timeout of an invocation, unless the caller or the function sets a shorter one. */
   readonly invokeTimeoutMs: number;
-  /** Through which functions of classes that are not here are called; undefined: they are not. */
+  /**
+   * The gateway through which classes outside this process are called; undefined if they cannot be
+   * called.
+   */
   readonly gateway: HostPort | undefined;
   /** Whether the program runs in a pod, where it checks its connections for the status. */
   readonly isInPod?: boolean;
@@ -253,7 +265,7 @@ export interface OdgmConfig {
   };
   /** Share of the capacity above which writes that grow the store are refused. */
   readonly storageLimit: number;
-  /** Capacity if it is less than that of the file system. */
+  /** The storage capacity, if it is less than that of the file system. */
   readonly storageCapacityBytes: number | undefined;
   /** The Zenoh routers, of which the first that answers is used. If empty, Zenoh is not served. */
   readonly zenohRouters: readonly HostPort[];
@@ -271,7 +283,7 @@ export type OdgmEnvResult =
 
 type Env = Readonly<Record<string, string | undefined>>;
 
-/** Names and values as the program sees them -> its configuration. Never throws. */
+/** Parses the program's environment into its configuration. Never throws. */
 export function parseOdgmEnv(env: Env): OdgmEnvResult {
   const reader = new EnvReader(env);
   const role = parseRole(reader, env);

@@ -13,7 +13,7 @@ interface Values {
 
 interface KnownOption {
   readonly values: Values;
-  /** Undefined: it acts on every shard type. */
+  /** The shard types that the option affects; undefined for all. */
   readonly shardTypes?: readonly ShardType[];
   /** Hides an option that only very large collections need from the warning about unknown names. */
   readonly isUnlisted?: true;

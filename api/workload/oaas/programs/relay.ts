@@ -42,7 +42,7 @@ export function encodeRelayTargets(addresses: readonly string[]): string {
     .join("");
 }
 
-/** A list as the relay uses it. */
+/** The parsed list of the relay's targets. */
 export interface RelayTargets {
   /** host:port by server name. */
   readonly addresses: ReadonlyMap<string, string>;
@@ -68,9 +68,9 @@ export function parseRelayTargets(text: string): RelayTargets {
 export interface RelayConfig extends Pick<GatewayConfig, "logLevel" | "logFormat"> {
   readonly listen: HostPort;
   readonly healthListen: HostPort;
-  /** The list, read again whenever it changes. */
+  /** Path of the target list, which is read again whenever it changes. */
   readonly targetsFile: string;
-  /** Client connections at a time. */
+  /** Maximum concurrent client connections. */
   readonly maxConnections: number;
 }
 
@@ -79,13 +79,16 @@ export type RelayEnvResult =
   | { readonly kind: "ok"; readonly config: RelayConfig }
   | { readonly kind: "invalid"; readonly problems: readonly string[] };
 
-/** Settings that make the program a gateway, which a relay is not. */
+/** Settings that apply only to a gateway, not to a relay. */
 const GATEWAY_ONLY = [
   ...[GATEWAY_ENV.routing, GATEWAY_ENV.routesFile, GATEWAY_ENV.odgm],
   ...[GATEWAY_ENV.tlsDir, GATEWAY_ENV.serverCertDir, GATEWAY_ENV.insecure],
 ];
 
-/** Reads the settings of a relay; undefined if they name no list, so that a gateway is meant. */
+/**
+ * Parses the settings of a relay. Returns undefined if they name no target list, in which case the
+ * program runs as a gateway.
+ */
 export function parseRelayEnv(
   env: Readonly<Record<string, string | undefined>>,
 ): RelayEnvResult | undefined {

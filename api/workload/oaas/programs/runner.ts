@@ -13,11 +13,11 @@ export const RUNNER_PATHS = {
   compiled: "/compiled",
 } as const;
 
-/** Environment beside that of every function. */
+/** The runner's environment variables, in addition to those of every function. */
 export const RUNNER_ENV = {
   /** host:port of the gateway, through which other classes are reached. */
   gateway: "OAAS_GATEWAY",
-  /** Namespace whose classes are meant. */
+  /** The namespace in which called classes are looked up. */
   namespace: "OAAS_NAMESPACE",
   /** "Mst" for `check` if the class has Mst shards; otherwise unset. */
   shardType: "OAAS_SHARD_TYPE",

@@ -18,7 +18,7 @@ export interface SealChange {
   readonly kind: "seal";
 }
 
-/** The features that an immutable volume has from its creation on, or never. */
+/** The features that an immutable volume can get only at its creation. */
 export const CREATION_FEATURES = ["immutable", "zstd", "aes-gcm"] as const;
 
 /** Whether the map is that of an immutable volume. */

@@ -26,7 +26,7 @@ export type MapRefusal =
   | "Smaller"
   | "Owned";
 
-/** `same`: it is so already, nothing needs to be stored. */
+/** The result of a change. `same` means that the map is unchanged and need not be stored. */
 export type MapOutcome =
   | { readonly kind: "changed"; readonly spec: RawstorMapSpec }
   | { readonly kind: "same" }

@@ -24,7 +24,10 @@ export function refuseStripeClient(
   return { reason: "Fenced", message: `the volume was taken from node ${node}` };
 }
 
-/** A later stripe once a client that {@link refuseStripeClient} admits has opened it. */
+/**
+ * Returns the map of a later stripe after a client that {@link refuseStripeClient} admits has
+ * opened it.
+ */
 export function withStripeClient(
   spec: RawstorMapSpec,
   node: string,

@@ -85,7 +85,7 @@ export function largestVolumeBytes(domains: FreeByDomain, policy: StripePolicy):
     const fits = totalSlotsOf(domains, { ...demand, count }) >= count * policy.copies;
     if (fits) sizes.push(count * policy.chunkBytes);
   }
-  // A volume below one chunk is whole.
+  // A volume smaller than one chunk is not striped.
   const roomiest = domains.map((free) => Math.max(...free)).sort((a, b) => b - a);
   return Math.max(...sizes, Math.min(policy.chunkBytes, roomiest[policy.copies - 1] ?? 0));
 }

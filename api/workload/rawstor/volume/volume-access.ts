@@ -36,7 +36,7 @@ export interface KeyChange {
   readonly wrappedKey: string;
 }
 
-/** The map after `change`; undefined if it stays as it is. */
+/** Applies `change` to the map; undefined if the map stays unchanged. */
 export function changeAccess(
   spec: RawstorMapSpec,
   change: AccessChange,

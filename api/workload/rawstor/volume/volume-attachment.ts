@@ -97,7 +97,7 @@ export function withClient(
   return { ...base, attachment: { node, ...pod, number: spec.epoch } };
 }
 
-/** The map after `change`; undefined if it stays as it is. */
+/** Applies `change` to the map; undefined if the map stays unchanged. */
 export function changeAttachment(
   spec: RawstorMapSpec,
   change: AttachmentChange,

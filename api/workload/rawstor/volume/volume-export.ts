@@ -9,7 +9,7 @@ import type { ExportClient, MapExport, RawstorMapSpec } from "../../../rawstor/v
 /** The most clients that a map lists. A further one displaces the oldest. */
 export const EXPORT_CLIENTS_MAX = 256;
 
-/** Begins the id of a client that gave no name; its address follows. */
+/** Prefix of the id of a client that gave no name. The client's address follows it. */
 export const ADDRESS_PREFIX = "@";
 
 /** Replaces the clients. The revision keeps a delayed request from undoing a later one. */
@@ -30,7 +30,7 @@ export interface AcknowledgeLoss {
   readonly loss: number;
 }
 
-/** The map after `change`; undefined if it stays as it is. */
+/** Applies `change` to the map; undefined if the map stays unchanged. */
 export function changeExport(
   spec: RawstorMapSpec,
   change: ExportHolderChange | AcknowledgeLoss,
@@ -67,7 +67,10 @@ export function withLostWrites(spec: RawstorMapSpec): RawstorMapSpec {
   return { ...spec, export: { ...spec.export, lostWritesEpoch: spec.epoch } };
 }
 
-/** The number of the loss that awaits a user, from the exports of all stripes in their order. */
+/**
+ * The number of the loss of writes that a user has yet to acknowledge, computed from the exports of
+ * all stripes in order.
+ */
 export function unacknowledgedLossOf(
   stripes: readonly (Omit<MapExport, "account"> | undefined)[],
 ): number | undefined {

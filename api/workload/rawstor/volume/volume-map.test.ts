@@ -14,7 +14,7 @@ const made = newMap({
   volume: { namespace: "n", name: "v", uid: "u" },
 });
 
-/** The map after these changes; a word where one is refused. */
+/** Applies these changes to the map; returns the reason if one is refused. */
 function after(
   changes: readonly MapChange[],
   from: RawstorMapSpec = made,
@@ -28,7 +28,7 @@ function after(
   return spec;
 }
 
-/** Such as `3 a:Current b:Out`. */
+/** Summarizes a map as its epoch and copies, such as `3 a:Current b:Out`. */
 function summary(result: RawstorMapSpec | string): string {
   if (typeof result === "string") return result;
   const copies = result.copies.map(({ target, state }) => `${target}:${state}`);

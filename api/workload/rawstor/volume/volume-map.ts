@@ -37,10 +37,10 @@ import { isLaterStripe } from "./volume-stripes.ts";
 /** Finalizer of a RawstorMap: mds releases the objects on all targets, then takes it off. */
 export const MAP_FINALIZER = "rawstor.io/objects";
 
-/** Begins `status.work.trouble` of a map while its client can neither read nor write. */
+/** Prefix of a map's `status.work.trouble` while its client can neither read nor write. */
 export const IO_WAITS = "I/O waits: ";
 
-/** A place for a copy. */
+/** The location of a copy. */
 export type CopyPlace = Pick<MapCopy, "target" | "address">;
 
 /**
@@ -65,19 +65,19 @@ export type WantedChange =
     }
   | { readonly kind: "policy"; readonly policy: MapPolicy }
   | { readonly kind: "grow"; readonly toBytes: number }
-  /** Another copy, which the client fills. */
+  /** Adds a copy, which the client then fills. */
   | { readonly kind: "add"; readonly copy: CopyPlace }
   /** Removes the copy once there are enough others or, with `isWanted`, keeps it after all. */
   | { readonly kind: "retire"; readonly target: string; readonly isWanted?: boolean }
-  /** The target listens elsewhere. */
+  /** Records a new address of the target. */
   | { readonly kind: "move"; readonly copy: CopyPlace }
-  /** The target serves this disk. A copy that was on another disk is lost. */
+  /** Records the disk that the target serves. A copy that was on another disk is lost. */
   | { readonly kind: "disk"; readonly target: string; readonly disk: string }
-  /** The object of a copy that is out and retiring is released, or its disk is gone. */
+  /** Removes a copy that is Out and retiring, once its object is released or its disk is gone. */
   | { readonly kind: "forget"; readonly target: string }
   /** Makes this copy current, in a volume that has lost the copies with its last writes. */
   | { readonly kind: "promote"; readonly target: string }
-  /** The targets know a newer epoch, and a person has the map follow them. */
+  /** Updates the map to the newer epoch that the targets know, at an administrator's request. */
   | ({ readonly kind: "restore" } & NewerMap & Pick<RawstorMapSpec, "attachment" | "source">);
 
 /** The changes by a client that requests the lease or holds it. */
@@ -106,19 +106,19 @@ type LeaseChange =
       /** The features that the client has. */
       readonly features?: readonly string[];
     }
-  /** Gives the lease back. */
+  /** Releases the lease. */
   | { readonly kind: "close"; readonly holder: string }
-  /** The copy lacks a write. */
+  /** Marks the copy as Out, because it has missed a write. */
   | { readonly kind: "leave-out"; readonly holder: string; readonly target: string }
-  /** The copy takes every write from now on. */
+  /** Marks the copy as Syncing: it receives every write from now on. */
   | { readonly kind: "join"; readonly holder: string; readonly target: string }
-  /** The copy has everything. */
+  /** Marks the copy as Current: it has all data. */
   | { readonly kind: "synced"; readonly holder: string; readonly target: string }
-  /** Every copy that takes writes has this size. Begins another epoch. */
+  /** Records that every copy that receives writes has grown to this size. Starts a new epoch. */
   | { readonly kind: "grown"; readonly holder: string; readonly sizeBytes: number }
   /** Begins a new epoch, with which the targets store their record of the copies again. */
   | { readonly kind: "renew"; readonly holder: string }
-  /** A target has a newer epoch than the map, which was restored from a backup. */
+  /** Corrects a map that was restored from a backup, because a target has a newer epoch. */
   | ({ readonly kind: "correct"; readonly holder: string } & NewerMap);
 
 /** The state of the map that a target stored with an epoch. */
@@ -143,7 +143,7 @@ export type MapChange =
 
 export type { MapOutcome, MapRefusal };
 
-/** The map of a new volume, whose objects are to be made. */
+/** The map of a new volume, whose objects do not exist yet. */
 export function newMap(
   wanted: Pick<RawstorMapSpec, "sizeBytes" | "stripe" | "policy" | "volume"> & {
     readonly copies: readonly CopyPlace[];
@@ -348,7 +348,10 @@ function fresh({ target, address }: CopyPlace): MapCopy {
   return { target, address, state: "Current" };
 }
 
-/** Targets that it leaves may have an object already, which is released once they serve. */
+/**
+ * Sets the copies of a volume that is not created yet. A target that is dropped may already have an
+ * object, so its copy is kept as retiring until the target is up and releases it.
+ */
 function place(spec: RawstorMapSpec, wanted: readonly CopyPlace[]): MapOutcome {
   if (spec.epoch !== 0) return refused("Made", "its objects exist: add and retire copies");
   const left = spec.copies
@@ -457,7 +460,10 @@ function recordDisk(spec: RawstorMapSpec, target: string, disk: string): MapOutc
   return leaveOut(spec, target);
 }
 
-/** The copies and the size are those of the newer epoch; all else is the user's and stays. */
+/**
+ * Takes the copies and the size from the newer epoch. The other fields are the user's, and are
+ * kept.
+ */
 function correct(spec: RawstorMapSpec, newer: NewerMap): MapOutcome {
   if (newer.epoch < spec.epoch) return same;
   const copies: MapCopy[] = [];
@@ -472,7 +478,8 @@ function correct(spec: RawstorMapSpec, newer: NewerMap): MapOutcome {
     copies.push(known?.state === "Current" && state === "Out" ? copyLeftOut(spec, known) : next);
   }
   for (const copy of spec.copies) {
-    // Added since the backup was restored, or removed since it was made: filled, or removed again.
+    // This copy was added since the restore, or removed since the backup. It is marked Out, and is
+    // then either filled or removed again.
     if (!copies.some(({ target }) => target === copy.target))
       copies.push({ ...copy, state: "Out" });
   }
@@ -485,7 +492,10 @@ function correct(spec: RawstorMapSpec, newer: NewerMap): MapOutcome {
   });
 }
 
-/** The attachment is that of the targets too, and a lease of the backup cannot contradict it. */
+/**
+ * Restores the map from the targets, including their attachment. A lease is dropped if another node
+ * has that attachment.
+ */
 function restore(
   spec: RawstorMapSpec,
   change: Extract<WantedChange, { kind: "restore" }>,

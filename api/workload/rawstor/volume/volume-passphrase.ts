@@ -10,7 +10,7 @@ import type {
 import type { MapOutcome } from "./map-outcome.ts";
 import { usesFeature, withFeature } from "./volume-features.ts";
 
-/** Follows the name of a passphrase's entry to name the entry with the passphrase before it. */
+/** Suffix of the Secret entry that holds the previous passphrase. */
 export const PREVIOUS_SUFFIX = ".previous";
 
 const MESSAGE_LENGTH_MAX = 1024;
@@ -23,7 +23,7 @@ export type PassphraseRequest =
   | { readonly kind: "request-passphrase"; readonly id?: string }
   | { readonly kind: "secret-namespace"; readonly namespace: string };
 
-/** Any change; mds makes those that are no request. */
+/** A change of the passphrase state. mds makes all changes other than requests. */
 export type PassphraseChange =
   | PassphraseRequest
   /** Refused while the holder of the lease is too old to pass the key on to the targets. */

@@ -15,7 +15,7 @@ export const SNAPSHOT_NAMESPACES_MAX = 16;
 /** Limits what requesters write, because targets store the entries in a document of 64 KiB. */
 const REQUESTS_BYTES_MAX = 32 << 10;
 
-/** Begins the `failure` of a snapshot for which a target has too little free space. */
+/** Prefix of a snapshot's `failure` if a target has too little free space. */
 export const NO_ROOM = "no room: ";
 
 const ID = /^[a-z0-9][-a-z0-9]{0,62}$/;
@@ -140,7 +140,10 @@ export function changeHeldSnapshots(
   }
 }
 
-/** A copy that stops being current. It keeps the snapshots that are Ready in `spec`. */
+/**
+ * Returns the copy as one that is no longer current. It keeps the snapshots that are Ready in
+ * `spec`.
+ */
 export function copyLeftOut(spec: RawstorMapSpec, copy: MapCopy): MapCopy {
   const isRecorded = copy.state === "Current" && usesFeature(spec, "snapshots");
   return { ...copy, state: "Out", ...(isRecorded ? { currentUntilEpoch: spec.epoch } : {}) };

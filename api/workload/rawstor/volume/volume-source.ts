@@ -56,7 +56,8 @@ export function changeReaders(spec: RawstorMapSpec, change: ReaderChange): MapOu
 /** Applies a step of filling to a clone's map. */
 export function changeFill(spec: RawstorMapSpec, change: FillChange): MapOutcome {
   const { source, ...filled } = spec;
-  // Also for a complete clone: a former holder may have opened the later stripes after their user.
+  // The holder is checked even for a complete clone, because a former holder may have opened the
+  // later stripes after the clone's user did.
   if (change.holder !== undefined && change.holder !== spec.lease?.holder) {
     return refused("Fenced", "another instance of mds fills the clone");
   }
