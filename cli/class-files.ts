@@ -104,7 +104,7 @@ async function list(root: string, path: string): Promise<Listing> {
   };
 }
 
-/** Empty for a folder, or a file that an editor is just replacing. */
+/** Returns empty text for a folder, or for a file that an editor is just replacing. */
 async function readSource(path: string): Promise<string> {
   return await readFile(path, "utf8").catch(() => "");
 }

@@ -1,7 +1,7 @@
 // How this program was started, for messages that name a command to run next.
 import { basename } from "node:path";
 
-/** File of another program of this project, by its path without the ending. */
+/** Returns the file of another program of this project, given its path without the extension. */
 export type ProgramOf = (program: string) => string;
 
 /** The command line of a subcommand, as its reader can type it. */

@@ -1,4 +1,4 @@
-// A question before a step that cannot be undone.
+// Asks for confirmation before a step that cannot be undone.
 import { createInterface } from "node:readline";
 
 /** Whether stdin and stderr are terminals, so that a user can see and answer a question. */

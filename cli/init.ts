@@ -20,7 +20,7 @@ const COMPILER_OPTIONS = {
   skipLibCheck: true,
 };
 
-/** The first class of an author. */
+/** The source of the starter class that `oaas init` writes. */
 export function classText(name: string): string {
   return `import { method, OaaSObject } from "oaas";
 

@@ -1,5 +1,5 @@
-// The program `oaas`, also as `kubectl oaas`: what an author of classes does, from the first file
-// to calls in a cluster. Each command loads what it needs and no more.
+// The program `oaas`, also installed as `kubectl oaas`. It covers a class author's work from the
+// first file to calls in a cluster. Each command loads only the modules that it needs.
 import { readFileSync } from "node:fs";
 import { findPackageJSON } from "node:module";
 
@@ -122,7 +122,7 @@ function addKeyCommands(keys: Command): void {
     });
 }
 
-/** Where debuggers look. */
+/** The default port of Node's inspector, to which debuggers attach. */
 const INSPECT_PORT = 9229;
 
 function portOf(text: string): number {

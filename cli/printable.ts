@@ -1,4 +1,4 @@
-// Text that other people have stored, made safe for a terminal.
+// Escapes untrusted text, so that it is safe to print on a terminal.
 
 /** Control characters, line separators, and the characters that reorder a line. */
 const UNPRINTABLE = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;

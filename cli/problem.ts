@@ -1,6 +1,6 @@
 // The error with which a command reports a failure to its user: the fault, and the next step.
 
-/** Ends a command with code 1; nothing but its text is printed. */
+/** An error that ends a command with exit code 1. Only its message is printed. */
 export class Problem extends Error {
   override readonly name = "Problem";
   /** The next step that the user should take. */

@@ -1,5 +1,5 @@
 // A project is a folder: package.json names the package, and each TypeScript file whose default
-// export is a class is a class of it. Nothing else has to be written down.
+// export is a class is a class of it. No other configuration is needed.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -37,7 +37,7 @@ export async function readManifest(
   try {
     // npm accepts the byte order mark that some editors on Windows write.
     const text = (await readFile(path, "utf8")).replace(/^\uFEFF/, "");
-    // JSON without a type; every field is checked where it is used.
+    // The JSON is untyped, so every field is checked where it is used.
     return JSON.parse(text) as Readonly<Record<string, unknown>>;
   } catch (cause: unknown) {
     if ((cause as NodeJS.ErrnoException).code === "ENOENT") return undefined;
@@ -52,7 +52,7 @@ export async function packageNameOf(folder: string): Promise<string | undefined>
   return name.slice(name.lastIndexOf("/") + 1);
 }
 
-/** The project in a folder. Throws Problem if it is none. */
+/** Opens the project in a folder. Throws Problem if the folder is not a project. */
 export async function openProject(folder: string): Promise<Project> {
   const packageName = await packageNameOf(folder);
   if (packageName === undefined) {

@@ -97,7 +97,7 @@ function refusal(problems: readonly string[]): Extract<BuiltClass, { kind: "refu
 function adviceOn({ text, notes }: Message): string {
   const specifier = /^Could not resolve "([^./].*)"$/.exec(text)?.[1];
   if (specifier === undefined) return "";
-  // A first note of another kind explains the `exports` or `imports` of a package.json.
+  // A note other than the "mark as external" hint explains a package's `exports` or `imports`.
   const reason = notes.find((note) => !note.text.includes("as external"))?.text;
   if (reason !== undefined) return `: ${reason.replace(/:$/, "")}`;
   return `: check the path, or run "npm install ${packageNameIn(specifier)}"`;

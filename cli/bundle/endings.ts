@@ -2,7 +2,7 @@
 
 const IMPLIED_ENDINGS = [".ts", ".js", ".json", "/index.ts", "/index.js"];
 
-/** An ending may be left out, and TypeScript lets "./a.js" stand for a.ts. */
+/** The file extension may be omitted, and TypeScript lets "./a.js" refer to a.ts. */
 export function candidatesOf(path: string): readonly string[] {
   if (/\.m?js$/.test(path)) return [path, path.replace(/js$/, "ts")];
   if (/\.(m?ts|json)$/.test(path)) return [path];

@@ -25,8 +25,8 @@ export class Inputs {
   }
 
   /**
-   * The folders in which a change shows. A package counts through its node_modules folder. Parents
-   * inside of `root` are included, because a missing folder cannot be watched.
+   * The folders to watch for changes. An installed package is watched through its node_modules
+   * folder. Parents inside `root` are included, because a missing folder cannot be watched.
    */
   folders(root: string): readonly string[] {
     const folders = new Set<string>();
@@ -39,7 +39,9 @@ export class Inputs {
   }
 }
 
-/** esbuild reports the files that it needs and cannot read. */
+/**
+ * Read errors are ignored here, because esbuild reports the files that it needs and cannot read.
+ */
 function textOf(path: string): Promise<string | undefined> {
   return readFile(path, "utf8").catch(() => undefined);
 }

@@ -10,20 +10,20 @@ import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 /** The byte of a gzip header that names the operating system, and its value for "unknown". */
 const SYSTEM_BYTE = { at: 9, unknown: 255 };
 
-/** A bundle as it is applied. */
+/** A compressed bundle in the form that is applied to a cluster. */
 export interface PackedBundle {
   readonly reference: CodeBundle;
   readonly parts: readonly BundlePartConfigMap[];
 }
 
-/** The module as gzip, without a time or the name of this system. */
+/** Compresses the module with gzip. The header has no timestamp and no operating system. */
 export function compress(module: string): Buffer {
   const compressed = gzipSync(module, { level: constants.Z_BEST_COMPRESSION });
   compressed[SYSTEM_BYTE.at] = SYSTEM_BYTE.unknown;
   return compressed;
 }
 
-/** Compresses and cuts the module of a class with these methods. */
+/** Compresses the module of a class with these methods, and splits it into parts. */
 export function packBundle(
   owner: BundleOwner,
   module: string,

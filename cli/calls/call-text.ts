@@ -127,7 +127,7 @@ function valueText({ text, bytes, truncated }: CallValue): string {
   return truncated ? `${text}… (${bytes} bytes in all)` : text;
 }
 
-/** Such as "in 90s" or "3h ago". A unit is used from two of it on. */
+/** Formats a time such as "in 90s" or "3h ago". A unit is used only for amounts of two or more. */
 function relativeTime(at: string, nowMs: number): string {
   const aheadMs = Date.parse(at) - nowMs;
   const seconds = Math.round(Math.abs(aheadMs) / 1000);

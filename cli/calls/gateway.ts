@@ -1,5 +1,5 @@
-// Calls of the gateway's REST API. A call that can be sent again without a second effect is, while
-// the gateway or the class is not there for a moment.
+// A client of the gateway's REST API. Requests that are safe to repeat are retried while the
+// gateway or the class is briefly unavailable.
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { request as httpRequest } from "node:http";
@@ -18,7 +18,7 @@ import { Problem } from "../problem.ts";
 import { TOKEN_ENV } from "./credential.ts";
 import type { ObjectName } from "./object-name.ts";
 
-/** Answers after which the same request may have another one. */
+/** HTTP statuses of transient failures, after which a retry may succeed. */
 const PASSING: ReadonlySet<number> = new Set([502, 503, 504]);
 const TRIES = 4;
 const PAUSE_MS = 250;
@@ -72,7 +72,10 @@ export interface Refusal {
 export interface Credential {
   /** Sent with every request. */
   readonly token?: string | undefined;
-  /** Gets a token when the gateway refuses a request that had none, or one from this function. */
+  /**
+   * Gets a token when the gateway refuses a request that had no token, or had one from this
+   * function.
+   */
   readonly requestToken?: () => Promise<string>;
   /** `token` has come from `requestToken`. */
   readonly isRequested?: boolean;
@@ -104,7 +107,7 @@ export class NoClass extends Refused {
 /** The object has more rows in its tables than one read returns. */
 export class TooManyRows extends Refused {}
 
-/** A gateway at an address. */
+/** A REST client for the gateway at one URL. */
 export class GatewayClient {
   readonly url: string;
   readonly namespace: string | undefined;
@@ -114,7 +117,7 @@ export class GatewayClient {
   /** Given at the start, or requested after a 401. */
   #token: string | undefined;
 
-  /** `namespace`: whose classes are meant; those with the short address if undefined. */
+  /** `namespace` selects the classes of that namespace. If undefined, short addresses are used. */
   constructor(url: string, namespace: string | undefined, credential: Credential = {}) {
     const { token, requestToken, isRequested = false } = credential;
     this.#token = token;
@@ -156,7 +159,7 @@ export class GatewayClient {
       return await this.#resultAt(answer.location);
     }
     if (answer.status < 300) return answer.text;
-    // The class remembers no calls and has done nothing.
+    // The class does not support idempotency keys, and has not run the call.
     if (answer.status === NOT_SERVED && key === undefined) {
       return await this.ask({ ...request, isRepeatable: false });
     }
@@ -232,7 +235,7 @@ export function pathOf({ cls, partition, id }: ObjectName): string {
   return `/api/class/${scope}${object}`;
 }
 
-/** The problem of a gateway that does not answer. */
+/** The error for a gateway that does not answer. */
 export function unreachable(url: string, cause: unknown): Problem {
   const reason = cause instanceof Error && cause.cause !== undefined ? cause.cause : cause;
   const isUntrusted = /CERT|SIGNATURE/.test((reason as NodeJS.ErrnoException).code ?? "");
@@ -246,7 +249,7 @@ function problemOf(answer: GatewayAnswer): Problem {
   return refusalOf({ ...answer, ...faultOf(answer.text) });
 }
 
-/** The problem of a request that the gateway or a method has refused. */
+/** The error for a request that the gateway or a method has refused. */
 export function refusalOf(refusal: Refusal): Problem {
   if (refusal.code === "NO_CLASS") return new NoClass(refusal);
   return refusal.code === "TOO_MANY_ROWS" ? new TooManyRows(refusal) : new Refused(refusal);

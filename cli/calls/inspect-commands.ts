@@ -14,7 +14,7 @@ import type { TargetOptions } from "./target.ts";
 type ReadOptions = TargetOptions & { readonly json?: true };
 
 const LIMIT_DEFAULT = 100;
-/** A table is held in memory until its widths are known. */
+/** Bounds a listing, because the whole table is held in memory to compute its column widths. */
 const LIMIT_MAX = 100_000;
 const OWNER = `\nobject: ${OBJECT}
 For a send it is the sender. Write CLASS alone for a call without an object.`;

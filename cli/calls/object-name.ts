@@ -40,7 +40,7 @@ export function parseObjectName(text: string, packageName: string | undefined): 
   };
 }
 
-/** The name, if it has an id. Throws Problem. */
+/** Returns the name if it has an object id, and throws Problem otherwise. */
 export function requireObject(name: ObjectName): Required<Pick<ObjectName, "id">> & ObjectName {
   const { id } = name;
   if (id !== undefined) return { ...name, id };

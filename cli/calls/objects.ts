@@ -1,4 +1,4 @@
-// Objects as their author knows them: fields with JSON values.
+// Reads and writes objects as a class's author sees them: as fields with JSON values.
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 
 import { Problem } from "../problem.ts";
@@ -6,7 +6,7 @@ import type { GatewayClient } from "./gateway.ts";
 import { pathOf, TooManyRows } from "./gateway.ts";
 import type { ObjectName } from "./object-name.ts";
 
-/** Entries that classes write have this type: bytes. */
+/** The entry type "bytes", which all entries that classes write have. */
 const BYTES = 0;
 const PAGE = 1000;
 
@@ -66,7 +66,7 @@ function jsonTypeOf(value: unknown): string {
   return Array.isArray(value) ? "array" : typeof value;
 }
 
-/** Writes these fields in one step; others stay. */
+/** Writes these fields atomically, and leaves the others unchanged. */
 export async function setFields(
   gateway: GatewayClient,
   name: ObjectName,
@@ -113,7 +113,7 @@ export async function* listObjects(
   } while (cursor !== undefined);
 }
 
-/** Reads FIELD=VALUE; a value that is no JSON is a text. Throws Problem. */
+/** Parses FIELD=VALUE. A value that is not JSON is taken as a string. Throws Problem. */
 export function parseFields(texts: readonly string[]): Readonly<Record<string, unknown>> {
   return Object.fromEntries(
     texts.map((text) => {

@@ -1,7 +1,7 @@
-// The operator keeps a failed version stopped until its spec is edited, and correcting a Secret is
-// no edit. So `oaas deploy` makes one: it counts its attempts in an environment variable of the
-// failed class. This also replaces pods that still have the Secret's old values, and works with
-// every release of the operator.
+// The operator keeps a failed version stopped until its spec is edited, and correcting a Secret
+// does not edit the spec. So `oaas deploy` makes an edit: it counts its attempts in an environment
+// variable of the failed class. This also replaces pods that still have the Secret's old values,
+// and works with every release of the operator.
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { OPackageClass } from "#api/oaas/v1alpha1/index.ts";
 

@@ -13,7 +13,7 @@ export const FIELD_MANAGER = "oaas";
 
 type Package = KubernetesObject & { readonly spec?: OPackageSpec };
 
-/** The parts in the namespace of a package. */
+/** Returns the bundle parts with the package's namespace set. */
 export function placedParts(
   parts: readonly BundlePartConfigMap[],
   { metadata }: Package,

@@ -1,5 +1,5 @@
-// The gateway of a cluster, reached as kubectl reaches a pod: through the API server, with the
-// rights of the kubeconfig. Nothing has to be exposed for it.
+// Connects to a cluster's gateway by port forwarding through the API server, with the rights of the
+// kubeconfig, as kubectl does. The gateway need not be exposed.
 import { createServer } from "node:net";
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -13,7 +13,7 @@ import { GATEWAY_PORTS } from "#api/workload/oaas/programs/gateway.ts";
 
 import { Problem } from "../problem.ts";
 
-/** Selects its pods, as its Service does. */
+/** Label selector of the gateway's pods, the same as in its Service. */
 const GATEWAY = `${LABELS.name}=gateway`;
 
 /** Names the Role that grants what a tunnel needs. */
@@ -21,7 +21,7 @@ const ROLE_ADVICE =
   `ask an administrator for the Role oaas-caller: kubectl -n ${OAAS_SYSTEM_NAMESPACE} ` +
   "create rolebinding NAME --role oaas-caller --user USER";
 
-/** An address of this machine that leads to the gateway, until it is closed. */
+/** A local address that forwards to the gateway until it is closed. */
 export interface Tunnel {
   readonly url: string;
   /** Why the latest connection could not be forwarded; undefined if it was. */
@@ -29,7 +29,7 @@ export interface Tunnel {
   close(): void;
 }
 
-/** Opens a way to the gateway. Throws Problem if there is none that is ready. */
+/** Opens a tunnel to the gateway. Throws Problem if no gateway pod is ready. */
 export async function openTunnel(config: KubeConfig): Promise<Tunnel> {
   let pod = await gatewayPod(config);
   const sockets = new Set<Socket>();
@@ -43,7 +43,8 @@ export async function openTunnel(config: KubeConfig): Promise<Tunnel> {
       // The caller sees the end of its connection, and may try again.
       .catch(async (cause: unknown) => {
         problem = forwardProblem(config, cause);
-        // A watch outlasts the pod. While no other is ready, `problem` reports the failure.
+        // A watch can outlive the pod, so find a new one. While none is ready, `problem` reports
+        // the failure.
         pod = await gatewayPod(config).catch(() => pod);
         socket.destroy();
       });

@@ -135,7 +135,7 @@ export interface DeployOptions {
   readonly force: boolean;
   /** The package may lose its rules. */
   readonly open: boolean;
-  /** Receives each stage of the wait, once. */
+  /** Is called once for each stage of progress while the deploy waits. */
   readonly tell: (line: string) => void;
   /** Receives each class that is about to be removed, and notices about the package's data. */
   readonly warn?: (line: string) => void;

@@ -11,12 +11,12 @@ export interface Entry {
   readonly directory: string;
 }
 
-/** The mapping, or an empty one. */
+/** Returns the value if it is a mapping, and otherwise an empty mapping. */
 export function fieldsOf(value: unknown): Fields {
   return typeof value === "object" && value !== null ? (value as Fields) : {};
 }
 
-/** The list, or an empty one. */
+/** Returns the value if it is a list, and otherwise an empty list. */
 export function listOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }

@@ -57,7 +57,7 @@ function setUpAdvice(): string {
 
 function readFile(path: string): KubeconfigFile {
   try {
-    // Without excerpts in messages: the file holds credentials.
+    // Error messages must not quote the file, because it holds credentials.
     return { path, document: fieldsOf(parse(readFileSync(path, "utf8"), { prettyErrors: false })) };
   } catch (cause: unknown) {
     const text = `the kubeconfig ${path} cannot be read: ${errorMessage(cause)}`;

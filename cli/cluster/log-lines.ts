@@ -18,7 +18,7 @@ export function parseLogLine(line: string): LogLine | undefined {
   return { atNs: nsOf(atMs) + BigInt(fraction.padEnd(9, "0")), text: line.slice(start.length) };
 }
 
-/** Converts milliseconds since 1970. */
+/** Converts milliseconds since 1970 to nanoseconds. */
 export function nsOf(atMs: number): bigint {
   return BigInt(atMs) * NS_PER_MS;
 }
@@ -28,7 +28,7 @@ export function timeText(atNs: bigint): string {
   return new Date(Number(atNs / NS_PER_MS)).toISOString();
 }
 
-/** The oldest first. Lines of the same time keep their order. */
+/** Sorts lines oldest first. Lines with the same time keep their order. */
 export function inTimeOrder(lines: readonly LogLine[]): readonly LogLine[] {
   return lines.toSorted((a, b) => Number(a.atNs - b.atNs));
 }

@@ -33,7 +33,7 @@ export interface LogQuery {
   /** Wire id "package.Class". */
   readonly cls: string;
   readonly follow: boolean;
-  /** Newest lines of each process; undefined for all. */
+  /** How many of the newest lines to show per process; undefined for all. */
   readonly tail: number | undefined;
   /** Older lines are left out. */
   readonly sinceNs?: bigint | undefined;
@@ -156,7 +156,7 @@ async function rollbacksOf(
     });
 }
 
-/** A remark of this command among the lines of the pods. */
+/** Creates a message of this command, to be printed among the pods' log lines. */
 function note(text: string, atMs = Date.now()): LogLine {
   return { atNs: nsOf(atMs), text: `(${text})` };
 }

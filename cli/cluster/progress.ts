@@ -16,7 +16,7 @@ const STARTING = "pods are starting";
 const PREPARING = "the data pods are preparing to serve";
 const MOVING = "data is being copied between pods";
 
-/** The stages of the reasons that pass without the user's help. */
+/** The progress text for each reason that resolves without the user's help. */
 const STAGES: ReadonlyMap<string, string> = new Map([
   [REASONS.Pending, STARTING],
   [REASONS.WaitingForChildren, STARTING],
@@ -65,7 +65,7 @@ export function noticesOf(found: PackageObject, isOver: boolean): readonly Stage
   ].flatMap((one) => (one === undefined ? [] : { key: one.type, text: plainMessage(found, one) }));
 }
 
-/** The error for a package that waits for its user. */
+/** The error for a stalled package, which needs a fix by the user. */
 export function stalledProblem(found: PackageObject, stalled: ConditionDraft): Problem {
   const advice = `${remedyOf(found, stalled.reason)} (${entryOf(stalled)})`;
   return new Problem(plainMessage(found, stalled), advice);

@@ -5,7 +5,9 @@ import { ApiException } from "@kubernetes/client-node";
 import { Problem } from "../problem.ts";
 import { openCluster } from "./kubeconfig.ts";
 
-/** Each reload runs the login plugin again, which may prompt the user. */
+/**
+ * Minimum time between reloads. Each one runs the login plugin again, which may prompt the user.
+ */
 const RELOAD_PAUSE_MS = 10_000;
 
 /** Stays with the context that it was opened with, even if the current context changes. */
@@ -14,7 +16,7 @@ export class ClusterSession {
   /** The namespace of the context, or `default`. */
   readonly namespace: string;
   #config: KubeConfig;
-  /** Undefined in a pod, which has no contexts. */
+  /** The name of the context in use; undefined in a pod, which has no contexts. */
   readonly #pinned: string | undefined;
   #reloadedAtMs = Number.NEGATIVE_INFINITY;
 

@@ -6,7 +6,7 @@ import type { Resource, ResourceEvent } from "./protocol.ts";
 
 /** A reader with more unsent data skips changes, and gets new lists when it has caught up. */
 export const BACKLOG_BYTES_MAX = 4 * 2 ** 20;
-/** The page takes a silent stream for a lost one. */
+/** Interval of heartbeats, without which the page would treat an idle stream as lost. */
 const HEARTBEAT_MS = 10_000;
 
 /** The event that says why a kind cannot be watched. */

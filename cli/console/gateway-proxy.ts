@@ -19,13 +19,22 @@ import { explanationOf, Refusal } from "./refusal.ts";
 
 /** A request body is held in memory, so that it can be sent again with a new token. */
 const BODY_BYTES_MAX = 16 * 2 ** 20;
-/** A connection to a dead node only falls silent. Writes have no limit, as methods may run long. */
+/**
+ * Timeout of reads, because a connection to a dead node hangs without an error. Writes have no
+ * timeout, as methods may run long.
+ */
 const READ_TIMEOUT_MS = 45_000;
 const REQUEST_HEADER = /^(accept|content-type|idempotency-key|if-(none-)?match|x-oprc-.+)$/;
 const RESPONSE_HEADER = /^(etag|retry-after|idempotent-replayed|x-oprc-.+)$/;
-/** Without commas, because a browser takes the last type of a list. */
+/**
+ * Content types that a browser does not execute. Commas are excluded, because a browser uses the
+ * last type of a list.
+ */
 const INERT_TYPE = /^(application\/([\w.-]+\+)?json|text\/(plain|event-stream))(;[^,]*)?$/i;
-/** A proxy in front of the gateway might resolve these to a path outside `/api/`. */
+/**
+ * Matches ".." segments, which a proxy in front of the gateway might resolve to a path outside
+ * `/api/`.
+ */
 const DOT_SEGMENT = /^[^?]*[/\\](\.|%2e){2}([/\\?;]|$)/i;
 
 /** A gateway and the user's credential for it. */

@@ -26,7 +26,7 @@ export const CONSOLE_KINDS: readonly KindId[] = [
   KINDS.Node,
 ];
 
-/** Repeats the whole manifest, with the source code. */
+/** This annotation repeats the whole manifest, including the source code. */
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
 /** An object without managed fields and source code; of a Node, only its health. */

@@ -27,7 +27,7 @@ export interface Backend {
   readonly gateway: Upstream;
 }
 
-/** A console that listens. */
+/** A running console server. */
 export interface ConsoleServer {
   /** The address to open, with the token. */
   readonly url: string;

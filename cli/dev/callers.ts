@@ -61,7 +61,9 @@ export function classCredentials(): Callers {
   };
 }
 
-/** The gateway's view of these credentials, and of callers from outside. */
+/**
+ * Returns the gateway's way to identify callers: classes by these credentials, and outside callers.
+ */
 export function gatewayCallers(
   credentials: Callers,
   hasInvalidRules: () => boolean,

@@ -1,4 +1,5 @@
-// One version of a class in a process of its own, from the compiled module to its end.
+// Runs one version of a class in its own process, from loading the compiled module until the
+// process ends.
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -56,13 +57,13 @@ export interface ClassVersion {
   readonly file: string;
   /** Package of the class. */
   readonly packageName: string;
-  /** Gets each line that the process prints. */
+  /** Is called with each line that the process prints. */
   readonly print: (line: string) => void;
   /** Cancels the start of this version. */
   readonly signal: AbortSignal;
 }
 
-/** A version that serves. */
+/** A running process that serves one version of a class. */
 export interface ClassProcess {
   /** Wire id "package.Class". */
   readonly name: string;

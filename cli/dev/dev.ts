@@ -1,5 +1,5 @@
-// `oaas dev`: the classes of a folder at the addresses that they have in a cluster, served anew
-// when one of their files is saved.
+// `oaas dev`: serves the classes of a folder at the addresses that they have in a cluster, and
+// reloads a class when one of its files is saved.
 import type { ChildProcess } from "node:child_process";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -46,7 +46,7 @@ export interface DevOptions {
   readonly programOf: ProgramOf;
 }
 
-/** Serves the project until a signal. */
+/** Serves the project until the process receives a signal. */
 export async function runDev(project: Project, options: DevOptions): Promise<void> {
   const state = join(project.folder, STATE_FOLDER);
   await mkdir(state, { recursive: true });
@@ -146,7 +146,7 @@ function tellNew(warnings: readonly string[], told: readonly string[]): readonly
   return warnings;
 }
 
-/** One process that waits for the next save. */
+/** A process that is started in advance, to load the class that is saved next. */
 class SpareHost {
   readonly #options: ClassHostOptions;
   #spare: ChildProcess | undefined;

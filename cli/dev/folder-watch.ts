@@ -1,4 +1,5 @@
-// Watches a changing set of folders, each by itself: a recursive watch would include node_modules.
+// Watches a changing set of folders, one by one, because a recursive watch would include
+// node_modules.
 import type { FSWatcher } from "node:fs";
 import { existsSync, statSync, watch } from "node:fs";
 

@@ -32,15 +32,15 @@ import type { DevRules } from "./route.ts";
 import { routeOf } from "./route.ts";
 
 const LOOPBACK = "127.0.0.1";
-/** Calls under way at the end get so long. */
+/** Time that calls in flight get to finish at shutdown. */
 const GRACE_MS = 1000;
 
-/** What serves the classes of a project. */
+/** The gateway and object grid that serve the classes of a project. */
 export interface Platform {
   readonly port: number;
   /** host:port of the data service. */
   readonly dataService: string;
-  /** Serves a class from now on instead of what it was under its name. */
+  /** Serves a class from now on, replacing any earlier version with the same name. */
   serve(served: ServedClass): Promise<void>;
   /** Lets the stored calls of served classes run. They wait because they may call any class. */
   resumeCalls(): void;
@@ -52,14 +52,17 @@ export interface Platform {
   configure(settings: OPackageSpec): Promise<void>;
   /** Disables the stored classes that no file serves, and returns those that have data. */
   retireUnserved(): Promise<readonly string[]>;
-  /** To be run in this order. */
+  /** The shutdown steps, to be run in this order. */
   readonly shutdown: readonly ShutdownStep[];
 }
 
-/** Starts both. Throws Problem if the port is taken or another process uses the folder. */
+/**
+ * Starts the gateway and the object grid. Throws Problem if the port is taken or another process
+ * uses the folder.
+ */
 export async function startPlatform(options: {
   readonly dataDir: string;
-  /** For the bucket of File keys. */
+  /** The folder in which the bucket of File keys is stored. */
   readonly filesDir: string;
   readonly port: number;
   /** Names by which the gateway may be called, besides localhost. */
@@ -150,7 +153,7 @@ class Routes {
   readonly #odgm: RunningOdgm;
   readonly #changes = new SerialQueue();
   #rules: DevRules = "invalid";
-  /** By the name of the class without its package. */
+  /** The file settings of each class, by class name without the package. */
   #files: ReadonlyMap<string, ClassFiles> = new Map();
   #durableCalls: DurableCalls | undefined;
   /** The last version of each class that this process has served. */

@@ -1,5 +1,5 @@
-// A file with a class while it is edited: each save is compiled and started beside the version that
-// serves, and takes its place when it can be called. A broken one replaces nothing.
+// Reloads a class file while it is edited. Each saved version is compiled and started beside the
+// running one, and replaces it once it can be called. A broken version replaces nothing.
 import type { ChildProcess } from "node:child_process";
 
 import { errorMessage } from "#api/base/index.ts";
@@ -21,12 +21,12 @@ const PAUSE_MS_MAX = 10_000;
 /** The settings and services that all class files of a project share. */
 export interface FileHost {
   readonly packageName: string;
-  /** A process for a class; the next one is started when `prepareHost` is called. */
+  /** Returns a process to run a class in. The next one is started by `prepareHost`. */
   readonly takeHost: () => ChildProcess;
   readonly prepareHost: () => void;
   /** Folder of the project. */
   readonly folder: string;
-  /** Serves a class; throws if it cannot be. */
+  /** Starts serving a class; throws if that fails. */
   readonly serve: (served: ServedClass) => Promise<void>;
   /** The file that serves each class, by class. */
   readonly owners: Map<string, string>;
@@ -110,7 +110,7 @@ export class ServedFile {
       if (problem === undefined) this.#tellServed(seconds);
       else this.#tellRefused(problem);
       if (problem === undefined) this.#servedModule = module;
-      // A version that has served may fail to load for a passing reason.
+      // A version that has served may fail to load for a transient reason.
       else if (this.#current === undefined && module === this.#servedModule) this.#restartLater();
     });
   }
@@ -125,7 +125,7 @@ export class ServedFile {
     await last?.stop();
   }
 
-  /** The file is gone: its class is not served any more. */
+  /** Stops serving the class, because its file was deleted. */
   async remove(): Promise<void> {
     const { name } = this;
     await this.stop();
@@ -174,7 +174,9 @@ export class ServedFile {
     return undefined;
   }
 
-  /** The port goes from one version to the next, so that a debugger attaches to the same one. */
+  /**
+   * Hands the debugger port to the next version, so that a debugger can reattach to the same port.
+   */
   #replaceDebugger(last: ClassProcess | undefined, next: ClassProcess): void {
     last?.inspect(undefined);
     const ended = last?.stop() ?? Promise.resolve();

@@ -1,4 +1,4 @@
-// Adds the settings of oaas.yaml to the package that the classes and rules of a folder give.
+// Adds the settings of oaas.yaml to the package that is built from a folder's classes and rules.
 import type { OPackageClass, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 
 /** Classes and their functions are merged by name. The parser has refused fields that both set. */

@@ -36,7 +36,7 @@ interface Crd {
   };
 }
 
-/** The schema of an OPackage's spec. */
+/** Loads the schema of an OPackage's spec from the CRD. */
 export async function loadSpecSchema(): Promise<Schema> {
   // This code lies in dist/ of the npm package, and in cli/settings/ of a clone.
   const packaged = join(import.meta.dirname, "..", CRD);

@@ -83,7 +83,10 @@ export async function listCalls(
   };
 }
 
-/** The gateway's order changes with each attempt, which would move buttons under the pointer. */
+/**
+ * Sorts calls in a stable order. The gateway's order changes with each attempt, which would move
+ * buttons under the pointer.
+ */
 function byObjectAndId(a: CallSummary, b: CallSummary): number {
   // Sends keep the order of their queue.
   const idOf = ({ kind, id }: CallSummary): string => (kind === "send" ? "" : id);

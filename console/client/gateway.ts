@@ -8,11 +8,14 @@ import { encodePath, type Query } from "../model/routes.ts";
 import { HttpError } from "./http.ts";
 import { TOKEN } from "./token.ts";
 
-/** How often a visible tab reads what cannot be watched. */
+/** Polling interval of a visible tab, for data that cannot be watched. */
 export const POLL_MS = 2_000;
 
 const REFUSED_POLL_MS = 30_000;
-/** The browser would resolve such a segment, and so send the request to another route. */
+/**
+ * Matches "." and ".." segments, which the browser would resolve, sending the request to another
+ * route.
+ */
 const DOT_SEGMENT = /\/\.\.?([/?]|$)/;
 
 /** The time until the next read. It is long after a refusal, which the gateway logs. */
@@ -69,7 +72,7 @@ export function useJson<T>(
   });
 }
 
-/** What the console is connected to; undefined until the server has answered. */
+/** Describes the cluster or project that the console shows; undefined until the server answers. */
 export function useInfo(): ConsoleInfo | undefined {
   return useJson<ConsoleInfo>(CONSOLE_PATHS.info).data;
 }

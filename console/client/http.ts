@@ -5,7 +5,10 @@ import { TOKEN_HEADER } from "#cli/console/protocol.ts";
 
 import { isRecord, parseJson } from "../model/values.ts";
 
-/** Three times the interval at which the server and the gateway send a comment. */
+/**
+ * A stream that is silent for this long counts as lost. It is three times the heartbeat interval of
+ * the server and the gateway.
+ */
 const SILENCE_MS = 45_000;
 
 const ACCESS_ADVICE =

@@ -1,5 +1,6 @@
 // Follows the stream of changes of one object. All tabs together hold at most two such streams,
-// which leaves connections for requests. A tab without a stream polls, and a hidden tab rests.
+// which leaves connections for requests. A tab without a stream polls, and a hidden tab does
+// neither.
 import { useDocumentVisibility } from "@mantine/hooks";
 import { useQueryClient } from "@tanstack/react-query";
 import { useEffect, useState } from "react";
@@ -64,7 +65,7 @@ async function withFreeLock(work: () => Promise<void>): Promise<void> {
   }
 }
 
-/** Any number of calls during a run of `work` cause one more run. */
+/** Wraps `work`, so that any number of calls during a run cause exactly one more run. */
 function coalesced(work: () => Promise<void>): () => Promise<void> {
   let isRunning = false;
   let isWanted = false;

@@ -1,4 +1,4 @@
-// The rows of the overview. Owners repeat the faults of their children, so one fault can trouble a
+// The rows of the overview. Owners repeat the faults of their children, so one fault can affect a
 // package, its runtime and two collections. Each fault is listed once, under the topmost owner.
 import { REASONS } from "#api/meta/index.ts";
 
@@ -9,7 +9,7 @@ import { troublesOf, type Health } from "./health.ts";
 export interface Cause {
   /** The object that the user has written: `source` or its topmost owner. */
   readonly item: Item;
-  /** The lowest object that reports the fault. */
+  /** The object deepest in the ownership chain that reports the fault. */
   readonly source: Item;
   readonly health: Health;
 }
@@ -30,7 +30,7 @@ const OF_NAMESPACE: ReadonlySet<string> = new Set([
 /** Owners shorten the messages that they quote, so only the start is compared. */
 const QUOTE_LENGTH = 80;
 
-/** Everything that needs attention, once per cause. */
+/** Lists the faults that need attention, once per cause. */
 export function causesOf(cluster: Cluster): readonly Cause[] {
   const troubled = reportingItems(cluster).flatMap((source) =>
     troublesOf(cluster, source).map((health) => ({ source, health })),
@@ -64,7 +64,9 @@ function repeats(own: Health, other: Health): boolean {
   return POINTERS.has(own.reason) && isDown(other);
 }
 
-/** An object that is only degraded still serves, so nothing waits for it. */
+/**
+ * Whether the object has stopped serving. A degraded object still serves, so it blocks no other.
+ */
 function isDown({ state }: Health): boolean {
   return state !== "Degraded";
 }

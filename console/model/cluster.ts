@@ -45,7 +45,7 @@ interface Kind {
   readonly gap?: Gap;
 }
 
-/** A kind is absent until its first event. */
+/** The known kube objects by kind. A kind is absent until its first event. */
 export interface Cluster {
   readonly link: Link;
   readonly kinds: ReadonlyMap<string, Kind>;
@@ -62,7 +62,10 @@ export function keyOf({ metadata }: Item): string {
   return `${metadata.namespace ?? ""}/${metadata.name}`;
 }
 
-/** Copies each changed kind once. After a lost stream, a kind has a gap until its next list. */
+/**
+ * Applies events, copying each changed kind only once. After a lost stream, a kind has a gap until
+ * its next list.
+ */
 export function applyEvents(cluster: Cluster, events: readonly ClusterEvent[]): Cluster {
   let { link } = cluster;
   const kinds = new Map(cluster.kinds);
@@ -131,7 +134,7 @@ export function reportingItems(cluster: Cluster): readonly Item[] {
   return kinds.sort().flatMap((kind) => itemsOf(cluster, kind));
 }
 
-/** Those of the kinds that are not known to be absent from the cluster. */
+/** Filters out the kinds that are known not to be installed in the cluster. */
 export function installed(
   cluster: Cluster,
   kinds: readonly string[] = [...cluster.kinds.keys()],

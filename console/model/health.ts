@@ -4,7 +4,10 @@ import { conditions as types, type Condition } from "#api/meta/index.ts";
 import { findItem, isKind, type Cluster, type Item } from "./cluster.ts";
 import { runbookOfReason } from "./runbooks.ts";
 
-/** Worst first. `Stale`: the status describes an earlier spec. `Degraded`: Ready, with a fault. */
+/**
+ * The health states, worst first. `Stale`: the status describes an earlier spec. `Degraded`: Ready,
+ * with a fault.
+ */
 export const HEALTH_STATES = [
   "Stalled",
   "Not ready",
@@ -43,8 +46,8 @@ const FAULTS = [
 ];
 
 /**
- * Ready only if the kind is watched, the status is about the present spec, and has no fault. A
- * bucket is degraded while its store has trouble serving it.
+ * The health of an object. It is Ready only if the kind is watched, and the status is about the
+ * current spec and reports no fault. A bucket is degraded while its store has trouble serving it.
  */
 export function healthOf(cluster: Cluster, item: Item): Health {
   const own = ownHealthOf(cluster, item);
@@ -71,7 +74,7 @@ export function troublesOf(cluster: Cluster, item: Item): readonly Health[] {
   return [health, ...others];
 }
 
-/** Sorts the worst first. */
+/** The sort key of a health state; the worst comes first. */
 export function rankOf({ state }: Health): number {
   return HEALTH_STATES.indexOf(state);
 }

@@ -93,7 +93,7 @@ function controlOf(type: Schema["type"]): Field["control"] {
   return type === "number" || type === "integer" ? "number" : "json";
 }
 
-/** What is wrong with the text of a field. */
+/** The validation error for the text of a field, if any. */
 export function fieldErrorOf({ control, isRequired }: Field, text: string): string | undefined {
   if (control === "text") return undefined;
   if (text === "") return isRequired ? "Enter a value." : undefined;
@@ -101,7 +101,7 @@ export function fieldErrorOf({ control, isRequired }: Field, text: string): stri
   return jsonErrorOf(text);
 }
 
-/** What is wrong with an optional JSON text. */
+/** The validation error for an optional JSON text, if any. */
 export function jsonErrorOf(text: string): string | undefined {
   if (text === "" || parseJson(text) !== undefined) return undefined;
   return 'Enter JSON, such as {"count": 1} or "text" with its quotes.';

@@ -25,7 +25,10 @@ export function hrefOf(path: readonly string[], query?: Query): string {
   return `#${encodePath(path, query)}`;
 }
 
-/** The inverse of {@link hrefOf}. A segment that is not valid percent-encoding stays as it is. */
+/**
+ * Parses a link that {@link hrefOf} has built. A segment that is not valid percent-encoding stays
+ * as it is.
+ */
 export function parseRoute(hash: string): Route {
   const [path = "", ...search] = hash.replace(/^#\/?/, "").split("?");
   return {
@@ -34,7 +37,7 @@ export function parseRoute(hash: string): Route {
   };
 }
 
-/** Stands in an address for the namespace of a cluster-scoped object. */
+/** The placeholder for the namespace in the address of a cluster-scoped object. */
 export const NO_NAMESPACE = "-";
 
 /** The link to a kube object. */

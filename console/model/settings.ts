@@ -8,7 +8,7 @@ import type { ClassView } from "./classes.ts";
 import { isKind, type Item } from "./cluster.ts";
 import { wantedCopiesOf } from "./storage.ts";
 
-/** One setting. */
+/** A setting that the console can write a patch for. */
 export interface Setting {
   readonly label: string;
   readonly hint: string;

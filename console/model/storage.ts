@@ -15,7 +15,7 @@ export interface Copy extends VolumeCopy {
   readonly stripe?: number | undefined;
 }
 
-/** Returns the look-up of a volume's copies. */
+/** Returns a function that looks up a volume's copies. */
 export function copiesByVolume(cluster: Cluster): (volume: RawstorVolume) => readonly Copy[] {
   const stripes = Map.groupBy(itemsOf(cluster, "RawstorMap"), ({ spec }) => spec.stripe?.volumeId);
   return ({ status }) =>

@@ -17,7 +17,7 @@ export function formatBytes(bytes: number | undefined): string {
   return `${Number((bytes / 1024 ** power).toFixed(1))} ${UNITS[power]}`;
 }
 
-/** "3 min ago" or "in 5 s". */
+/** Formats a time relative to now, such as "3 min ago" or "in 5 s". */
 export function formatRelative(time: string, nowMs: number): string {
   const seconds = (Date.parse(time) - nowMs) / 1000;
   const [unit, size] = SPANS.find(([, span]) => Math.abs(seconds) >= span) ?? ["s", 1];

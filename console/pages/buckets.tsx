@@ -9,7 +9,7 @@ import { Note, Page } from "../parts/layout.tsx";
 import { Gaps } from "../parts/status.tsx";
 import { When } from "../parts/values.tsx";
 
-/** All buckets, stores and keys. */
+/** The page that lists all buckets, stores and keys. */
 export function BucketsPage(): ReactNode {
   const cluster = useCluster();
   return (

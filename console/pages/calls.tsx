@@ -83,7 +83,7 @@ export function CallsPage(): ReactNode {
   );
 }
 
-/** One call. */
+/** The page of one call. */
 export function CallPage({ cls, id }: { readonly cls: ClassRef; readonly id: string }): ReactNode {
   const { object } = useRoute().query;
   const query = useJson<CallDetail>(gatewayUrl(cls, object, ["calls", id]), { pollMs: POLL_MS });

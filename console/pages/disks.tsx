@@ -15,7 +15,7 @@ import { List } from "../parts/tables.tsx";
 import { Meter, When } from "../parts/values.tsx";
 import { VolumeList } from "./volumes.tsx";
 
-/** All nodes. */
+/** The page that lists all nodes. */
 export function NodesPage(): ReactNode {
   const cluster = useCluster();
   const byNode = Map.groupBy(itemsOf(cluster, "OstTarget"), ({ spec }) => spec.nodeName);
@@ -53,7 +53,7 @@ export function NodesPage(): ReactNode {
   );
 }
 
-/** All disks. */
+/** The page that lists all disks. */
 export function DisksPage(): ReactNode {
   return (
     <Page title="Disks">

@@ -19,7 +19,7 @@ import { List } from "../parts/tables.tsx";
 import { Meter, When } from "../parts/values.tsx";
 import { ClassList } from "./packages.tsx";
 
-/** The overview. */
+/** The overview page. */
 export function OverviewPage(): ReactNode {
   const cluster = useCluster();
   const isDev = useInfo()?.mode === "dev";

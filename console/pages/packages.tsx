@@ -17,7 +17,7 @@ import { Page } from "../parts/layout.tsx";
 import { Gaps, State, Why } from "../parts/status.tsx";
 import { List } from "../parts/tables.tsx";
 
-/** All packages and classes. */
+/** The page that lists all packages and classes. */
 export function PackagesPage(): ReactNode {
   const cluster = useCluster();
   return (

@@ -19,7 +19,7 @@ import { Disk, DiskList } from "./disks.tsx";
 import { ClassList } from "./packages.tsx";
 import { Volume } from "./volumes.tsx";
 
-/** All objects, including the kinds that have no page of their own. */
+/** The page that lists all objects, including the kinds that have no page of their own. */
 export function ResourcesPage(): ReactNode {
   const cluster = useCluster();
   return (

@@ -25,7 +25,7 @@ import { colorOf, Gaps, State } from "../parts/status.tsx";
 import { List } from "../parts/tables.tsx";
 import { Meter, When } from "../parts/values.tsx";
 
-/** All volumes. */
+/** The page that lists all volumes. */
 export function VolumesPage(): ReactNode {
   return (
     <Page title="Volumes">
@@ -84,7 +84,7 @@ export function VolumeList({ volumes }: { readonly volumes: readonly RawstorVolu
   );
 }
 
-/** One volume. */
+/** The details of one volume. */
 export function Volume({ volume }: { readonly volume: RawstorVolume }): ReactNode {
   const cluster = useCluster();
   const { spec, status = {}, metadata } = volume;
@@ -125,7 +125,7 @@ export function Volume({ volume }: { readonly volume: RawstorVolume }): ReactNod
   );
 }
 
-/** All snapshots. */
+/** The page that lists all snapshots. */
 export function SnapshotsPage(): ReactNode {
   const cluster = useCluster();
   const snapshots = itemsOf(cluster, "RawstorVolume").flatMap(snapshotsOf);

@@ -18,7 +18,7 @@ function describe({ cls, call }: PlacedCall): string {
   return `${call.function} at ${cls.id}${call.object === undefined ? "" : ` “${call.object}”`}`;
 }
 
-/** The buttons of calls, and what they report. */
+/** Provides the Retry and Cancel buttons of calls, with their dialog and result message. */
 export function useCallActions(size: "compact-xs" | "sm"): CallActions {
   const queries = useQueryClient();
   const [asked, setAsked] = useState<PlacedCall>();

@@ -27,7 +27,7 @@ export function ItemLink({ item }: { readonly item: Item }): ReactNode {
   );
 }
 
-/** A link to a node or disk that may not have been delivered. */
+/** A link to a node or disk, which the stream may not have delivered yet. */
 export function linkTo(kind: "Node" | "OstTarget", name: string | undefined): ReactNode {
   return (
     name && (

@@ -13,7 +13,7 @@ interface SectionProps {
 
 interface PageProps extends SectionProps {
   readonly badge?: ReactNode;
-  /** The pages above this one. */
+  /** The breadcrumbs: links to the parent pages. */
   readonly trail?: readonly (readonly [label: string, href: string])[];
 }
 

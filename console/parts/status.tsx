@@ -83,7 +83,9 @@ const GAP_TITLES = {
   Disconnected: "Out of date:",
 };
 
-/** Names those of the kinds that are not being watched. The shell reports a lost stream. */
+/**
+ * A notice that lists which of these kinds are not being watched. The shell reports a lost stream.
+ */
 export function Gaps({ kinds }: { readonly kinds: readonly string[] }): ReactNode {
   const cluster = useCluster();
   if (cluster.link !== "live") return null;
@@ -102,7 +104,7 @@ export function Gaps({ kinds }: { readonly kinds: readonly string[] }): ReactNod
   ));
 }
 
-/** A failed request. */
+/** Shows the error of a failed request. */
 export function Failure({ children }: { readonly children: ReactNode }): ReactNode {
   return (
     <Alert color="red" className="stored">

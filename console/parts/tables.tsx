@@ -16,7 +16,7 @@ interface RowsProps<Row> {
   readonly title: string;
   readonly rows: readonly Row[];
   readonly columns: readonly Column<Row>[];
-  /** Keeps the focus on its row when rows move. Default: the position. */
+  /** A stable key, which keeps the focus on a row when rows move. Default: the row's index. */
   readonly rowKey?: (row: Row) => string;
   readonly empty?: string;
 }
@@ -102,7 +102,9 @@ export function Pager<Cursor>({ trail, setTrail, next, label }: PagerProps<Curso
 }
 
 interface ListProps<Row> extends RowsProps<Row> {
-  /** Adds a filter over this text, which is kept in the address. For one list of a page. */
+  /**
+   * Adds a filter over this text, which is kept in the address. Only one list per page may use it.
+   */
   readonly textOf?: (row: Row) => string;
 }
 

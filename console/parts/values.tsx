@@ -1,4 +1,4 @@
-// Stored values, times and shares.
+// Components that show stored values, times and usage bars.
 import { Anchor, Progress, Text } from "@mantine/core";
 import { useForceUpdate, useInterval } from "@mantine/hooks";
 import { useState, type ReactNode } from "react";

@@ -3,7 +3,7 @@ import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 
 /** A message from a class's process about its loading. `name` is the wire id "package.Class". */
 export type ClassReport =
-  /** The author's code is loaded from now on. */
+  /** The process is about to load the author's code. */
   | { readonly kind: "loading" }
   | {
       readonly kind: "loaded";
@@ -15,7 +15,7 @@ export type ClassReport =
 
 /** A message from `oaas dev` to the process of a class. */
 export type ClassOrder =
-  /** Once: serve the class of this compiled module; its source is `file` in `folder`. */
+  /** Sent once: serve the class in this compiled module, whose source is `file` in `folder`. */
   | {
       readonly kind: "serve";
       readonly module: string;
@@ -23,10 +23,10 @@ export type ClassOrder =
       readonly file: string;
       readonly packageName: string;
     }
-  /** Listen for a debugger at this port of loopback; no longer without one. */
+  /** Listen for a debugger on this loopback port. Without a port, stop listening. */
   | { readonly kind: "inspect"; readonly port?: number };
 
-/** The line of its log after which a class can be called; it has the port. */
+/** The log message that signals that the class can be called. Its line includes the port. */
 export const SERVED_MESSAGE = "functions are served";
 /** The last lines of a class process; `oaas dev` does not print them. */
 export const ENDING_MESSAGES: readonly string[] = ["shutting down", "shut down"];

@@ -1,6 +1,6 @@
 // Loaded before each test file of `oaas test`. Node strips types but cannot run decorators, so
 // TypeScript files are compiled with esbuild, like the classes in a cluster. The project's imports
-// are resolved as in a bundle: an ending may be left out, and JSON needs no import attribute.
+// are resolved as in a bundle: a file extension may be omitted, and JSON needs no import attribute.
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { registerHooks } from "node:module";
 
