@@ -43,7 +43,10 @@ export interface AuthorityPolicy {
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 
-/** CA for a year, leaves for 30 days, 15 minutes for a bundle to reach every pod. */
+/**
+ * A CA is valid for a year and a leaf for 30 days. A trust bundle gets 15 minutes to reach every
+ * pod.
+ */
 export const defaultAuthorityPolicy: AuthorityPolicy = {
   authorityLifetimeMs: 365 * DAY_MS,
   leafLifetimeMs: 30 * DAY_MS,
@@ -152,7 +155,7 @@ export async function applyAuthorityStep(
   }
 }
 
-/** Certificates start a little in the past: clocks of nodes differ. */
+/** Certificates are backdated by this much, to tolerate clock skew between nodes. */
 const CLOCK_SLACK_MS = 5 * 60 * 1000;
 
 /** How far a certificate is backdated. Limited, so that a short-lived one is not due at once. */

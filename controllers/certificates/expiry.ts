@@ -5,7 +5,7 @@ import { Gauge } from "prom-client";
 
 import type { CertificateKeeper } from "./keeper.ts";
 
-/** Adds the gauge to a registry. */
+/** Registers the gauge of certificate expiry times. */
 export function exposeExpiry(registry: Registry, keeper: Pick<CertificateKeeper, "expiry">): void {
   new Gauge({
     name: "oaas_certificate_expiry_timestamp_seconds",

@@ -83,7 +83,7 @@ export class SecretChangedError extends PlatformError {
   readonly code = "SECRET_CHANGED";
 }
 
-/** The CA's Secret was edited so that nothing can be signed with it. */
+/** The CA's Secret was edited and can no longer be used for signing. */
 export class AuthorityDamagedError extends PlatformError {
   override readonly name = "AuthorityDamagedError";
   readonly code = "AUTHORITY_DAMAGED";

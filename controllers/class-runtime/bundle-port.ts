@@ -20,17 +20,17 @@ import type { BundleCall, CopyBundle } from "./plan/bundle.ts";
 export interface BundlePort {
   /** Idempotent. Parts that do not match their digest are no error, but a {@link rejection}. */
   call(call: BundleCall, signal: AbortSignal): Promise<void>;
-  /** Why the parts in this state (see `bundleStateOf`) were not copied. Reads from memory. */
+  /** Why the parts in this state (see `bundleStateOf`) were not copied. Makes no request. */
   rejection(state: string): string | undefined;
 }
 
-/** Copies nothing: for tools that only plan. */
+/** A port that copies nothing, for tools that only plan. */
 export const NO_BUNDLES: BundlePort = {
   call: () => Promise.reject(new Error("this controller was started without a port for bundles")),
   rejection: () => undefined,
 };
 
-/** A rejection that is forgotten costs one more download of the parts. */
+/** Size of the cache of rejections. An evicted entry costs one more download of the parts. */
 const REJECTIONS_MAX = 1_024;
 
 type BundleClient = Pick<Client, "create" | "delete" | "get">;

@@ -21,7 +21,7 @@ import {
 import { classModelProblems } from "./plan/class-model.ts";
 import { siteProblems } from "./plan/site.ts";
 
-/** Served fields, relative to spec; an entry serves everything below it. */
+/** The supported fields, relative to spec. An entry covers all fields below it. */
 export const CLASS_RUNTIME_SERVED: readonly string[] = [
   "addons",
   "class",
@@ -67,7 +67,7 @@ export const CLASS_RUNTIME_SERVED: readonly string[] = [
   "templateHint",
 ].toSorted();
 
-/** Fields that the kind has and that are not served yet, as in the table above. */
+/** Fields of the kind that are not supported yet, in the same notation. */
 export const CLASS_RUNTIME_UNSERVED: readonly string[] = [
   "collection.assignments",
   "collection.group.members[].address",
@@ -75,7 +75,7 @@ export const CLASS_RUNTIME_UNSERVED: readonly string[] = [
   "resolvedClass.hasTables",
 ];
 
-/** Values of served fields that are legal and not served yet. */
+/** Finds values that the schema allows in supported fields, but that are not supported yet. */
 export function unsupportedValues(spec: ClassRuntimeSpec): readonly Problem[] {
   const found: Problem[] = [];
   const shardType = spec.collection?.shardType ?? "Basic";

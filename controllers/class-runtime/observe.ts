@@ -1,4 +1,4 @@
-// All reads of one pass over a ClassRuntime, from caches only.
+// Reads the state that one reconcile pass of a ClassRuntime needs, from caches only.
 
 import type { ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { HorizontalPodAutoscaler } from "kubernetes-types/autoscaling/v2.js";
@@ -53,7 +53,7 @@ export const FUNCTION_PODS = [
   `${LABELS.component}=${FUNCTION_COMPONENT}`,
 ].join(",");
 
-/** Index over runtimes: the claim to a class of a namespace in an environment. */
+/** Index over runtimes, by the class, namespace and environment that they claim. */
 export const CLAIM_INDEX = "claim";
 
 /** The key that a runtime claims: `namespace/environment/class`. */
@@ -241,7 +241,8 @@ export function runtimesOfPackage(
   const hasRules = (one: ClassRuntime | OdgmCollection): boolean =>
     one.spec.resolvedClass?.allow !== undefined;
   const all = reader.list(RUNTIMES, { index });
-  // Open packages need no news of each other, unless one of their runtimes was refused for it.
+  // A change of a runtime without rules wakes only the siblings that have rules or whose spec is
+  // not accepted yet.
   const isRefused = ({ metadata, status }: ClassRuntime): boolean =>
     status?.acceptedGeneration !== metadata.generation;
   return keysOf(all.filter((one) => hasRules(changed) || hasRules(one) || isRefused(one)));
@@ -339,7 +340,7 @@ export function runtimesInEnvironment(
   return keysOf(reader.list(RUNTIMES).filter(isThere));
 }
 
-/** The runtimes of the class whose address this record is about. */
+/** The runtimes of the class that this address record describes. */
 export function runtimesOfRecord(record: Live<ConfigMap>, reader: Reader): readonly ObjectKey[] {
   const value = parseClassAddress(record.data)?.cls ?? "";
   return keysOf(reader.list(RUNTIMES, { index: { name: CLASS_INDEX, value } }));

@@ -104,7 +104,7 @@ export interface RuntimePlan {
   /** The Zenoh routers in whose network the objects are served as well. */
   readonly zenohRouters: readonly string[];
   readonly goals: ClassGoals;
-  /** Requests, data replicas and partitions under goals. */
+  /** The resource requests, data replicas and partitions that goals have raised. */
   readonly raises: RaisePlan;
   /**
    * Why the class's code cannot be rolled out. Unlike `halt`, it delays only the pods of that code,
@@ -205,7 +205,7 @@ function namesOfFunctions(
   return names;
 }
 
-/** The function with the pods that its goals have led to, as status has recorded them. */
+/** Applies the replica count that goals have chosen for the function, as recorded in status. */
 function withGoals(observed: ObservedRuntime, fn: FunctionPlan): FunctionPlan {
   const { runtime, deployments, foreignAutoscaled, hasMetricsApi = true } = observed;
   const { spec, status } = runtime;
@@ -288,7 +288,7 @@ function problemsOf(observed: ObservedRuntime): readonly Problem[] {
   return found;
 }
 
-/** Why this class may not be open. Disabling it is always possible. */
+/** Why this class must have access rules and lacks them, if so. A class can always be disabled. */
 function missingRules({ runtime, environment, siblings }: ObservedRuntime): readonly Problem[] {
   const { resolvedClass, state } = runtime.spec;
   if (resolvedClass?.allow !== undefined || state === "Disabled") return [];
@@ -353,7 +353,7 @@ function planFunction(
   };
 }
 
-/** The lower limit of the function's own and that of its runtime; 0: there is none. */
+/** The smaller of the function's and the runtime's concurrency limits; 0 means no limit. */
 export function concurrencyOf(
   fn: FunctionSpec | undefined,
   constraints: FunctionConstraints | undefined,

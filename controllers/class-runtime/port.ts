@@ -17,17 +17,17 @@ export interface MeasuredClass {
   readonly environment: EnvironmentSpec | undefined;
 }
 
-/** Figures of classes, and whether autoscalers have any. */
+/** Provides the metrics of classes, and tells whether autoscalers have metrics. */
 export interface GoalsPort {
   /** The latest measurements of a class. */
   measured(of: MeasuredClass): Measured;
   /** Whether the cluster has a metrics API; true until the answer is known. */
   hasMetricsApi(): boolean;
-  /** Begins to measure; returns how to end. */
+  /** Starts collecting metrics. Returns a function that stops it. */
   start(wake: (key: ObjectKey) => void): () => void;
 }
 
-/** Measures nothing: for tools that only plan. */
+/** A port without metrics, for tools that only plan. */
 export const NOTHING_MEASURED: GoalsPort = {
   measured: () => ({ source: undefined, problem: undefined, figures: undefined }),
   hasMetricsApi: () => true,
@@ -42,11 +42,14 @@ export interface RulesPort {
   caBundle(): string | undefined;
   /** The gateway pods that may serve calls; undefined until they are known. */
   gateways(): readonly SeenGateway[] | undefined;
-  /** Begins to wake the runtimes with rules when one of the above changes; returns how to end. */
+  /**
+   * Starts requeueing the runtimes with rules when the CA or the gateways change. Returns a
+   * function that stops it.
+   */
   start(wake: (key: ObjectKey) => void): () => void;
 }
 
-/** Knows no CA and no gateway: for tools that only plan. */
+/** A port that knows no CA and no gateway, for tools that only plan. */
 export function offlineRules(clusterUid = ""): RulesPort {
   return {
     clusterUid,

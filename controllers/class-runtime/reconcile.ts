@@ -71,7 +71,10 @@ import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 const CARRY_OUT_MS = 100;
 /** Delay before the pass that checks the result of a call, such as a rejected bundle. */
 const AFTER_CALL_MS = 1_000;
-/** Delay before a pending step is checked again; without Prometheus nothing else would. */
+/**
+ * Delay before a pending step is checked again; without Prometheus, no other event would trigger a
+ * pass.
+ */
 const PENDING_MS = 15_000;
 
 const CHILDREN: readonly ChildKind[] = [

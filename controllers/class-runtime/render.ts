@@ -96,7 +96,9 @@ export function render(
   return sortObjects([...withTrust(functions, observed, defaults.systemNamespace), ...data]);
 }
 
-/** A child of which a value was read back; see `PolicyChild` of the framework. */
+/**
+ * A child that was rendered from a value of its live object; see `PolicyChild` in the framework.
+ */
 export interface BasedChild {
   readonly object: Rendered;
   readonly basedOn: string;
@@ -305,7 +307,10 @@ function classWithFunctions(
   return isSaid ? { ...resolvedClass, functions: bindings } : resolvedClass;
 }
 
-/** The shape with the class's own wishes, the environment's nodes and the plan's count in it. */
+/**
+ * The collection's layout, with the class's settings, the environment's nodes and the planned pod
+ * count.
+ */
 function shapeOf(runtime: ClassRuntime, plan: RuntimePlan, data: CollectionPlan): CollectionShape {
   const { spec } = runtime;
   const effective = effectiveClassRuntime(spec).collection;

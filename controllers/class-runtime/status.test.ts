@@ -92,7 +92,7 @@ function observe(given: Given): ObservedRuntime {
   };
 }
 
-/** The conditions as they are written, in short, and what kstatus makes of them. */
+/** Summarizes the written conditions and the kstatus result for them. */
 function judge(given: Given, outcome: Outcome = applied) {
   const observed = observe(given);
   const decided = plan(observed, new Date(given.nowMs ?? 0));

@@ -217,7 +217,10 @@ function withCanary(health: WorkloadHealth, { canary }: FunctionPlan): WorkloadH
   return { ...health, trouble: { reason: REASONS.Progressing, message, failing: false } };
 }
 
-/** Pods of the last good version are no success of the present one. */
+/**
+ * After a rollback, ready pods belong to the last good version, so they do not make the current
+ * version healthy.
+ */
 function withRollback(health: WorkloadHealth, { rollback }: FunctionPlan): WorkloadHealth {
   if (rollback === undefined) return health;
   const { message: why } = rollback.record;
@@ -344,7 +347,7 @@ function troublesOf(
     : [...troubles, ...mirrorPodFaults([collection], [types.CONNECTIONS_FAILING])];
 }
 
-/** Ready, and Reconciling or Stalled where they hold. */
+/** Computes Ready, and Reconciling or Stalled if they are true. */
 function summary(
   observed: ObservedRuntime,
   plan: RuntimePlan,
@@ -427,7 +430,7 @@ function stalledBelow(
   };
 }
 
-/** The fields that Ready is about: those of this runtime first, then those of its collection. */
+/** The problems that Ready reports: first those of this runtime, then those of its collection. */
 function problemsOf(
   { collection }: ObservedRuntime,
   { halt, codeWait }: RuntimePlan,

@@ -13,8 +13,8 @@ export interface RequestAuth {
 }
 
 /**
- * Credentials of a kubeconfig for HTTP libraries that operators bring along. One https.Agent per
- * set of credentials: a new one per request is a TLS handshake per request.
+ * Credentials of a kubeconfig for HTTP libraries that an operator uses itself. Each set of
+ * credentials has one https.Agent, because a new agent would cost a TLS handshake per request.
  */
 export class AuthSource {
   #held: { readonly fingerprint: string; readonly agent: Agent } | undefined;

@@ -25,9 +25,9 @@ export interface Registration {
 }
 
 /**
- * Makes the cluster serve the definition in this YAML text. Labels, annotations, and a CA bundle
- * that was injected into the conversion webhook stay. Throws the server's refusal, such as that of
- * a version which objects are still stored in, and Error for a text that is no v1 CRD.
+ * Creates or updates the CRD in this YAML text. Labels, annotations, and a CA bundle that was
+ * injected into the conversion webhook stay. Throws the server's refusal, such as that of a version
+ * which objects are still stored in, and Error for a text that is no v1 CRD.
  */
 export async function registerDefinition(client: Client, text: string): Promise<Registration> {
   const definition = parseDefinition(text);

@@ -18,8 +18,8 @@ export interface ResourceName {
 const BACKOFF = { baseMs: 250, maxMs: 30_000 };
 
 /**
- * The kind behind a resource. Asks again for as long as the server does not know it (its CRD may be
- * on the way) or does not answer; undefined once `signal` aborts.
+ * Resolves a resource name to its kind. Retries while the server does not answer or does not know
+ * it, because its CRD may be installed later. Undefined once `signal` aborts.
  */
 export async function discover(
   name: ResourceName,

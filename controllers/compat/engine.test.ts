@@ -1,4 +1,5 @@
-// The engine on the fake API server: what the fault suite in test/conformance/compat cannot time.
+// Tests the engine on the fake API server, for timings that the fault suite in
+// test/conformance/compat cannot control.
 
 import { describe, expect, it } from "@jest/globals";
 

@@ -51,8 +51,8 @@ const SLOW_HANDLER_MS = 60_000;
 const DRAIN_MS_MAX = 20_000;
 
 /**
- * One connection to a cluster, its caches, and the workers that call handlers. Made when an
- * operator first needs it; nothing but stop() ends it.
+ * One connection to a cluster, its caches, and the workers that call handlers. It is created on
+ * first use, and runs until stop() is called.
  */
 export class Engine {
   readonly client: Client;
@@ -65,7 +65,7 @@ export class Engine {
   readonly #queue: WorkQueue;
   readonly #watches: RunningWatch[] = [];
   readonly #stop = new AbortController();
-  /** Aborts when nothing of this operator may go on, handlers included. */
+  /** Aborts all remaining work of this operator, including its handlers. */
   readonly #kill = new AbortController();
   #stopped: Promise<void> | undefined;
 

@@ -1,4 +1,4 @@
-// Public face: the module @dot-i/k8s-operator, default export included.
+// Public exports, compatible with the module @dot-i/k8s-operator, including its default export.
 export { Operator, Operator as default } from "./operator.ts";
 export type { OperatorOptions } from "./operator.ts";
 export { ResourceEventType, ResourceMetaImpl } from "./resource.ts";

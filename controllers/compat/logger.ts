@@ -1,4 +1,4 @@
-// The engine's structured log on an OperatorLogger, which takes text only.
+// Adapts the engine's structured log to an OperatorLogger, which accepts only text.
 
 import type { LogFields, Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";

@@ -166,7 +166,10 @@ interface Request {
   readonly body: unknown;
 }
 
-/** True if the server refused for an old version, or if the outcome is unknown. */
+/**
+ * Whether a write should be retried: the server refused an outdated version, or the outcome is
+ * unknown.
+ */
 function isWorthAnother(cause: unknown): boolean {
   if (cause instanceof TransportError) return !cause.aborted;
   return cause instanceof ApiError && (cause.status === 409 || cause.status >= 500);

@@ -31,7 +31,7 @@ export interface OperatorOptions {
 
 const CONCURRENCY = 8;
 
-/** Base class for an operator. See README.md for what differs from the original. */
+/** Base class for an operator. See README.md for what differs from @dot-i/k8s-operator. */
 export abstract class Operator {
   /** The source of credentials, initially the default kubeconfig. Later changes take effect. */
   protected kubeConfig: KubeConfig;
@@ -125,7 +125,7 @@ export abstract class Operator {
       group,
       version,
       plural,
-      // A handler that throws before it returns a promise has failed like any other.
+      // The async wrapper turns a handler's synchronous exception into a rejection.
       onEvent: async (event) => onEvent(event),
       ...(namespace === undefined ? {} : { namespace }),
     });

@@ -7,7 +7,7 @@ import type { KindId } from "#api/meta/index.ts";
 import type { Live } from "#controllers/runtime/index.ts";
 import { objectPath } from "#controllers/runtime/client/paths.ts";
 
-/** Where an operator's messages go. The default swallows them, as in the original. */
+/** The logger for an operator's messages. The default discards them, as in @dot-i/k8s-operator. */
 export interface OperatorLogger {
   debug(message: string): void;
   info(message: string): void;
@@ -85,12 +85,14 @@ export class ResourceMetaImpl implements ResourceMeta {
   }
 }
 
-/** A live object under client-node's type, whose dates are strings in JSON, as in the original. */
+/**
+ * Casts a live object to client-node's type. Its dates remain strings, as in @dot-i/k8s-operator.
+ */
 export function asKubernetesObject(object: Live): KubernetesObject {
   return object as unknown as KubernetesObject;
 }
 
-/** Inverse of {@link asKubernetesObject}: the object of an event, which the API server has made. */
+/** Casts the object of an event, which came from the API server, back to a live object. */
 export function asLive(object: KubernetesObject): Live {
   return object as unknown as Live;
 }

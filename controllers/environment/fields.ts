@@ -1,7 +1,7 @@
 // The fields of Environment.spec that this controller serves. A field that is set but not listed is
 // refused as Unsupported by the framework.
 
-/** Served fields, relative to spec, alphabetical; an entry serves everything below it. */
+/** The supported fields, relative to spec and sorted. An entry covers all fields below it. */
 export const ENVIRONMENT_SERVED: readonly string[] = [
   "availability",
   "cordoned",
@@ -19,10 +19,10 @@ export const ENVIRONMENT_SERVED: readonly string[] = [
   "zone",
 ];
 
-/** Fields that the kind has and that are not served yet, as in the table above. */
+/** Fields of the kind that are not supported yet, in the same notation. */
 export const ENVIRONMENT_UNSERVED: readonly string[] = ["remoteNamespace"];
 
-/** Served fields that need the operator's flag `--sites`. */
+/** Supported fields that need the operator's flag `--sites`. */
 export const ENVIRONMENT_SITE_FIELDS: readonly string[] = [
   "spec.kubeconfigSecretRef",
   "spec.gatewayAddress",

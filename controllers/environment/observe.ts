@@ -1,4 +1,4 @@
-// All reads of one pass over an Environment, from caches only.
+// Reads the state that one reconcile pass of an Environment needs, from caches only.
 
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { Node } from "kubernetes-types/core/v1.js";
@@ -58,7 +58,10 @@ const PLATFORM = "oaas-operator";
 /** Selects the Deployments of the platform itself. */
 export const PLATFORM_SELECTOR = `${LABELS.partOf}=${PLATFORM}`;
 
-/** A node concerns every environment (its labels may have changed), and so do operators. */
+/**
+ * Returns all environments. A change of a node, such as of its labels, or of an operator can affect
+ * any of them.
+ */
 export function allEnvironments(
   _changed: Live<Node | Deployment>,
   reader: Reader,

@@ -1,4 +1,4 @@
-// An Environment has nothing to create: it is described and watched.
+// Plans an Environment. It has no children, so the controller only observes and reports.
 
 import type { Environment } from "#api/oaas/v1alpha1/index.ts";
 import type { Node } from "kubernetes-types/core/v1.js";

@@ -4,7 +4,10 @@ import { invalid } from "#controllers/objects/index.ts";
 
 import type { ObservedEnvironment } from "./plan.ts";
 
-/** An Environment has no children. It is refused if its relay cannot be the one of its cluster. */
+/**
+ * An Environment has no children. It is refused if its peerAddress is invalid, or conflicts with
+ * that of an older Environment of the same cluster.
+ */
 export function render({
   environment,
   rival,

@@ -81,7 +81,7 @@ function operatorsReady(platform: readonly PlatformProgram[]): { readonly ready?
   return { ready: `${sum(({ ready }) => ready)}/${sum(({ replicas }) => replicas)}` };
 }
 
-/** Programs of the platform that lack pods; undefined if all are there. */
+/** Names the platform's programs that lack pods; undefined if none does. */
 function platformTrouble(platform: readonly PlatformProgram[]): string | undefined {
   const lacking = platform.filter(({ ready, replicas }) => ready < replicas);
   if (lacking.length === 0) return undefined;
@@ -124,7 +124,7 @@ function readyCondition(observed: ObservedEnvironment, ready: number): Condition
   return { type, status: "False", reason: REASONS.Degraded, message };
 }
 
-/** Ready and schedulable: pods may go there. */
+/** Whether the node is ready and schedulable. */
 export function isReady(node: Node): boolean {
   if (node.spec?.unschedulable === true) return false;
   const condition = node.status?.conditions?.find((c) => c.type === "Ready");

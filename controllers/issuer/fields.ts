@@ -1,6 +1,6 @@
 // The fields of Issuer.spec that this controller serves. The framework refuses any other field.
 
-/** Served fields, relative to spec, alphabetical. */
+/** The supported fields, relative to spec and sorted. */
 export const ISSUER_SERVED: readonly string[] = [
   "allowHttp",
   "audienceClaim",

@@ -1,4 +1,5 @@
-// All reads of one pass over an Issuer: the object, its discovery document and its keys.
+// Reads the state that one reconcile pass of an Issuer needs: the object, its discovery document
+// and its keys.
 
 import type { Issuer } from "#api/oaas/v1alpha1/index.ts";
 import { ISSUER } from "#api/oaas/v1alpha1/index.ts";

@@ -1,4 +1,4 @@
-// Judges an Issuer by the documents of its provider. Source: OpenID Connect Discovery 1.0,
+// Validates an Issuer against the documents of its provider. Source: OpenID Connect Discovery 1.0,
 // section 4, and RFC 7517.
 
 import { REASONS } from "#api/meta/index.ts";

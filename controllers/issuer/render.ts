@@ -2,7 +2,7 @@
 
 import type { IssuerPlan, ObservedIssuer } from "./plan.ts";
 
-/** Nothing, or why the Issuer is refused. */
+/** Returns no children, or the reason why the Issuer is refused. */
 export function render(
   _observed: ObservedIssuer,
   plan: IssuerPlan,

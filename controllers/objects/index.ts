@@ -1,4 +1,4 @@
-// Public face: pure builders of Kubernetes objects, shared by all kinds.
+// Public exports: pure builders of Kubernetes objects, shared by all kinds.
 export { networkPolicy, service } from "./builders/network.ts";
 export type { NetworkPolicyInput, PeerInput, PortInput, ServiceInput } from "./builders/network.ts";
 export {

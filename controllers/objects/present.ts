@@ -1,6 +1,6 @@
-// Under server-side apply an absent field and a field that is undefined are different things
-// (absent = not ours), and the compiler keeps them apart. This is the one way from "maybe there" to
-// "absent".
+// Removes undefined fields. Under server-side apply, an absent field is one that we do not own,
+// which differs from a field set to undefined, and the compiler keeps the two apart. These
+// functions are the only way to turn an optional value into an absent field.
 
 /** `T` without the keys that may be undefined; those become optional. */
 export type Present<T> = {
@@ -16,7 +16,10 @@ export function present<T extends object>(value: T): Present<T> {
   return kept as Present<T>; // Safe cast: the loop matches the type.
 }
 
-/** `list`, or undefined if it is empty or not there: an empty list is a claim on the field. */
+/**
+ * Returns `list`, or undefined if it is empty or absent. Applying an empty list would claim
+ * ownership of the field.
+ */
 export function nonEmpty<T>(list: readonly T[] | undefined): T[] | undefined {
   return list === undefined || list.length === 0 ? undefined : [...list];
 }
@@ -30,7 +33,10 @@ export function nonEmptyMap(
   return keys.length === 0 ? undefined : Object.fromEntries(keys.map((k) => [k, map[k] ?? ""]));
 }
 
-/** Order of UTF-16 code units: the same on every machine and in every locale. */
+/**
+ * Compares by UTF-16 code units, so that the order is the same on every machine and in every
+ * locale.
+ */
 export function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }

@@ -23,7 +23,10 @@ import { readFlow } from "#api/workload/oaas/flow/index.ts";
 
 /** A problem that validation finds in the user's document. */
 export interface Problem extends FieldProblem {
-  /** Invalid: contradicts itself or what it refers to. Unsupported: legal, not served yet. */
+  /**
+   * Invalid: the spec contradicts itself or an object that it refers to. Unsupported: it is valid,
+   * but not implemented yet.
+   */
   readonly reason: typeof REASONS.Invalid | typeof REASONS.Unsupported;
 }
 
@@ -37,7 +40,7 @@ export function unsupported(path: string, message: string): Problem {
   return { reason: REASONS.Unsupported, path, message };
 }
 
-/** "1 replica", "2 replicas": for messages. */
+/** Formats a count for a message, such as "1 replica" or "2 replicas". */
 export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
@@ -52,8 +55,9 @@ export function describeProblems(problems: readonly FieldProblem[]): string {
 }
 
 /**
- * One refusal out of all problems; undefined if there are none. Invalid wins over Unsupported: a
- * document that contradicts itself stays wrong when more is served. Nothing is left out silently.
+ * Combines all problems into one refusal; undefined if there are none. Invalid takes precedence
+ * over Unsupported, because an invalid document stays invalid when more features are supported. No
+ * problem is dropped silently.
  */
 export function refusalOf(
   found: readonly Problem[],
@@ -66,7 +70,7 @@ export function refusalOf(
   return first && { reason: first.reason, message: describeProblems(problems), problems };
 }
 
-/** Values of the function at `path` that are legal and not served yet. */
+/** Finds values of the function at `path` that are valid but not supported yet. */
 export function unsupportedFunctionValues(fn: FunctionSpec, path: string): readonly Problem[] {
   const found: Problem[] = [];
   const { type } = effectiveFunction(fn);
@@ -108,7 +112,7 @@ function addressProblem({ provision }: FunctionSpec): string | undefined {
 
 const FILE_ON_MST = "File needs one writer, and Mst shards have several; use shardType Raft";
 
-/** Entry types that replicas merge. */
+/** Entry types whose concurrent changes are merged between replicas. */
 const MERGING: ReadonlySet<string> = new Set(["Counter", "Map", "CrdtMap"]);
 
 /** Why `persistent: false` is refused on Raft shards. */
@@ -177,7 +181,7 @@ function defaultMessage(type: KeyType, given: string): string {
   return `${JSON.stringify(given)} is not a valid ${type} in JSON: write ${form}`;
 }
 
-/** Types whose JSON is not their value. */
+/** Describes how a default must be written, for the key types whose values need quotes in JSON. */
 const DEFAULT_FORMS: Partial<Readonly<Record<KeyType, string>>> = {
   Bytes: 'base64 in quotes, such as "aGk="',
   String: 'text in quotes, such as "hi"',

@@ -1,5 +1,5 @@
-// All reads of one pass: from caches, except for the objects that a target names, the record of a
-// restore, and the Events of a Job that lacks its pod.
+// Reads the state that one reconcile pass needs. It comes from caches, except for the objects that
+// a target names, the record of a restore, and the Events of a Job that lacks its pod.
 import type { Job } from "kubernetes-types/batch/v1.js";
 import type { ContainerStateTerminated, Pod } from "kubernetes-types/core/v1.js";
 
@@ -228,7 +228,10 @@ function observeRun({ metadata, status }: Live<Job>, reader: Reader): ObservedRu
   };
 }
 
-/** The program's report decides, because a sidecar can keep the Job running until its deadline. */
+/**
+ * The state of a run. The program's report decides it, because a sidecar can keep the Job running
+ * until its deadline.
+ */
 function stateOf(ending: string | undefined, report: JobReport | undefined): ObservedRun["state"] {
   if (report?.kind === "done" || ending === "Complete") return "succeeded";
   return ending === undefined && report?.refusal === undefined ? "running" : "failed";

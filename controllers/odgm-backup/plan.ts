@@ -101,7 +101,7 @@ export interface Observed {
   readonly collections: readonly ObservedCollection[];
   /** Classes that have no collection in the namespace. */
   readonly missingClasses?: readonly string[];
-  /** Why the pod of the newest run is refused. */
+  /** Why the API server refuses the pod of the newest run. */
   readonly podRefusal?: { readonly reason: string; readonly message: string };
   /** A missing object that the next scheduled run needs. */
   readonly missing?: Need | undefined;

@@ -36,7 +36,10 @@ import { computeStatus } from "./status.ts";
 type PlanWithCalls = RunPlan & { readonly calls: readonly RunCall[] };
 type Fields<Status> = Omit<Status, "conditions" | "observedGeneration">;
 
-/** Tenants' Secrets are not watched, so a schedule checks what its target needs this often. */
+/**
+ * Tenants' Secrets are not watched, so a scheduled backup checks this often that the objects for
+ * its target exist.
+ */
 const LOOK_MS = 300_000;
 const MISSING_LOOK_MS = 10_000;
 

@@ -97,7 +97,7 @@ function conditionsOf(observed: Observed, plan: RunPlan, known: Known): readonly
   }
   const what = task.kind;
   const isOnce = plan.nextMs === undefined;
-  // The outcome of an earlier spec says nothing about this one.
+  // A run for a new spec is starting, so the outcome of the earlier spec is not reported.
   if (isOnce && plan.start !== undefined) return working(REASONS.Progressing, `the ${what} begins`);
   const newest = observed.runs.at(-1);
   const done = finished && doneMessage(what, finished);

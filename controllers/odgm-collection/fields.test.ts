@@ -1,5 +1,5 @@
-// "A set field is honoured or refused": the list of fields comes from the CRD, so that none can be
-// forgotten.
+// Tests that every field that is set either takes effect or is refused. The fields are listed from
+// the CRD, so none can be forgotten.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -192,7 +192,7 @@ describe("every served field", () => {
   const fullSpec = { ...full.spec, resolvedClass, telemetry: TELEMETRY, callFormat: 1 };
   const whole = effect(fullSpec);
   const changes = withoutEachLeaf(fullSpec);
-  /** A field that is required cannot be taken away without breaking something: that shows too. */
+  /** Removing a required field throws, which also counts as an effect. */
   const seen = (spec: OdgmCollection["spec"]): string => {
     try {
       return effect(spec);
@@ -215,11 +215,12 @@ describe("every served field", () => {
     const present = changes.map((change) => change.path);
     const missing = all
       .filter(isServed)
-      // A site proposes no generation, in which most other fields show: sites.test.ts has it.
+      // Most other fields show only in a generation, which a site does not propose. sites.test.ts
+      // covers `group`.
       .filter((leaf) => !leaf.startsWith("group."))
       .filter((leaf) => !present.some((p) => p === leaf || p.startsWith(`${leaf}.`)));
-    // These exclude other fields or the pods: plan/grid/grid.test.ts and render.test.ts have them.
-    // A test below has the fields of routes that need call format 2.
+    // These fields exclude other fields or the pods, so plan/grid/grid.test.ts and render.test.ts
+    // cover them. A test below covers the fields of routes that need call format 2.
     expect(missing).toEqual([
       "grid",
       "gridOf",

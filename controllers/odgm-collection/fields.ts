@@ -1,7 +1,10 @@
 // The fields of an OdgmCollection that are served; others are refused.
 import { servedClassFields } from "#controllers/objects/index.ts";
 
-/** Paths below `spec`; anything else that is set is refused as Unsupported. */
+/**
+ * The supported fields, as paths below `spec`. Any other field that is set is refused as
+ * Unsupported.
+ */
 export const served: readonly string[] = [
   "callFormat",
   "collection",
@@ -56,7 +59,7 @@ export const served: readonly string[] = [
   "zenohRouters",
 ].toSorted();
 
-/** Fields that the kind has and that are not served yet, as in the table above. */
+/** Fields of the kind that are not supported yet, in the same notation. */
 export const unserved: readonly string[] = ["assignments", "group.members[].address"];
 
 /** The fields of an OdgmGroup that are served. */

@@ -38,7 +38,7 @@ export interface GroupPorts {
   readonly clusterUid: string;
 }
 
-/** All reads of one pass; undefined if the group is gone. */
+/** Reads the state that one reconcile pass needs; undefined if the group is gone. */
 export async function observeOdgmGroup(
   key: ObjectKey,
   reader: Reader,

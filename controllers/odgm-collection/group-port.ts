@@ -19,7 +19,7 @@ export interface GroupPort {
   served(target: MemberTarget): Promise<CollectionSpec | undefined>;
   propose(target: MemberTarget, expected: bigint, wanted: CollectionSpec): Promise<void>;
   apply(target: MemberTarget, spec: CollectionSpec): Promise<void>;
-  /** Founds the meta group at `target` with this generation. */
+  /** Bootstraps the meta group at `target` with this generation. */
   adopt(target: MemberTarget, spec: CollectionSpec): Promise<void>;
 }
 

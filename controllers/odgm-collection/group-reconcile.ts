@@ -44,14 +44,17 @@ function makeGroupCall(call: GroupCall, port: GroupPort): Promise<void> {
   }
 }
 
-/** The calls do not depend on each other, so a silent site delays none of the others. */
+/** The calls do not depend on each other, so an unresponsive site delays none of the others. */
 async function act(calls: readonly GroupCall[], { members }: GroupPorts): Promise<void> {
   const made = calls.map((call) => makeGroupCall(call, members));
   await Promise.allSettled(made);
   await Promise.all(made);
 }
 
-/** The controller. It creates no objects: the OPackage controller tells each site its number. */
+/**
+ * The controller of OdgmGroup. It creates no objects: the OPackage controller tells each site its
+ * number.
+ */
 export function odgmGroupController({
   clusterUid,
   members = NO_MEMBERS,

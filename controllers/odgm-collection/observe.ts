@@ -40,7 +40,7 @@ export const COLLECTION: Kind<OdgmCollection> = defineKind<OdgmCollection>(ODGM_
 /** The kind ClassRuntime, which is read only with `requireCollectionRules`. */
 export const RUNTIME: Kind<ClassRuntime> = defineKind<ClassRuntime>(CLASS_RUNTIME);
 
-/** All reads of one pass; undefined if the collection is gone. */
+/** Reads the state that one reconcile pass needs; undefined if the collection is gone. */
 export async function observe(
   key: ObjectKey,
   reader: Reader,
@@ -89,7 +89,7 @@ export async function observe(
       deferNewFormats,
       protectRetainedData,
     };
-    // The record of a class names its owner and no stores.
+    // The identity record of a grid's class names its owner, but no stores.
     const { identity: _record, ...own } = observed;
     return { ...own, inGrid: { self: classOf(found), grid } };
   }

@@ -2,7 +2,7 @@
 // (requiredPermissions in controllers/runtime). hack/gen turns both into
 // config/operators/oaas/rbac.yaml.
 
-/** Rules, alphabetical by group and resource. */
+/** The controller's RBAC rules, sorted by group and resource. */
 export const permissions: readonly {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];

@@ -8,7 +8,7 @@ export interface MemberTarget {
   readonly ordinal: number;
   /** The address of the member's admin service, as host:port. */
   readonly address: string;
-  /** URI SAN that its certificate must carry. */
+  /** The URI SAN that the member's certificate must have. */
   readonly identity: string;
 }
 
@@ -44,9 +44,9 @@ export interface CertificateRequest {
 export interface Trust {
   /** Uid of the cluster: the trust domain of every identity. */
   readonly clusterUid: string;
-  /** Names the CA bundle that every Secret must hold now. */
+  /** Fingerprint of the CA bundle that every Secret must hold now. */
   readonly bundle: string;
-  /** Names the CA that must have signed. */
+  /** Fingerprint of the CA that must have signed the certificates. */
   readonly issuer: string;
 }
 

@@ -43,14 +43,16 @@ interface Store {
   spec?: CollectionSpec;
 }
 
-/** Members whose stores outlive pods and operators, and the CA. */
+/** A fake of the CA and of members whose stores outlive pods and operators. */
 class FakePort implements CollectionPort {
   readonly stores = new Map<number, Store>();
   /** Every call that changed something, oldest first. */
   readonly calls: string[] = [];
   committed: CollectionSpec | undefined;
   refusal: PodRefusal | undefined;
-  /** Changing calls that this operator may still make; then it is as good as dead. */
+  /**
+   * How many mutating calls this operator may still make before it behaves as if it had crashed.
+   */
   budget = Number.POSITIVE_INFINITY;
   readonly #server: FakeApiServer;
   #wakes = new Set<(key: CollectionKey) => void>();
@@ -71,7 +73,7 @@ class FakePort implements CollectionPort {
   }
 
   forget(): void {
-    // Nothing is held per collection.
+    // The fake keeps no state per collection.
   }
 
   trust(): Trust {
@@ -284,7 +286,7 @@ let server: FakeApiServer;
 let port: FakePort;
 let stopOperator: () => Promise<void>;
 
-/** Starts an operator process; answers how to end it. */
+/** Starts an operator process. Returns a function that stops it. */
 function operator(settings: Partial<CollectionDefaults> = {}): () => Promise<void> {
   const manager = new Manager({
     name: "oaas-operator",

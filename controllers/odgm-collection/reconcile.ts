@@ -57,7 +57,7 @@ import { SiteMemory } from "./site-memory.ts";
 import type { CollectionFields } from "./status.ts";
 import { computeSharedStatus } from "./status/grid.ts";
 
-/** A call with the collection that it is for. */
+/** A call together with the collection that it belongs to. */
 export interface CollectionCallFor {
   readonly collection: ObservedCollection;
   readonly call: CollectionCall;
@@ -210,7 +210,7 @@ function watchesOf(defaults: CollectionDefaults): readonly WatchedKind<never>[] 
   ];
 }
 
-/** The controller. `port` reaches members and the CA. */
+/** The controller of OdgmCollection. `port` reaches the members and the CA. */
 export function odgmCollectionController(
   defaults: CollectionDefaults,
   port: CollectionPort,

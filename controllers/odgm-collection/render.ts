@@ -1,5 +1,5 @@
 // The objects of a collection: one StatefulSet whose pods each have a claim, a headless Service for
-// their names, one Service in front, a budget, and the identity record.
+// their names, a Service for clients, a disruption budget, and the identity record.
 import type { Container, PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 
 import type { ResourceRequirements } from "#api/meta/index.ts";
@@ -80,7 +80,7 @@ export interface CollectionChild {
   readonly prerequisite?: boolean;
 }
 
-/** All children, or why nothing is to be touched. */
+/** All children, or the reason why no child may be changed. */
 export type RenderedCollection =
   | readonly CollectionChild[]
   | {
@@ -134,7 +134,7 @@ export function renderShared(
   return [{ object, adopt: true }];
 }
 
-/** Renders everything that shall exist for a collection with pods. */
+/** Renders all children of a collection that has its own pods. */
 export function render(
   observed: Observed,
   plan: CollectionPlan,
@@ -196,7 +196,10 @@ function inherited(labels: Readonly<Record<string, string>>): Record<string, str
   );
 }
 
-/** Under Retain the record outlives the collection; under Delete it goes with it. */
+/**
+ * Renders the identity record. Under Retain it outlives the collection; under Delete it is deleted
+ * with it.
+ */
 function renderIdentity(context: Context): readonly CollectionChild[] {
   const { plan, names, labels, effective } = context;
   const { namespace } = context.observed.collection.metadata;

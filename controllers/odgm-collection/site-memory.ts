@@ -19,7 +19,7 @@ interface Remembered {
 export class SiteMemory {
   readonly #sites = new Map<string, Remembered>();
 
-  /** The turn that this site has asked for, or the pause after it. */
+  /** The turn to stop a pod that this site has asked for, or the pause after it. */
   turn(key: CollectionKey): Turn | undefined {
     return this.#entry(key).turn;
   }
@@ -34,8 +34,8 @@ export class SiteMemory {
   }
 
   /**
-   * Makes the member resign, and only then reads all members. The turn is noted first, so that a
-   * resignation whose answer is lost is withdrawn.
+   * Makes the member give up its leaderships, and only then reads all members. The turn is recorded
+   * first, so that the request is withdrawn even if its answer is lost.
    */
   async askTurn(
     key: CollectionKey,

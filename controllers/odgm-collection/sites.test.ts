@@ -67,7 +67,7 @@ function commit(
   if (founder !== undefined) founder.served ??= spec;
 }
 
-/** Lets time pass until `isOver`, at most so many seconds. */
+/** Advances time until `isOver` is true, for at most this many seconds. */
 async function pass(seconds: number, isOver = (): boolean => false): Promise<void> {
   for (let ms = 0; ms < seconds * 1000 && !isOver(); ms += TICK_MS) {
     for (const site of sites) site.tick();

@@ -448,7 +448,7 @@ describe("status of", () => {
         "0 of 4 partitions have all 2 replicas; " +
         "member 1 is still fetching the last writes of member 0",
     });
-    // The cause comes first: member 0 cannot fetch from one that does not serve.
+    // The cause is reported first: member 0 cannot fetch from a member that does not serve.
     const starting = withShards(ShardState.STARTING, "loading stored data");
     expect(
       replicated((n) => (n === 0 ? fetching(ShardState.READY, n) : { shards: starting })),

@@ -305,7 +305,9 @@ function isWaitingInVain({ refusal }: Observed, reason: string, now: Date | unde
   return now.getTime() - refusal.sinceMs > PROGRESS_DEADLINE_MS;
 }
 
-/** Fields and conditions. Refusal, failure and deletion are added by the framework. */
+/**
+ * Computes the status fields and conditions. The framework adds refusals, failures and deletion.
+ */
 export function computeStatus(
   observed: Observed,
   plan: CollectionPlan,

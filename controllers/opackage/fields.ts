@@ -14,7 +14,7 @@ import {
   keyProblems,
 } from "#controllers/objects/index.ts";
 
-/** Served fields, relative to spec; an entry serves everything below it. */
+/** The supported fields, relative to spec. An entry covers all fields below it. */
 export const OPACKAGE_SERVED: readonly string[] = [
   "apiKeys",
   "audit",
@@ -64,13 +64,15 @@ export const OPACKAGE_SERVED: readonly string[] = [
   "version",
 ].toSorted();
 
-/** Fields that the kind has and that are not served yet, as in the table above. */
+/** Fields of the kind that are not supported yet, in the same notation. */
 export const OPACKAGE_UNSERVED: readonly string[] = [
   "deployments[].assignments[].shardIds",
   "functions[].provision.code",
 ];
 
-/** Values that are legal and not served yet. Deployments are judged when they are planned. */
+/**
+ * Finds values that are valid but not supported yet. Deployments are checked when they are planned.
+ */
 export function unsupportedValues(spec: OPackageSpec): readonly Problem[] {
   const found: Problem[] = [];
   (spec.classes ?? []).forEach((cls, i) => {

@@ -33,7 +33,7 @@ export const SOURCE_WATCHES = [LABELS.classSource, LABELS.bundleOf].map((labelSe
   }),
 );
 
-/** `kubectl apply` repeats the whole content in an annotation. */
+/** Drops the annotations, because `kubectl apply` repeats the whole content in one. */
 function withoutAnnotations(source: Live): Live {
   return { ...source, metadata: { ...source.metadata, annotations: {} } };
 }
@@ -47,7 +47,10 @@ function copyingPackages({ metadata }: Live<ConfigMap>, reader: Reader): readonl
     .map((found) => ({ namespace, name: found.metadata.name }));
 }
 
-/** `observed` with its sites. If they are not served, the recorded ones count as unreachable. */
+/**
+ * Adds the sites to `observed`. If the operator does not support sites, the recorded ones count as
+ * unreachable.
+ */
 export function withSites(
   observed: ObservedPackage,
   reader: Reader,
@@ -76,8 +79,8 @@ export function withSites(
 }
 
 /**
- * `observed` with the state of its anchor. That comes from the API server, because a cache may
- * still show the owner that the garbage collector has removed.
+ * Adds the state of the anchor ConfigMap to `observed`. It comes from the API server, because a
+ * cache may still show the owner that the garbage collector has removed.
  */
 export async function withAnchor(
   observed: ObservedPackage,

@@ -1,4 +1,4 @@
-// All reads of one pass over a package, from caches only.
+// Reads the state that one reconcile pass of a package needs, from caches only.
 
 import type {
   ClassRuntime,
@@ -161,7 +161,7 @@ function namingPackages(namespace: string, reader: Reader): readonly string[] {
   return reader.list(PACKAGES, { index }).map(({ metadata }) => metadata.name);
 }
 
-/** An environment concerns every package: any of them may be placed there. */
+/** Returns all packages, because any of them may be placed in the changed environment. */
 export function allPackages(_changed: Live<Environment>, reader: Reader): readonly ObjectKey[] {
   return reader
     .list(PACKAGES)

@@ -1,5 +1,5 @@
-// The package's way to other clusters. The content of a source or of a bundle part is in memory
-// only while it is copied.
+// The port through which the package controller writes to other clusters. The content of a source
+// or of a bundle part is in memory only while it is copied.
 
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 
@@ -28,7 +28,7 @@ export interface SiteSettings {
   readonly client: Pick<Client, "get">;
 }
 
-/** Reads nothing: for a controller that is only listed or dry-run. */
+/** A client that reads nothing, for a controller that is only listed or used in a dry run. */
 export const NO_SOURCES: SiteSettings["client"] = {
   get: () => Promise.reject(new Error("this controller was started without a client")),
 };
@@ -42,7 +42,7 @@ export interface SitePort {
   readonly remote: RemotePort;
 }
 
-/** The right that {@link writeRemote} needs in this cluster. */
+/** The RBAC rule that {@link writeRemote} needs in this cluster. */
 export const READS_SOURCES: PermissionRule = {
   apiGroups: [""],
   resources: ["configmaps"],

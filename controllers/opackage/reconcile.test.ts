@@ -1,5 +1,5 @@
-// The three controllers of the control plane together on a fake API server: what a user does to a
-// package, and what comes of it down to Deployments and back up to the package's status.
+// Tests the OPackage, ClassRuntime and OdgmCollection controllers together on a fake API server:
+// from a user's change of a package down to Deployments, and back up to the package's status.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -70,7 +70,7 @@ function start() {
   return {
     server,
     logger,
-    /** Lets everything happen that happens without a pod or a person. */
+    /** Advances time until all work is done that needs no pod and no user. */
     settled: async () => world.clock.advance(20_000),
     stop: async () => {
       stopping.abort();
@@ -735,7 +735,7 @@ describe("environments", () => {
 });
 
 describe("the copies of the data", () => {
-  /** Adds to the status of the collection, and answers the package's. */
+  /** Adds to the status of the collection, and returns the package's status. */
   async function reported(copies: string, ...more: readonly Partial<Condition>[]) {
     const { server } = world;
     for (const { metadata, status } of server.readAll(COLLECTIONS)) {

@@ -133,7 +133,7 @@ async function tell(news: Partial<typeof outside>): Promise<void> {
   await clock.advance(20_000);
 }
 
-/** The gateway gets the rules that the collections have. */
+/** Gives the fake gateway the rules that the collections have. */
 async function route(): Promise<void> {
   const digests = server
     .readAll(COLLECTIONS)

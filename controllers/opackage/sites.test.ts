@@ -98,7 +98,7 @@ class Hub {
     await this.settled();
   }
 
-  /** The group numbers its sites and reports them as ready, except for `rows`. */
+  /** Writes the group's status: numbers its sites and reports them as ready, except for `rows`. */
   async answer(rows: Readonly<Record<string, Partial<GroupSiteStatus>>> = {}): Promise<void> {
     const { group } = this;
     if (group === undefined) throw new Error("there is no OdgmGroup");

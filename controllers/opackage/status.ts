@@ -152,7 +152,7 @@ function refOf(runtime: ClassRuntime, { remotes }: ObservedPackage): ResourceRef
 /** The status of a deployment, derived from those of its runtimes. */
 interface JudgedDeployment {
   readonly status: DeploymentStatus;
-  /** Why it is not as wanted; undefined if it is. */
+  /** Why the deployment is not in its desired state; undefined if it is. */
   readonly trouble: Trouble | undefined;
 }
 
@@ -328,7 +328,7 @@ interface Parts {
   readonly judged: readonly JudgedDeployment[];
 }
 
-/** Ready, and Reconciling or Stalled where they hold. */
+/** Computes Ready, and Reconciling or Stalled if they are true. */
 function summary(
   observed: ObservedPackage,
   plan: PackagePlan,

@@ -53,7 +53,10 @@ export function deletionsWaitingFor(target: string, reader: Reader): number {
   return reader.sums(DELETED_COPIES).get(target) ?? 0;
 }
 
-/** A volume with a single copy needs none: stopping other targets does it no further harm. */
+/**
+ * The targets without which the volume lacks redundancy. A volume with a single copy has none,
+ * because stopping other targets does it no further harm.
+ */
 function neededTargets(map: Live<RawstorMap>): readonly string[] {
   const { copies, policy } = map.spec;
   if (isReleasing(map) || policy.copies === 1) return [];

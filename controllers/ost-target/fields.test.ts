@@ -1,5 +1,5 @@
-// "A set field is honoured or refused". The list of fields comes from the CRD, which is generated from
-// the types: none can be forgotten.
+// Tests that every field that is set either takes effect or is refused. The fields are listed from
+// the generated CRD, so none can be forgotten.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -64,16 +64,16 @@ const { observed: serving, defaults } = read<{
   readonly defaults: TargetDefaults;
 }>(join(testdata, "serving.yaml"));
 
-/** Everything that comes of a spec, as text. */
+/** Serializes all effects of a spec as text. */
 function effectOf(target: ObservedTarget, spec: object): string {
   const observed = { ...serving, target: { ...target, spec: spec as ObservedTarget["spec"] } };
   const next = plan(observed, new Date(0), defaults);
   return JSON.stringify([render(observed, next, defaults), computeStatus(observed, next, false)]);
 }
 
-/** Volumes are placed by them: controllers/rawstor-volume. */
+/** These fields affect the placement of volumes, in controllers/rawstor-volume. */
 const ELSEWHERE = ["maintenance", "weight"];
-/** device.test.ts covers them. */
+/** device.test.ts covers these fields. */
 const DEVICE = ["device", "formatDevice"];
 
 describe("the table of served fields", () => {

@@ -1,6 +1,9 @@
 // The fields of an OstTarget that are served; others are refused.
 
-/** Paths below `spec`; anything else that is set is refused as Unsupported. */
+/**
+ * The supported fields, as paths below `spec`. Any other field that is set is refused as
+ * Unsupported.
+ */
 export const served: readonly string[] = [
   "capacity",
   "device",
@@ -18,5 +21,5 @@ export const served: readonly string[] = [
   "weight",
 ];
 
-/** Fields that the kind has and that are not served yet, as in the table above. */
+/** Fields of the kind that are not supported yet, in the same notation. */
 export const unserved: readonly string[] = [];

@@ -31,7 +31,7 @@ import { snapshotsOn } from "./snapshots.ts";
 /** The controller's own kind. */
 export const TARGET: Kind<OstTarget> = defineKind<OstTarget>(OST_TARGET);
 
-/** All reads of one pass; undefined if the target is gone. */
+/** Reads the state that one reconcile pass needs; undefined if the target is gone. */
 export async function observe(
   key: ObjectKey,
   reader: Reader,
@@ -227,7 +227,10 @@ function troubleOf(pod: Live<Pod>): TargetPod["trouble"] {
   return { reason: REASONS.Unschedulable, message: scheduled.message ?? "" };
 }
 
-/** The targets that a pod or another child belongs to, by its label. A vacated pod concerns all. */
+/**
+ * The targets that a pod or another child belongs to, by its label. A vacated pod affects all
+ * targets.
+ */
 export function targetsOf(
   object: { readonly metadata: { readonly labels?: object } },
   reader: Reader,

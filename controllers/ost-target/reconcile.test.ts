@@ -1,5 +1,5 @@
-// The controller on a fake API server, with a program that answers what a test says: how a target
-// comes to be, what it does to the API server while nothing changes, and how it goes.
+// Tests the controller on a fake API server, with a scripted ost program: the creation of a target,
+// its API requests while nothing changes, and its deletion.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -486,7 +486,7 @@ describe("a target that is deleted", () => {
     const { uid } = target().metadata;
     world.port.say({ ...observed.seen.status, target: uid, objects: 0 });
     await world.settled();
-    // The order is carried out while a client still gets an object in.
+    // A client stores an object just before the disk is closed.
     world.port.turnDisk = ({ holder }) => {
       world.port.say({ ...observed.seen.status, target: uid, objects: 1, closedFor: holder });
       return Promise.resolve();

@@ -29,7 +29,7 @@ const POLL_MS = 10_000;
 /** A deleted target waits until it is empty. After this long it is reported as `Stalled`. */
 const FINALIZE_TIMEOUT_MS = 10 * 60 * 1000;
 
-/** The controller. `port` reaches the programs. */
+/** The controller of OstTarget. `port` reaches the ost programs. */
 export function ostTargetController(defaults: TargetDefaults, port: TargetPort): AnyController {
   const namespaces = [defaults.namespace];
   return defineController<

@@ -179,6 +179,6 @@ it.each([
   const next = plan(observed, now, defaults);
   const variable = JSON.stringify({ name: "OST_PUBLISHED_PROTOCOL", value: "false" });
   expect(JSON.stringify(render(observed, next, defaults)).includes(variable)).toBe(isOff);
-  // A target that keeps serving it is not restarted.
+  // A target that keeps serving the published protocol is not restarted.
   expect(templateName(observed, next, defaults) !== templateOf(targetOf("claim"))).toBe(isOff);
 });

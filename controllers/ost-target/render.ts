@@ -50,7 +50,7 @@ export interface TargetChild {
   readonly prerequisite?: boolean;
 }
 
-/** All children, or why nothing is to be touched. */
+/** All children, or the reason why no child may be changed. */
 export type RenderedTarget =
   | readonly TargetChild[]
   | { readonly refused: NonNullable<TargetPlan["refusal"]> }
@@ -237,7 +237,8 @@ function renderMedium(context: Context): readonly TargetChild[] {
       volumeMode: "Filesystem",
     },
   };
-  // The claim goes before the volume, so that the volume is not held by its protection finalizer.
+  // The claim is deleted before the volume, so that the volume's protection finalizer does not
+  // block.
   return [
     { object: volume, ownership: "Label" },
     { object: claim, ownership: "Label" },

@@ -233,7 +233,7 @@ export function computeStatus(
   const full = diskFull(observed);
   const disk = diskHealthy(observed, plan);
   const summary = ready(observed, disk);
-  // A bad disk, image or program needs a person; any other trouble may pass by itself.
+  // A bad disk, image or program needs an administrator. Any other problem may resolve by itself.
   const isStuck =
     disk.status === "False" ||
     summary.reason === REASONS.ImagePullFailed ||

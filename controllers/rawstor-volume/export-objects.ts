@@ -28,7 +28,7 @@ export function exportPodWatch(namespace: string): WatchedKind<never> {
   });
 }
 
-/** `observed` with the objects of the volume's export. */
+/** Adds the objects of the volume's export to `observed`. */
 export function withExport(
   observed: Observed | undefined,
   reader: Reader,

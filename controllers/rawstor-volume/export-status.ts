@@ -24,7 +24,9 @@ import type { computeStatus } from "./status.ts";
 type Status = ReturnType<typeof computeStatus>;
 type Obstacle = Pick<ConditionDraft, "reason" | "message">;
 
-/** `status` with the export. The endpoint is shown only while it serves as the spec says. */
+/**
+ * Adds the export to `status`. The endpoint is shown only while the export serves as the spec says.
+ */
 export function withExportStatus(observed: Observed, status: Status): Status {
   const { volume, export: seen } = observed;
   const nbd = volume.spec.export?.nbd;

@@ -1,6 +1,9 @@
 // The fields of a RawstorVolume that are served; others are refused.
 
-/** Paths below `spec`; anything else that is set is refused as Unsupported. */
+/**
+ * The supported fields, as paths below `spec`. Any other field that is set is refused as
+ * Unsupported.
+ */
 export const served: readonly string[] = [
   "deletionPolicy",
   "export.nbd.port",

@@ -19,7 +19,7 @@ import { observeSource } from "./sources.ts";
 
 export { MAP, placesOf, TARGET, VOLUME };
 
-/** All reads of one pass; undefined if the volume is gone. */
+/** Reads the state that one reconcile pass needs; undefined if the volume is gone. */
 export function observe(key: ObjectKey, reader: Reader): Observed | undefined {
   const volume = reader.get(VOLUME, key);
   if (volume === undefined) return undefined;

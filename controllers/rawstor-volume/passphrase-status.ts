@@ -9,7 +9,7 @@ type Status = ReturnType<typeof computeStatus>;
 
 const UNSEEN = "mds has not begun; if this lasts, upgrade it";
 
-/** `status` with the condition, if the spec asks for a change. */
+/** Adds the condition PassphraseChanged to `status`, if the spec asks for a change. */
 export function withPassphraseStatus({ volume, map }: Observed, status: Status): Status {
   const id = volume.spec.passphraseChange;
   if (id === undefined) return status;

@@ -20,7 +20,7 @@ const ALL_BYTES: Tally<RawstorMap> = {
       .map(({ target }) => [target, spec.sizeBytes]),
 };
 
-/** The bytes that copies have yet to take. */
+/** The bytes that planned copies have not allocated yet. */
 const UNALLOCATED_BYTES: Tally<RawstorMap> = {
   kind: MAP,
   name: "unallocated-bytes",

@@ -54,7 +54,10 @@ class World {
     this.#running = manager.run(this.#stopping.signal);
   }
 
-  /** A target that is ready, or has not been since the year 2030, with this much room. */
+  /**
+   * Creates a target with this much free space. It is either ready, or not ready since the year
+   * 2030.
+   */
   target(
     name: string,
     availableBytes: number,
@@ -106,7 +109,7 @@ class World {
     await this.clock.advance(5_000);
   }
 
-  /** The RawstorVolume is deleted, and its map stays. */
+  /** Deletes the RawstorVolume and retains its map. */
   async retain(): Promise<void> {
     await this.change({ kind: "made" });
     this.server.userDelete(RAWSTOR_VOLUME, { namespace: "default", name: "v" });
@@ -427,7 +430,7 @@ it("a volume that no client has had moves away from a target that is not ready f
   world.target("a", 10 * GIB, {}, false);
   world.target("ccc", 10 * GIB);
   await world.clock.advance(100_000);
-  // Its object may be there: mds releases it once the target serves.
+  // The dropped target may already have an object, which mds releases once the target serves.
   expect(states()).toEqual(["bb Current false", "ccc Current false", "a Out true"]);
   expect(world.map().spec.epoch).toBe(0);
 });

@@ -40,10 +40,10 @@ import { targetWatches } from "./target-watches.ts";
 /** A deleted volume waits until its data is gone. After this long it is reported as `Stalled`. */
 const FINALIZE_TIMEOUT_MS = 10 * 60 * 1000;
 
-/** How often a volume that waits for a place looks for one without being woken. */
+/** Polling interval of a volume that waits for a target with room. */
 const LOOK_AGAIN_MS = 30_000;
 
-/** The controller. `port` changes maps. */
+/** The controller of RawstorVolume. `port` changes maps. */
 export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePort): AnyController {
   const namespace = exportNamespaceOf(defaults);
   return defineController<

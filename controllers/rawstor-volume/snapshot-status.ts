@@ -14,7 +14,7 @@ import { ratioOf } from "./status.ts";
 type Status = ReturnType<typeof computeStatus>;
 type Cause = Pick<ConditionDraft, "reason" | "message">;
 
-/** `status` with the snapshots. A clone is neither Allocated nor Ready until it is filled. */
+/** Adds the snapshots to `status`. A clone is neither Allocated nor Ready until it is filled. */
 export function withSnapshotStatus(observed: Observed, status: Status): Status {
   const fields = { ...status.fields, ...snapshotFieldsOf(observed) };
   const source = observed.map?.spec.source;

@@ -31,7 +31,9 @@ type Word = Omit<ConditionDraft, "type">;
 
 const PAUSED: Word = { status: "False", reason: REASONS.Paused, message: PAUSED_MESSAGE };
 
-/** Fields and conditions. Refusal of the spec, failure and deletion are added by the framework. */
+/**
+ * Computes the status fields and conditions. The framework adds refusals, failures and deletion.
+ */
 export function computeStatus(
   observed: Observed,
   plan: VolumePlan,
@@ -44,7 +46,7 @@ export function computeStatus(
   const { map } = observed;
   const allocated = allocatedWord(map, plan);
   const redundant = redundantWord(observed, stripe, plan.shortage);
-  // A sound volume of one copy is not redundant, and False would report a fault.
+  // A healthy volume with one copy is not redundant, but Redundant=False would report a fault.
   const isSingle = map?.spec.policy.copies === 1 && redundant.status === "True";
   const ready = map?.isPaused === true ? PAUSED : readyWord(observed, allocated);
   const troubles = [...diskFull(observed), ...mountFailed(map)];
@@ -232,7 +234,10 @@ function readyWord(observed: Observed, allocated: Word): Word {
   return mdsWord(observed, map) ?? { ...use, message: `${use.message}${growthText(map)}` };
 }
 
-/** A client writes without a copy only after mds has recorded that the copy is out. */
+/**
+ * Reports that writes wait for mds: a client may skip a copy only after mds has recorded that the
+ * copy is Out.
+ */
 function mdsWord(observed: Observed, { spec }: ObservedMap): Word | undefined {
   const node = attachmentOf(spec)?.node;
   if (node === undefined || observed.isMdsAway !== true) return undefined;

@@ -47,7 +47,7 @@ export function computeVolumeStatus(observed: Observed, plan: VolumePlan): Statu
   };
 }
 
-/** A later stripe as if the volume had adopted it, in use on the node that has stripe 0. */
+/** Presents a later stripe as a volume of its own, in use on the node that has stripe 0. */
 function asVolume(
   observed: Observed,
   [first, map]: readonly [ObservedMap, ObservedMap],

@@ -1,5 +1,5 @@
-// Which volumes a change of a target wakes. Targets report their space every few seconds while
-// volumes heal, so each kind of change wakes only the volumes that it concerns.
+// Decides which volumes are requeued when a target changes. Targets report their space every few
+// seconds while volumes heal, so each kind of change wakes only the affected volumes.
 import type { OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";

@@ -1,6 +1,6 @@
 // The served fields of the three S3 kinds. Any other set field is refused as Unsupported.
 
-/** Served fields of S3Store, relative to spec, alphabetical. */
+/** The supported fields of S3Store, relative to spec and sorted. */
 export const STORE_SERVED: readonly string[] = [
   "allowedNamespaces",
   "domains",

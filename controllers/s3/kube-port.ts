@@ -57,7 +57,7 @@ export class OperatorKubePort implements KubePort {
       case "write-secret": {
         const { stringData, ...secret } = call.secret;
         const encoded: Rendered<Secret> = { ...secret, data: converted(stringData, btoa) };
-        // The precondition keeps a Secret of that name that a user has just made as it is.
+        // The precondition avoids overwriting a Secret of that name that a user has just created.
         const expect = call.uid === undefined ? "Create" : { uid: call.uid };
         const options = { fieldManager: FIELD_MANAGERS.s3Key, expect, signal } as const;
         await this.#client.apply(KINDS.Secret, encoded, options);
@@ -71,7 +71,7 @@ export class OperatorKubePort implements KubePort {
     }
   }
 
-  /** An object that exists is left as it is. */
+  /** Creates the object, unless it already exists. */
   async #create(kind: Kind, object: KubeObject, signal: AbortSignal): Promise<void> {
     try {
       await this.#client.create(kind, object, { fieldManager: FIELD_MANAGERS.s3Store, signal });

@@ -1,4 +1,5 @@
-// All reads of one pass over a store, a bucket or a key: caches, and the answers of a gateway.
+// Reads the state that one reconcile pass of a store, bucket or key needs, from caches and from a
+// gateway.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { errorMessage } from "#api/base/index.ts";

@@ -9,7 +9,7 @@ interface Rule {
   readonly reason: string;
 }
 
-/** The rules of the S3Store controller. */
+/** The RBAC rules of the S3Store controller. */
 export const storePermissions: readonly Rule[] = [
   {
     apiGroups: [""],
@@ -27,7 +27,7 @@ export const storePermissions: readonly Rule[] = [
   },
 ];
 
-/** The rules of the S3Key controller. */
+/** The RBAC rules of the S3Key controller. */
 export const keyPermissions: readonly Rule[] = [
   {
     apiGroups: [""],

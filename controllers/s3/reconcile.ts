@@ -32,7 +32,10 @@ import { storeStatus } from "./status/store.ts";
 import { bucketStatus, keyStatus } from "./status/tenant.ts";
 import { BUCKET_WATCHES, keyWatches, STORE_WATCHES } from "./watches.ts";
 
-/** The index cannot be watched, so it is asked this often: when all is well, and when not. */
+/**
+ * Polling intervals of the index, which cannot be watched: for healthy objects, and for failing
+ * ones.
+ */
 const LOOK_MS = { store: 10_000, tenant: 60_000, troubled: 3_000, troubledTenant: 10_000 } as const;
 const DELETION_TIMEOUT_MS = 300_000;
 

@@ -82,7 +82,10 @@ export function mountsBundle(
   return bundleCopyNames(runtime, bundle).every((name) => mounted.includes(name));
 }
 
-/** Copies of two different compressions of one module cannot be joined, so all must be of one. */
+/**
+ * Whether all parts are copied. Parts from different compressions of one module cannot be joined,
+ * so all copies must come from the same one.
+ */
 function isCopied(
   { runtime, bundles = NOTHING_SEEN }: ObservedRuntime,
   bundle: CodeBundle,

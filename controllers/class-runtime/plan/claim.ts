@@ -1,5 +1,6 @@
-// Which runtime owns a class of a namespace in an environment: the wire id "package.Class" means
-// one runtime there. Runtimes of other namespaces are no rivals; they have addresses of their own.
+// Decides which runtime owns a class: within a namespace and environment, the wire id
+// "package.Class" belongs to one runtime. Runtimes in other namespaces do not conflict, because
+// they have their own addresses.
 
 import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import { compareText } from "#controllers/objects/index.ts";

@@ -49,7 +49,7 @@ function pass(fn: Omit<FunctionSpec, "name">, live?: Live, more: Partial<ClassRu
   };
 }
 
-/** The objects of this function after something else has set their count. */
+/** The objects of this function after another controller has set its replica count. */
 function running(fn: Omit<FunctionSpec, "name">, replicas: number): Live {
   const { deployment, service } = pass(fn);
   Object.assign(deployment.spec ?? {}, { replicas });

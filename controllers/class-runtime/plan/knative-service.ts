@@ -5,7 +5,7 @@ import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 
 import type { KindId } from "#api/meta/index.ts";
 
-/** Identity of the kind. Most clusters do not have it. */
+/** Group, version and names of the Knative Service kind. Most clusters do not have it. */
 export const KNATIVE_SERVICE = {
   group: "serving.knative.dev",
   version: "v1",

@@ -45,7 +45,10 @@ const RESERVED_PORTS: readonly number[] = [...QUEUE_PROXY_PORTS, 8008];
 const RESERVED_ENV: readonly string[] = ["K_CONFIGURATION", "K_REVISION", "K_SERVICE", "PORT"];
 const RESERVED_PATH = /^\/*(dev(\/+log)?\/*)?$/;
 
-/** The function with its workload. It keeps its `scale` only while it needs a Deployment. */
+/**
+ * Adds the choice of Knative or a Deployment to the function's plan. The plan keeps its `scale`
+ * only while it needs a Deployment.
+ */
 export function withKnative(
   observed: ObservedRuntime,
   fn: FunctionPlan,

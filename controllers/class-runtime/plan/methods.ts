@@ -42,7 +42,7 @@ export function methodsOf(runtime: ClassRuntime, pods: readonly Pod[]): readonly
         readonly: (!isDurable && versions.every((one) => one.readonly)) || undefined,
         durable: isDurable || undefined,
         ...(isDurable ? durableOptionsOf(asDurable) : {}),
-        // During a rollout the longest one counts; each pod enforces its own.
+        // During a rollout the route gets the longest timeout; each pod enforces its own.
         timeoutMs: Math.max(...versions.map((one) => one.timeoutMs ?? 0)) || undefined,
       });
     })
@@ -76,7 +76,7 @@ export function withMethods(
     if (method === undefined || !isOurs) return binding;
     const { stateless, readonly } = method;
     return present({
-      // Methods that read, change and write would lose a change if they ran side by side.
+      // Read-modify-write methods would lose updates if they ran concurrently.
       concurrency: readonly === true || stateless === true ? undefined : ("Exclusive" as const),
       immutable: readonly,
       stateless,

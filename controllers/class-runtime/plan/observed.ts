@@ -133,11 +133,11 @@ export interface SleepPlan {
   readonly state: SleepState;
   /** The mark of the closed Service; undefined while the Service is open. */
   readonly closedAt: string | undefined;
-  /** Digest of the edit that the Deployment gets. */
+  /** Digest of the spec and source that are applied to the Deployment. */
   readonly edit: string;
-  /** The Deployment lacks an edit that was made during its sleep. */
+  /** True if the function was edited while scaled to zero, and the Deployment lacks that edit. */
   readonly isOutdated: boolean;
-  /** Pods of the old version, until the Deployment has begun to start one. */
+  /** The old version's pod template, kept until the Deployment has begun to start a pod. */
   readonly template: PodTemplateSpec | undefined;
 }
 
@@ -193,9 +193,9 @@ export interface FunctionPlan {
   readonly frozenTemplate?: PodTemplateSpec | undefined;
   /** The plan for scaling to zero; undefined if the function does not scale to zero. */
   readonly sleep?: SleepPlan | undefined;
-  /** Time for one call, within the hard limits. */
+  /** The timeout of one call, capped by the hard limits. */
   readonly timeoutMs: number;
-  /** Calls at the same time from one caller; 0: no limit. */
+  /** Maximum concurrent calls from one caller; 0 means no limit. */
   readonly maxConcurrency: number;
   readonly protocol: FunctionProtocol;
 }

@@ -5,7 +5,7 @@ import type { CodeReport } from "#api/workload/oaas/classes/code.ts";
 import { parseCodeReport } from "#api/workload/oaas/classes/code.ts";
 import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 
-/** Name of the init container that reports. */
+/** Name of the init container that reports the class's methods. */
 export const CHECK_CONTAINER = "check";
 
 /** The reports of those pods whose check has succeeded. */

@@ -70,7 +70,7 @@ describe("a version whose first pod fails", () => {
 
   it("is replaced by the recorded one as long as it is wanted, and not after an edit", () => {
     const recordedRollback = { refused: "v2", replicaSet: "f-h1", message: "", time: "" };
-    // Going back has made the good one the newest.
+    // The rollback has made the good ReplicaSet the newest revision.
     const replicaSets = [replicaSet(2, 0), { ...replicaSet(1, 1) }];
     const back = decide({ recordedRollback, replicaSets, pods: [] });
     expect(back?.template).toEqual({

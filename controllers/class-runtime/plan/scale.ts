@@ -32,7 +32,10 @@ export type ScalePlan =
 
 const templatePods: Readonly<Record<ServedTemplate, number>> = { Dev: 1, Edge: 2, Cloud: 2 };
 
-/** The plan for one function. An autoscaler comes with Cloud, or where the user gave it room. */
+/**
+ * Plans the scale of one function. It is autoscaled under the Cloud template, or if the user sets a
+ * scaling target or a maximum above the minimum.
+ */
 export function planScale(
   template: ServedTemplate,
   fn: FunctionSpec,
@@ -68,7 +71,7 @@ export interface ScaleBounds {
   readonly max: number;
 }
 
-/** The user's numbers; where there is no upper one, the limit of autoscaled functions. */
+/** The user's replica bounds. Without a maximum, the limit for autoscaled functions applies. */
 export function boundsOfScale(
   scale: ScalePlan,
   fn: FunctionSpec,

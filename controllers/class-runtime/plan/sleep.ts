@@ -27,11 +27,11 @@ interface SleepFacts {
   readonly service: Service | undefined;
 }
 
-/** Calls wait so long for a first pod; after that it is reported as missing. */
+/** Calls wait this long for the first pod. After that, the pod is reported as missing. */
 const WAKING_MS_MAX = 120_000;
 const RECHECK_MS = 15_000;
 
-/** The function with its state of sleep, if it scales to zero. */
+/** Adds the sleep state to the plan of a function that scales to zero. */
 export function withSleep(
   observed: ObservedRuntime,
   fn: FunctionPlan,
@@ -92,7 +92,10 @@ export function wakingRecheckMs(functions: readonly FunctionPlan[]): number | un
   return functions.some(({ sleep }) => sleep?.state === "Waking") ? RECHECK_MS : undefined;
 }
 
-/** Time that calls get beyond their timeout, within hard limits; at least 1, so that they wait. */
+/**
+ * Extra time that calls wait for a function to wake, within the hard limits. It is at least 1, so
+ * that calls wait at all.
+ */
 export function wakeTimeoutOf(fn: FunctionSpec, { spec }: ClassRuntime): number {
   const limits = [fn.constraints, spec.constraints].flatMap((one) => one?.hardLatencyMs ?? []);
   const roomMs = Math.min(...limits) - effectiveFunction(fn).timeoutMs;

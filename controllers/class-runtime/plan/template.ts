@@ -14,7 +14,7 @@ import { podTemplateOf } from "#api/oaas/v1alpha1/index.ts";
 /** Templates for Deployments and data pods. */
 export type ServedTemplate = Exclude<Template, "Knative">;
 
-/** The chosen template and one sentence why. */
+/** The chosen template, and the reason for it in one sentence. */
 export interface TemplateChoice {
   readonly template: Template;
   readonly reason: string;
@@ -28,7 +28,7 @@ export interface StrictestRequirements {
   readonly strong: boolean;
 }
 
-/** Chooses; the environment's default is the last word. */
+/** Chooses the template. The environment's default is the fallback. */
 export function chooseTemplate(
   spec: ClassRuntimeSpec,
   environment: { readonly name: string; readonly defaultTemplate: Template },
@@ -58,7 +58,7 @@ export function choosePodTemplate(
   return template;
 }
 
-/** Folds the requirements of the runtime and of each of its functions. */
+/** Combines the requirements of the runtime and of its functions, keeping the strictest of each. */
 export function strictestRequirements(spec: ClassRuntimeSpec): StrictestRequirements {
   const all: readonly FunctionRequirements[] = [
     spec.requirements ?? {},
@@ -80,7 +80,7 @@ export function strictestRequirements(spec: ClassRuntimeSpec): StrictestRequirem
   };
 }
 
-// Points per requirement, as upstream scores its templates; a tie goes to the smaller one.
+// Scores the templates by the requirements, as upstream does. A tie goes to the smaller template.
 function askedByRequirements(asked: StrictestRequirements): TemplateChoice | undefined {
   const { throughputRps, latencyMs, availability, strong } = asked;
   const edge = [

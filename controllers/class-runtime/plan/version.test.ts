@@ -28,7 +28,10 @@ function nameOf({ metadata, spec }: Version["template"]): string {
   return metadata?.annotations?.[ANNOTATIONS.classSource] ?? spec?.containers[0]?.image ?? "";
 }
 
-/** Passes over one runtime; its Deployment rolls at once unless `minReadySeconds` holds it. */
+/**
+ * Simulates reconcile passes over one runtime. Its Deployment rolls out at once, unless
+ * `minReadySeconds` holds it.
+ */
 class World {
   objects: readonly Rendered[] = [];
   stalled: ConditionDraft | undefined;

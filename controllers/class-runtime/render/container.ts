@@ -80,7 +80,7 @@ export function portName(parts: ContainerParts): "grpc" | "http" {
   return (parts.protocol ?? "Grpc") === "Grpc" ? "grpc" : "http";
 }
 
-/** The function's volumes: the user's, and a place for temporary files. */
+/** The function's volumes: those that the user declared, and one for temporary files. */
 export function functionVolumes(parts: ContainerParts): readonly Volume[] {
   const own = (parts.volumes ?? []).map(volume);
   return hasOwnTmp(parts) ? own : [...own, { name: TMP_VOLUME, emptyDir: { sizeLimit: TMP_SIZE } }];
@@ -91,7 +91,7 @@ export function writesToClaims(parts: ContainerParts): boolean {
   return (parts.volumes ?? []).some((v) => v.persistentVolumeClaim !== undefined);
 }
 
-/** The user's tolerations in the words of core/v1. */
+/** Converts the user's tolerations to core/v1. */
 export function functionTolerations(parts: ContainerParts): readonly Toleration[] {
   return (parts.tolerations ?? []).map((t: UserToleration) =>
     present({

@@ -31,8 +31,8 @@ export function goalsRecordName(runtime: ClassRuntime): string {
 }
 
 /**
- * The record, once anything has been raised. Under Retain it outlives the runtime and is never
- * pruned, so it is also rendered when its last entry has ended.
+ * Renders the record of raised settings, once goals have raised any. Under Retain it outlives the
+ * runtime and is never pruned, so it is also rendered after its last entry is removed.
  */
 export function renderGoalsRecord(
   { runtime, goalsRecord }: ObservedRuntime,

@@ -1,6 +1,6 @@
-// The templates: pure functions from a function's workload to its objects. Dev is one pod and
-// nothing around it. Edge survives the loss of a node: pods hard-spread, a disruption budget. Cloud
-// is Edge that grows with its load.
+// The templates are pure functions from a function's workload to its kube objects. Dev is a single
+// pod. Edge survives the loss of a node, with a required spread of pods and a disruption budget.
+// Cloud adds autoscaling to Edge.
 
 import type { ContainerParts } from "#api/oaas/v1alpha1/index.ts";
 import { FUNCTION_PORTS, functionGraceSeconds } from "#api/workload/oaas/programs/function.ts";
@@ -72,7 +72,7 @@ export const TEMPLATES: Readonly<Record<ServedTemplate, TemplateFunction>> = {
   Cloud: resilient,
 };
 
-/** A pod per node as far as possible, and never more than one evicted at once. */
+/** Spreads pods over nodes as far as possible, and allows only one eviction at a time. */
 function resilient(workload: FunctionWorkload): readonly Rendered[] {
   return [
     ...basics(workload),
@@ -171,8 +171,9 @@ function pods(workload: FunctionWorkload, options: { readonly spread: boolean })
 }
 
 /**
- * The count that the Deployment gets. Where an autoscaler is at work, its own count is read back:
- * leaving the field out while we alone own it would make it fall to 1, writing ours would fight.
+ * The replica count for the Deployment. With an autoscaler, the live count is used. Omitting the
+ * field would reset it to 1 while we are its only owner, and writing our own count would fight the
+ * autoscaler.
  */
 function replicasOf(workload: FunctionWorkload): number {
   const { scale, liveReplicas } = workload;

@@ -1,6 +1,6 @@
-// The objects of a function whose version is in doubt. A canary holds the rollout at its first pod;
-// after a rollback, pods, port, protocol and account are those of the last good version. While new
-// code is awaited or the function is Frozen, they stay as the Deployment has them.
+// Renders a function during a canary or after a rollback. A canary holds the rollout at its first
+// pod; after a rollback, pods, port, protocol and account are those of the last good version. While
+// new code is awaited or the function is Frozen, they stay as the Deployment has them.
 
 import type { Deployment, DeploymentSpec } from "kubernetes-types/apps/v1.js";
 
@@ -50,7 +50,7 @@ export function partsOfVersion(
   return present({ ...parts, port, protocol, serviceAccountName });
 }
 
-/** The object, and if it is the Deployment, with these fields. */
+/** Sets these fields if the object is the Deployment, and returns any other object unchanged. */
 export function withVersion(object: Rendered, rollout: Rollout): Rendered {
   if (object.kind !== "Deployment") return object;
   const { spec } = object as Rendered<Deployment>;

@@ -4,11 +4,11 @@ import { classPath } from "#api/workload/oaas/classes/class-address.ts";
 
 import type { ObservedRuntime } from "../plan.ts";
 
-/** The address; undefined until its owner is on record. */
+/** The class's address; undefined until the owner of the short address is recorded. */
 export function addressOf({ runtime, address }: ObservedRuntime):
   | {
       readonly path: string;
-      /** Namespace that is reached by the short address, if it is another one. */
+      /** The namespace that owns the short address, if that is another namespace. */
       readonly shortOf?: string;
     }
   | undefined {

@@ -39,7 +39,7 @@ function measure(calls: CallFigures | undefined, atMs = START): Measured {
   return { source, problem: undefined, figures: { atMs, calls: names, pods } };
 }
 
-/** Makes passes over one runtime, each with the status that the one before has written. */
+/** Runs reconcile passes over one runtime, each with the status that the previous one wrote. */
 class World {
   runtime: ClassRuntime;
   nowMs = START;
@@ -80,7 +80,7 @@ class World {
     };
   }
 
-  /** Passes every 15 seconds. */
+  /** Runs a reconcile pass every 15 seconds. */
   over(seconds: number, calls: CallFigures) {
     let last = this.pass(measure(calls, this.nowMs));
     for (let at = 0; at < seconds; at += 15) {

@@ -21,7 +21,7 @@ import { entryOf } from "../plan/goals/raised.ts";
 import type { RaisePlan } from "../plan/goals/raises.ts";
 import { formatAmount } from "../plan/goals/requests.ts";
 
-/** The Event of one step. */
+/** The Event that reports one change made to meet a goal. */
 export interface GoalsEvent {
   readonly type: "Normal" | "Warning";
   readonly reason: string;
@@ -35,7 +35,7 @@ export interface GoalsStatus {
   readonly conditions: readonly ConditionDraft[];
 }
 
-/** Figures of a class with goals are at most so old in status. */
+/** The metrics in the status of a class with goals are refreshed at least this often. */
 const REFRESH_MS = 60_000;
 /** The refresh interval of the figures of a class without goals. */
 const REFRESH_IDLE_MS = 300_000;
@@ -117,7 +117,7 @@ function isWatched({ functions, data }: ClassGoals): boolean {
   return [...functions, data].some((one) => one !== undefined && hasGoals(one.goals));
 }
 
-/** The same text for the same value: the API server sorts keys. */
+/** Serializes a value independently of key order, because the API server sorts keys. */
 function textOf(value: unknown): string {
   return JSON.stringify(value ?? null, (_key, part: unknown) =>
     typeof part === "object" && part !== null && !Array.isArray(part)

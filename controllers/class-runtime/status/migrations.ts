@@ -18,7 +18,10 @@ interface Judged {
   readonly health: WorkloadHealth | undefined;
 }
 
-/** The counts; those of the last status while no pod serves. Undefined if none has served. */
+/**
+ * The migration counts; those of the last status while no pod serves. Undefined if no pod has ever
+ * served.
+ */
 export function migrationCountsOf({ runtime, pods }: Seen): MigrationCounts | undefined {
   const before = runtime.status?.migrations;
   const serving = pods.filter((pod) => readySinceMs(pod) !== undefined);

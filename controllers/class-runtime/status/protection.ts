@@ -1,4 +1,4 @@
-// Whether the rules of a class are enforced on every way to it, and warnings about rules that are
+// Whether the rules of a class are enforced on every path to it, and warnings about rules that are
 // valid but may not do what their author expects.
 
 import type { ConditionDraft } from "#api/meta/index.ts";
@@ -63,7 +63,10 @@ function membersLack({ collection }: ObservedRuntime, plan: RuntimePlan): string
   return found.status === "True" ? undefined : found.message;
 }
 
-/** Terminating pods count, because they answer until they exit. */
+/**
+ * Describes which pods do not enforce the rules yet. Terminating pods count, because they answer
+ * until they exit.
+ */
 function podsLack({
   runtime,
   deployments,
@@ -90,8 +93,9 @@ function podsLack({
 }
 
 /**
- * Once all gateways have confirmed these rules, only a report without them counts against it. A
- * gateway that starts later gets the present routes, so restarts do not change the condition.
+ * Describes a gateway that lacks the current rules, if any. Once all gateways have confirmed them,
+ * only a report without them counts, not a missing report. A gateway that starts later gets the
+ * current routes, so restarts do not change the condition.
  */
 function gatewayLack({ runtime, rules }: ObservedRuntime, digest: string): string | undefined {
   const isConfirmed = runtime.status?.confirmedRules === digest;

@@ -1,5 +1,5 @@
-// Status of functions that scale to zero. Falling asleep and waking are normal service, so Ready
-// stays true; a first pod that fails, and an edit that has not run yet, are not ready.
+// Status of functions that scale to zero. Ready stays true while a function sleeps or wakes. It is
+// false if the first pod fails, or if an edit has not run yet.
 
 import { REASONS } from "#api/meta/index.ts";
 import type { FunctionStatus } from "#api/oaas/v1alpha1/index.ts";

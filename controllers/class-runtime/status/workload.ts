@@ -14,7 +14,9 @@ import { compareText, oneLine, podTrouble, refusedPods } from "#controllers/obje
 export interface Trouble extends PodTrouble {
   /** False if the pods are only starting, so that the trouble may end without intervention. */
   readonly failing: boolean;
-  /** Waiting does not help: the image cannot be had, or the time for the rollout is over. */
+  /**
+   * Set if waiting will not help: the image cannot be pulled, or the rollout's deadline has passed.
+   */
   readonly stalled?: true;
 }
 
@@ -94,7 +96,7 @@ function newestFirst(pods: readonly Pod[]): readonly Pod[] {
     );
 }
 
-/** The trouble of the first pod that has any; undefined if all are merely starting. */
+/** The problem of the first pod that has one; undefined if all pods are just starting. */
 function troubleOf(pods: readonly Pod[]): PodTrouble | undefined {
   for (const pod of pods) {
     const trouble = podTrouble(pod);

@@ -65,7 +65,7 @@ export function mountedModule(
     const module = gunzipSync(Buffer.concat(files)).toString();
     return initContainers[0]?.args?.includes(digestOf(module)) === true ? module : undefined;
   } catch {
-    // A part is missing or of another compression.
+    // A part is missing, or comes from a different compression of the module.
     return undefined;
   }
 }

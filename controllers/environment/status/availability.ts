@@ -13,9 +13,11 @@ const OBSERVED_SECONDS_MIN = 24 * HOUR_SECONDS;
 const WINDOW_SECONDS = 30 * 24 * HOUR_SECONDS;
 /** After a time without an operator, at most this much of it is assumed to be in the last state. */
 const GAP_SECONDS_MAX = 2 * HOUR_SECONDS;
-/** A node that is younger and not ready is still joining the cluster. */
+/** A node that is younger than this and not ready counts as still joining the cluster. */
 const JOINING_MS = 10 * 60_000;
-/** One outage of this length is added, so that a time without any does not promise certainty. */
+/**
+ * An outage of this length is always added, so that a period without outages does not yield 100 %.
+ */
 const UNSEEN_OUTAGE_SECONDS = 300;
 
 /** Updates the uptime sums to `now`. Returns `before` itself if no update is due yet. */

@@ -35,7 +35,9 @@ export function remoteStatus(
   };
 }
 
-/** An observed figure outlasts an outage, so that the outage does not change the plans. */
+/**
+ * The observed availability is kept during an outage, so that the outage does not change the plans.
+ */
 function availabilityOf(
   { spec, status }: Environment,
   { report }: ObservedSite,

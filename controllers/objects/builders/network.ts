@@ -26,7 +26,9 @@ export interface ServiceInput extends MetadataInput {
   readonly ports: readonly PortInput[];
   /** Headless: DNS answers with the pods' addresses. */
   readonly headless?: boolean | undefined;
-  /** DNS names pods that are not ready too (peers must find each other to become ready). */
+  /**
+   * Publishes DNS names of unready pods too, because peers must find each other to become ready.
+   */
   readonly publishNotReadyAddresses?: boolean | undefined;
 }
 

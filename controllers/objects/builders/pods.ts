@@ -1,5 +1,5 @@
-// Pod templates with the restricted profile. Whatever a caller leaves out is absent, and what the
-// API server would default in a way that matters is written out.
+// Pod templates with the restricted profile. Fields that a caller omits stay absent, but
+// significant defaults of the API server are written explicitly.
 import type {
   Affinity,
   Container,
@@ -43,7 +43,7 @@ export interface ContainerInput {
 export interface PodInput {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>> | undefined;
-  /** Run one after another, each to its end, before the others start. */
+  /** Containers that run to completion, one after another, before the others start. */
   readonly initContainers?: readonly Container[] | undefined;
   readonly containers: readonly Container[];
   readonly volumes?: readonly Volume[] | undefined;
@@ -94,7 +94,10 @@ export function container(input: ContainerInput): Container {
   });
 }
 
-/** Kubernetes' own default, made visible: Always for `:latest` or no tag, else IfNotPresent. */
+/**
+ * Kubernetes' default pull policy, written explicitly: Always for `:latest` or no tag, otherwise
+ * IfNotPresent.
+ */
 export function pullPolicyOf(image: string): "Always" | "IfNotPresent" {
   if (image.includes("@")) return "IfNotPresent";
   const lastPart = image.slice(image.lastIndexOf("/") + 1);

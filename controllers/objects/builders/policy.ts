@@ -10,7 +10,7 @@ import { nonEmptyMap } from "../present.ts";
 import { metadataOf } from "./rendered.ts";
 import type { MetadataInput, Rendered } from "./rendered.ts";
 
-/** A ServiceAccount whose token no pod gets by default. */
+/** A ServiceAccount whose token is not mounted into pods by default. */
 export function serviceAccount(input: MetadataInput): Rendered<ServiceAccount> {
   return {
     apiVersion: "v1",

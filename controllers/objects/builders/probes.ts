@@ -1,6 +1,6 @@
-// Probes. A probe of ours judges the process, never a quorum or a dependency: a restart heals
-// neither. Every field is written, because the API server would fill it in and a field that we do
-// not write is one that we do not guard.
+// Builds probes. Our probes check only the process, never a quorum or a dependency, because a
+// restart fixes neither. Every field is written explicitly, because drift in a field that the API
+// server has defaulted would not be corrected.
 import type { Probe } from "kubernetes-types/core/v1.js";
 
 /** The check that a probe makes: an HTTP path, the gRPC health service, or a TCP connection. */
@@ -18,7 +18,7 @@ export interface ProbePace {
 }
 
 /**
- * Pace of liveness probes. A process is restarted only after a minute without an answer, and an
+ * Timing of liveness probes. A process is restarted only after a minute without an answer, and an
  * answer may take five seconds: on a busy node a healthy process often needs more than one.
  */
 export const LIVENESS_PACE = { periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 } as const;

@@ -7,7 +7,10 @@ import type { FieldProblem } from "#api/meta/index.ts";
 import { compareText, nonEmptyMap, present } from "../present.ts";
 import { describeProblems } from "../problems.ts";
 
-/** A complete object: the three parts that Kubernetes' types leave optional are there. */
+/**
+ * A complete kube object, with the apiVersion, kind and metadata that Kubernetes' types leave
+ * optional.
+ */
 export type Rendered<T = object> = T & {
   readonly apiVersion: string;
   readonly kind: string;
@@ -26,20 +29,20 @@ export interface Halt {
   readonly problems?: readonly FieldProblem[];
 }
 
-/** A halt that one field causes. */
+/** Builds a `Halt` whose cause is one field. */
 export function haltAt(kind: Halt["kind"], problem: FieldProblem): Halt {
   const problems = [problem];
   return { kind, reason: problem.reason, message: describeProblems(problems), problems };
 }
 
-/** The desired set, or why nothing may be touched. */
+/** The desired children, or the reason why no child may be changed. */
 export type RenderResult = readonly Rendered[] | RenderedHalt;
 
 /** A {@link Halt} in the form that `render` returns. */
 export type RenderedHalt =
   { readonly refused: Omit<Halt, "kind"> } | { readonly held: Omit<Halt, "kind"> };
 
-/** See {@link RenderedHalt}. */
+/** Converts a `Halt` to a render result; see {@link RenderedHalt}. */
 export function renderHalt({ kind, ...why }: Halt): RenderedHalt {
   return kind === "refused" ? { refused: why } : { held: why };
 }
@@ -62,8 +65,9 @@ export function metadataOf(input: MetadataInput): ObjectMeta & { readonly name: 
   });
 }
 
-// Accounts and configuration before the pods that use them, disruption budgets before the workloads
-// they guard, autoscalers after their target. Kinds not named here go last but one, our own last.
+// The order in which kinds are applied: accounts and configuration before the pods that use them,
+// disruption budgets before their workloads, and autoscalers after their target. Unlisted kinds
+// follow, and our own custom resources come last.
 const kindOrder = [
   "ServiceAccount",
   "ConfigMap",

@@ -5,7 +5,10 @@ import type { PodSecurityContext, SecurityContext } from "kubernetes-types/core/
 /** User and group of every container: "nonroot" of the distroless images. */
 export const NONROOT_ID = 65532;
 
-/** Pod level: never root, default seccomp. With `ownsVolumes` the group owns the volumes. */
+/**
+ * The pod's security context: non-root, with the default seccomp profile. With `ownsVolumes`, the
+ * pod's group owns the volumes.
+ */
 export function restrictedPodSecurity(
   options: { readonly ownsVolumes?: boolean } = {},
 ): PodSecurityContext {
@@ -20,7 +23,10 @@ export function restrictedPodSecurity(
   };
 }
 
-/** Container level: no capability, no escalation, nothing writable but mounted volumes. */
+/**
+ * The container's security context: no capabilities, no privilege escalation, and a read-only root
+ * file system.
+ */
 export function restrictedContainerSecurity(): SecurityContext {
   return {
     allowPrivilegeEscalation: false,

@@ -11,14 +11,14 @@ export interface SpreadInput {
   readonly mode: "Hard" | "Soft";
   /** For a Deployment: spread each revision's pods separately, or a rollout may get stuck. */
   readonly perRevision?: boolean | undefined;
-  /** Label of nodes by which places differ; default `kubernetes.io/hostname`. */
+  /** The node label to spread by (the topology key); default `kubernetes.io/hostname`. */
   readonly by?: string | undefined;
 }
 
 /**
- * One constraint over nodes with a skew of at most one. Only nodes that may take the pods count:
- * one with a taint (a control plane's, a cordoned or lost node's) would else be the empty one for
- * which a hard spread waits.
+ * A topology spread constraint with a skew of at most one. Only nodes that can accept the pods
+ * count. Otherwise a hard constraint would wait for a tainted node, such as a control plane,
+ * cordoned or lost node, to get a pod.
  */
 export function spreadOverNodes(input: SpreadInput): TopologySpreadConstraint {
   return present({

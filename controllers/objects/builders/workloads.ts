@@ -49,7 +49,9 @@ export interface StatefulSetInput extends MetadataInput {
   readonly template: PodTemplateSpec;
   readonly volumeClaimTemplates?: readonly PersistentVolumeClaim[] | undefined;
   readonly podManagementPolicy: "Parallel" | "OrderedReady";
-  /** OnDelete: the operator restarts the pods, one when the rest has caught up. */
+  /**
+   * With OnDelete, the operator restarts the pods itself, each one after the others have caught up.
+   */
   readonly updateStrategy: "OnDelete" | "RollingUpdate";
   /** The policy for the claims when the set is deleted. Scaling down always keeps them. */
   readonly whenDeleted: "Retain" | "Delete";

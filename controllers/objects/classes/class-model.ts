@@ -10,7 +10,10 @@ export function classIdIn(own: string, ref: string): string {
   return wireClassId(parseClassRef(ref, parseClassRef(own, "").package));
 }
 
-/** The references below `path` that have the name of a key. Both would declare one entry. */
+/**
+ * Reports the references below `path` that have the same name as a key, because both would declare
+ * the same entry.
+ */
 export function referenceProblems(
   { keys = [], references = [] }: ClassBody = {},
   path: string,

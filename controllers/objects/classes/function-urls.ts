@@ -7,7 +7,7 @@ import type { Service } from "kubernetes-types/core/v1.js";
 import { LABELS, labelValue } from "#api/meta/index.ts";
 import type { FunctionRoute, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 
-/** The operator's flags of the same names. */
+/** The values of the operator's flags for function URLs, under the flags' names. */
 export interface FunctionUrlSettings {
   readonly restrictFunctionUrls?: boolean | undefined;
   /** The allowed hosts in lower case: names, `*.` before a domain, IP addresses and CIDR ranges. */
@@ -43,7 +43,10 @@ export interface UrlVerdict {
   readonly refusal?: string;
 }
 
-/** Stricter than URL parsers, so that none of them reads another host from a URL that matches. */
+/**
+ * Matches the host and port of a URL. It is stricter than URL parsers, so that no parser reads a
+ * different host from a matching URL.
+ */
 const AUTHORITY = /^[a-z]+:\/\/(?:([\w.-]+)|\[([\da-f:.]+)\])(?::(\d{1,5}))?(?:\/|$)/;
 
 /** The Service of this namespace that the URL names; undefined if it names none. */

@@ -4,7 +4,7 @@ import type { CollectionShape } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "../problems.ts";
 import { invalid, unsupported } from "../problems.ts";
 
-/** The problems of a shape at `path`; none if it has no group. */
+/** Validates the `group` of the collection layout at `path`; no problems if it has none. */
 export function groupProblems(
   { group, grid, storage }: Pick<CollectionShape, "group" | "grid" | "storage">,
   path: string,

@@ -1,5 +1,6 @@
-// "A set field is honoured or refused", for all kinds whose controllers are built on this unit. The
-// list of fields comes from the CRDs, which are generated from the types: none can be forgotten.
+// Tests that every field that is set either takes effect or is refused, for all kinds whose
+// controllers use this unit. The fields are listed from the generated CRDs, so none can be
+// forgotten.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -252,7 +253,7 @@ function packageWithRules(spec: OPackage["spec"]): OPackage["spec"] {
   return { ...spec, ...callers, classes };
 }
 
-// Nor do they name a grid, so that their goldens show what a class with its own data pods gets.
+// The full documents name no grid, so that their goldens show a class with its own data pods.
 function runtimeInGrid(spec: ClassRuntime["spec"]): ClassRuntime["spec"] {
   return { ...spec, collection: { ...spec.collection, grid: "main" } };
 }
@@ -264,7 +265,8 @@ function packageWithGrid(spec: OPackage["spec"]): OPackage["spec"] {
   return { ...spec, deployments };
 }
 
-// Nor do they name a bucket or other classes, so that their goldens show a class without those.
+// The full documents name no bucket or other classes, so that their goldens show a class without
+// those.
 const FILES = {
   bucket: "photos",
   folder: "shop",
@@ -310,7 +312,8 @@ function packageWithLinks(spec: OPackage["spec"]): OPackage["spec"] {
   return linked({ ...spec, classes });
 }
 
-// Nor do they export spans, so that their goldens show the pods of a class without telemetry.
+// The full documents export no spans, so that their goldens show the pods of a class without
+// telemetry.
 const TELEMETRY = {
   enabled: true,
   traces: false,
@@ -419,7 +422,7 @@ const honoured = [
 ];
 
 describe.each(honoured)("$kind honours", ({ crd, table, spec, effect, silent, unit }) => {
-  /** A field that is required cannot be taken away without breaking something: that shows too. */
+  /** Removing a required field throws, which also counts as an effect. */
   const seen = (changed: unknown): string => {
     try {
       return effect(changed as never);
@@ -433,9 +436,9 @@ describe.each(honoured)("$kind honours", ({ crd, table, spec, effect, silent, un
     ...new Set(
       leafFields(crd)
         .filter((p) => isServed(table, p))
-        // A site excludes a grid: class-runtime/site.test.ts has its fields.
+        // A site cannot have a grid, so class-runtime/site.test.ts covers its fields.
         .filter((p) => !p.startsWith("collection.group."))
-        // Assignments need several sites: opackage/plan/sites.test.ts has them.
+        // Assignments need several sites, so opackage/plan/sites.test.ts covers them.
         .filter((p) => !p.startsWith("deployments[].assignments"))
         .map(unit),
     ),

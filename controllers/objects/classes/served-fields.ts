@@ -1,6 +1,6 @@
 // The served fields of classes and functions, shared by every kind that embeds them.
 
-/** Served fields of a class, alphabetical; an entry serves everything below it. */
+/** The supported fields of a class, sorted. An entry covers all fields below it. */
 const CLASS_FIELDS: readonly string[] = [
   "allow",
   "consistency",

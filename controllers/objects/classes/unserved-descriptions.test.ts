@@ -93,7 +93,10 @@ describe.each([
   });
 });
 
-/** A reason follows the colon. That setting the field stalls the object is true of all of them. */
+/**
+ * The description must give a reason after the colon. Saying that the field stalls the object is no
+ * reason, because every unsupported field does.
+ */
 const WITH_REASON = /not served( yet| (in|on|with) [^:.]+)?: (?!setting it)(\S+ ){4,}/i;
 
 describe.each(["opackages", "classruntimes", "odgmcollections", "environments"])("%s", (plural) => {

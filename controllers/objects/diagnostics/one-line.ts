@@ -7,7 +7,9 @@ export const TOLD_MAX = 512;
 const CUT = "...";
 
 const ESCAPE = String.fromCodePoint(0x1b);
-/** Escape sequences of terminals, then every other character that is no text of a line. */
+/**
+ * Matches terminal escape sequences, and all other characters that do not belong in a line of text.
+ */
 const SEQUENCE = new RegExp(`${ESCAPE}\\[[\\d;?]*[A-Za-z]`, "gu");
 const NO_TEXT = /[\p{Cc}\p{Cf}\s]+/gu;
 

@@ -1,4 +1,4 @@
-// Why the pods of a StatefulSet or Job are not created. Only its Events say so.
+// Finds out why the pods of a StatefulSet or Job are not created. Only its Events report that.
 import type { Event } from "kubernetes-types/events/v1.js";
 
 /** Why a workload has fewer pods than it wants. */

@@ -1,4 +1,4 @@
-// Why a pod does not run, in the words of kubelet, scheduler and the program itself.
+// Explains why a pod does not run, quoting the kubelet, the scheduler or the program itself.
 import type { ContainerStatus, Pod } from "kubernetes-types/core/v1.js";
 
 import { REASONS } from "#api/meta/index.ts";
@@ -15,7 +15,10 @@ export interface PodTrouble {
   readonly isLasting?: true;
 }
 
-/** Fewer crashes may be those of a pod that has waited long for its node or image. */
+/**
+ * Minimum restarts for a crash to count as lasting. Fewer may just mean that the pod has waited
+ * long for its node or image.
+ */
 const LASTING_RESTARTS_MIN = 3;
 
 const REASONS_OF_WAITING: ReadonlyMap<string, Reason> = new Map([

@@ -3,7 +3,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 
 import type { AskedTurn, SeenTarget } from "./observed.ts";
 
-/** One call outside of server-side apply. All are idempotent. */
+/** A call that the controller makes besides server-side apply. All are idempotent. */
 export type CollectionCall =
   | {
       readonly kind: "issue-certificate";
@@ -31,7 +31,7 @@ export type CollectionCall =
       readonly spec: CollectionSpec;
     }
   | {
-      /** Gives an empty meta group the generation that another member serves. */
+      /** Initializes an empty meta group with the generation that another member serves. */
       readonly kind: "adopt-generation";
       readonly from: SeenTarget;
       readonly to: SeenTarget;
@@ -39,7 +39,10 @@ export type CollectionCall =
   | { readonly kind: "apply"; readonly target: SeenTarget; readonly spec: CollectionSpec }
   | { readonly kind: "resign"; readonly target: SeenTarget; readonly seconds: number }
   | {
-      /** Makes `target` resign, then reads `everyone` afresh; the next pass sees the answers. */
+      /**
+       * Makes `target` give up its leaderships, then reads the status of `everyone` again. The next
+       * pass sees the answers.
+       */
       readonly kind: "ask-turn";
       readonly target: SeenTarget;
       readonly seconds: number;

@@ -25,7 +25,10 @@ export interface HeldClass {
   readonly progress: { readonly reason: string; readonly message: string };
 }
 
-/** Undefined if the members can serve the wanted class. */
+/**
+ * Keeps the class at its committed definition while members lack a feature that it needs. Undefined
+ * if they can serve the wanted class.
+ */
 export function heldClass(
   { members }: Observed,
   wanted: Definition,

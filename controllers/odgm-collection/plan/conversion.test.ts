@@ -105,7 +105,7 @@ function proposed(story: Story): CollectionSpec {
   return call.spec;
 }
 
-/** The type, then each partition as founder and number of replicas. */
+/** Describes the shard type, then each partition's founder and number of replicas. */
 const shapeOf = ({ shardType, partitions }: CollectionSpec): string =>
   [shardType, ...partitions.map((one) => `${one.founders.join()}:${one.members.length}`)].join(" ");
 

@@ -126,7 +126,10 @@ function ownerReports(
   return reports;
 }
 
-/** Every step needs all members: each must be able to hold a replica of a converted group. */
+/**
+ * Reports a member that blocks the conversion. Every step needs all members, because each must be
+ * able to hold a replica of a converted partition.
+ */
 function memberObstacle({ members }: Seen, committed: CollectionSpec): string | undefined {
   for (const { ordinal, incarnation } of committed.members) {
     const seen = members.get(ordinal);

@@ -10,7 +10,10 @@ import type { Observed } from "./observed.ts";
 
 const committed = create(CollectionSpecSchema, {});
 
-/** Three pods of which the first is not ready, and one partition with a replica on each of these. */
+/**
+ * Judges three pods, of which the first is not ready, with one partition that has a replica on each
+ * given pod.
+ */
 function judge(
   shardType: "Basic" | "Mst" | "Raft",
   replicas: readonly { readonly serves: boolean; readonly caughtUp: boolean }[],

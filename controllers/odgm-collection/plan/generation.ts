@@ -35,7 +35,7 @@ export const ACCEPT_DATA_LOSS = "oaas.io/accept-data-loss";
 /** The results of earlier steps that {@link planGeneration} needs. */
 export interface GenerationInput {
   readonly record: IdentityRecord;
-  /** Every wanted ordinal has its incarnation on record. */
+  /** True if the identity record has a store incarnation for every wanted ordinal. */
   readonly settled: boolean;
   /**
    * Ordinals whose store differs from the recorded one. They get no proposals and no generations.
@@ -64,7 +64,7 @@ export function planGeneration(observed: Observed, input: GenerationInput): Gene
   if (held === undefined) return planWanted(observed, input, wanted);
   const { definition, progress: waiting } = held;
   const planned = planWanted(observed, input, { ...wanted, ...definition });
-  // A new collection has no earlier definition to serve meanwhile.
+  // A new collection has no earlier definition that it could serve in the meantime.
   const isFirst = input.meta.committed === undefined && planned.calls.some(isProposal);
   return isFirst ? { calls: [], waiting } : { ...planned, waiting };
 }
@@ -121,7 +121,7 @@ function planWanted(
   return { calls, progress: { reason: REASONS.Progressing, message } };
 }
 
-/** Ordinal of a member that would fold Exact ids. */
+/** The ordinal of a member of an older release, which would treat Exact ids as Folded. */
 function outdatedMember({ members }: Observed): number | undefined {
   return [...members].find(([, seen]) => seen.kind === "known" && !knowsExactIds(seen.status))?.[0];
 }

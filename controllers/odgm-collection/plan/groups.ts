@@ -255,7 +255,9 @@ function plainGroup(context: Context): PlainSeen {
   };
 }
 
-/** Raft: the partition serves while it has a leader, which also reports the moves. */
+/**
+ * The state of a Raft partition. It serves while it has a leader, and the leader reports its moves.
+ */
 function raftGroup(context: Context): PlainSeen {
   const { committed, partition, wanted, reported } = context;
   const leading = leaderReport(reported);

@@ -26,7 +26,7 @@ export interface MembersPlan {
   readonly record: IdentityRecord;
   readonly calls: readonly CollectionCall[];
   readonly troubles: readonly MemberTrouble[];
-  /** Every wanted ordinal has its incarnation on record. */
+  /** True if the identity record has a store incarnation for every wanted ordinal. */
   readonly settled: boolean;
   readonly progress?: { readonly reason: string; readonly message: string };
 }

@@ -1,5 +1,5 @@
 // The meta group of a collection as its members report it: what is committed, which member accepts
-// the next generation, and whether the group has to be founded or restored from the members.
+// the next generation, and whether the group has to be bootstrapped or restored from the members.
 import type { CollectionSpec, MemberStatus, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 import { RaftRole, StoreState } from "#api/gen/oaas-admin_pb.ts";
 

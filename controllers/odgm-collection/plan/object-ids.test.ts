@@ -82,7 +82,7 @@ class World {
     return this;
   }
 
-  /** The rule in generation, record and status, and whether calls are served. */
+  /** The id rule in the generation, the record and the status, and whether calls are served. */
   get state(): unknown {
     const observed = this.observe();
     const { fields } = computeStatus(observed, plan(observed, now));

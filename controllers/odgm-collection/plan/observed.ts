@@ -131,21 +131,21 @@ export interface SeenTarget {
   readonly identity: string;
 }
 
-/** A turn to stop one pod that a Raft site has asked for (`site/turn.ts`). */
+/** A Raft site's request for its turn to stop one pod (`site/turn.ts`). */
 export interface AskedTurn {
   readonly kind: "asked";
   readonly ordinal: number;
-  /** The site's pods at that time. The turn ends when one of them is replaced. */
+  /** The uids of the site's pods when it asked. The turn ends when one of them is replaced. */
   readonly podUids: string;
   /** The time at which the site first asked for this turn. */
   readonly beganAtMs: number;
-  /** A moment before the member last resigned. */
+  /** A time shortly before the member last gave up its leaderships. */
   readonly askedAtMs: number;
   /** The members' reports after the resignation; absent if the resignation was not confirmed. */
   readonly answers?: ReadonlyMap<number, MemberSeen>;
 }
 
-/** A turn, or the pause after one. */
+/** A site's turn to stop a pod, or the pause after such a turn. */
 export type Turn = AskedTurn | { readonly kind: "paused"; readonly untilMs: number };
 
 /** All observations of one reconciliation pass. */

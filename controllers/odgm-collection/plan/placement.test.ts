@@ -40,7 +40,7 @@ function input(change: Partial<PlacementInput> = {}): PlacementInput {
   };
 }
 
-/** The generation that this placement makes. */
+/** The generation that results from this placement. */
 function generation(placed: readonly PlacedPartition[], change: Partial<PlacementInput> = {}) {
   const { members: list, shardType } = input(change);
   return create(CollectionSpecSchema, {

@@ -202,7 +202,7 @@ function mayHandOver(
   return isMoving !== true && rest.length > 0 && rest.every((id) => serving?.has(id));
 }
 
-/** Gives a new partition its members. */
+/** Chooses the members of a new partition. */
 function placeNew(work: Work, partition: number, owners: bigint[]): void {
   if (work.sites === undefined) return fill(work, owners);
   const { ids } = membersInSites(work, work.sites, partition, owners);

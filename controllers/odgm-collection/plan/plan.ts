@@ -190,12 +190,18 @@ function lacksPods({ set, pods }: Observed): boolean {
   return set !== undefined && pods.length < set.replicas;
 }
 
-/** A deletion may fail with 409, and no watch event would report that. */
+/**
+ * Whether the collection must be polled: while it lacks pods, or after a deletion, which may fail
+ * with 409 without a watch event.
+ */
 function isPolled(observed: Observed, calls: readonly CollectionCall[]): boolean {
   return calls.some(isDeletion) || lacksPods(observed);
 }
 
-/** A conversion that waits must not hold up the restarts that it may be waiting for. */
+/**
+ * Returns the conversion only while it is busy. A waiting conversion must not block the restarts
+ * that it may be waiting for.
+ */
 function ifBusy(conversion: ConversionPlan | undefined): ConversionPlan | undefined {
   return conversion?.isBusy === true ? conversion : undefined;
 }

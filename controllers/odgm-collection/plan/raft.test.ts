@@ -34,7 +34,7 @@ interface Story {
   /** Ordinals that have not caught up. */
   readonly behind?: readonly number[];
   readonly resigned?: readonly number[];
-  /** Ordinal that leads everything, instead of the primaries. */
+  /** The ordinal of a member that leads all partitions, in place of their primaries. */
   readonly leader?: number;
   /** Whether all partitions lack a leader. */
   readonly isLeaderless?: boolean;
@@ -188,7 +188,7 @@ function proposed(result: CollectionPlan): CollectionSpec {
   return call.spec;
 }
 
-/** The first generation of so many members, as it was committed. */
+/** The committed first generation of a collection with this many members. */
 function first(nodes = 3): CollectionSpec {
   return proposed(planOf({ nodes }));
 }

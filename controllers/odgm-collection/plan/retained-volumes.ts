@@ -38,7 +38,10 @@ export function retainedVolumesRefusal(
   return isHeld(observed) ? retainedVolumesReport(observed) : undefined;
 }
 
-/** A collection with a record or a claim has started, and is never stopped. */
+/**
+ * Whether the collection must wait because of retained volumes. One with a record or a claim has
+ * already started, and is never stopped.
+ */
 function isHeld({ protectRetainedData, retained, claims }: Observed): boolean {
   const hasClaim = claims.some(({ deleting }) => !deleting);
   return protectRetainedData === true && retained?.hasRecord === false && !hasClaim;

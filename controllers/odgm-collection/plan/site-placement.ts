@@ -50,7 +50,10 @@ export function membersInSites(
   return { ids, isComplete: wanted.length > 0 && ids.length === wanted.length };
 }
 
-/** Whether a Raft group can go from `owners` to `next` without waiting for a silent member. */
+/**
+ * Whether a Raft group can go from `owners` to `next` without waiting for a member that does not
+ * answer.
+ */
 export function mayTakeOver(
   members: readonly CollectionMember[],
   { answering }: Pick<SitePlacement, "answering">,

@@ -28,7 +28,7 @@ interface Outcome {
   readonly refusal?: FieldRefusal;
 }
 
-/** Fields and conditions of any OdgmCollection. */
+/** Computes the status fields and conditions of any OdgmCollection. */
 export function computeSharedStatus(
   observed: ObservedShared,
   plan: SharedPlan,

@@ -35,7 +35,10 @@ export function siteRow(plan: GroupPlan, site: PlannedSite): GroupSiteStatus {
   return { ...row, number, cluster, nodes, ...known, ...holdings(plan, site) };
 }
 
-/** A generation with sites reserves a number before the site learns it; a new hub then finds it. */
+/**
+ * Whether the site may be told its number. A generation with sites must reserve the number first,
+ * so that a new hub finds it.
+ */
 function mayTell({ current }: GroupPlan, { number, view }: PlannedSite): boolean {
   if (current === undefined || current.sites.length === 0 || view.kind === "found") return true;
   return current.sites.some((site) => site.number === number);
@@ -172,7 +175,7 @@ function leavingState(plan: GroupPlan, site: PlannedSite): State {
     const message = `${whyIrreplaceable(plan)}: ${fix}`;
     return { state: "Refused", message };
   }
-  // A number that a generation has retired stays retired, so a late report cannot mislead.
+  // A retired site number stays retired, so an outdated report of the removal is still correct.
   const wasRemoved = plan.observed.group.status?.sites?.some(
     (row) => row.environment === site.spec.environment && row.state === "Removed",
   );

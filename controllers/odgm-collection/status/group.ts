@@ -22,7 +22,7 @@ export type GroupFields = Omit<OdgmGroupStatus, keyof StatusBase>;
 
 type Rows = readonly GroupSiteStatus[];
 
-/** Fields and conditions. The framework adds refusals and failures. */
+/** Computes the status fields and conditions. The framework adds refusals and failures. */
 export function computeGroupStatus(
   plan: GroupPlan,
   refusal: FieldRefusal | undefined,

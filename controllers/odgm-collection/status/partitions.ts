@@ -4,7 +4,7 @@ import type { TroubledPartition } from "#api/oaas/v1alpha1/index.ts";
 import type { GroupSeen, ReplicaSeen } from "../plan/groups.ts";
 import { diskFull } from "../plan/groups.ts";
 
-/** Counts over all partitions, and those that are not well. */
+/** Counts over all partitions, and a list of the unhealthy ones. */
 export interface Summary {
   readonly total: number;
   /** The number of serving partitions. It includes those without slots yet, which hold no data. */
@@ -23,13 +23,13 @@ export interface Summary {
   readonly whole: number;
   /** Partitions that are not whole only because an up-to-date replica is on a full disk. */
   readonly onFullDisk: number;
-  /** Serving, up-to-date replicas of the partition that has the fewest. */
+  /** The lowest number of serving, up-to-date replicas that any partition has. */
   readonly copies: number;
   /** The number of partitions whose replicas are not yet on their planned members. */
   readonly moving: number;
-  /** Partitions per member ordinal that leads them. */
+  /** The number of partitions that each member leads, by ordinal. */
   readonly leaders: ReadonlyMap<number, number>;
-  /** Committed entries that the replica lacks which is farthest behind its leader. */
+  /** How many committed entries the slowest replica lags behind its leader. */
   readonly lagEntries: number;
   /** Longest time since a replica has heard from the others. */
   readonly lagMs: number;
@@ -50,7 +50,8 @@ function stateOf(group: GroupSeen, lame: ReplicaSeen | undefined): State | undef
 
 function messageOf(group: GroupSeen, lame: ReplicaSeen | undefined): string {
   const parts = [group.message, lame?.message ?? ""].filter((text) => text !== "");
-  // The leader of a group that moves knows more than its replicas.
+  // While a serving partition moves, all messages are shown, because its leader knows more than its
+  // replicas.
   return group.serving && !group.settled ? parts.join("; ") : (parts.at(0) ?? "");
 }
 

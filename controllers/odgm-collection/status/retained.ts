@@ -1,5 +1,6 @@
 // Retained data may have more replicas than the spec that adopts it, for example because goals had
-// raised them and their record is lost. The spec counts, but the user must hear of the removal.
+// raised them and their record is lost. The spec takes precedence, but the user is warned that
+// replicas are removed.
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 

@@ -9,7 +9,10 @@ import type { CollectionPlan } from "../plan/plan.ts";
 import { ownStatuses } from "../plan/site/history.ts";
 import { awaitsOrdinals, siteOfStores, storedRecord } from "../plan/site/refusal.ts";
 
-/** The stored record, never the planned one: the hub must not admit a store that is not on it. */
+/**
+ * Reports the stored identity record, never the planned one, because the hub must not admit a store
+ * that is not recorded.
+ */
 export function siteFields(observed: Observed): { readonly site?: SiteStores } {
   const record = storedRecord(observed);
   const { group, collection } = observed.collection.spec;

@@ -77,7 +77,7 @@ export class SiteCluster {
     return this.server.read(COLLECTION, KEY)?.status;
   }
 
-  /** A condition as "status reason: message". */
+  /** Formats a condition as "status reason: message". */
   told(type: string): string {
     const found = this.status?.conditions?.find((condition) => condition.type === type);
     return found === undefined ? "absent" : `${found.status} ${found.reason}: ${found.message}`;
@@ -94,7 +94,7 @@ export class SiteCluster {
     return this.server.readAll(KINDS.Pod).map(({ metadata }) => ordinalOf(metadata.name));
   }
 
-  /** The operator learns of other CAs or peers. */
+  /** Simulates that the operator learns of other CAs or peers. */
   trust(bundle: string): void {
     this.bundle = bundle;
     for (const wake of this.#wakes) wake(KEY);

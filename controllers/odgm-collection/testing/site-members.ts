@@ -28,7 +28,7 @@ export class SiteMembers {
   /** The start time of each running member. */
   readonly startedAtMs = new Map<number, number>();
   readonly resignedUntilMs = new Map<number, number>();
-  /** Sites that reach no other one. */
+  /** The sites that are cut off from all others. */
   readonly cut = new Set<number>();
   committed: CollectionSpec | undefined;
   readonly #nowMs: () => number;

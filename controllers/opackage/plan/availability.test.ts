@@ -46,7 +46,7 @@ describe("quorumAvailability", () => {
 });
 
 describe("replicasForTarget", () => {
-  // Required count at 0.99 each, with 1 to 5 places.
+  // The required replica count for 1 to 5 places with an availability of 0.99 each.
   it.each([
     { target: 0.99, want: [1, 1, 1, 1, 1] },
     { target: 0.995, want: [1, 2, 3, 3, 3] },

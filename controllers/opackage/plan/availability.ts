@@ -1,8 +1,8 @@
-// From an availability to a number of replicas. A group of replicas serves while a majority is up,
-// so its availability is the upper half of a Poisson-binomial distribution over the availabilities
-// of the places where the replicas live. Places are taken worst first: a plan must hold for any
-// choice of that many places. Source: reference "Replica and availability formulas"; the strong
-// rule is the next odd number, at least three.
+// Computes the number of replicas for an availability goal. A group of replicas serves while a
+// majority is up, so its availability is the upper half of a Poisson-binomial distribution over the
+// availabilities of the replicas' places. The worst places are taken first, because a plan must
+// hold for any choice of that many places. A Strong class gets the next odd number, at least three.
+// Source: reference "Replica and availability formulas".
 
 import { assert } from "#api/base/index.ts";
 import type { ShardType } from "#api/oaas/v1alpha1/index.ts";
@@ -11,7 +11,7 @@ import type { ShardType } from "#api/oaas/v1alpha1/index.ts";
 export const REPLICAS_MAX = 50;
 /** A target above this one cannot be told apart from certainty in the arithmetic below. */
 export const TARGET_MAX = 0.999999999;
-/** Fewest replicas of a class that is Strong: two would stop at the first failure. */
+/** Minimum replicas of a Strong class. With two, the first failure would stop it. */
 export const STRONG_REPLICAS_MIN = 3;
 
 /**

@@ -46,11 +46,14 @@ export interface DataInput {
   readonly availability: number;
   /** The shape of the existing data, if any. */
   readonly memory: CollectionShape | undefined;
-  /** The throughput with which that data was deployed. */
+  /** The throughput goal with which the existing data was deployed. */
   readonly plannedRps?: number | undefined;
   /** The decisions that goals have applied to the existing data. */
   readonly applied?: readonly NfrDecision[] | undefined;
-  /** Observed availability of one place. It decides the plan's `availability`, and no count. */
+  /**
+   * Observed availability of one place. It affects only the plan's `availability`, not the replica
+   * count.
+   */
   readonly observedAvailability?: number | undefined;
   /** True if callers choose the partition of each object. */
   readonly isExplicit?: boolean;
@@ -151,7 +154,8 @@ function withRaised(
   const { target: value = 0, previous } = applied?.find((one) => one.dimension === dimension) ?? {};
   if (value <= planned.value) return planned;
   const name = dimension === "Partitions" ? "partitions" : "replicas";
-  // Only a step has a previous value. Other entries record what an earlier package has planned.
+  // Only a step made for a goal has a previous value. Other entries record what an earlier package
+  // has planned.
   const cause = previous === undefined ? "kept with the retained data" : "raised for goals";
   return { ...planned, value, why: `${name} ${value}: ${cause}, although ${planned.why}` };
 }
@@ -316,7 +320,7 @@ function partitionsOf(input: DataInput): Decision<number> {
   if (input.isExplicit === true) {
     return decide(there, `callers choose them; set partitions to ${needed} for ${rate}`);
   }
-  // Only an edit moves existing objects; a new operator with another rate does not.
+  // Existing objects are moved only after an edit, not because a new operator assumes another rate.
   if (memory !== undefined && asked <= (input.plannedRps ?? 0)) {
     return decide(there, `the current count; set partitions to ${needed} for ${rate}`);
   }

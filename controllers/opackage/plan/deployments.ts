@@ -76,7 +76,7 @@ export interface DeploymentPlan {
   /** Set if the deployment has, or has had, several sites. */
   readonly group: GroupPlan | undefined;
   readonly data: DataPlan | undefined;
-  /** The class or the whole package is switched off. */
+  /** True if the class or the whole package is disabled. */
   readonly disabled: boolean;
   /** The reason why a part of the deployment is not placed yet. */
   readonly pending: string | undefined;

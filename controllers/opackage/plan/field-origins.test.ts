@@ -26,7 +26,7 @@ const decided = plan({
 describe("paths of a runtime become those of the package", () => {
   const first = "spec.deployments[0]";
   const cases: readonly Readonly<Record<string, string>>[] = [
-    // Names members, of a class with two parents.
+    // This deployment names members, and its class has two parents.
     {
       "spec.class": `${first}.class`,
       "spec.environment": `${first}.members[0].environment`,
@@ -44,7 +44,7 @@ describe("paths of a runtime become those of the package", () => {
       "spec.resolvedClass.functions[4].access": "spec.classes[1].parents",
       "spec.resolvedClass.consistency": "spec.classes[1].consistency",
     },
-    // Has environments and inherits its settings.
+    // This deployment has environments and inherits its settings.
     {
       "spec.environment": "spec.deployments[1].environments",
       "spec.resolvedClass.consistency": "spec.classes[1].consistency",

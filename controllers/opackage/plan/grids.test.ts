@@ -59,7 +59,7 @@ function rendered(observed: ObservedPackage) {
   };
 }
 
-/** `next` as it is seen after `before` was applied. */
+/** The observation of `next` after `before` was applied. */
 function after(before: ObservedPackage, next: ObservedPackage): ObservedPackage {
   const { runtimes, grids } = rendered(before);
   return { ...next, runtimes, grids };

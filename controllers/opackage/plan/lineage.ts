@@ -31,7 +31,10 @@ export function declaredClass(
   return body === undefined ? undefined : { ...member, body, index };
 }
 
-/** Computes the order. Bounded by the number of classes: a class on its own path is a cycle. */
+/**
+ * Computes the inheritance order. The work is bounded by the number of classes, because meeting a
+ * class again on its own path is reported as a cycle.
+ */
 export function lineageOf(
   packages: ReadonlyMap<string, OPackageSpec>,
   start: DeclaredClass,

@@ -125,7 +125,10 @@ export interface Place {
   readonly isGivenUp?: boolean;
 }
 
-/** A site whose Environment no longer describes it. Nothing is written or deleted there. */
+/**
+ * A placeholder for a site whose Environment no longer describes it. Nothing is written or deleted
+ * there.
+ */
 export function absentPlace(name: string, cluster: string | undefined, message: string): Place {
   const problem = { reason: REASONS.Unreachable, message };
   return { ...plainPlace(name, cluster), remote: true, problem };
@@ -144,7 +147,7 @@ function plainPlace(name: string, cluster: string | undefined): Place {
   };
 }
 
-/** All places, sorted by name. */
+/** All environments in which the package can be placed, sorted by name. */
 export function placesOf(observed: ObservedPackage): readonly Place[] {
   const found = [...observed.environments.values()]
     .filter((environment) => environment.metadata.deletionTimestamp === undefined)

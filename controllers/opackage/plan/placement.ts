@@ -124,7 +124,10 @@ export function plainPlacement(place: Place, existing: readonly ClassRuntime[]):
   return { place, member: undefined, memberIndex: undefined, existing: there };
 }
 
-/** The fewest of the best candidates that reach the goal, or else those that come closest. */
+/**
+ * Chooses the fewest of the best candidates that reach the availability goal, or else those that
+ * come closest.
+ */
 function sitesNeeded(
   deployment: OPackageDeployment,
   candidates: readonly Place[],

@@ -24,8 +24,8 @@ import { namedEnvironments } from "./placement.ts";
 type RuntimeKey = Pick<RemoteRuntimeRef, "deployment" | "environment">;
 
 /**
- * The value of status.remoteRuntimes: those that are seen or about to be written, those that have
- * vanished with data, and those last recorded for a cluster that cannot be read.
+ * The value of status.remoteRuntimes: the runtimes that are seen or about to be written, those that
+ * have vanished with data, and those last recorded for a cluster that cannot be read.
  */
 export function remoteRuntimesOf(
   observed: ObservedPackage,

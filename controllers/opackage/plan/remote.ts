@@ -28,7 +28,7 @@ export interface RemoteCall extends Write {
   readonly owner: { readonly namespace: string; readonly name: string };
 }
 
-/** One other cluster that may be written. */
+/** Another cluster that the hub may write to. */
 interface Destination {
   readonly observed: ObservedPackage;
   readonly environment: string;

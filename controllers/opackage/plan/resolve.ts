@@ -17,7 +17,7 @@ import { nonEmpty, present } from "#controllers/objects/index.ts";
 import { hashOf } from "./digest.ts";
 import type { DeclaredClass } from "./lineage.ts";
 
-/** A resolved class, where each part of it is from, and the functions that it binds. */
+/** A resolved class, the origin of each of its parts, and the functions that it binds. */
 export interface Resolution {
   readonly member: PackageMember;
   readonly resolved: ResolvedClass;
@@ -68,7 +68,7 @@ export function resolveClass(
       return cls === undefined ? [] : [[name, cls.body[name]]];
     }),
   ) as Pick<ClassBody, (typeof settings)[number]>; // Safe cast: each value came from its field.
-  // The bound belongs to the consistency: both come from the same class.
+  // The staleness bound belongs to the consistency setting, so both must come from the same class.
   const consistent = merge.setting("consistency") ?? self;
   const resolved: ResolvedClass = present({
     ancestors: nonEmpty(ancestors.map(wireClassId)),
@@ -126,7 +126,7 @@ export function resolveClass(
   };
 }
 
-/** Merges along a lineage and remembers where everything is from. */
+/** Merges settings along the inheritance order, and records the origin of each. */
 class Merge {
   readonly inherited: InheritedMember[] = [];
   readonly paths: (readonly [string, string])[] = [];

@@ -1,5 +1,5 @@
 // The rules of a package as a whole. Calls within a package skip the rules, so one open class would
-// lead to all the others: either every class has rules or none has.
+// give access to all others. Therefore either every class has rules or none has.
 
 import { wireClassId } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";

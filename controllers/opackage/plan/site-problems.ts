@@ -46,7 +46,7 @@ export function siteProblems(
 }
 
 /**
- * Without the flag, a package that has sites is refused as a whole. Otherwise the sites that the
+ * Without `--sites`, a package that has sites is refused as a whole. Otherwise the sites that the
  * operator no longer sees would be pruned or left behind.
  */
 export function abandonedSiteProblems(observed: ObservedPackage): readonly Problem[] {

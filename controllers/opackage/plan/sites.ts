@@ -236,8 +236,8 @@ function awaitsChoice({ deployment, places, known }: Situation): boolean {
 }
 
 /**
- * The clusters that must answer before the sites change. Until there is a group, any of them may
- * hold data whose shape has to be kept.
+ * Describes the clusters that must answer before the sites change. Until there is a group, any of
+ * them may hold data whose shape has to be kept.
  */
 function awaited(situation: Situation): string | undefined {
   const { deployment, places, known, all, wasGrouped } = situation;

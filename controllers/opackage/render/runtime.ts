@@ -23,7 +23,10 @@ export interface RenderedRuntime extends Rendered {
   readonly spec: ClassRuntimeSpec;
 }
 
-/** A site of a group without orders keeps its spec, and has no runtime if it had none. */
+/**
+ * Renders one ClassRuntime. A site for which its group has not decided yet keeps its spec, or gets
+ * no runtime if it had none.
+ */
 export function renderRuntime(
   owner: OPackage,
   plan: DeploymentPlan,

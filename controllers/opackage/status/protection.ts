@@ -24,7 +24,7 @@ export interface PackageProtection {
   readonly awaited: ConditionDraft | undefined;
 }
 
-/** `isHalted`: the spec is not being applied. */
+/** Computes the protection conditions. `isHalted` is true while the spec is not being applied. */
 export function protectionOf(
   observed: ObservedPackage,
   plan: PackagePlan,
@@ -98,7 +98,10 @@ function unreachableConditions({
     .map((message) => protectedCondition("Pending", message));
 }
 
-/** The rules of such a runtime come from this package, and its caller settings from its owner. */
+/**
+ * The condition of a runtime in which another package deploys one of our classes. Its rules come
+ * from this package, and its caller settings from its owner.
+ */
 function foreignCondition({ owner, runtime }: ForeignRuntime, plan: PackagePlan): ConditionDraft {
   const { class: cls, resolvedClass } = runtime.spec;
   const declared = plan.classes.find(({ member }) => wireClassId(member) === cls)?.resolved;

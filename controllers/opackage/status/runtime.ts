@@ -16,7 +16,7 @@ export interface Trouble {
   readonly message: string;
   /** Why the runtime waits for an edit, if it does. */
   readonly stalled?: Told;
-  /** Objects that were served cannot be had. */
+  /** Set if objects that were served are now unavailable. */
   readonly isOutage?: true;
 }
 

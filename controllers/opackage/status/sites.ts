@@ -20,7 +20,7 @@ import { conditionOf, judgeRuntime, whyStalled } from "./runtime.ts";
 /** Describes a site that receives no edits, for messages. */
 export const KEEPS_RULES = "keeps the code, rules and API keys that it last received";
 
-/** The way out for a group that was created with another type than its retained data has. */
+/** Advice for a group that was created with another shard type than its retained data has. */
 const RECREATE =
   "delete the package with deletionPolicy Retain, and apply it with that type as shardType";
 
@@ -36,7 +36,9 @@ export interface JudgedSites {
   readonly rows: readonly DeploymentSiteStatus[];
 }
 
-/** `calls` are the writes that other clusters have not had yet. */
+/**
+ * Judges a deployment's sites. `calls` are the writes that other clusters have not received yet.
+ */
 export function judgeSites(
   observed: ObservedPackage,
   plan: DeploymentPlan,

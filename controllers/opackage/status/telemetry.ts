@@ -3,7 +3,10 @@ import { conditions, REASONS } from "#api/meta/index.ts";
 
 import type { ObservedPackage } from "../plan/observed.ts";
 
-/** TelemetryConfigured as the runtimes have it: a missing collector, else one that exports. */
+/**
+ * Derives TelemetryConfigured from the runtimes. One that lacks a collector takes precedence over
+ * one that exports.
+ */
 export function telemetryConditions({ runtimes }: ObservedPackage): readonly ConditionDraft[] {
   const all = runtimes
     .flatMap(({ status }) => status?.conditions ?? [])

@@ -13,7 +13,7 @@ export const NO_FORMAT_OPTION = "ro";
 /** Whether the device must not be formatted. Once true, it stays so for the life of the target. */
 export function isDeviceProtected(observed: Observed, { record }: TargetPlan): boolean {
   const { target, pod, seen } = observed;
-  // A program that has run has seen a file system, whether it accepted that or not.
+  // If the program has run, the device had a file system, whether or not the program accepted it.
   const hasRun = seen.kind === "known" || pod?.refusal !== undefined;
   return (
     target.spec.formatDevice === false ||

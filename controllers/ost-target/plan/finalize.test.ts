@@ -57,7 +57,7 @@ describe("a target waits, naming the way out,", () => {
   });
 });
 
-// Seed 54601: a restored backup had no record, and the target went with all that was on its disk.
+// After a backup is restored, the record may be missing although the disk still holds data.
 describe("a target whose record is lost", () => {
   it.each([undefined, { malformed: "no incarnation" }])("may have objects: %j", (record) => {
     const { record: _, ...rest } = observed({});

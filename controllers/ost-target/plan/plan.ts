@@ -67,7 +67,7 @@ export type OstSeen =
   | { readonly kind: "unreachable"; readonly message: string }
   | { readonly kind: "known"; readonly status: OstStatus };
 
-/** Everything that was seen in one pass. */
+/** The state that one reconcile pass has observed. */
 export interface Observed {
   readonly target: ObservedTarget;
   /** The labels of the target's node; undefined if the node does not exist. */
@@ -84,7 +84,7 @@ export interface Observed {
   readonly volumeHostname?: string;
   /** True if the PersistentVolume has the mount options that keep the kubelet from formatting. */
   readonly isVolumeProtected?: boolean;
-  /** Names of the other targets that were made and do not serve now. */
+  /** Names of the other targets that were set up and are not serving now. */
   readonly othersDown: readonly string[];
   /** Degraded volumes that would stop without this target, sorted. */
   readonly lastCopyOf?: readonly string[];
@@ -150,7 +150,7 @@ export interface OpenDisk {
   readonly holder: string;
 }
 
-/** One call outside of server-side apply. */
+/** A call that the controller makes besides server-side apply. */
 export type TargetCall = RestartPod | ProtectPod | CloseDisk | OpenDisk;
 
 /** The decisions of one pass over a target. */
@@ -175,7 +175,7 @@ export function isDiskFull({ availableBytes, capacityBytes }: OstStatus): boolea
 /** Label by which a local volume finds its node; its value may differ from the node's name. */
 export const HOSTNAME_LABEL = "kubernetes.io/hostname";
 
-/** Pod annotation that names the template it was made from, but for the format policy. */
+/** Pod annotation that identifies the pod's template, ignoring the format policy. */
 export const TEMPLATE_ANNOTATION = "rawstor.io/template";
 type Problem = NonNullable<TargetPlan["refusal"]>;
 
@@ -298,7 +298,8 @@ function restart(observed: Observed, next: TargetPlan, template: string): readon
   const { pod, othersDown, lastCopyOf = [] } = observed;
   if (pod === undefined || pod.deleting || !isOutdated(observed, next, template)) return [];
   if (pod.ready && !pod.mayFormat && othersDown.length > 0) return [];
-  // The target that restarted before this one is ready long before its copies have caught up.
+  // A restarted target is ready long before its copies catch up, so wait while this one has a last
+  // copy.
   if (pod.ready && !pod.mayFormat && lastCopyOf.length > 0) return [];
   const { namespace, name, uid } = pod;
   return [{ kind: "restart-pod", namespace, name, uid }];

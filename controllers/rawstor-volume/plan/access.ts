@@ -15,7 +15,7 @@ import { parseQuantity, present } from "#controllers/objects/index.ts";
 /** The lowest rate limit: one block per second. */
 const BYTES_PER_SECOND_MIN = 4096;
 
-/** The fields of a new map. */
+/** The encryption and rate limits of a new map. */
 export function accessOf(volume: RawstorVolume): Pick<RawstorMapSpec, "encryption" | "qos"> {
   const wanted = volume.spec.policy?.encryption;
   const encryption = wanted && { cipher: NEW_ENCRYPTION.cipher, secretRef: wanted.secretRef };
@@ -83,7 +83,7 @@ function qosOf({ spec }: RawstorVolume): MapQos | undefined {
   return present({ iops, bytesPerSecond: rateOf(rate) });
 }
 
-/** Whole bytes per second; 0 for a text that is no quantity. */
+/** Converts a rate to whole bytes per second; 0 for an invalid quantity. */
 function rateOf(rate: Quantity | undefined): number | undefined {
   if (rate === undefined) return undefined;
   return Number((parseQuantity(rate)?.nano ?? 0n) / 1_000_000_000n);

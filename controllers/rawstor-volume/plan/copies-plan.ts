@@ -12,7 +12,7 @@ export interface Copies {
   readonly work?: MapWork | undefined;
   /** The space that the map's snapshots take, which every copy needs too. */
   readonly snapshots?: readonly SnapshotSpace[] | undefined;
-  /** Targets that a new copy takes last, such as those of the volume's other stripes. */
+  /** Targets that are chosen last for a new copy, such as those of the volume's other stripes. */
   readonly avoid?: readonly string[] | undefined;
 }
 

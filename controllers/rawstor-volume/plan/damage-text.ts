@@ -33,7 +33,7 @@ export function damageText(
   return parts.length === 0 ? undefined : parts.join("; ");
 }
 
-/** Each range as "first-last". A range of a stripe falls apart at the borders of chunks. */
+/** Formats each range as "first-last". A range of a stripe is split at chunk boundaries. */
 function rangesInVolume(
   { ranges = [] }: ObjectDamage,
   stripe: MapStripe | undefined,

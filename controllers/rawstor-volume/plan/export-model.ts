@@ -13,11 +13,11 @@ export interface ObservedExport {
   readonly hasWorkload: boolean;
 }
 
-/** Draws a pre-shared key, stores it in two Secrets, and records their name in the map. */
+/** Generates a pre-shared key, stores it in two Secrets, and records their name in the map. */
 export interface CreateExportKey {
   readonly kind: "create-export-key";
   readonly id: string;
-  /** The name of both Secrets begins with this. */
+  /** The prefix of both Secrets' names. */
   readonly prefix: string;
   /** The RawstorVolume, which owns the Secret for clients. */
   readonly volume: MapVolume;

@@ -30,7 +30,10 @@ export function exportPodOf(volume: ObservedVolume, { namespace }: ObservedExpor
   return `${namespace}/${exportNameOf(volume)}-0`;
 }
 
-/** Whether the export's objects shall exist now: the volume has its data, and asks for them. */
+/**
+ * Whether the export's objects should exist now: the volume has its data, and its spec asks for an
+ * export.
+ */
 export function isExportDue(observed: Observed): boolean {
   const { volume, map } = observed;
   const isWanted = volume.spec.export?.nbd !== undefined;

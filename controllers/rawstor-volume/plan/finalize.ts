@@ -29,7 +29,8 @@ export function finalize(observed: Observed): VolumeFinalization {
   if (map?.spec.volume?.uid !== uid) return { kind: "done" };
   const id = volumeIdOf(volume);
   const isKeptForSnapshots = map.isGoing && (map.spec.snapshots?.length ?? 0) > 0;
-  // A claim has no PersistentVolume until its volume is complete, so no DeleteVolume will come.
+  // A claim has no PersistentVolume until its volume is complete, so DeleteVolume is never called
+  // for an incomplete one.
   const isUnfinished = isClaimVolume(volume.metadata) && isIncomplete(map.spec);
   const isDeleted = isUnfinished || deletesData(volume);
   // Users can edit labels and policy, so keep a provisioned volume's map for DeleteVolume to

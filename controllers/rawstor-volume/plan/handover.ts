@@ -7,7 +7,7 @@ import type { Node, Pod, Volume } from "kubernetes-types/core/v1.js";
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
 
-/** A node must not have been Ready for this long before it loses a volume. */
+/** How long a node must be NotReady before its volumes are taken from it. */
 export const NOT_READY_MS = 60_000;
 
 const OUT_OF_SERVICE = "node.kubernetes.io/out-of-service";

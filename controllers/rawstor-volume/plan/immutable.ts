@@ -52,8 +52,8 @@ function unservedField(spec: RawstorVolume["spec"]): Problem | undefined {
 }
 
 /**
- * Closes overcommitted targets. An immutable volume is always filled, so it would take all the
- * space that such a target hopes its volumes leave unused.
+ * Excludes overcommitted targets. An immutable volume is always filled completely, so it would use
+ * the space that such a target expects its volumes to leave unused.
  */
 export function withoutOvercommitted(places: readonly Place[]): readonly Place[] {
   return places.map((one) =>

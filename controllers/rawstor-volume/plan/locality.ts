@@ -27,7 +27,7 @@ export interface LocalityInput {
   readonly before: VolumeLocality | undefined;
 }
 
-/** Adds a copy on the attached node if the volume is otherwise at rest. */
+/** Adds a copy on the attached node if the volume needs no other change. */
 export function planLocality(copies: Copies, input: LocalityInput): LocalityPlan {
   const { spec } = copies;
   const { places, now, before } = input;

@@ -8,7 +8,7 @@ import type { FailureDomain, ObjectDamage } from "#api/rawstor/v1alpha1/index.ts
 import { utf8Encode } from "#api/base/index.ts";
 import { selectorAdviceOf, selects } from "#api/workload/rawstor/target-selector.ts";
 
-/** A target as a place for data. */
+/** A target as a candidate for holding a copy. */
 export interface Place {
   readonly target: string;
   /** host:port; undefined until its Service has one. */
@@ -49,11 +49,11 @@ export const NOT_READY = "is not ready";
 export interface Placing {
   readonly volumeId: string;
   readonly sizeBytes: number;
-  /** How many places are wanted. */
+  /** How many targets are needed. */
   readonly count: number;
   readonly failureDomain: FailureDomain;
   readonly selector: LabelSelector | undefined;
-  /** Targets that have a copy, whose domains are taken. */
+  /** Targets that already have a copy, so that their failure domains cannot be used. */
   readonly taken: readonly string[];
   /** Targets that are chosen last; one that is listed more often is chosen later. */
   readonly avoid?: readonly string[] | undefined;
@@ -64,7 +64,7 @@ export type Placement =
   | { readonly kind: "placed"; readonly places: readonly Place[] }
   | { readonly kind: "short"; readonly message: string };
 
-/** Finds `count` places, or none. */
+/** Finds `count` targets for copies, or none at all. */
 export function place(wanted: Placing, all: readonly Place[]): Placement {
   const domains = new Set(
     all

@@ -81,7 +81,7 @@ export interface ObservedSource {
   readonly volumeBytes: number;
 }
 
-/** Everything that was seen in one pass. */
+/** The state that one reconcile pass has observed. */
 export interface Observed {
   readonly volume: ObservedVolume;
   /** The volume's only map, or that of stripe 0. */
@@ -106,7 +106,7 @@ export interface Observed {
   readonly export?: ObservedExport;
 }
 
-/** One call outside of server-side apply. */
+/** A call that the controller makes besides server-side apply. */
 export type VolumeCall =
   | CreateExportKey
   | { readonly kind: "create-map"; readonly id: string; readonly spec: RawstorMapSpec }
@@ -143,7 +143,7 @@ export interface VolumePlan {
 
 /** Settings of the operator. */
 export interface VolumeDefaults {
-  /** A target that does not serve for so long is replaced. */
+  /** A target that has not served for this long is replaced. */
   readonly replaceAfterMs: number;
   /** The namespace in which mds runs; rawstor-system by default. */
   readonly namespace?: string;
@@ -201,7 +201,10 @@ export function plan(observed: Observed, now: Date, defaults: VolumeDefaults): V
   return planMap(observed, { id: volumeIdOf(volume), map, avoid }, { now, ...defaults });
 }
 
-/** Keeps one existing map as the spec says. New copies take the targets in `avoid` last. */
+/**
+ * Plans the changes that bring one existing map in line with the spec. New copies use the targets
+ * in `avoid` last.
+ */
 export function planMap(
   observed: Observed,
   { id, map, avoid }: Pick<Copies, "id" | "avoid"> & { readonly map: ObservedMap },

@@ -37,10 +37,11 @@ export function mayRead(
   return namespace === home || snapshot.namespaces?.includes(namespace) === true;
 }
 
-/** `planned`, which would create an empty volume, changed so that the volume gets its source. */
+/** Adds the clone's source to `planned`, which would otherwise create an empty volume. */
 export function planSource(observed: Observed, planned: VolumePlan): VolumePlan {
   const { volume, map, source } = observed;
-  // Progress is recorded for the current copies only, so an incomplete clone takes no stale one.
+  // Progress is recorded for the current copies only, so no stale copy of an incomplete clone is
+  // promoted.
   if (map?.spec.source !== undefined) {
     const isPromotion = (call: VolumeCall): boolean =>
       call.kind === "change-map" && call.change.kind === "promote";

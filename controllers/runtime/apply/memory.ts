@@ -80,7 +80,7 @@ export class ApplyMemory {
     for (const known of [...children.keys()]) if (!places.has(known)) children.delete(known);
   }
 
-  /** Drops everything about a parent. */
+  /** Removes all records of a parent. */
   forget(parentUid: string): void {
     this.#byParent.delete(parentUid);
   }

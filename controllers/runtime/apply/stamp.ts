@@ -47,7 +47,7 @@ export interface StampedChild {
   readonly adopt: boolean;
   /** The new owner as `Kind/namespace/name`; see {@link PolicyChild.handOver}. */
   readonly handOver?: string;
-  /** See {@link PolicyChild.basedOn}. */
+  /** The resourceVersion that the child was rendered from; see {@link PolicyChild.basedOn}. */
   readonly basedOn?: string;
   /** See {@link PolicyChild.prerequisite}. */
   readonly prerequisite?: true;

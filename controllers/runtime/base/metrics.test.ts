@@ -69,7 +69,7 @@ describe("metrics", () => {
       !["drift_reverted_total", "leader_election_slowpath_total"].includes(name);
     for (const [name, want] of Object.entries({ ...KNOWN, ...OURS })) {
       expect([name, found[name]?.[0]]).toEqual([name, want[0]]);
-      // A counter with labels that never counted has no labels to show.
+      // A labeled counter that was never incremented has no series, and so shows no labels.
       if (always(name)) expect([name, found[name]?.[1]]).toEqual([name, want[1]]);
     }
     await stop();

@@ -20,7 +20,8 @@ export interface Timers extends Scheduler {
  */
 export const systemTimers: Timers = {
   schedule(delayMs, run) {
-    // setTimeout fires at once beyond 2^31-1; nothing here waits longer than that on purpose.
+    // Caps the delay, because setTimeout fires at once beyond 2^31-1. No caller means to wait
+    // longer.
     const timer = setTimeout(run, Math.min(Math.max(0, delayMs), 0x7fffffff));
     return () => clearTimeout(timer);
   },
@@ -33,7 +34,7 @@ export const systemClock: Clock = {
   monotonicMs: () => performance.now(),
 };
 
-/** Randomness of the process; good for jitter, not for keys. */
+/** The process's random number generator. It is suitable for jitter, not for keys. */
 export const systemRng: Rng = {
   next: () => Math.random(),
   bytes: (count) => crypto.getRandomValues(new Uint8Array(count)),

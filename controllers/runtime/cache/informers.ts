@@ -34,7 +34,7 @@ export interface InformerRequest {
   readonly transform?: Transform;
 }
 
-/** See {@link InformerRequest.transform}. */
+/** Changes each object before it is cached; see {@link InformerRequest.transform}. */
 export type Transform = (object: Live) => Live;
 
 /**

@@ -37,7 +37,7 @@ export function viewOf(informers: readonly Informer[]): View {
   return view;
 }
 
-/** See {@link Reader}. */
+/** Reads objects from the informer caches; see {@link Reader}. */
 export class CacheReader implements Reader {
   readonly signal: AbortSignal;
   readonly #view: View;

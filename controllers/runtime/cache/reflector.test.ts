@@ -104,7 +104,7 @@ describe("a reflector", () => {
   });
 
   describe("lists plainly where a streaming list does not come to its end:", () => {
-    /** Streaming lists as `events` makes them from those of the server; watches as they are. */
+    /** Rewrites the server's streaming lists with `events`, and leaves watches unchanged. */
     const through =
       (events: (response: WatchResponse) => AsyncIterable<WatchLine>) =>
       (server: FakeApiServer): Transport => ({
@@ -196,7 +196,7 @@ describe("a reflector", () => {
     const world = setUp();
     add(world.server, "a");
     await world.clock.advance(1_000);
-    // Other kinds go on; only a bookmark keeps this watch's version fresh.
+    // Objects of other kinds keep changing, so only a bookmark keeps this watch's version current.
     for (let index = 0; index < 5; index++) {
       world.server.userApply(KINDS.Service, {
         apiVersion: "v1",
@@ -374,7 +374,7 @@ describe("a reflector", () => {
       for (let index = 0; index < 10; index += 1) add(world.server, `more-${index}`);
       await world.clock.advance(1_000);
       world.server.restore(backup, { rewinds: true });
-      // Given out again, to another state, under the version of the one that was undone.
+      // The restored server reuses the version of the undone write for a different state.
       add(world.server, "kept", "new");
       await world.clock.advance(5_000);
       expect(world.names()).toEqual(["kept"]);
@@ -416,7 +416,7 @@ describe("a reflector", () => {
       world.store.wrote({ ...seen, metadata } as Live, "me");
     };
     if (during === "a pause") wrote();
-    // The version that was seen last is reached again before anybody asks.
+    // The server reaches the last seen version again before the reflector reconnects.
     for (let index = 0; index < 20; index += 1) add(world.server, `new-${index}`);
     if (during === "an open stream") {
       await world.clock.advance(20_000);
@@ -438,7 +438,7 @@ describe("a reflector", () => {
     await world.clock.advance(1_000);
     world.server.restore(backup, { rewinds: true });
     for (let index = 0; index < 10; index += 1) add(world.server, `more-${index}`);
-    // The version that was seen last is reached again before anybody asks.
+    // The server reaches the last seen version again before the reflector reconnects.
     await world.clock.advance(5_000);
     expect(await world.relists()).toEqual({ initial: 1 });
     expect(world.names()).toContain("gone");

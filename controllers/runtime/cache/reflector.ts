@@ -39,7 +39,7 @@ export interface ReflectorOptions {
   readonly world: World;
   readonly logger: Logger;
   readonly metrics: Metrics;
-  /** A stream without a byte for this long is dead; 70,000 if not given. */
+  /** A stream that sends nothing for this long counts as dead. Default: 70,000. */
   readonly silenceMs?: number;
   /** Called when {@link Reflector.isInstalled} has changed. */
   readonly onInstalledChange?: () => void;
@@ -59,7 +59,10 @@ const PAGE_SIZE = 500;
 const HEALTHY_MS = 30_000;
 /** If a watch was current for at least this long, the next backoff is capped at that duration. */
 const USEFUL_MS = 5_000;
-/** A stream that ends sooner than this, even cleanly, counts as a failure: no reconnect storms. */
+/**
+ * A stream that ends sooner than this, even cleanly, counts as a failure, which prevents reconnect
+ * storms.
+ */
 const CLEAN_MS_MIN = 1_000;
 /** After this many consecutive failures without an event, the reflector relists. */
 const STUCK_ATTEMPTS = 12;
@@ -106,7 +109,7 @@ export class Reflector {
   readonly #lag: Histogram.Internal<"kind">;
   /** The version at which the next watch resumes; empty if a list is needed. */
   #version = "";
-  /** The newest version ever seen here. */
+  /** The highest resourceVersion that this reflector has ever seen. */
   #seen = "";
   #streamingList = true;
   /** Set when a snapshot expired between two pages, so that the next list is not paged. */

@@ -20,7 +20,8 @@ export function relistReasonOf(cause: unknown): RelistReason | undefined {
   if (cause instanceof RelistNeeded) return cause.reason;
   if (!(cause instanceof ApiError)) return undefined;
   if (cause.status === 410) return "expired";
-  // A version that the server has not reached: its data went back, or another server lags behind.
+  // The server has not reached this version: its data was restored from a backup, or it lags behind
+  // another server.
   const tooLarge = cause.causes.some((one) => one.reason === "ResourceVersionTooLarge");
   return tooLarge || isRejected(cause) ? "rejected" : undefined;
 }

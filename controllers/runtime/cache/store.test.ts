@@ -281,8 +281,9 @@ describe("own writes", () => {
   });
 
   it("and late answers in any order never show anything but a state at least as new", () => {
-    // Model: the server makes a sequence of states of one name (absent or an object). The watch
-    // delivers them in order; answers to own writes arrive any time later; a list is the present.
+    // Model: the server produces a sequence of states for one name (absent or an object). The watch
+    // delivers them in order, answers to our own writes arrive at any later time, and a list
+    // returns the current state.
     const step = fc.constantFrom("write", "foreign", "delete", "deliver", "answer", "relist");
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {

@@ -161,7 +161,7 @@ export class Store {
     if (this.#accepts(text, object)) this.#set(text, object, "Watch", "");
   }
 
-  /** A DELETED event; `object` is the last state and carries the version of the deletion. */
+  /** Handles a DELETED event. `object` is the last state, with the version of the deletion. */
   remove(object: Live): void {
     if (this.#isRepeated(object)) return;
     const text = keyText(keyOf(object));
@@ -292,7 +292,7 @@ export class Store {
     this.#unset(text, current, "OwnWrite", writer);
   }
 
-  /** The server has confirmed to this process that the object with this uid is gone. */
+  /** Records that the server has confirmed the deletion of the object with this uid. */
   deleted(key: ObjectKey, uid: string, writer: string): void {
     const text = keyText(key);
     const current = this.#objects.get(text);
@@ -386,7 +386,8 @@ export class Store {
     if (floor === undefined) return false;
     if (floor.kind === "deleted" && floor.uid === object.metadata.uid) return true;
     const order = compareVersions(object.metadata.resourceVersion, floor.version);
-    // Opaque versions: wait for exactly the one that we wrote, or for a relist without the key.
+    // If the versions cannot be compared, wait for exactly the one that we wrote, or for a relist
+    // without the key.
     if (order === undefined || order < 0) return true;
     this.#floors.delete(text);
     return false;

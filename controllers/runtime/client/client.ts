@@ -98,7 +98,10 @@ export interface JsonPatchOperation {
   readonly value?: unknown;
 }
 
-/** All methods throw ApiError, TransportError or NotLeaderError unless they say otherwise. */
+/**
+ * A typed client of the Kubernetes API. All methods throw ApiError, TransportError or
+ * NotLeaderError unless they say otherwise.
+ */
 export class Client {
   readonly #rest: RestClient;
 
@@ -277,7 +280,7 @@ export class Client {
     return decodeObject<T>(kind, response.body);
   }
 
-  /** RFC 6902 on the object or a subresource; 422 if a `test` fails. */
+  /** Applies a JSON patch (RFC 6902) to the object or a subresource. A failed `test` gives 422. */
   async jsonPatch<T extends object>(
     kind: Kind<T>,
     key: ObjectKey,

@@ -3,7 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { heldCredentials } from "./credentials.ts";
 
-/** A kubeconfig in memory whose token changes, a clock, and how often it was read. */
+/** Sets up an in-memory kubeconfig whose token changes, a clock, and a counter of reads. */
 function setUp() {
   const now = { ms: 0, reads: 0, token: "first", broken: false };
   const credentials = heldCredentials(

@@ -43,7 +43,10 @@ export interface Credentials {
   invalidate(why: "Refused" | "Unreachable"): void;
 }
 
-/** Pods' tokens live an hour and are replaced after 80 % of that; client-go reads each minute. */
+/**
+ * Interval for rereading the token, as in client-go. A pod's token lasts an hour, and is replaced
+ * after 80 % of that.
+ */
 const REFRESH_MS = 60_000;
 
 /** Called after every read of files or of a plugin, with `error` if the read failed. */

@@ -35,7 +35,7 @@ export class ApiError extends PlatformError {
   /** `reason` of the Status, such as `AlreadyExists`; empty if there was none. */
   readonly reason: string;
   readonly causes: readonly StatusCause[];
-  /** Fields that the server's schema lacks (`spec.a`): it is older than the document. */
+  /** Fields that the server's schema lacks (`spec.a`): the schema is older than the document. */
   readonly unknownFields: readonly string[];
 
   constructor(options: {
@@ -65,7 +65,10 @@ export class ApiError extends PlatformError {
   }
 }
 
-/** No answer: connection refused or lost, timeout, abort, or an answer that is not the protocol. */
+/**
+ * A request got no valid answer: the connection was refused or lost, it timed out or was aborted,
+ * or the response violated the protocol.
+ */
 export class TransportError extends PlatformError {
   override readonly name: string = "TransportError";
   readonly code: "KUBE_TRANSPORT" | "KUBE_CIRCUIT_OPEN" = "KUBE_TRANSPORT";

@@ -21,7 +21,10 @@ export interface StopSignal {
 export interface Streamed {
   readonly statusCode: number;
   readonly headers: Exchanged["headers"];
-  /** Ends with the body; throws undici's error if it breaks. Single use. */
+  /**
+   * The chunks of the body. Iteration throws undici's error if the connection breaks, and is
+   * possible only once.
+   */
   readonly chunks: AsyncIterable<Buffer>;
 }
 
@@ -46,7 +49,7 @@ export async function exchange(
   });
 }
 
-/** Sends and resolves with the headers. Rejects as {@link exchange} does. */
+/** Sends the request, and resolves when the headers arrive. Rejects as {@link exchange} does. */
 export async function stream(
   dispatcher: Dispatcher,
   options: Dispatcher.DispatchOptions,

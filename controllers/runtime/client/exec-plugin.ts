@@ -48,10 +48,10 @@ const TIMEOUT_MS = 60_000;
 const OUTPUT_MAX = 1024 * 1024;
 /** A credential is renewed this long before it expires. */
 const EARLY_MS = 30_000;
-/** A program whose credentials are refused is run at most this often. */
+/** If the server refuses a plugin's credentials, the plugin is run again at most this often. */
 const REFUSED_PAUSE_MS = 10_000;
 
-/** Runs one program and caches its credential. */
+/** Runs one credential plugin and caches its credential. */
 export class ExecPlugin {
   readonly #config: ExecConfig;
   readonly #clock: { readonly nowMs: () => number; readonly monotonicMs: () => number };

@@ -1,4 +1,4 @@
-// Splits a watch stream into lines and decodes each. Sans-io: bytes in, decoded lines out.
+// Splits a watch stream into lines and decodes each. It does no I/O itself.
 
 import type { WatchLine } from "./transport.ts";
 

@@ -1,6 +1,6 @@
 // The log entry of a finished request, used by tests and to record the RBAC rights in use.
 
-/** One line of the request log. Bodies are not in it. */
+/** One line of the request log. It contains no bodies. */
 export interface RequestLogEntry {
   /** The manager's name for the requested cluster; empty for its own cluster. */
   readonly cluster: string;

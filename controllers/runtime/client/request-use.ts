@@ -67,7 +67,10 @@ function verbsOf(entry: RequestLogEntry, named: boolean): readonly string[] {
   }
 }
 
-/** RBAC judges list and watch by name where the field selector asks for exactly one. */
+/**
+ * The name in a request's field selector. RBAC checks a list or watch by name if it selects exactly
+ * one.
+ */
 function nameSelected(entry: RequestLogEntry): string {
   return /^metadata\.name=([^,]+)$/.exec(entry.query["fieldSelector"] ?? "")?.[1] ?? "";
 }

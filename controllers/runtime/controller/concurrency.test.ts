@@ -39,7 +39,7 @@ describe("passes of one object", () => {
                 inside.set(key.name, count);
                 most = Math.max(most, count);
                 const ms = took[turn++ % took.length] ?? 0;
-                // Deaf to the signal: only time ends it.
+                // The pass ignores the signal, and ends only when its time is over.
                 if (ms > 0) await new Promise<void>((resolve) => clock.schedule(ms, resolve));
                 inside.set(key.name, count - 1);
                 const found = reader.get(WIDGET, key);

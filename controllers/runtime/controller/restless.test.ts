@@ -1,5 +1,5 @@
-// A controller that never comes to rest must not take the cluster with it: what it writes is
-// bounded, the log says where it differs from pass to pass, and a metric counts.
+// Tests that a controller which never converges cannot overload the cluster: its writes are
+// bounded, the log shows what differs between passes, and a metric counts them.
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
@@ -125,17 +125,18 @@ describe("a controller without rest", () => {
     const { labels = {}, ownerReferences = [] } = metadata ?? {};
     expect(ownerReferences).toHaveLength(1);
     server.restore(backup, { rewinds: true });
-    // The versions that were seen are reached again before anybody asks, by others and for others.
+    // Writes to other objects make the server reach the seen versions again before the watch
+    // resumes.
     for (let at = 0; at < 100; at += 1)
       server.userApply(WIDGET, widget("other", { text: `${at}` }));
     await world.clock.advance(MINUTE_MS);
-    // Something wakes it: a child that the garbage collector takes.
+    // The garbage collector deletes a child, which wakes the controller.
     const map = { namespace: "shop", name: "w-map", labels, ownerReferences };
     server.userApply(KINDS.ConfigMap, { apiVersion: "v1", kind: "ConfigMap", metadata: map });
     const before = patches(world, "/configmaps/w-map");
     await world.clock.advance(10 * MINUTE_MS);
     const made = patches(world, "/configmaps/w-map") - before;
-    // The cache was blind, or this shows nothing; it would be for an hour.
+    // The lower bound proves that the cache was stale, which would last for an hour.
     expect(made).toBeGreaterThan(10);
     expect(made).toBeLessThan(25);
     expect(server.read(KINDS.ConfigMap, inShop("w-map"))).toBeUndefined();

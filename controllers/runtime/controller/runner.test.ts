@@ -258,7 +258,7 @@ describe("a controller on an API server", () => {
       expect(world.server.readAll(KINDS.Service)).toEqual([]);
       const left = world.server.readAll(KINDS.ConfigMap).map((one) => one.metadata.name);
       expect(left).toEqual(["w-kept"]);
-      // A later object of this name finds what was kept.
+      // A later object with the same name takes over the retained child.
       world.server.userApply(WIDGET, widget("w", { text: "b", kept: true }));
       await world.clock.advance(60_000);
       expect(ready(world, "w")).toEqual(["Ready=True Available"]);
@@ -543,7 +543,7 @@ describe("objects that change under a pass", () => {
     world.server.holdWatches(WIDGET);
     world.server.userDelete(WIDGET, inShop("w"), "Orphan");
     world.server.userApply(WIDGET, widget("w", { text: "b" }));
-    // A child's event makes the operator look at what it still takes for the old object.
+    // A child's event triggers a pass while the cache still has the old object.
     world.server.userPatch(KINDS.ConfigMap, map("w"), { data: { text: "x" } });
     await world.clock.advance(2_000);
     expect(world.server.read(WIDGET, inShop("w"))?.status).toBeUndefined();

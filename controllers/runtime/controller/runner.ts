@@ -451,7 +451,7 @@ export class ControllerRunner {
   }
 
   #settleError(queue: WorkQueue, key: string, cause: unknown, abort: AbortSignal): void {
-    // The term is over: the next leader begins with all keys.
+    // Leadership is lost. The next leader starts with all keys.
     if (cause instanceof NotLeaderError || abort.aborted) return;
     const { reconciles, reconcileErrors, panics } = this.#options.metrics;
     const controller = this.name;

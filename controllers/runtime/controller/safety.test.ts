@@ -90,7 +90,7 @@ describe("a child that goes", () => {
     await world.clock.advance(15_000);
     expect(conditions(world)).toContain("Reconciling=True WaitingForChildren");
     world.server.userPatch(KINDS.ConfigMap, map, { metadata: { finalizers: null } });
-    // Sooner than it would look again by itself.
+    // This is shorter than the controller's own retry delay.
     await world.clock.advance(2_000);
     expect(world.server.read(KINDS.ConfigMap, map)?.data).toEqual({ text: "b" });
     expect(conditions(world)).toEqual(["Ready=True Available"]);
@@ -108,12 +108,12 @@ describe("a pass", () => {
     world.server.intercept = (request) => {
       if (!throttles || request.method !== "PATCH" || !path.test(request.path)) return undefined;
       asked++;
-      // Longer than a request waits by itself.
+      // This delay is longer than the client waits to retry a request by itself.
       return { kind: "answer", status: 429, retryAfterMs: 120_000 };
     };
     world.server.userApply(WIDGET, widget("w", { text: "a" }));
     running = world.start();
-    // News about what the pass has made itself may wake it once more.
+    // Events about the pass's own writes may trigger one more pass.
     await world.clock.advance(5_000);
     const before = asked;
     await world.clock.advance(100_000);
@@ -160,7 +160,7 @@ describe("a pass is not followed by another one", () => {
     const name = "controller_runtime_reconcile_total";
     const before = await running.manager.registry.getSingleMetricAsString(name);
     const count = Number(/result="success"\} (\d+)/.exec(before)?.[1]);
-    // Nothing to do but to say which generation has been seen.
+    // This edit needs no change, except for the observed generation in status.
     world.server.userApply(WIDGET, widget("w", { text: "a", service: false }));
     await world.clock.advance(5_000);
     const after = await running.manager.registry.getSingleMetricAsString(name);

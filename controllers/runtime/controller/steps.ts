@@ -92,7 +92,7 @@ export class Steps {
     this.finalizer = finalizerOf(options.controller);
   }
 
-  /** See {@link renderChildren}. */
+  /** Renders the children of the pass's object; see {@link renderChildren}. */
   render(pass: Pass): Rendered {
     return renderChildren(this.spec, pass);
   }

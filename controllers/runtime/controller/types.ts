@@ -40,7 +40,7 @@ export interface Reader {
   readonly signal: AbortSignal;
 }
 
-/** See {@link Reader.cluster}. */
+/** The cached objects of another cluster; see {@link Reader.cluster}. */
 export interface RemoteView {
   readonly reader: Pick<Reader, "get" | "list" | "owned">;
   readonly reachable: boolean;
@@ -59,7 +59,10 @@ export interface ListFilter {
 /** Computes the values under which {@link ListFilter.index} finds an object. Pure. */
 export interface Index<T extends object = object> {
   readonly kind: Kind<T>;
-  /** Unique per kind. Declaring the same index twice is allowed if both mean the same. */
+  /**
+   * The index's name, unique per kind. The same index may be declared twice if both declarations
+   * are equivalent.
+   */
   readonly name: string;
   readonly values: (object: Live<T>) => readonly string[];
 }
@@ -197,9 +200,9 @@ export interface ChangeSet {
   readonly complete: boolean;
 }
 
-/** How this pass went, for `computeStatus`. */
+/** The result of this pass, for `computeStatus`. */
 export type Outcome =
-  /** The whole desired set is in place and every call of the plan returned. */
+  /** All desired children are applied, and every call of the plan has returned. */
   | { readonly kind: "applied"; readonly changeSet: ChangeSet }
   /** The input cannot be served; the driver adds `Ready=False` and `Stalled=True`. */
   | { readonly kind: "refused"; readonly refusal: Refusal }
@@ -305,7 +308,7 @@ export type Finalization<Call> =
       readonly kind: "waiting";
       readonly reason: string;
       readonly message: string;
-      /** Calls outside Kubernetes, idempotent. */
+      /** Idempotent calls to systems outside Kubernetes. */
       readonly calls?: readonly Call[];
       /** The children that should exist while waiting. If absent, children are left unchanged. */
       readonly children?: readonly Child[];
@@ -362,15 +365,15 @@ export interface Controller<
   readonly sources?: readonly Source[];
   /** The RBAC rules that the ports need. `requiredPermissions` derives the rest. */
   readonly permissions: readonly PermissionRule[];
-  /** Fields of spec that are served. Anything else that is set is refused as `Unsupported`. */
+  /** The supported fields of spec. Any other field that is set is refused as `Unsupported`. */
   readonly served?: FieldTable;
   /** Fields of spec that exist but are not served yet. Any other field is reported as misspelt. */
   readonly unserved?: FieldTable;
-  /** Served fields that are switched off; see {@link refuseFields}. */
+  /** Supported fields that are disabled; see {@link refuseFields}. */
   readonly gated?: { readonly paths: readonly string[]; readonly message: string };
   /** The port that is passed to `observe` and `act`. */
   readonly port: Port;
-  /** Handed to `plan`, `render` and `finalize`. */
+  /** Settings that are passed to `plan`, `render` and `finalize`. */
   readonly defaults: Defaults;
   /**
    * The number of objects reconciled in parallel; 4 by default. No object has two passes at once.
@@ -419,7 +422,7 @@ export interface AnyController {
   readonly fieldManager: string;
   readonly children: readonly ChildKind[];
   readonly permissions: readonly PermissionRule[];
-  /** The controller with its types hidden; only the driver looks inside. */
+  /** The controller with its type parameters erased. Only the driver uses it. */
   readonly spec: Controller<object, unknown, unknown, object, unknown, unknown, unknown>;
 }
 

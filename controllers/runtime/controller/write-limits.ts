@@ -103,7 +103,7 @@ export class WriteLimits {
     return true;
   }
 
-  /** False if calls were made so often lately that the object has to wait for its next change. */
+  /** False if the object has made so many calls recently that it must wait for its next change. */
   mayCallAgain(key: string): boolean {
     if (this.#calls.take(key)) return true;
     this.#restless(key, "calls", []);

@@ -1,5 +1,5 @@
-// "A set field is honoured or refused": finds fields that are set and not served yet. Pure, no
-// Kubernetes, no node: the table is plain data in the controller's own `fields.ts`.
+// Finds fields that are set but not supported yet, so that they are refused instead of ignored. The
+// code is pure, and the table is plain data in each controller's `fields.ts`.
 
 /**
  * The fields of `spec` that a controller serves: paths relative to `spec`, alphabetical.

@@ -1,4 +1,4 @@
-// From decoded JSON to an object that may be cached. managedFields is 78 % of the heap of a small
+// Converts decoded JSON to an object for the cache. managedFields is 78 % of the heap of a small
 // object, so only the managers and the kind of their fields are kept, shared between objects.
 
 import type { KindId } from "#api/meta/index.ts";

@@ -1,6 +1,6 @@
 // Identity of kinds and objects. A kind is plain data (group, version, plural, scope) with the
-// TypeScript type of its objects attached, so that reads are typed and no discovery request is
-// ever made. Nothing here knows a kind of this project.
+// TypeScript type of its objects attached, so that reads are typed and no discovery request is ever
+// made. This file does not depend on the project's own kinds.
 
 import type { KindId } from "#api/meta/index.ts";
 import { apiVersionOf } from "#api/meta/index.ts";
@@ -84,7 +84,7 @@ export function keyText(key: ObjectKey): string {
   return key.namespace === "" ? key.name : `${key.namespace}/${key.name}`;
 }
 
-/** Inverse of {@link keyText}. */
+/** Parses the `namespace/name` text that {@link keyText} writes. */
 export function parseKey(text: string): ObjectKey {
   const slash = text.indexOf("/");
   if (slash < 0) return { namespace: "", name: text };

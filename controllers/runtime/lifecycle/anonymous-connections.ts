@@ -30,7 +30,10 @@ export class AnonymousConnections {
     socket.once("close", () => this.#forget(socket));
   }
 
-  /** Lifts both limits from the connection of this peer, "ADDRESS:PORT". */
+  /**
+   * Exempts the connection of this peer, "ADDRESS:PORT", from the connection limit and the
+   * deadline.
+   */
   trust(peer: string): void {
     for (const socket of this.#open.keys()) {
       if ([socket.remoteAddress, socket.remotePort].join(":") === peer) this.#forget(socket);

@@ -27,7 +27,10 @@ afterEach(async () => {
   running = undefined;
 });
 
-/** Runs `make`; the maps and sets that were made in it, by place, with their sizes when asked. */
+/**
+ * Runs `make`, and tracks the maps and sets that it creates, by source location, so that their
+ * sizes can be read later.
+ */
 async function collections(
   make: () => Promise<void>,
 ): Promise<() => Readonly<Record<string, number>>> {
@@ -62,7 +65,10 @@ async function collections(
   };
 }
 
-/** The life of some objects, each with another trouble, that are never seen again. */
+/**
+ * Runs some objects through their whole life, each in a different scenario. Their names are never
+ * reused.
+ */
 async function generation(world: WidgetWorld, born: number): Promise<void> {
   const names = [0, 1, 2, 3, 4].map((one) => `w-${born}-${one}`);
   const [well = "", refused = "", fought = "", failing = "", late = ""] = names;

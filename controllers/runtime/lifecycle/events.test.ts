@@ -88,7 +88,7 @@ describe("events", () => {
     expect(server.readAll(KINDS.Event)[0]?.series?.lastObservedTime).toBe(
       "2030-01-01T00:01:39.000000Z",
     );
-    // Nothing is left to wake up for, and the next one begins a new series.
+    // No timer is left, and the next Event begins a new series.
     expect(clock.waiting).toBe(0);
     tell("again");
     await clock.advance(1_000);

@@ -40,7 +40,7 @@ const BURST = 25;
 const REFILL_MS = 300_000;
 /** A series ends after this long without a repeat. The next occurrence starts a new series. */
 const SERIES_MS = 360_000;
-/** A series that goes on is written at least this often. */
+/** An Event series that continues is written at least this often. */
 const REFRESH_MS = 1_800_000;
 const SWEEP_MS = 60_000;
 const SERIES_MAX = 4_096;

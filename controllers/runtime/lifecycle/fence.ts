@@ -31,7 +31,10 @@ export class LeaseFence implements WriteFence {
     return !this.#term.signal.aborted && this.#world.clock.monotonicMs() < this.#validUntilMs;
   }
 
-  /** Begins a term, or prolongs the present one, until this moment of the monotonic clock. */
+  /**
+   * Allows writes until this time of the monotonic clock, which starts or extends a leadership
+   * term.
+   */
   openUntil(validUntilMs: number): void {
     if (this.#term.signal.aborted) this.#term = new AbortController();
     this.#validUntilMs = validUntilMs;
@@ -49,7 +52,10 @@ export class LeaseFence implements WriteFence {
   }
 }
 
-/** Without leader election there is one process, and it may always write. */
+/**
+ * A fence that is always open. Without leader election there is only one process, which may always
+ * write.
+ */
 export function openFence(): WriteFence {
   return { check: () => undefined, signal: new AbortController().signal };
 }

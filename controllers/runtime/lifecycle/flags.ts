@@ -88,7 +88,9 @@ export function addShardFlags(command: Command): Command {
     .option("--shard-label <key>", "objects with the same value of this label share a shard");
 }
 
-/** The shard that the flags name, if any. Throws InvalidArgumentError for a lone label. */
+/**
+ * The shard that the flags name, if any. Throws InvalidArgumentError for a label without a shard.
+ */
 export function shardOfFlags(flags: ShardFlags): ShardOptions | undefined {
   const { shard, shardLabel: label } = flags;
   if (shard === undefined) {

@@ -54,7 +54,7 @@ describe("leader election", () => {
       apiVersion: "coordination.k8s.io/v1",
       kind: "Lease",
       metadata: { namespace: "system", name: "op" },
-      // A renewTime in the far future: clocks of others are not believed.
+      // The renewTime is far in the future, to show that other clocks are not trusted.
       ...({
         spec: {
           holderIdentity: "dead",

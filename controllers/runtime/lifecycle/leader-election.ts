@@ -63,8 +63,8 @@ export class LeaderElector {
   }
 
   /**
-   * Until `signal` aborts: waits for the lease, calls `lead` with a signal that ends with the term,
-   * waits for it to return, and begins again. At the end the lease is given back.
+   * Runs until `signal` aborts: acquires the lease, calls `lead` with a signal that aborts when the
+   * term ends, waits for it to return, and starts over. Releases the lease at the end.
    */
   async run(signal: AbortSignal, lead: (term: AbortSignal) => Promise<void>): Promise<void> {
     while (!signal.aborted) {
@@ -93,7 +93,7 @@ export class LeaderElector {
     }
   }
 
-  /** True once the lease is ours; false if the signal came first. */
+  /** Returns true once the lease is acquired, or false if the signal aborts first. */
   async #acquire(signal: AbortSignal): Promise<boolean> {
     const { world, lease } = this.#options;
     // Wait for the cached Lease, which decides between creating and replacing it.

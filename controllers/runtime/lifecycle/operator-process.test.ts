@@ -25,7 +25,7 @@ interface Scene {
   readonly logger: ReturnType<typeof memoryLogger>;
   /** Runs the process. `outcome` tells how it ended, once it has. */
   run(signal?: AbortSignal): { readonly outcome: string };
-  /** Writes so far: the holder of a Lease, the subresource or the plural of anything else. */
+  /** The writes so far: the holder for a Lease, and otherwise the subresource or the plural. */
   readonly writes: string[];
 }
 

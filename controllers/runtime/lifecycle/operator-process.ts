@@ -244,7 +244,10 @@ export class Manager {
     ];
   }
 
-  /** One term as leader; returns when all of its work has ended. `term` aborts if it is lost. */
+  /**
+   * Runs one term as leader, and returns when all its work has ended. `term` aborts if leadership
+   * is lost.
+   */
   async #lead(stop: AbortController, term: AbortSignal): Promise<void> {
     const ended = new AbortController();
     const aborted = new AbortController();
@@ -363,7 +366,7 @@ export class Manager {
   async #serveHealth(): Promise<void> {
     const { health, logger } = this.#options;
     if (health === undefined) return;
-    // The default of 10 ms wakes an operator that has nothing to do a hundred times a second.
+    // The default resolution of 10 ms would wake an idle operator a hundred times a second.
     collectDefaultMetrics({
       register: this.#metrics.registry,
       eventLoopMonitoringPrecision: LOOP_SAMPLE_MS,

@@ -25,7 +25,10 @@ export interface ManagerOptions {
    */
   readonly clusters?: Readonly<Record<string, ClusterConfig | Transport>>;
   readonly logger: Logger;
-  /** Without it this process leads from the start; for tests and one-replica development only. */
+  /**
+   * Settings of leader election. Without them, this process leads from the start, which is only for
+   * tests and development with one replica.
+   */
   readonly leaderElection?: LeaderElectionOptions;
   /**
    * Only these namespaces are watched and written to; kinds that are cluster-scoped are watched
@@ -38,7 +41,10 @@ export interface ManagerOptions {
    * the old number and one of the new one serve the same object for as long as the change lasts.
    */
   readonly shard?: ShardOptions;
-  /** A watch without a byte for this long is dead; 70,000, above the server's 60 s bookmarks. */
+  /**
+   * A watch that sends nothing for this long counts as dead. Default: 70,000, which exceeds the
+   * server's bookmark interval of 60 s.
+   */
   readonly watchSilenceMs?: number;
   /**
    * The timeout of a request, to its last byte; by default 30,000, or 10,000 for remote clusters.

@@ -54,7 +54,10 @@ export function imageBeside(own: string, name: string): string | undefined {
   return `${prefix}${name}:${tag}`;
 }
 
-/** {@link imageBeside}, or an error that names the flag to set. */
+/**
+ * Like {@link imageBeside}, but throws an error that names the flag to set if there is no such
+ * image.
+ */
 export function requireImageBeside(own: string, name: string, flag: string): string {
   const image = imageBeside(own, name);
   if (image !== undefined) return image;

@@ -1,7 +1,8 @@
 // Several operators share the objects of one cluster: each object is served by exactly one shard.
 // Which one follows from its namespace and name, or from a label that keeps related objects
-// together. Highest random weight: when the number of shards changes from n to n+1, only one object
-// in n+1 moves. All replicas of a shard are told the same numbers and elect a leader of their own.
+// together. Rendezvous hashing (highest random weight) is used, so when the number of shards
+// changes from n to n+1, only one object in n+1 moves. All replicas of a shard are told the same
+// numbers and elect a leader of their own.
 //
 // The number of shards is part of the agreement: stop all shards before changing it, or two of them
 // may serve one object for as long as the change lasts.

@@ -11,7 +11,10 @@ import type { TracingConfig, TracingEnv } from "#api/workload/tracing.ts";
 
 /** The maximum time to wait for the last export. */
 const FLUSH_MS = 2_000;
-/** A user's correlation id may have 256 KiB, and collectors refuse a batch that is too large. */
+/**
+ * Maximum length of a text in a span. A user's correlation id may have 256 KiB, and collectors
+ * refuse a batch that is too large.
+ */
 const TEXT_LENGTH_MAX = 1_024;
 
 /**

@@ -30,7 +30,7 @@ export function concernOf(plan: PlanResult): {
   };
 }
 
-/** The change, its parent, and so on to the root. */
+/** Yields the change and its ancestors, up to the root. */
 function* ancestry(
   change: PlannedChange,
   byName: ReadonlyMap<string, PlannedChange>,

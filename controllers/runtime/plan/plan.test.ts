@@ -1,4 +1,4 @@
-// A dry-run says what the real controller then does, and writes nothing.
+// Tests that a dry run predicts what the real controller then does, and writes nothing.
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 

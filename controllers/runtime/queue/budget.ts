@@ -14,7 +14,7 @@ interface Bucket {
   atMs: number;
 }
 
-/** A token bucket per key. A full bucket takes no memory once {@link sweep} has seen it. */
+/** A token bucket per key. {@link sweep} removes full buckets to free their memory. */
 export class Budget {
   readonly #policy: BudgetPolicy;
   readonly #clock: Clock;

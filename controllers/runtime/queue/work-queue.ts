@@ -19,7 +19,7 @@ const TROUBLED_MS = 1_000;
 /** A key stops counting as contested after this long without a revert. */
 const FIGHT_MS = 60_000;
 
-/** Pauses after failures of one key: 5 ms doubling to 1,000 s. */
+/** The retry backoff of a key: 5 ms, doubling up to 1,000 s. */
 export const ITEM_BACKOFF = { baseMs: 5, maxMs: 1_000_000 } as const;
 
 /** Settings of a {@link WorkQueue}. */
@@ -160,7 +160,7 @@ export class WorkQueue {
     this.#later.delete(key);
   }
 
-  /** The pass had to revert a change that another client keeps making. */
+  /** Records that a pass had to revert a change that another client keeps making. */
   contested(key: string): void {
     const count = (this.#fights.get(key)?.count ?? 0) + 1;
     this.#fights.set(key, { count, atMs: this.#options.world.clock.monotonicMs() });
@@ -171,7 +171,7 @@ export class WorkQueue {
     return this.#failures.get(key)?.count ?? 0;
   }
 
-  /** Drops everything about a key, when the object is gone. */
+  /** Removes all state of a key, when its object is gone. */
   forget(key: string): void {
     this.succeeded(key);
     this.#fights.delete(key);
@@ -215,7 +215,7 @@ export class WorkQueue {
     this.#measureDepth();
   }
 
-  /** Resolves when nothing runs any more. */
+  /** Resolves when no key is running. */
   drained(): Promise<void> {
     if (this.#running.size === 0) return Promise.resolve();
     return new Promise((resolve) => this.#idle.push(resolve));

@@ -21,7 +21,7 @@ interface Place {
   cache: NamespaceCache | undefined;
 }
 
-/** See {@link RemotePort}. Watches run only during the controller's term. */
+/** Implements {@link RemotePort} with watches, which run only while this replica leads. */
 export class WatchingPort implements RemotePort {
   readonly #use: RemoteUse;
   readonly #find: (name: string) => Cluster | RemoteProblem;

@@ -91,7 +91,7 @@ export class FakeApiServer implements Transport {
   /** Called for every request that the server acted on, with the storage's version before it. */
   answered: (request: ApiRequest, status: number, before: number, body: unknown) => void = () =>
     undefined;
-  /** How late the next line of a watch is, in milliseconds. */
+  /** Returns the delay of a watch's next line, in milliseconds. */
   lag: () => number = () => 0;
   /** The delay between two objects of a streaming list, in milliseconds. */
   listLag: () => number = () => 0;
@@ -201,17 +201,17 @@ export class FakeApiServer implements Transport {
     for (const watch of [...this.#watches]) watch.replay();
   }
 
-  /** Every open watch breaks as if the connection were reset. */
+  /** Breaks every open watch, as if the connection were reset. */
   breakWatches(): void {
     for (const watch of [...this.#watches]) watch.fail(new TransportError("connection reset"));
   }
 
-  /** Every open watch ends cleanly, as at its timeout. */
+  /** Ends every open watch cleanly, as at its timeout. */
   endWatches(): void {
     for (const watch of [...this.#watches]) watch.end();
   }
 
-  /** Open watches deliver nothing any more, bookmarks included; the connection stays. */
+  /** Stops all events on open watches, including bookmarks, but keeps their connections open. */
   silenceWatches(): void {
     for (const watch of this.#watches) watch.silence();
   }

@@ -12,7 +12,7 @@ interface Entry {
   run: (() => void) | undefined;
 }
 
-/** Turns of the event loop that count as "everything is done". */
+/** The number of event loop turns after which pending work counts as done. */
 const SETTLE_TURNS = 20;
 
 /** Clock and timers in one. Starts at 2030-01-01T00:00:00Z. */
@@ -84,7 +84,7 @@ export class FakeClock implements Clock, Timers {
     this.#move(this.#elapsedMs + ms);
   }
 
-  /** Takes out the first timer that is due by then. */
+  /** Removes and returns the first timer that is due by `untilMs`. */
   #next(untilMs: number): Entry | undefined {
     for (;;) {
       const first = this.#heap[0];

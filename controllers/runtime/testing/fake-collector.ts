@@ -12,7 +12,7 @@ import type { FakeWrites } from "./fake-writes.ts";
 export class FakeCollector {
   readonly #storage: FakeStorage;
   readonly #writes: FakeWrites;
-  /** Objects that may be garbage, or whose deletion may go on. */
+  /** Objects that may be garbage, or whose deletion may be able to continue. */
   readonly #suspects = new Set<string>();
 
   constructor(storage: FakeStorage, writes: FakeWrites) {
@@ -40,7 +40,7 @@ export class FakeCollector {
     return this.#suspects.size > 0;
   }
 
-  /** Works until there is nothing to do. */
+  /** Collects garbage until no work is left. */
   run(): void {
     while (this.isBusy) this.step();
   }

@@ -18,7 +18,7 @@ export interface FakeWatchOptions {
   readonly matches: (stored: Stored) => boolean;
   readonly query: Readonly<Record<string, string>>;
   readonly render: (stored: Stored) => unknown;
-  /** How late the next line is, in milliseconds; lines of one watch never overtake each other. */
+  /** Returns the delay of the next line, in milliseconds. The lines of one watch stay in order. */
   readonly lag: () => number;
   /** The delay between two objects of the initial list, in milliseconds. */
   readonly listLag: () => number;
@@ -62,7 +62,7 @@ export class FakeWatch {
     if (this.#state !== "ended") this.#scheduleBookmark();
   }
 
-  /** Lines as they come; ends when the watch ends, throws when it fails. */
+  /** Yields the lines of the watch until it ends. Throws if it fails. */
   async *events(): AsyncGenerator<WatchLine> {
     for (;;) {
       const line = this.#lines.shift();

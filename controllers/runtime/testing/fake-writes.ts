@@ -391,7 +391,10 @@ export class FakeWrites {
     return frozen({ ...body, apiVersion: apiVersionOf(kind), kind: kind.kind, metadata });
   }
 
-  /** Five characters, as the real server adds; counted, so that a run repeats. */
+  /**
+   * Appends a five-character suffix, like the real server. It comes from a counter, so that runs
+   * are reproducible.
+   */
   #generated(base: string): string {
     return `${base}${(this.#uids + 1).toString(36).padStart(5, "x")}`;
   }
@@ -418,7 +421,7 @@ function ownerOf(write: Write): Parameters<typeof updateFields>[3] {
 
 function finalizersAfter(live: Stored, policy: string | undefined): readonly string[] {
   const present = live.object.metadata.finalizers ?? [];
-  // A later policy takes the place of an earlier one.
+  // A later deletion's propagation policy replaces an earlier one.
   const others = present.filter((one) => one !== FOREGROUND && one !== ORPHAN);
   switch (policy) {
     case "Foreground":
@@ -432,7 +435,10 @@ function finalizersAfter(live: Stored, policy: string | undefined): readonly str
   }
 }
 
-/** Metadata in a write of a custom kind's status is not stored, but counts as the writer's. */
+/**
+ * The metadata in a status write of a custom kind. It is not stored, but the writer becomes its
+ * manager.
+ */
 function saidOf(body: Json): object {
   return withoutEmpty(body["metadata"] ?? {});
 }

@@ -109,7 +109,7 @@ export function updateFields(
   options: {
     readonly manager: string;
     readonly subresource: string;
-    /** True for custom kinds, whose objects are maps all the way down and owned as such. */
+    /** True for custom kinds, whose field ownership treats every nested object as a map. */
     readonly untyped: boolean;
   },
 ): readonly ManagerFields[] {
@@ -159,7 +159,7 @@ export function managedFieldsOf(
 
 const shown = new WeakMap<ManagerFields, Json>();
 
-/** Inverse of what {@link managedFieldsOf} writes into `fieldsV1`. */
+/** Parses the `fieldsV1` document that {@link managedFieldsOf} writes. */
 export function parseFields(document: Json): FieldSet {
   let self = false;
   const parts = new Map<string, FieldSet>();
@@ -218,7 +218,7 @@ function elementFields(item: unknown, list: string): FieldSet {
   return { ...mapFields(item, "below"), self: true };
 }
 
-/** Elements by their step if the list is a map or a set; undefined if it is atomic. */
+/** The elements by path segment, if the list is a map or a set; undefined if it is atomic. */
 function elements(
   list: readonly unknown[],
   name: string,
@@ -363,7 +363,9 @@ function removedFields(before: Json, after: Json): FieldSet {
   return difference(fieldsWithParents(before), fieldsWithParents(after));
 }
 
-/** True if `after` surely has every place of `before`; lists that differ are not looked into. */
+/**
+ * True if `after` certainly has every field path of `before`. Lists that differ are not inspected.
+ */
 function hasAllOf(after: unknown, before: unknown): boolean {
   if (after === before) return true;
   if (isMap(before)) {
@@ -396,7 +398,7 @@ function withoutStructures(fields: FieldSet, name: string): FieldSet {
   return { self: fields.self && !(STRUCTURES.has(name) && fields.parts.size > 0), parts };
 }
 
-/** `value` without these places; undefined if nothing is left of it. */
+/** Removes these field paths from `value`; undefined if nothing is left of it. */
 function removeFields(value: unknown, fields: FieldSet, name = ""): unknown {
   if (fields.self) return undefined;
   if (Array.isArray(value)) return removeElements(value, fields, name);
@@ -441,7 +443,7 @@ function documentOf(fields: FieldSet): Json {
   return result;
 }
 
-/** Places as the server names them in messages. */
+/** Formats field paths as the server does in its messages. */
 function places(fields: FieldSet, path: string): readonly string[] {
   const found = fields.self ? [path] : [];
   for (const [step, below] of fields.parts) {

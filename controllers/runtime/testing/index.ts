@@ -1,5 +1,6 @@
-// Public face for tests of operators: a fake API server and clock, and a simulator that runs one's own
-// controllers in a world from a seed. Importable from tests only. See README.md for an example.
+// Public exports for tests of operators: a fake API server and clock, and a simulator that runs
+// controllers deterministically from a seed. Only tests may import them. See README.md for an
+// example.
 export { FakeApiServer, StatusError } from "./fake-api-server.ts";
 export type { FakeApiServerOptions, Fault, LoggedRequest } from "./fake-api-server.ts";
 export { seededRng } from "#api/base/testing/seeded-rng.ts";

@@ -1,6 +1,6 @@
-// JSON values that never change: every part is frozen, and a new state shares what it has in common
-// with the old one. So a stored object is handed out without a copy, and most comparisons end at the
-// first identity.
+// Immutable JSON values. Every part is frozen, and a new state shares its unchanged parts with the
+// old one. So a stored object can be returned without a copy, and most comparisons end early at
+// identical references.
 
 /** A plain JSON object. */
 export type Json = Readonly<Record<string, unknown>>;
@@ -78,7 +78,7 @@ export function jsonPatch(target: Json, operations: readonly Json[]): Json | und
   return frozen(result) as Json;
 }
 
-/** The document after one operation; undefined if it cannot be done. */
+/** Applies one JSON patch operation to the document; undefined if the operation fails. */
 function operated(document: unknown, operation: Json): { readonly value: unknown } | undefined {
   const path = stepsOf(operation["path"]);
   const { op } = operation;
@@ -112,7 +112,7 @@ function valueAt(document: unknown, path: readonly string[]): unknown {
   );
 }
 
-/** The new value at a place; `value: undefined` removes it. */
+/** Computes the new value at a path; `value: undefined` removes it. */
 type PlaceChange = (
   old: unknown,
   there: boolean,

@@ -1,4 +1,4 @@
-// A refusal as the API server words it.
+// Error responses in the format of the API server.
 import type { Json } from "./json.ts";
 
 /** Status code and document. */

@@ -65,7 +65,7 @@ export interface WidgetPort {
   fail: boolean;
 }
 
-/** The controller, with parts replaced as a test wants. */
+/** The Widget controller, with the parts that a test overrides. */
 export function widgetController(
   port: WidgetPort,
   overrides: Partial<WidgetController> = {},
@@ -188,7 +188,7 @@ export interface RunningManager {
   stop(): Promise<void>;
 }
 
-/** Everything that a test of a whole operator needs. */
+/** Sets up the fake server, clock and manager for a test of a whole operator. */
 export function widgetWorld(
   options: { readonly seed?: number; readonly streamingLists?: boolean } = {},
 ): WidgetWorld {

@@ -15,7 +15,7 @@ import { bytesOf, isSameJson, READ_BACK_MS } from "./model.ts";
  */
 const ORIGIN = /^([^/]+:\/\/[^/]+|(https?)?\*[^/]*|null)$/;
 
-/** Everything that one pass knows about a bucket. */
+/** The state of a bucket that one reconcile pass has observed. */
 export interface ObservedBucket {
   readonly bucket: Stored<S3Bucket>;
   /** Why its namespace may not use the store. */
@@ -35,7 +35,8 @@ export interface BucketPlan {
 
 /** Decides whether to hold, refuse or record the bucket. */
 export function planBucket({ bucket, forbidden, deletions, recorded }: ObservedBucket): BucketPlan {
-  // Held, not refused: each of these troubles can end without an edit of the S3Bucket.
+  // These problems hold the bucket instead of refusing it, because each can end without an edit of
+  // the S3Bucket.
   const held = ({ reason, message }: Trouble, own?: S3BucketReport): BucketPlan => {
     return { halt: { kind: "held", reason, message }, own, calls: [] };
   };
@@ -82,7 +83,7 @@ export function finalizeBucket({ bucket, recorded }: ObservedBucket, namespace: 
   };
 }
 
-/** Settings that the schema admits, but that cannot do what was meant. */
+/** Refuses settings that the schema accepts, but that cannot work as intended. */
 function refusalOf({ spec: { quota, cors = [] } }: S3Bucket): Halt | undefined {
   const refused = (path: string, message: string): Halt =>
     haltAt("refused", { reason: REASONS.Invalid, path, message });

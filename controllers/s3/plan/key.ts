@@ -28,7 +28,7 @@ export interface RecordedKey {
   readonly buckets: ReadonlyMap<string, S3BucketReport | undefined>;
 }
 
-/** Everything that one pass knows about a key. */
+/** The state of a key that one reconcile pass has observed. */
 export interface ObservedKey {
   readonly key: Stored<S3Key>;
   /** The store of each named S3Bucket of the key's namespace that exists and is not deleted. */
@@ -74,7 +74,8 @@ export function planKey(observed: ObservedKey): KeyPlan {
 
 /**
  * A deleted S3Key stays until its key is revoked, because a store that is down can return without
- * the operator. A deleted store cannot, so the operator revokes the key when it starts that again.
+ * the operator. A deleted store cannot, so the operator revokes the key if it starts that store
+ * again.
  */
 export function finalizeKey({ key, recorded, hasStore }: ObservedKey): Ending {
   if (recorded.kind === "unknown") {

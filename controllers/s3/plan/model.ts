@@ -68,7 +68,7 @@ export interface BucketDeletion {
   readonly owner: string;
 }
 
-/** The verdict on a deleted S3Bucket or S3Key. */
+/** The finalizer's decision about a deleted S3Bucket or S3Key. */
 export type Ending =
   | { readonly kind: "done"; readonly children?: readonly KeptChild[] }
   | (Trouble & {

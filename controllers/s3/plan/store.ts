@@ -25,13 +25,13 @@ const INDEX_SIZE_MIN = "16Mi";
 export interface StoreDefaults {
   /** The image of the gateways. */
   readonly image: string;
-  /** The operator's own, which is also that of mds. */
+  /** The operator's namespace, in which mds also runs. */
   readonly namespace: string;
   /** Names of Secrets for the image, in the namespace of the stores. */
   readonly imagePullSecrets?: readonly string[] | undefined;
 }
 
-/** Everything that one pass knows about a store. */
+/** The state of a store that one reconcile pass has observed. */
 export interface ObservedStore {
   readonly store: Stored<S3Store>;
   /** Whether a store of this name has had an index in this cluster. */
@@ -63,9 +63,9 @@ export interface ObservedDeletion extends BucketDeletion {
 }
 
 /**
- * Idle: no restore is asked for, or the index needs none. Stopping: the gateways are going, so that
- * none sees half an index. Running: the OdgmRestore is at work or has failed. Ended: it is kept as
- * it is, so that the same spec never restores twice.
+ * Idle: no restore is requested, or the index needs none. Stopping: the gateways are being stopped,
+ * so that none sees a partial index. Running: the OdgmRestore is in progress or has failed. Ended:
+ * the OdgmRestore is kept, so that the same spec never restores twice.
  */
 export type RestorePhase = "Idle" | "Stopping" | "Running" | "Ended";
 
@@ -139,7 +139,7 @@ function restorePhase(observed: ObservedStore): RestorePhase {
   const { store, restore, deployment, pods } = observed;
   if (store.spec.index?.restore === undefined) return "Idle";
   if (restore !== undefined) return hasEnded(restore) ? "Ended" : "Running";
-  // Stopped gateways report nothing, so their count remembers that the index was empty.
+  // Stopped gateways report nothing, so a replica count of 0 records that the index was empty.
   if (deployment?.spec?.replicas === 0) return pods.length === 0 ? "Running" : "Stopping";
   return isIndexEmpty(observed) ? "Stopping" : "Idle";
 }
@@ -201,7 +201,10 @@ function lostMaster(observed: ObservedStore): Halt | undefined {
   return { kind: "held", reason: REASONS.IdentityLost, message };
 }
 
-/** New claims would take the names under which the retained volumes of the index can return. */
+/**
+ * Halts a store whose index has lost its claims. New claims would take the names that are needed to
+ * bind the retained volumes again.
+ */
 function lostClaims(observed: ObservedStore): Halt | undefined {
   const { store, index, hasIndexClaims } = observed;
   if (index !== undefined || hasIndexClaims || !hasHadData(observed)) return undefined;

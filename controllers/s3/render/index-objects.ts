@@ -29,7 +29,7 @@ export function indexWireName(store: string): string {
   return `s3.${store}`;
 }
 
-/** The objects of the index that shall exist now. */
+/** Renders the objects of the index that should exist now. */
 export function renderIndex(
   observed: ObservedStore,
   plan: StorePlan,

@@ -10,7 +10,7 @@ export type PassOutcome =
   | { readonly kind: "refused"; readonly refusal: Trouble }
   | ({ readonly kind: "held" | "failed" | "finalizing" } & Trouble);
 
-/** Troubles that last until a person acts. */
+/** Reasons that persist until an administrator acts. */
 const STALLING: ReadonlySet<string> = new Set([
   REASONS.ChildStalled,
   REASONS.Forbidden,
@@ -37,7 +37,7 @@ export function conditionFor(
     : { type, status: "False", reason: trouble.reason, message: trouble.message };
 }
 
-/** Ready, and Reconciling or Stalled while it is False. */
+/** Computes Ready and, while it is False, Reconciling or Stalled. */
 export function readyConditions(trouble: Trouble | undefined, well: string): ConditionDraft[] {
   const ready = conditionFor(conditions.READY, trouble, well);
   if (trouble === undefined) return [ready];

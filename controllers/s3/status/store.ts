@@ -65,7 +65,8 @@ function dataTrouble(observed: ObservedStore, plan: StorePlan): Trouble | undefi
     return indexTrouble(observed) ?? { reason: REASONS.WaitingForData, message };
   }
   if (plan.isIndexLost) return lostIndex(observed, plan);
-  // No bucket is made before the record exists, so an index that held one is never taken for new.
+  // No bucket is created before the record exists, so an index that held one is never mistaken for
+  // a new one.
   if (report.value.index === "Ready" && hasRecord) return undefined;
   return { reason: REASONS.Formatting, message: "the index is being initialized" };
 }

@@ -35,7 +35,7 @@ export function bucketStatus(
   return {
     fields: present({
       endpoint: own && storeEndpoint(bucket.spec.store),
-      // A deletion needs the id while the store is away.
+      // The id is kept while the store is unavailable, because a deletion needs it.
       id: recorded.kind === "known" ? own?.id : lastId,
       usage: own?.usage && { objects: own.usage.objects, bytes: own.usage.bytes },
       lastScanAt: timeOf(own?.scannedMs),

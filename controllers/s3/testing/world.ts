@@ -25,14 +25,14 @@ import type { AdminPort } from "../port.ts";
 import { s3Controllers } from "../reconcile.ts";
 import { gatewaySelector } from "../render/store.ts";
 
-/** The Deployment of the one store, and its one pod. */
+/** The key of the test store's Deployment, and of its only pod. */
 export const GATEWAYS = { namespace: S3_NAMESPACE, name: "main" };
-/** The one claim of its index. */
+/** The key of the only claim of the store's index. */
 export const CLAIM = { namespace: S3_NAMESPACE, name: "data-0" };
 const ROUNDS = 14;
 const ROUND_MS = 1_000;
 
-/** The index of one store, behind the admin API. */
+/** A fake of one store's index and admin API. */
 export class PlayedIndex implements AdminPort {
   isInitialized = false;
   isDown = false;

@@ -37,7 +37,7 @@ export function dataPodRequests(spec: ClassRuntimeSpec): Amounts {
   const size = amountOf("storage", storage.size);
   const inMemory = storage.provider === "Memory";
   const { requests, limits }: ResourceRequirements = spec.collection?.resources ?? ODGM_RESOURCES;
-  // Kubernetes takes a limit without a request as both.
+  // If only a limit is set, Kubernetes uses it as the request too.
   const requested = (name: Resource): number =>
     amountOf(name, requests?.[name] ?? limits?.[name] ?? 0);
   return {
@@ -97,7 +97,10 @@ export function podsWithin(room: Amounts, pod: Amounts): number {
   return Math.min(...requested.map((resource) => Math.floor(room[resource] / pod[resource])));
 }
 
-/** The resources of which the spec's own pods, without anything that was raised, need too much. */
+/**
+ * Reports each resource for which the spec's own requests, before goals raise them, exceed the
+ * budget.
+ */
 export function budgetProblems(spec: ClassRuntimeSpec, pods: Pods): readonly Problem[] {
   if (spec.constraints?.budget === undefined) return [];
   const [limits, needed] = [limitsOf(spec), sumOf(spec, pods, plannedPods)];
@@ -110,7 +113,7 @@ export function budgetProblems(spec: ClassRuntimeSpec, pods: Pods): readonly Pro
   );
 }
 
-/** The requests beside the budget, for status; undefined without a budget. */
+/** Describes the requests and the budget for status; undefined without a budget. */
 export function describeBudget(observed: ObservedRuntime, pods: Pods): string | undefined {
   const { spec } = observed.runtime;
   const { budget } = spec.constraints ?? {};

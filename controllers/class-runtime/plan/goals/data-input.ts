@@ -75,7 +75,7 @@ export function proposeData(
   return [replicas, partitions ?? idle].filter((one) => one !== undefined);
 }
 
-/** Why the partitions have no figures; undefined if the dimension is not enforced. */
+/** Why there are no metrics of partitions; undefined if the dimension is not enforced. */
 function unmeasuredPartitions(
   { runtime }: ObservedRuntime,
   current: number,

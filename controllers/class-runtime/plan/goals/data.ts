@@ -18,7 +18,7 @@ export interface Bound {
   readonly why: string;
 }
 
-/** The shape of the data that is in force. */
+/** The current layout of the class's data. */
 export interface DataShape {
   readonly replicas: number;
   readonly partitions: number;
@@ -109,8 +109,8 @@ export function proposePartitions(input: PartitionsInput): Proposal | undefined 
   if (rps < PARTITION_RPS_MIN) {
     return stay(`fewer than ${PARTITION_RPS_MIN} calls/s are too few to rule out a hot object`);
   }
-  // Two calls meet at one object with the sum of the squared shares of all objects, so the root of
-  // that probability bounds the share of the hottest object.
+  // The probability that two calls hit the same object is the sum of the objects' squared shares,
+  // so its square root bounds the share of the hottest object.
   const hotShare = Math.sqrt(Math.min(1, sameObjectRps / rps));
   if (hotShare >= HOT_SHARE) {
     return stay(`up to ${percent(hotShare)} go to one hot object, which partitions cannot divide`);

@@ -57,7 +57,10 @@ export function raisedOf({
   return isWritten ? entries.filter((entry) => !isPlannedPartitions(entry)) : entries;
 }
 
-/** An entry of the package's plan. A step of goals has the value before it. */
+/**
+ * Whether the entry records partitions that the package planned. Unlike a step made for a goal, it
+ * has no previous value.
+ */
 function isPlannedPartitions({ dimension, previous }: NfrDecision): boolean {
   return dimension === "Partitions" && previous === undefined;
 }

@@ -1,4 +1,5 @@
-// The cases that the simulation of goals does not draw: bounds by name, budgets, damaged records.
+// Tests the cases that the simulation of goals does not generate: named bounds, budgets and damaged
+// records.
 import { describe, expect, it } from "@jest/globals";
 
 import type { ClassRuntimeSpec, NfrDecision } from "#api/oaas/v1alpha1/index.ts";

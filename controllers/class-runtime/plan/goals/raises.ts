@@ -27,7 +27,7 @@ import {
 import type { Proposal, StepChoice } from "./steps.ts";
 import { chooseStep } from "./steps.ts";
 
-/** The rest of the pass's plan. */
+/** The parts of this pass's plan that {@link planRaises} reads. */
 export interface RaiseInput {
   /** The functions before their requests were raised. */
   readonly unraised: readonly FunctionPlan[];
@@ -51,12 +51,15 @@ export interface RaisePlan extends StepChoice {
    * the record, so `step` is already undefined when status is computed.
    */
   readonly unreported: readonly NfrDecision[];
-  /** The requests beside the budget, in words; undefined without a budget. */
+  /** Describes the requests and the budget; undefined without a budget. */
   readonly budget: string | undefined;
   readonly nowMs: number;
 }
 
-/** An older step that status lacks was reported before the status was lost. */
+/**
+ * Age up to which a step counts as recent. If status lacks an older step, that step was reported
+ * before the status was lost.
+ */
 const RECENT_MS = 60_000;
 const NO_USAGE = "Prometheus has no usage of its ready pods";
 const NO_ROOM: ReadonlySet<string> = new Set([REASONS.Unschedulable, REASONS.QuotaExceeded]);
@@ -85,7 +88,7 @@ export function planRaises(observed: ObservedRuntime, input: RaiseInput): RaiseP
     pending: status?.nfr?.pending ?? [],
     steadySinceMs: isActing ? steadySinceMs(observed, input, before) : undefined,
   });
-  // A spec that is not applied must not end an entry.
+  // While the spec is not applied, it must not remove entries from the record.
   const kept = input.isHalted ? before : keptEntries(observed, input, before);
   const raised = newestEntries(choice.step === undefined ? kept : [...kept, choice.step]);
   const unreported = raised.filter(

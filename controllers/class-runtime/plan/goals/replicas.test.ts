@@ -25,7 +25,7 @@ function given(change: Partial<ReplicaInput> = {}): ReplicaInput {
   };
 }
 
-/** Decides every 15 seconds with the same figures, pods following at once. */
+/** Runs a decision every 15 seconds with constant metrics. Pods follow each decision at once. */
 function over(seconds: number, before: ReplicaMemory, change: Partial<ReplicaInput> = {}) {
   let memory = before;
   let last = decideReplicas(memory, given(change));

@@ -37,7 +37,9 @@ const SIZING = {
 const LOWER_AFTER_MS = 60 * 60_000;
 /** How long a reverted request is not raised again. */
 export const REVERTED_TTL_MS = 6 * 60 * 60_000;
-/** Pods that find no room within these times after a step are blamed on it. */
+/**
+ * If pods cannot be scheduled within this time window after a step, the step counts as the cause.
+ */
 const REVERT_MS = { min: 90_000, max: 30 * 60_000 } as const;
 
 /** A quantity in the unit of its resource, rounded up. */
@@ -54,7 +56,10 @@ export function formatAmount(resource: Resource, amount: number): string {
   return mebibytes > 0 && mebibytes % 1024 === 0 ? `${mebibytes / 1024}Gi` : `${mebibytes}Mi`;
 }
 
-/** The request and the limit of one pod. Kubernetes takes a limit without a request as both. */
+/**
+ * The request and the limit of one pod. If only a limit is set, Kubernetes uses it as the request
+ * too.
+ */
 export function requestOf(
   { spec, scale }: FunctionPlan,
   resource: PodResource,

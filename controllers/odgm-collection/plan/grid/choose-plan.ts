@@ -52,7 +52,8 @@ function planByShape(observed: ObservedShared, now: Date): SharedPlan {
   return {
     ...planned,
     ...(refusal === undefined ? {} : { refusal: namingGrid(grid, refusal) }),
-    // The replicas of a resting class are ready, but they answer no calls.
+    // A resting class is one that was removed or disabled. Its replicas are ready, but answer no
+    // calls.
     groups: planned.groups.map((group) =>
       planned.committed?.resting === true
         ? { ...group, serving: false, message: "the class is resting" }

@@ -67,7 +67,10 @@ export function planClass(grid: GridSeen, self: ObservedClass, now: Date): Class
   return { view, plan: { ...plan(view, now, steps), ...why, calls: [] }, next: undefined };
 }
 
-/** Runs the ordinary planner on a class's view, and takes its proposal. */
+/**
+ * Runs the ordinary planner on a class's view of the grid, and returns the generation that it
+ * proposes.
+ */
 export function planView(
   grid: GridSeen,
   view: Observed,

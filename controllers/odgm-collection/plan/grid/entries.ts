@@ -16,7 +16,7 @@ import { growthBytes, roomBytes } from "./size.ts";
 import type { GridSeen } from "./view.ts";
 import { classView } from "./view.ts";
 
-/** See {@link plannedEntry}. */
+/** Plans the entry of one class in the grid's generation; see {@link plannedEntry}. */
 type PlanEntry = (self: ObservedClass) => GridClass | undefined;
 
 /** Existing classes keep their positions; new ones follow in the order of `classes`. */

@@ -15,7 +15,10 @@ import { publishedStores } from "./roster.ts";
 /** The member that founds the meta group again, or the reason why the restoration waits. */
 export type Adoption = { readonly target: SeenTarget } | { readonly obstacle: string };
 
-/** `served` is the newest generation that a member serves while no voter reports one. */
+/**
+ * Plans the recovery of a lost meta group. `served` is the newest generation that a member serves
+ * while no voter reports one.
+ */
 export function planAdoption(
   observed: ObservedGroup,
   { known }: History,
@@ -53,7 +56,7 @@ export function planAdoption(
     const until = "until its cluster is revoked there, or its data pods are gone";
     return { obstacle: `member ${exposed.ordinal} could still hear ${environment}, ${until}` };
   }
-  // Always the same member, so that a repeated call cannot found a second group.
+  // Always choose the same member, so that a repeated call cannot bootstrap a second group.
   const first = Math.min(...remaining.map(({ ordinal }) => ordinal));
   const target = known.find(({ ordinal }) => ordinal === first)?.target;
   return target === undefined ? { obstacle: "no member remains" } : { target };

@@ -103,7 +103,7 @@ export function describeSites(
     const functions = routed.get(number) ?? had(number)?.functions ?? [];
     return functions.some((fn) => fn.name === name && !fn.standby && !fn.disabled);
   };
-  // A standby function is called where it is not standby, while such a member is available.
+  // Calls of a standby function go to a site where it is active, while a member there is available.
   const withActive = (fn: RoutedFunction): RoutedFunction => {
     if (!fn.standby || fn.activeOrdinals.length > 0) return fn;
     const active = members.filter((member) => isActiveAt(fn.name, member));

@@ -1,5 +1,6 @@
-// Which history the group serves, and what its meta group has committed. Every site formats its own
-// stores, so a history is recognized by its founder and not by the identity of a store.
+// Determines which data history the group serves, and what its meta group has committed. Every site
+// formats its own stores, so a history is recognized by its founder and not by the identity of a
+// store.
 import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
@@ -50,7 +51,7 @@ export function newestServer({ committed, known }: History): SeenTarget | undefi
   return newest !== undefined && newest.status.generation > 0n ? newest.target : undefined;
 }
 
-/** The history that a store serves; empty if it serves none. */
+/** The founder that identifies the history which a store serves; empty if it serves none. */
 export function founderOf(status: MemberStatus): string {
   const { founder, generation, committed, identity } = status;
   if (founder !== "") return founder;

@@ -85,7 +85,10 @@ function heldLayout(sites: readonly LayoutSite[], current: CollectionSpec | unde
   return partitions.map(({ members }) => members.flatMap((id) => siteOfMember.get(id) ?? []));
 }
 
-/** Basic partitions stay where they are, and new ones join the first. */
+/**
+ * Places the partitions of a Basic collection. They stay in their site, and new ones join the first
+ * partition.
+ */
 function atHome(
   { partitions }: EffectiveOdgmGroup,
   active: readonly LayoutSite[],
@@ -178,7 +181,10 @@ export function countOf(owners: readonly LayoutSite[], { index }: LayoutSite): n
   return owners.filter((site) => site.index === index).length;
 }
 
-/** The primary leads; otherwise the preferred sites take turns; otherwise the first site leads. */
+/**
+ * Puts the leader first. That is the primary site, if any. Otherwise the preferred sites take
+ * turns, and without those the first site leads.
+ */
 function withLeaderFirst(
   owners: readonly LayoutSite[],
   partition: number,

@@ -7,10 +7,13 @@ import type { MemberSeen } from "../observed.ts";
 import type { ObservedGroup, ObservedSite, ObservedSites } from "./observed.ts";
 import { collectionOf, isActive } from "./observed.ts";
 
-/** Stores that cannot join may hold an earlier class's data, or writes that no other site has. */
+/**
+ * Advice for stores that cannot join. They may hold an earlier class's data, or writes that no
+ * other site has.
+ */
 const IF_NOT_NEEDED = "if their data is not needed any more";
 
-/** A site with its place in the group. */
+/** A site with its number in the group. */
 export interface NumberedSite extends ObservedSite {
   /** The site's position in the spec. */
   readonly index: number;
@@ -36,7 +39,7 @@ interface Taken {
 /** The observed sites, and their members once those have been queried. */
 type Seen = ObservedSites & Partial<Pick<ObservedGroup, "members">>;
 
-/** Numbers the sites. `generation` is the newest one that is known. */
+/** Assigns each site its number. `generation` is the newest known one. */
 export function numberSites(observed: Seen, generation: CollectionSpec | undefined): Numbering {
   const told = new Map(
     observed.group.status?.sites?.flatMap(({ environment, number }) =>

@@ -28,7 +28,7 @@ import { nextGroupGeneration, planGroupConversion } from "./proposal.ts";
 import type { RosterInput } from "./roster.ts";
 import { membersOf, planRoster, publishedStores } from "./roster.ts";
 
-/** One call to a member. All are idempotent. */
+/** A call to a member. All calls are idempotent. */
 export type GroupCall = { readonly target: SeenTarget; readonly spec: CollectionSpec } & (
   { readonly kind: "propose"; readonly expected: bigint } | { readonly kind: "adopt" | "apply" }
 );
@@ -201,7 +201,7 @@ function areVotersExpected(sites: readonly PlannedSite[], served: CollectionSpec
   return voters.length > 0 && voters.every(({ incarnation }) => kept.includes(incarnation));
 }
 
-/** The first generation has all sites, and is always proposed to the same member. */
+/** Plans the first generation. It has all sites, and is always proposed to the same member. */
 function planFirst(picture: Picture): Step {
   const { sites, history, isNew } = picture;
   const active = sites.filter(isActive);

@@ -31,7 +31,7 @@ export function podsOf(
     const hasServed = (status?.assignmentGeneration ?? group.status?.founder) !== undefined;
     return hasServed ? Math.max(needed, had) : needed;
   }
-  // A site shrinks only once its replicas have somewhere to go.
+  // A site keeps its pods until every site that gets its replicas has members.
   const isMissing = ({ number }: LayoutSite): boolean => membersOf(current, number).length === 0;
   if (current.sites.length === 0 || [...new Set(layout.flat())].some(isMissing)) {
     return Math.max(needed, had);
@@ -41,7 +41,7 @@ export function podsOf(
   return Math.max(needed, kept, pinnedPods(current, site));
 }
 
-/** The most replicas that the site has of one partition. */
+/** The highest number of replicas that the site has of any one partition. */
 function widthOf(current: CollectionSpec, { number }: NumberedSite): number {
   const own = new Set(membersOf(current, number).map(({ id }) => id));
   const counts = current.partitions.map(

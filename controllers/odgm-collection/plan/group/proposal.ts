@@ -104,7 +104,8 @@ function wantedSites(
   { observed, current, sites, nextSite, layout, founder }: ProposalInput,
   state: Pick<WantedCollection, "leaving"> & Pick<WantedSites, "answering">,
 ): WantedSites {
-  // Every number enters a generation before it leaves, so that `nextSite` proves the removal.
+  // Every site number must appear in a generation before it is removed, so that `nextSite` proves
+  // the removal.
   const listed = sites.filter(
     (site) =>
       site.number !== undefined &&

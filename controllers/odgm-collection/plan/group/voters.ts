@@ -15,7 +15,10 @@ export interface VoterInput {
   readonly answering: ReadonlySet<number>;
 }
 
-/** Ids of the voters, the preferred leader first. Votes never move to a silent member. */
+/**
+ * Ids of the voters, the preferred leader first. A member that does not answer never becomes a
+ * voter.
+ */
 export function votersInSites(input: VoterInput, members: readonly CollectionMember[]): bigint[] {
   const { current, order, leaving, answering } = input;
   const had = current?.metaVoters ?? [];
@@ -38,7 +41,7 @@ export function votersInSites(input: VoterInput, members: readonly CollectionMem
   if (mayTakeOver(members, input, had, wanted)) return wanted;
   const kept = had.filter((id) => members.some((member) => member.id === id));
   if (kept.length > 0 && kept.length === had.length) return kept;
-  // A voter is gone, so the votes must move now.
+  // A voter is gone, so the voters must be chosen again now.
   const able = members.filter(({ ordinal }) => answering.has(ordinal)).sort(byRank);
   return able.slice(0, metaVoterCount(able.length)).map(({ id }) => id);
 }

@@ -21,9 +21,14 @@ import { storedRecord } from "./refusal.ts";
 
 /** The time after asking for a turn within which the pod may be stopped. */
 export const TURN_MS = 20_000;
-/** Time from closing the budget to withdrawing, in which a last eviction becomes visible. */
+/**
+ * Time between closing the disruption budget and withdrawing from a turn, so that a last eviction
+ * becomes visible.
+ */
 const CLOSING_MS = 5_000;
-/** How long a site keeps asking while leaders move or a rival withdraws. */
+/**
+ * How long a site keeps asking for its turn while leaderships move or a competing site withdraws.
+ */
 const ASKING_MS = 30_000;
 const ASK_AGAIN_MS = 1_000;
 /** Pause after a turn that was not used, as on a node that is cordoned but not drained. */
@@ -37,7 +42,10 @@ interface Obstacle {
   readonly isPassing: boolean;
 }
 
-/** Restarts and the budget of a Raft site. The budget is open only during a turn. */
+/**
+ * Plans the restarts and the disruption budget of a Raft site. The budget allows an eviction only
+ * during the site's turn.
+ */
 export function planTurn(observed: Observed, input: DisruptionInput): DisruptionPlan {
   const { pods, turn } = observed;
   if (pods.some(({ deleting }) => deleting)) return WAIT;
@@ -118,7 +126,7 @@ function withdraw(observed: Observed, { ordinal }: AskedTurn, untilMs: number): 
   return { calls, mayLoseOne: false, wakeAfterMs: ASK_AGAIN_MS };
 }
 
-/** Judges the answers that were read after the resignation. */
+/** Checks the members' answers that were read after this site's member gave up its leaderships. */
 function answeredObstacle(
   observed: Observed,
   { answers = new Map<number, MemberSeen>() }: AskedTurn,

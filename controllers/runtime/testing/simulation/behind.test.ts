@@ -16,7 +16,7 @@ describe("a cache", () => {
     const sim = new SimWorld({ seed: 1, kinds: [WIDGET] });
     world = sim;
     sim.runs(() => [widgetController({ calls: [], fail: false })]);
-    // The operator refuses it, and says so in its status: two versions.
+    // Each edit creates two versions, because the operator refuses it and writes that to status.
     const edit = (text: string): void =>
       sim.server.userApply(WIDGET, widget("a", { text, invalid: true }));
     edit("x");

@@ -1,9 +1,9 @@
-// All randomness of a run comes from its seed through here.
+// The seeded source of all randomness in a simulation run.
 import type { Rng } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
-/** Draws from a seed; the same seed gives the same draws in the same order. */
+/** Generates random values from a seed. The same seed gives the same sequence. */
 export class Dice {
   readonly rng: Rng;
 
@@ -11,7 +11,7 @@ export class Dice {
     this.rng = seededRng(seed);
   }
 
-  /** A whole number from `min` to `max`, both possible. */
+  /** A random integer from `min` to `max`, inclusive. */
   int(min: number, max: number): number {
     return min + Math.floor(this.rng.next() * (max - min + 1));
   }
@@ -28,7 +28,9 @@ export class Dice {
     return found;
   }
 
-  /** One of a list that is not empty; each as often as its weight says, 1 if it has none. */
+  /**
+   * Picks an item of a non-empty list at random, in proportion to its weight, which defaults to 1.
+   */
   weighted<T extends { readonly weight?: number }>(list: readonly T[]): T {
     let left = this.rng.next() * list.reduce((sum, { weight = 1 }) => sum + weight, 0);
     for (const one of list) {

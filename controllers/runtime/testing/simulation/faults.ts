@@ -113,7 +113,7 @@ export class FaultInjector {
     return this.#dice.int(0, this.collectorMsMax);
   }
 
-  /** The server answers no request for this long. */
+  /** Makes the server answer no request for this long. */
   outage(forMs: number): void {
     this.#downUntilMs = this.#clock.monotonicMs() + forMs;
   }

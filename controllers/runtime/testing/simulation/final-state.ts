@@ -21,8 +21,8 @@ export function placeOf(kind: KindId, stored: Stored): string {
 }
 
 /**
- * Objects of the controllers' kinds and children whose owner is there, as JSON by place. Matches of
- * `volatile` are left out of every text.
+ * Objects of the controllers' kinds and children whose owner exists, as JSON by kind, namespace and
+ * name. Matches of `volatile` are left out of every text.
  */
 export function finalState(
   world: SimWorld,

@@ -16,11 +16,11 @@ export interface Host<W> {
   readonly dice: Dice;
 }
 
-/** A deliberate bug, to show that an invariant sees it. */
+/** A deliberate bug, to show that an invariant detects it. */
 export interface Sabotage {
   /** Replaces the controllers of every process. */
   readonly controllers?: (controllers: readonly AnyController[]) => readonly AnyController[];
-  /** Changes requests on their way. */
+  /** Changes requests before they reach the server. */
   readonly request?: (request: ApiRequest) => ApiRequest;
   /** Disables leader election, so that every process leads. */
   readonly withoutLease?: boolean;

@@ -95,7 +95,7 @@ export class SimProcess implements Transport, Timers, Clock {
     this.#end = { left, when };
   }
 
-  /** SIGSTOP: connections stay, nothing runs. */
+  /** Simulates SIGSTOP: connections stay open, but no code runs. */
   freeze(): void {
     if (this.#state === "running") this.#state = "frozen";
   }

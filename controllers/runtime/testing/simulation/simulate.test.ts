@@ -1,5 +1,5 @@
-// The simulator on the small operator of this folder: clean without a bug, and each invariant says so
-// if there is one. The runs are short; test/simulation runs the real operators.
+// Tests the simulator on the small operator of this folder: a run without a bug is clean, and each
+// invariant detects its bug. The runs are short; test/simulation runs the real operators.
 import { describe, expect, it } from "@jest/globals";
 
 import type { AnyController, Source } from "../../controller/types.ts";

@@ -1,5 +1,6 @@
 // One run from one seed: a safety phase under faults, then a liveness phase without them in which
-// everything must settle, stay at rest, and stay so for a process that begins with empty memory.
+// all objects must converge and then cause no further writes, even after a process restarts with
+// empty memory.
 import { errorMessage } from "#api/base/index.ts";
 
 import { behindOf } from "./behind.ts";
@@ -182,7 +183,7 @@ class Run<W> {
     return said === undefined ? action.name : `${action.name}: ${said}`;
   }
 
-  /** A fault of the network, or of a process. */
+  /** Injects a fault into the network or into a process. */
   #fault(): string {
     const { dice, faults, alive, clock } = this.#sim;
     const process = alive.length === 0 ? undefined : dice.pick(alive);
@@ -245,7 +246,8 @@ class Run<W> {
   }
 
   #troubles(): readonly string[] {
-    // A leader that takes over later may have something to write, and would not be at rest.
+    // Wait for a leader first: one that takes over later may write, which would fail the idle
+    // check.
     const isLed = this.#sim.alive.some(({ manager }) => manager?.isLeading === true);
     if (!isLed) return ["nobody leads"];
     const troubles = this.#simulation.troubles?.(this.#world) ?? troublesOf(this.#sim);

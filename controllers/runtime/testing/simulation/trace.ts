@@ -9,7 +9,7 @@ export class Trace {
   #low = 0x811c9dc5;
   #high = 0x2f0b4c47;
 
-  /** `everything`: requests and changes are kept as lines too. */
+  /** With `everything`, requests and changes are traced too. */
   constructor(nowMs: () => number, everything = false) {
     this.#nowMs = nowMs;
     this.#everything = everything;

@@ -42,7 +42,7 @@ export interface Hand {
 
 /** A simulation: its controllers, its actors and its invariants. */
 export interface Simulation<W> {
-  /** The same seed gives the same run, to the last request. */
+  /** The same seed reproduces the same run, with identical requests. */
   readonly seed: number;
   /** The controllers of one process; called for each process, so that ports are its own. */
   readonly controllers: (host: Host<W>) => readonly AnyController[];
@@ -50,7 +50,7 @@ export interface Simulation<W> {
   readonly kinds: readonly KindId[];
   /** The actions of users, which are drawn at random in the safety phase. */
   readonly actions: readonly Action<W>[];
-  /** Rules besides those that hold for every operator. */
+  /** Invariants in addition to those that hold for every operator. */
   readonly invariants?: readonly Invariant<W>[];
   /** Builds the custom world around the API server, and may create the initial objects. */
   readonly setup?: (sim: SimWorld, dice: Dice) => W;
@@ -66,7 +66,7 @@ export interface Simulation<W> {
   readonly troubles?: (world: W) => readonly string[];
   /** Steps of the safety phase; 8 if not given. */
   readonly steps?: number;
-  /** Operator processes beside each other, with leader election; 2 if not given. */
+  /** Number of concurrent operator processes, with leader election. Default: 2. */
   readonly processes?: number;
   /** Times of the leader election; those of the runtime if not given. */
   readonly lease?: LeaseTimes;
@@ -79,7 +79,7 @@ export interface Simulation<W> {
   readonly faults?: boolean;
   /** A script that replaces the random steps, for named scenarios. */
   readonly script?: (world: W, hand: Hand) => Promise<void>;
-  /** Watches the simulator's own world, besides the rules. */
+  /** An observer of the simulator's own world, in addition to the invariants. */
   readonly onlooker?: Invariant<SimWorld>;
   readonly sabotage?: Sabotage;
   /** Ends the run once this invariant is violated. */
@@ -94,7 +94,7 @@ export type FaultCounts = Readonly<Record<string, number>>;
 /** The result of a run. */
 export interface SimulationReport {
   readonly seed: number;
-  /** `<invariant>: <what>`, in order; empty if all is well. */
+  /** The violations in order, each as `<invariant>: <what>`; empty if there are none. */
   readonly violations: readonly string[];
   /** The steps of the run, each with its virtual time in seconds. */
   readonly trace: readonly string[];

@@ -65,7 +65,7 @@ export class SimWorld {
   controllers: readonly AnyController[] = [];
   /** The time of the last restore from a backup; minus infinity if there was none. */
   restoredAtMs = Number.NEGATIVE_INFINITY;
-  /** True once a restored server has given versions out again. */
+  /** True once a server that was restored from a backup has reused resource versions. */
   isRewound = false;
   #backup: Backup | undefined;
   readonly #sabotage: Sabotage;
@@ -193,7 +193,7 @@ export class SimWorld {
     return process;
   }
 
-  /** Ends all processes: nothing is left that could run. */
+  /** Ends all processes, so that no code is left running. */
   end(): void {
     for (const process of this.alive) process.kill();
   }

@@ -39,9 +39,9 @@ function moved(before: readonly Condition[], now: readonly Condition[]): readonl
 }
 
 /**
- * Every recorded status is one that kstatus reads as one thing: Ready always there, Ready=True never
- * with Stalled, Stalled never with Reconciling, each type once, Reconciling and Stalled only when
- * True, and a transition time that changes exactly when the status of the condition does.
+ * Every recorded status must be unambiguous for kstatus: Ready always there, Ready=True never with
+ * Stalled, Stalled never with Reconciling, each type once, Reconciling and Stalled only when True,
+ * and a transition time that changes exactly when the status of the condition does.
  */
 export const conditionsAgree: Invariant<SimWorld> = {
   name: "conditions",

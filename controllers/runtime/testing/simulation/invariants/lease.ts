@@ -14,7 +14,8 @@ export const leaseHolderWrites: Invariant<SimWorld> = {
   source: "no write after lease loss, lease holder unique",
   begin(world, violated) {
     world.witnesses.push((process, request) => {
-      // A restored Lease may name a former leader; a clock alone cannot know better.
+      // A restored Lease may name a former leader, which the current leader cannot detect from its
+      // clock.
       if (!isOwnWrite(request) || world.isJustRestored) return;
       const stored = world.server.storage.get(KINDS.Lease, SIM_LEASE);
       const spec = stored?.object["spec"] as Lease["spec"];

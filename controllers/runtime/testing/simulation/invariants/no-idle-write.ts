@@ -13,8 +13,8 @@ const KNOWN_AFTER_MS = 60_000 + 75_000 + 30_000;
 const KNOWN_AFTER_REWIND_MS = 60 * 60_000 + KNOWN_AFTER_MS;
 
 /**
- * No write without a difference: a request that changes nothing, about an object that has not
- * changed for longer than a pass may last, was avoidable.
+ * Forbids needless writes: a request that changes nothing is a violation if its object has been
+ * unchanged for longer than a pass may last.
  */
 export const noIdleWrite: Invariant<SimWorld> = {
   name: "no-idle-write",

@@ -8,7 +8,7 @@ import { noLeak } from "./no-leak.ts";
 
 const FINALIZERS = { metadata: { finalizers: ["example.io/held"] } };
 
-/** A widget that was held and served when a backup without both came back. */
+/** Sets up a widget that got its finalizer and a child after a backup, which was then restored. */
 function restored() {
   const world = new SimWorld({ seed: 1, kinds: [WIDGET] });
   world.controllers = [widgetController({ calls: [], fail: false })];
