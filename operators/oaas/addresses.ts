@@ -49,7 +49,7 @@ export function wantedAddresses(
   for (const [cls, found] of Map.groupBy(claims, (claim) => claim.cls)) {
     const record = records.get(cls);
     const owner = record?.owner ?? found[0]?.namespace ?? "";
-    // A namespace without any class has no function that could call one.
+    // Namespaces without any class are dropped, because they have no function that could call one.
     const known = (record?.others ?? []).filter((name) => living.has(name));
     const others = new Set([...known, ...found.map(({ namespace }) => namespace)]);
     others.delete(owner);

@@ -41,8 +41,8 @@ export type PortMember = PooledMember &
 export type PortKeeper = Pick<CertificateKeeper, "trust" | "issue" | "lead">;
 
 /**
- * The OdgmCollection controller's port to the world: members over gRPC, certificates, and the
- * writes that are no server-side apply of a child.
+ * The OdgmCollection controller's port for side effects: gRPC calls to members, certificates, and
+ * writes other than the server-side apply of children.
  */
 export class OperatorCollectionPort implements CollectionPort {
   readonly #pool: MemberPool<PortMember>;

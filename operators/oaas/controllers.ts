@@ -351,7 +351,9 @@ async function settingsOf({ manager, options, clusterUid }: Parts): Promise<Cont
   };
 }
 
-/** Adds everything to the manager and runs it until the signal aborts. */
+/**
+ * Adds the controllers and background tasks to the manager, and runs it until the signal aborts.
+ */
 export async function start(parts: Parts): Promise<void> {
   const { manager, log, signal } = parts;
   const held = certificates(parts);

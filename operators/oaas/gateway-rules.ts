@@ -28,7 +28,7 @@ export interface GatewayRulesOptions {
   readonly namespace: string;
   readonly clusterUid: string;
   readonly caBundle: () => string | undefined;
-  /** See {@link askGateway}. */
+  /** Fetches the digests of a gateway's rules; see {@link askGateway}. */
   readonly ask: (address: string) => Promise<readonly string[]>;
   readonly timers: Timers;
   readonly log: Logger;

@@ -52,7 +52,10 @@ class OperatorGroupPort implements GroupPort {
   }
 }
 
-/** The port over `pool`. Connections end with their group, and with the manager. */
+/**
+ * Creates the OdgmGroup port over `pool`. Connections close when their group is deleted or the
+ * manager stops.
+ */
 export function serveGroups(manager: Manager, pool: MemberPool<GroupMemberClient>): GroupPort {
   const view = manager.view([{ kind: GROUP }]);
   const keys = (): readonly CollectionKey[] =>

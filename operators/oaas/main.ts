@@ -1,4 +1,4 @@
-// The oaas operator: options from outside, signals, exit code.
+// Entry point of the oaas operator: reads options, handles signals and sets the exit code.
 import { createJsonLogger, exportSpans, runOperator } from "#controllers/runtime/index.ts";
 
 import { start } from "./controllers.ts";

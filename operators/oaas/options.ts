@@ -35,7 +35,7 @@ export interface OperatorOptions extends CommonOptions, FunctionUrlSettings {
   readonly runnerImage: string | undefined;
   /** The operator's own pod, from which its image is read; undefined outside of pods. */
   readonly pod: ObjectKey | undefined;
-  /** Names of Secrets for images of ours, in each namespace that is served. */
+  /** Pull Secrets for the platform's images. They must exist in each namespace that is served. */
   readonly imagePullSecrets: readonly string[];
   /** StorageClass of data whose collection names none; the cluster's default if not given. */
   readonly storageClass: string | undefined;
@@ -45,7 +45,7 @@ export interface OperatorOptions extends CommonOptions, FunctionUrlSettings {
   readonly collector?: Collector | undefined;
   /** HTTPS_PROXY and its relatives, for the Issuers that ask for them. May contain a password. */
   readonly proxyVariables: Variables;
-  /** Whether the preview of several sites is served. */
+  /** Enables the preview of classes with several sites. */
   readonly sites: boolean;
   /** Classes keep the format of stored calls that the former release can read. */
   readonly deferNewFormats?: boolean | undefined;

@@ -1,7 +1,7 @@
 // The RBAC rules that the oaas operator needs outside its controllers. The rules of controllers and
 // of the framework are derived; hack/gen turns all of them into config/operators/oaas/rbac.yaml.
 
-/** A rule that does not follow from the controllers' declarations, with its reason. */
+/** An RBAC rule that does not follow from the controllers' declarations, with its reason. */
 export interface OperatorRule {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];
@@ -9,7 +9,7 @@ export interface OperatorRule {
   readonly reason: string;
 }
 
-/** Rules in the operator's own namespace. */
+/** RBAC rules in the operator's own namespace. */
 export const ownPermissions: readonly OperatorRule[] = [
   {
     apiGroups: [""],

@@ -50,7 +50,9 @@ export function relayTargetsOf(collections: readonly OdgmCollection[]): readonly
   });
 }
 
-/** Keeps ConfigMap oaas-relay-targets. A cluster that never had a site has none. */
+/**
+ * Maintains the ConfigMap oaas-relay-targets. It is not created in a cluster that never had a site.
+ */
 export class RelayTargets {
   readonly #view: CacheView;
   readonly #namespace: string;

@@ -26,7 +26,7 @@ export const CONFINEMENT_WATCHES = [
   { kind: KINDS.EndpointSlice, labelSelector: HAND_MADE_ENDPOINTS, metadataOnly: true },
 ] as const;
 
-/** The scope of each class. */
+/** Returns the scope that limits the function URLs of a class. */
 export type UrlScopes = (namespace: string, cls: string) => UrlScope;
 
 /** The scopes as the cache shows them now; undefined without the restriction. */

@@ -40,7 +40,10 @@ export function checkRoute(route: ClsRouting): void {
   toJson(ClsRoutingSchema, route);
 }
 
-/** An estimate that copies no text, because an entry may repeat a long address many times. */
+/**
+ * Estimates the size of a value without copying text, because an entry may repeat a long address
+ * many times.
+ */
 function bytesOf(value: unknown): number {
   if (typeof value === "string") return value.length;
   if (typeof value !== "object" || value === null) return 0;

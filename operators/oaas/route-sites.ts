@@ -116,7 +116,10 @@ function withListedSites(
   return { ...reported, sites, members };
 }
 
-/** A function that this site has disabled goes to a member, which calls a site that runs it. */
+/**
+ * Routes a function that this site has disabled to a member, which forwards the call to a site that
+ * runs it.
+ */
 function forwarded(
   functions: readonly FunctionRoute[],
   { sites }: CollectionSpec,
@@ -132,7 +135,10 @@ function forwarded(
   });
 }
 
-/** Without members nothing forwards, so only a site of this cluster can stand in for another. */
+/**
+ * Joins the sites of a class without data. It has no members to forward calls, so only a site of
+ * this cluster can stand in for another.
+ */
 function joinRuntimes(
   oldest: RoutedFunctions,
   others: readonly RoutedFunctions[],

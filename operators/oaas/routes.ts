@@ -1,5 +1,5 @@
 // The routing table of the gateways, from the collections' specs and the generations that their
-// meta groups committed. Pure but for the class that remembers the last table.
+// meta groups committed. Pure, except for the class that remembers the last table.
 import { create, equals, fromJsonString, toJson } from "@bufbuild/protobuf";
 
 import { assert, yamlSafeJson } from "#api/base/index.ts";
@@ -183,11 +183,11 @@ function packageOf(className: string): string {
 }
 
 /**
- * The table, sorted by name. The owner of the short address of a class has it there; the others are
- * named with their namespace, which gateways that know none do not find. Where two objects of one
- * namespace claim one class and are not its sites, the older one is served. Entries that did not
- * change are the objects of `before`. Unknown classes keep the entry that they had, but switching
- * them off takes effect at once, and so do the rules of an accepted spec.
+ * The table, sorted by name. A class that owns its short address is listed under it. The others are
+ * named with their namespace, so older gateways without namespace support do not find them. Where
+ * two objects of one namespace claim one class and are not its sites, the older one is served.
+ * Entries that did not change are the objects of `before`. Unknown classes keep the entry that they
+ * had, but switching them off takes effect at once, and so do the rules of an accepted spec.
  */
 export function routingTable(
   { routed, unknown }: RoutedClasses,
@@ -259,7 +259,7 @@ export interface TableContext {
   readonly onFailure?: OnRouteFailure;
 }
 
-/** The class without the namespace that may stand before it. */
+/** The class name without its namespace prefix. */
 function bareName(name: string): string {
   return name.slice(name.indexOf("/") + 1);
 }

@@ -124,7 +124,7 @@ export class Routing {
     await Promise.race([this.#written.whenSynced(), whenAborted(signal)]);
     let wake: () => void = () => undefined;
     const stop = this.table.subscribe(() => wake());
-    // Once, and not for each change: a listener of the signal stays as long as the operator runs.
+    // Add the listener once, not per change, because it stays for as long as the operator runs.
     signal.addEventListener("abort", () => wake(), { once: true });
     while (!signal.aborted) {
       const changed = new Promise<void>((resolve) => (wake = resolve));

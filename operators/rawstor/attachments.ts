@@ -1,6 +1,6 @@
 // Finds the nodes whose attachments need attention: lost nodes, and nodes with a failed mount. It
-// goes by maps, so that retained volumes are included. Pods are not cached: those of such a node
-// are listed on demand, and nothing is asked of the API server while all nodes are well.
+// works from the maps, so that retained volumes are included. Pods are not cached: those of such a
+// node are listed on demand, and nothing is asked of the API server while all nodes are well.
 import { errorMessage } from "#api/base/index.ts";
 import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";

@@ -30,7 +30,7 @@ it("makes a CA and certificates that name the other side", async () => {
   const own = addCertificates({ manager, options, clusterUid: "u", log, signal: stop.signal });
   const running = manager.run(stop.signal);
   const found = (): readonly Secret[] => server.readAll(KINDS.Secret);
-  // Keys are made by the system in its own time.
+  // Key generation runs in real time, so poll for its result.
   for (let look = 0; look < 500 && (found().length < 5 || own() === undefined); look += 1) {
     await clock.advance(1_000);
     await new Promise((resolve) => setTimeout(resolve, 10));

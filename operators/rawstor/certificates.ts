@@ -20,7 +20,7 @@ import type { OperatorOptions } from "./options.ts";
 
 const AUTHORITY = "rawstor-ca";
 
-/** The copies: the Secret, and the namespace that receives it. */
+/** The Secrets to copy, each with the namespace that receives it. */
 const CSI_COPIES = [{ secret: mdsTls.clientSecret, namespace: mdsTls.clientNamespace }];
 const S3_COPIES = [mdsTls.clientSecret, s3AdminTls.secret].map((secret) => ({
   secret,

@@ -112,7 +112,7 @@ async function restore(
     manager.recordEvent({ regarding, type: "Warning", reason, action: "Restore", note });
   } catch (cause: unknown) {
     if (isStatus(cause, 409) || signal.aborted) return;
-    // Expected while its namespace is being deleted: the claim goes next.
+    // This is expected while the namespace is being deleted, which will remove the claim too.
     const level = isStatus(cause, 403) || isStatus(cause, 404) ? "info" : "warn";
     const fields = { volume: keyText(key), error: errorMessage(cause) };
     log[level]("the RawstorVolume of a bound claim was not restored", fields);

@@ -1,4 +1,4 @@
-// When the certificate of the clients is copied, and when nothing is written.
+// Tests when the clients' certificate is copied, and when nothing is written.
 import { afterEach, expect, it } from "@jest/globals";
 
 import type { SecretStore } from "#controllers/certificates/keeper.ts";

@@ -80,7 +80,9 @@ async function ostImageOf({ manager, options }: OperatorParts<OperatorOptions>):
   return requireImageBeside(await readOwnImage(manager.client, pod), "ost", "--ost-image");
 }
 
-/** Adds everything to the manager and runs it until the signal aborts. */
+/**
+ * Adds the controllers and background tasks to the manager, and runs it until the signal aborts.
+ */
 export async function start(parts: OperatorParts<OperatorOptions>): Promise<void> {
   const { manager, options, log, signal } = parts;
   const clusterUid = options.disksOfCluster ?? parts.clusterUid;

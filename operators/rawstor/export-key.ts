@@ -30,7 +30,7 @@ export async function createExportKey(
   const line = `${nbdKey.user}:${randomBytes(nbdKey.bytes).toString("hex")}\n`;
   const ofVolume = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorVolume", ...volume };
   const ofAccount = { apiVersion: "v1", kind: "ServiceAccount", ...account };
-  // A volume in the operator's own namespace needs only one.
+  // A volume in the operator's own namespace needs only one Secret.
   const owners = volume.namespace === account.namespace ? [ofAccount] : [ofVolume, ofAccount];
   for (let attempt = 0; attempt < NAMES_MAX; attempt += 1) {
     const name = `${prefix}${String(attempt)}`;

@@ -77,7 +77,8 @@ export class OperatorVolumePort implements VolumePort {
 
   async #addExportKey(call: CreateExportKey, signal: AbortSignal): Promise<void> {
     const { id, prefix, account } = call;
-    // The cache may not show the key that an earlier pass has recorded.
+    // Read from the API server, because the cache may not show the key that an earlier pass
+    // recorded.
     const map = await this.#client.get(MAPS, { namespace: "", name: id }, { signal });
     if (map === undefined || map.spec.export?.secret?.startsWith(prefix) === true) return;
     const secret = await createExportKey(this.#client, call, signal);

@@ -33,7 +33,7 @@ export interface VisitParts extends SweepParts {
   readonly forceDeletePods: boolean;
 }
 
-/** The subject of one visit. */
+/** The node that one visit handles, with its context. */
 export interface VisitContext {
   readonly manager: Manager;
   readonly reader: Reader;

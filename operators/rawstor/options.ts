@@ -30,7 +30,7 @@ export interface OperatorOptions extends CommonOptions {
   readonly imagePullSecrets: readonly string[];
   /** Folders of nodes under which `spec.path` may lie. */
   readonly allowedPathPrefixes: readonly string[];
-  /** A target that does not serve for so long is replaced. */
+  /** A target that has not served for this long is replaced. */
   readonly replaceAfterSeconds: number;
   /** Whether terminating pods of a lost node are removed once their volumes are fenced. */
   readonly forceDeletePods: boolean;

@@ -12,7 +12,7 @@ interface Rule {
   readonly reason: string;
 }
 
-/** Rules in the operator's own namespace. */
+/** RBAC rules in the operator's own namespace. */
 export const ownPermissions: readonly Rule[] = [
   {
     apiGroups: [""],
@@ -41,7 +41,7 @@ export const ownPermissions: readonly Rule[] = [
   },
 ];
 
-/** Further rules with --s3: in the operator's namespace, in the stores', and cluster-wide. */
+/** Further RBAC rules with --s3: in the operator's namespace, in the stores', and cluster-wide. */
 export const s3Permissions: Readonly<Record<"own" | "stores" | "cluster", readonly Rule[]>> = {
   own: [
     {

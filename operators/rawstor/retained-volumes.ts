@@ -1,5 +1,5 @@
 // Heals and drains retained volumes, and deleted ones that stay for their snapshots. Their maps
-// have no RawstorVolume, so no controller keeps them.
+// have no RawstorVolume, so no controller reconciles them.
 import type { Clock, Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { stripeIdsOf } from "#api/workload/rawstor/volume/volume-stripes.ts";

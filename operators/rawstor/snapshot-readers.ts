@@ -1,5 +1,5 @@
-// Keeps the readers of snapshots equal to the clones that still need them. It goes by maps, because
-// the RawstorVolume of a clone or of its source may be gone while the copy runs.
+// Keeps the readers of snapshots equal to the clones that still need them. It works from the maps,
+// because the RawstorVolume of a clone or of its source may be gone while the copy runs.
 import { errorMessage } from "#api/base/index.ts";
 import type { MapSnapshot, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";

@@ -1,6 +1,6 @@
-// Makes the later stripes of a volume follow stripe 0 when that is retained or deleted. It goes by
-// maps, because the CSI driver deletes only stripe 0 and the RawstorVolume may be gone by then.
-// A stripe 0 that is missing deletes nothing: its map may be lost while its data is not.
+// Makes the later stripes of a volume follow stripe 0 when that is retained or deleted. It works
+// from the maps, because the CSI driver deletes only stripe 0 and the RawstorVolume may be gone by
+// then. A stripe 0 that is missing deletes nothing: its map may be lost while its data is not.
 import { errorMessage } from "#api/base/index.ts";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";

@@ -20,7 +20,10 @@ export interface SweepParts {
  */
 export type Sweep = (signal: AbortSignal) => Promise<number>;
 
-/** Sweeps while this replica leads. `begin` is called once per term, with the caches filled. */
+/**
+ * Runs the sweep while this replica leads. `begin` is called once per term, after the caches have
+ * synced.
+ */
 export function addSweeper(
   manager: Manager,
   sweeper: { readonly name: string; readonly view: CacheView; readonly begin: () => Sweep },

@@ -1,7 +1,8 @@
 // The operator's requests to the program of a target.
 //
-// The status of a program says where it takes orders: on its admin port over mutual TLS, or, for an
-// older pod or image, on its health port. An order that fails over TLS is never sent in plain text.
+// The status of a program says where it accepts commands: on its admin port over mutual TLS, or,
+// for an older pod or image, on its health port. A command that fails over TLS is never sent in
+// plain text.
 import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
 import { text } from "node:stream/consumers";
@@ -22,7 +23,7 @@ export class OstOrderError extends PlatformError {
   override readonly code = "OST_ORDER";
 }
 
-/** Both sides of mutual TLS. */
+/** The settings for mutual TLS between the operator and the targets. */
 export interface TargetTls {
   /** The operator's certificate; undefined until it is issued. */
   readonly ownLeaf: () => LeafFiles | undefined;
@@ -68,7 +69,7 @@ export async function tellTarget(
   const { status, body } = await sent.catch((cause: unknown) => {
     throw new OstOrderError(`${method} ${url.href}: ${errorMessage(cause)}`, { cause });
   });
-  // A disk that was closed for another holder meanwhile says so in its status.
+  // If the disk was closed for another holder in the meantime, its status reports that.
   if (status === 204 || (kind === "open-disk" && status === 409)) return;
   const why = status === 405 ? "its image is too old for this request" : body.trim();
   throw new OstOrderError(`${method} ${url.href}: HTTP ${status}: ${why}`);

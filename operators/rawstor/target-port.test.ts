@@ -131,7 +131,7 @@ describe("a pod that is restarted", () => {
     stop();
   });
 
-  // Seed 66581: a backup was restored, and the pod of before waited two minutes to be restarted.
+  // A restored backup can bring an earlier pod back, whose restart must not be delayed.
   it("is there again if it comes back after the next one", async () => {
     const { port, stop } = setUp();
     await port.restartPod(POD);

@@ -28,7 +28,7 @@ const POLL_MS = 2_000;
  * succeed or fail. A new leader would otherwise report targets as down that it has not polled yet.
  */
 const FIRST_ANSWER_MS = REQUEST_TIMEOUT_MS + 500;
-/** Counts alone wake a target at most this often. */
+/** Changes of only the counters wake a target at most this often. */
 const COUNTS_MS = 30_000;
 /** How long a deleted pod is remembered. By then a dead watch has been replaced by a new list. */
 const RESTARTED_MS = 120_000;
@@ -57,7 +57,7 @@ export interface TargetWorld {
   readonly tell: (url: string, order: CloseDisk | OpenDisk) => Promise<void>;
 }
 
-/** The system's time, and the programs over HTTP. */
+/** The real dependencies of the port: the system clock, and HTTP requests to the ost programs. */
 export function realTargetWorld(tls: TargetTls): TargetWorld {
   const tell: TargetWorld["tell"] = (url, order) => tellTarget(url, order, tls);
   return { clock: systemClock, timers: systemTimers, ask: askTarget, tell };

@@ -11,7 +11,10 @@ export const SYSTEM_SECRETS = {
   gateway: "gateway-tls",
 } as const;
 
-/** The CA between the programs of OaaS, and the certificates of the operator and the gateway. */
+/**
+ * Manages the CA for traffic between OaaS programs, and the certificates of the operator and the
+ * gateway.
+ */
 export class CertificateKeeper extends Keeper {
   /** Identities that may ask for routes. */
   readonly routingPeers: ReadonlySet<string>;

@@ -92,7 +92,7 @@ export async function takeSnapshot(
       async ([name, expression]) => [name, await query(expression, signal)] as const,
     ),
   );
-  return snapshotOf(Object.fromEntries(samples) as Answers, atMs); // one entry per query
+  return snapshotOf(Object.fromEntries(samples) as Answers, atMs); // There is one entry per query.
 }
 
 /** Groups the samples of all queries by class and binding, by partition, and by pod. */

@@ -1,4 +1,5 @@
-// When the API server is asked for its metrics API, and which runtimes hear of a change.
+// Tests when the API server is asked for its metrics API, and which runtimes are requeued after a
+// change.
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import type { Reader } from "#controllers/runtime/index.ts";

@@ -82,7 +82,7 @@ export async function readText(
   let text = "";
   let bytes = 0;
   for await (const chunk of answer.body ?? []) {
-    const part = chunk as Uint8Array; // a response without an encoding yields bytes
+    const part = chunk as Uint8Array; // A response without an encoding yields bytes.
     bytes += part.byteLength;
     if (bytes > bytesMax) throw new Error(`the answer is larger than ${bytesMax} bytes`);
     text += decoder.decode(part, { stream: true });
@@ -136,7 +136,7 @@ function parseJson(text: string): Record<string, unknown> | undefined {
     const value: unknown = JSON.parse(text);
     return isRecord(value) ? value : undefined;
   } catch {
-    return undefined; // parseAnswer reports a body that is not JSON
+    return undefined; // `parseAnswer` reports a body that is not JSON.
   }
 }
 

@@ -1,5 +1,5 @@
-// Turns a service descriptor of api/gen into what grpc-js wants. The data plane has its own twin in
-// workloads/platform: the planes share no code but the contract.
+// Converts a service descriptor of api/gen to a grpc-js service definition. workloads/platform has
+// a copy for the data plane, because the two planes share no code except the contract.
 import type { DescMessage, DescService, MessageShape } from "@bufbuild/protobuf";
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import type { MethodDefinition, ServiceDefinition } from "@grpc/grpc-js";

@@ -1,5 +1,5 @@
-// Both sides of our mTLS: certificates that can be replaced while connections live, and peers
-// authorised by the one URI SAN of their certificate (SPIFFE id), never by host name.
+// Mutual TLS for clients and servers. Certificates can be replaced while connections stay open, and
+// peers are authorised by the one URI SAN of their certificate (SPIFFE id), never by host name.
 import type { PeerCertificate } from "node:tls";
 
 import type { ChannelCredentials, ServerCredentials } from "@grpc/grpc-js";
@@ -27,8 +27,8 @@ type IdentityListener = experimental.IdentityCertificateUpdateListener;
 
 /**
  * Our own certificate for every gRPC server and client of this process. `set` replaces it: new
- * handshakes use the new one at once, living connections go on. Before the first `set` handshakes
- * wait.
+ * handshakes use the new one at once, and open connections continue. Before the first `set`
+ * handshakes wait.
  */
 export class OwnCertificate implements experimental.CertificateProvider {
   #files: TlsFiles | undefined;
@@ -42,7 +42,7 @@ export class OwnCertificate implements experimental.CertificateProvider {
     return this.#files !== undefined;
   }
 
-  /** Replaces the certificate; the same files again change nothing. */
+  /** Replaces the certificate. Setting the same files again has no effect. */
   set(files: TlsFiles): void {
     const old = this.#files;
     if (
@@ -58,7 +58,7 @@ export class OwnCertificate implements experimental.CertificateProvider {
     for (const listener of this.#identityListeners) listener(this.#identity(files));
   }
 
-  /** Replaces the peers. Clients whose way to their member changes connect again. */
+  /** Replaces the peers. A client reconnects if the route to its member has changed. */
   setPeers(peers: KnownPeers): void {
     this.#peers = peers;
     for (const listener of [...this.#peerListeners]) listener();

@@ -1,5 +1,5 @@
 // One member of a collection as the operator sees it: a watch on its status that reconnects by
-// itself, and the calls that change something. No state but the last status that arrived.
+// itself, and the calls that change something. Its only state is the last status that arrived.
 import { isDeepStrictEqual } from "node:util";
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
@@ -40,7 +40,10 @@ const resign = methodDefinition(OdgmAdmin.method.resign);
 const CALL_DEADLINE_MS = 10_000;
 const RECONNECT = { baseMs: 250, maxMs: 10_000 };
 const RELAYED_RECONNECT = { baseMs: 250, maxMs: 2_000 };
-/** TCP, TLS and the first status take four round trips of up to 200 ms, and may lose a packet. */
+/**
+ * Timeout for a relayed member's first status. TCP, TLS and the status take four round trips of up
+ * to 200 ms, and a packet may be lost.
+ */
 const RELAYED_FIRST_STATUS_MS = 5_000;
 
 /** Codes of {@link MemberError}. */
@@ -100,7 +103,10 @@ export class MemberClient {
     this.#watch();
   }
 
-  /** Resolves once the member has spoken or cannot be reached; for a foreign one at once. */
+  /**
+   * Resolves once the member has sent a status or cannot be reached. For a member of another
+   * cluster, it resolves at once.
+   */
   get heard(): Promise<void> {
     return this.#heard.promise;
   }
@@ -110,7 +116,7 @@ export class MemberClient {
     return this.#view;
   }
 
-  /** The status as of now, which `view` may show up to a second later. */
+  /** Fetches the current status, which `view` may show up to a second later. */
   async status(): Promise<MemberStatus> {
     return await this.#call(getStatus, create(GetStatusRequestSchema));
   }

@@ -5,7 +5,7 @@ import type { MemberStatus, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 import { MemberStatusSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { MemberView } from "#controllers/odgm-collection/port.ts";
 
-/** True unless the two views differ in nothing but counts: objects, bytes, entries, times. */
+/** True if the two views differ in more than their counters (objects, bytes, entries, times). */
 export function isOtherThanCounts(before: MemberView, after: MemberView): boolean {
   if (before.kind !== "known" || after.kind !== "known") return true;
   return !equals(MemberStatusSchema, withoutCounts(before.status), withoutCounts(after.status));

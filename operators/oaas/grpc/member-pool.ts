@@ -22,7 +22,7 @@ export type Connect<Member extends PooledMember> = (
   onChange: () => void,
 ) => Member;
 
-/** Counts of objects and bytes alone wake a collection at most this often. */
+/** Changes of only the object and byte counts wake a collection at most this often. */
 export const COUNTS_MS = 15_000;
 
 interface Held<Member> {
@@ -94,13 +94,16 @@ export class MemberPool<Member extends PooledMember> {
     this.#end(keyText(key));
   }
 
-  /** Forgets every collection but these. */
+  /** Closes the connections of all collections except these. */
   retain(keys: readonly CollectionKey[]): void {
     const wanted = new Set(keys.map(keyText));
     for (const text of [...this.#clients.keys()]) if (!wanted.has(text)) this.#end(text);
   }
 
-  /** The connection to a member that {@link views} was asked for before, or a passing one. */
+  /**
+   * Calls `use` with the connection that {@link views} has opened to the member, or else with a
+   * temporary one.
+   */
   async call<T>(target: MemberTarget, use: (member: Member) => Promise<T>): Promise<T> {
     for (const clients of this.#clients.values()) {
       const held = clients.get(targetId(target));

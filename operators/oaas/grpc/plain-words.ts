@@ -1,8 +1,9 @@
 // Shortens the gRPC library's connection errors for users who read them in a status.
 
 /**
- * The cause alone: `connect ECONNREFUSED 10.0.0.7:8082` out of `No connection established. Last
- * error: Error: connect ECONNREFUSED 10.0.0.7:8082. Resolution note: `. Other texts stay.
+ * Extracts the cause from a grpc-js error, such as `connect ECONNREFUSED 10.0.0.7:8082` from `No
+ * connection established. Last error: Error: connect ECONNREFUSED 10.0.0.7:8082. Resolution note:
+ * `. Other texts are returned unchanged.
  */
 export function plainWords(details: string): string {
   const [, cause = ""] =

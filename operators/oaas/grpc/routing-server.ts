@@ -29,7 +29,7 @@ import { serviceDefinition } from "./definition.ts";
 import type { OwnCertificate } from "./identity.ts";
 import { peerIdentity, serverCredentials } from "./identity.ts";
 
-/** The newest routing table and news of it. */
+/** Provides the newest routing table, and notifies of changes. */
 export interface RouteSource {
   /** The table as of now; the same object until it changes. Undefined before caches synced. */
   current(): ClsRoutingTable | undefined;
@@ -111,7 +111,7 @@ export class RoutingServer {
     return (this.#listener.address() as AddressInfo).port;
   }
 
-  /** Ends all streams; gateways keep what they have and connect to another replica. */
+  /** Ends all streams. Gateways keep their routing table and connect to another replica. */
   close(): void {
     this.#listener.close();
     this.#server.forceShutdown();

@@ -1,4 +1,4 @@
-// Issuers on their way from the API server to the routing table and its ConfigMap.
+// Tests that Issuers get from the API server into the routing table and its ConfigMap.
 import { afterEach, expect, it } from "@jest/globals";
 
 import type { Issuer } from "#api/oaas/v1alpha1/index.ts";

@@ -1,7 +1,10 @@
 import type { Timers } from "#controllers/runtime/index.ts";
 import { sleep } from "#controllers/runtime/index.ts";
 
-/** The pause of a loop, which news cut short. News during a round end the next pause at once. */
+/**
+ * An interruptible pause for a loop. `ring` ends the current pause or, if none is running, the next
+ * one.
+ */
 export class Alarm {
   readonly #timers: Timers;
   /** Aborted by `ring`, and replaced when a pause ends. */

@@ -15,7 +15,7 @@ const VERSION = 1;
 const BUNDLE_CHARS_MAX = 16_384;
 const MESSAGE_CHARS_MAX = 1_024;
 
-/** A cluster as the hub introduces it. */
+/** A cluster as the hub describes it to its peers. */
 export interface KnownCluster extends Omit<Peer, "isHub"> {
   /** Names of its Environments at the hub. */
   readonly environments: readonly string[];
@@ -36,7 +36,7 @@ export interface SiteReport {
   readonly namespace: string;
   readonly caBundle: string;
   readonly operatorVersion: string;
-  /** UID of the hub that it obeys; its own if it obeys none. */
+  /** UID of this cluster's hub; its own UID if it has none. */
   readonly hub: string;
   readonly environments: readonly EnvironmentReport[];
   /** The other clusters that it trusts or has revoked. */

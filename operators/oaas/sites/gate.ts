@@ -15,7 +15,7 @@ const GATED: ReadonlyMap<string, string> = new Map([
   [ODGM_GROUP.kind, "spec.sites"],
 ]);
 
-/** The controller, refusing the field that makes an object part of several sites. */
+/** Wraps the controller so that it refuses the field that makes an object part of several sites. */
 export function withoutSites(controller: AnyController): AnyController {
   const path = GATED.get(controller.kind.kind);
   return path === undefined ? controller : refuseFields(controller, [path], SITES_PREVIEW);

@@ -125,7 +125,7 @@ export class Hub implements SitesPort {
     this.remotes.set(name, undefined);
   }
 
-  /** Passes the state of the links on: to the offer, the ports and the Environment controller. */
+  /** Propagates the state of the links to the offer, the ports and the Environment controller. */
   #spread(): void {
     const offer = this.#computeOffer();
     if (!isDeepStrictEqual(offer, this.#offer)) {

@@ -27,8 +27,9 @@ export interface Joined {
 }
 
 /**
- * The hub's offer: its own cluster, those that have answered it, and the revoked ones. It leaves
- * out what it only remembers, because a new hub may have missed a revocation.
+ * Computes the peers that the hub offers to its sites: its own cluster, those that have answered
+ * it, and the revoked ones. It leaves out what it only remembers, because a new hub may have missed
+ * a revocation.
  */
 export function computeOffer(given: {
   readonly own: ClusterIdentity;
@@ -59,7 +60,10 @@ export function computeOffer(given: {
   };
 }
 
-/** A cluster is revoked once all its Environments are given up. */
+/**
+ * The entry of one cluster in the offer. The cluster is revoked once all its Environments are given
+ * up.
+ */
 function entryOf(
   cluster: string,
   sharing: readonly Joined[],

@@ -44,7 +44,7 @@ export interface LinkOptions {
   /** The operator's namespace, which has the same name in every cluster. */
   readonly namespace: string;
   readonly clusterUid: string;
-  /** The hub that this cluster obeys. */
+  /** Returns the UID of the hub that this cluster follows. */
   readonly obeyedHub: () => string;
   /** All links of the hub. */
   readonly joined: () => readonly Joined[];
@@ -56,7 +56,7 @@ export interface LinkOptions {
   readonly onChange: () => void;
 }
 
-/** Ends a probe with a problem that no request has. */
+/** Ends a probe because of a problem other than a failed request. */
 class Objection extends Error {
   readonly reason: string;
 
@@ -195,7 +195,7 @@ export class Link {
     return cluster;
   }
 
-  /** Throws unless the report is from the joined cluster, and that obeys this hub. */
+  /** Throws unless the report comes from the joined cluster, and that cluster follows this hub. */
   #accept(report: SiteReport): void {
     const { clusterUid, joined, known } = this.#options;
     const hub = { cluster: clusterUid, joined: joined(), known: known() };

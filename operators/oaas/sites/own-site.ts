@@ -38,8 +38,8 @@ export interface OwnSiteOptions {
 }
 
 /**
- * This cluster among others: the hub that it obeys and the peers that it trusts. Every replica
- * follows the three ConfigMaps. The leader publishes oaas-site, which also stores the peers.
+ * Tracks this cluster's hub and the peers that it trusts. Every replica watches the three
+ * ConfigMaps. The leader publishes oaas-site, which also stores the peers.
  */
 export class OwnSite {
   readonly #options: OwnSiteOptions;
@@ -76,7 +76,7 @@ export class OwnSite {
     this.#update();
   }
 
-  /** UID of the hub that this cluster obeys; its own if its administrator names none. */
+  /** UID of this cluster's hub; its own UID if its administrator has named none. */
   get hub(): string {
     const named = this.#map(SITE_CONFIG_MAPS.hub);
     return named === undefined ? this.#options.clusterUid : (named.data?.[HUB_KEY]?.trim() ?? "");
@@ -98,13 +98,16 @@ export class OwnSite {
     return this.#isSynced ? this.#peers : undefined;
   }
 
-  /** Calls back when the peers change; returns how to stop. */
+  /** Calls the listener when the peers change. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** A hub takes its peers from its own offer. Undefined withdraws it, and keeps those peers. */
+  /**
+   * Sets the offer from which a hub takes its own peers. Undefined withdraws the offer, but keeps
+   * those peers.
+   */
   offer(offer: PeersOffer | undefined): void {
     if (isDeepStrictEqual(offer, this.#ownOffer)) return;
     this.#ownOffer = offer;
@@ -147,7 +150,7 @@ export class OwnSite {
     const stored = this.#read(SITE_CONFIG_MAPS.site, parseSiteReport);
     const offer =
       hub === clusterUid ? this.#ownOffer : this.#read(SITE_CONFIG_MAPS.peers, parsePeersOffer);
-    // The leader writes oaas-site, so its memory is never older than that.
+    // The leader writes oaas-site, so its in-memory state is never older than the ConfigMap.
     const isStoredNewer = !this.#options.manager.isLeading || this.#known.length === 0;
     const before = stored?.cluster === clusterUid && isStoredNewer ? stored.peers : this.#known;
     const known = offer?.hub === hub ? acceptOffer(clusterUid, before, offer) : before;

@@ -5,7 +5,7 @@ import { loadOf, planReplicas, withSample } from "./demand.ts";
 
 const TARGET = { concurrency: 10, min: 2, max: 8 };
 
-/** The count after each second of this load; a negative number is a second without reports. */
+/** The pod count after each second of this load. A negative load is a second without reports. */
 function counts(start: number, load: readonly number[]): readonly number[] {
   let samples: readonly LoadSample[] = [];
   let replicas = start;

@@ -38,7 +38,7 @@ const TICK_MS = 1_000;
 const PAUSE_MS = 50;
 const WRITE = { fieldManager: FIELD_MANAGERS.scaleToZero, timeoutMs: 5_000 };
 
-/** The scaler; `namespace` is that of the gateways. */
+/** Creates the scaler. `namespace` is that of the gateways. */
 export function zeroScaler(manager: Manager, namespace: string, log: Logger): Runnable {
   const scaled = [LABELS.idleSeconds, LABELS.concurrency].flatMap((label) => {
     const labelSelector = `${LABELS.managedBy}=${MANAGED_BY.oaas},${label}`;
@@ -79,7 +79,7 @@ class Scaler {
   readonly #watches = new Map<string, UseWatch>();
   /** Addresses that the present pass has needed. */
   readonly #needed = new Set<string>();
-  /** Cached objects that a write replaces: no decision rests on them. */
+  /** Cached objects that a write has made outdated. No decision may be based on them. */
   readonly #replaced = new WeakSet<object>();
   /**
    * The load samples by Deployment uid. `#pass` adds one each tick, and drops deleted Deployments.
@@ -171,7 +171,10 @@ class Scaler {
     };
   }
 
-  /** The gateways and the data pods of its class; other classes call through a gateway. */
+  /**
+   * The possible callers of a function: the gateways, and the data pods of its class. Other classes
+   * call through a gateway.
+   */
   #callersOf({ metadata }: Live<Service>): readonly Caller[] {
     const { data, gateways } = this.#views;
     const { namespace = "", name, ownerReferences } = metadata;

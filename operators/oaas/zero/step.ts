@@ -2,7 +2,10 @@
 // Down: close the Service, hear from every caller again, remove the pods. Up: start a pod, open the
 // Service once it is ready. No call reaches a terminating pod (`docs/design/goals.md`).
 
-/** A gateway or data pod, with regard to one function. Times are on the operator's clock. */
+/**
+ * The state of a gateway or data pod as a caller of one function. Times are on the operator's
+ * clock.
+ */
 export type Caller =
   | {
       readonly kind: "reported";
@@ -36,7 +39,7 @@ export interface Sleeper {
   readonly callers: readonly Caller[];
 }
 
-/** Close or open the Service; stop all pods or start one. */
+/** A step of scaling to zero or back: close or open the Service, stop all pods or start one. */
 export type Step = "close" | "stop" | "start" | "open";
 
 /** Time for the nodes to learn that a Service is closed. */
@@ -63,7 +66,11 @@ function provenIdleUntilMs({ callers, idleMs, isSettled, readyAtMs }: Sleeper): 
   return untilMs - sinceMs >= idleMs ? untilMs : undefined;
 }
 
-/** Calls known at the closing are a whole idle time older; half of it absorbs delays of reports. */
+/**
+ * Whether a caller has used the function since its Service was closed, or is lost. Earlier calls
+ * are at least a whole idle time older than the closing, so half of that time is allowed for
+ * delayed reports.
+ */
 function isWanted({ callers, idleMs }: Sleeper, closedAtMs: number): boolean {
   return callers.some((caller) => {
     if (caller.kind !== "reported") return caller.kind === "lost";

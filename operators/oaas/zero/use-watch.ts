@@ -11,7 +11,7 @@ const TIMEOUT_MS = USE_HOLD_MS + 3_000;
 const PAUSE_MS = 100;
 const RETRY_MS = 1_000;
 const REPORT_BYTES_MAX = 4 * 1024 * 1024;
-/** A ready pod whose reports fail for so long counts as lost. */
+/** A ready pod counts as lost if its reports fail for this long. */
 export const LOST_MS = 15_000;
 
 /** Settings and ports of a {@link UseWatch}. */
@@ -43,7 +43,8 @@ export class UseWatch {
       const sinceMs = Math.max(this.#failingSinceMs ?? nowMs, readyAtMs ?? nowMs);
       return { kind: nowMs - sinceMs >= LOST_MS ? "lost" : "unknown" };
     }
-    // The report was made between question and answer; each time errs towards less idleness.
+    // The report was made between request and response. Each time is estimated so that idleness is
+    // never overstated.
     const { askedAtMs, gotAtMs, uptimeMs, idleMs } = this.#last;
     const ageMs = idleMs[service];
     const usedAtMs = ageMs === undefined ? undefined : gotAtMs - ageMs;
