@@ -98,7 +98,10 @@ export class ByteWriter {
   }
 }
 
-/** V8 keeps a longer concatenation as a tree, which takes 32 bytes for each character. */
+/**
+ * The longest text that is built by concatenation. V8 stores a longer concatenation as a tree,
+ * which takes 32 bytes per character.
+ */
 const CONCATENATED_MAX = 12;
 
 /** Reads what {@link ByteWriter} wrote. */
@@ -133,7 +136,7 @@ export class ByteReader {
     return value;
   }
 
-  /** An integer in 0..2^53-1; only the shortest form is taken. */
+  /** Reads an integer in 0..2^53-1. Only the shortest encoding is accepted. */
   varint(): number {
     let value = 0;
     let scale = 1;
@@ -187,8 +190,8 @@ export class ByteReader {
 }
 
 /**
- * Reads `kind u8 | ...`, of which `kinds` are the numbers. Asserts that the kind is known and that
- * nothing is missing or left over: the bytes must come from a trusted peer.
+ * Decodes `kind u8 | ...`, where `kinds` gives the number of each kind. Asserts that the kind is
+ * known and that no bytes are missing or left over, so the bytes must come from a trusted peer.
  */
 export function decodeKind<K extends string, T>(
   bytes: Uint8Array,

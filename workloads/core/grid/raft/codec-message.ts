@@ -1,4 +1,4 @@
-// The forms of message bodies; see codec.ts for what is around them.
+// The encoding of message bodies. codec.ts describes the frames that contain them.
 //
 // message | kind u8 | term varint | body |
 //
@@ -249,7 +249,10 @@ export function writeEntry(writer: ByteWriter, entry: Entry): void {
   writer.bytes(entry.data);
 }
 
-/** count { entry }, with indexes from `first` on. Terms never fall and stay within the bounds. */
+/**
+ * Reads `count { entry }`, and numbers the entries from `first`. Their terms must not decrease, and
+ * must stay within the bounds.
+ */
 export function readEntries(
   reader: ByteReader,
   range: { readonly first: number; readonly termMin: number; readonly termMax: number },
@@ -353,7 +356,7 @@ export function encodeBase(writer: ByteWriter, base: LogBase): void {
   }
 }
 
-/** The base; members of each list must be sorted without repetition. */
+/** Decodes a log base. The members in each of its lists must be sorted and unique. */
 export function decodeBase(reader: ByteReader): LogBase {
   const index = reader.varint();
   const term = reader.varint();

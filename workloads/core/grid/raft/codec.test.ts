@@ -67,7 +67,9 @@ const refetch = fc.option(fc.record({ epoch: fc.integer({ min: 1, max: 99 }), ta
 });
 const kind = <K extends string>(name: K): fc.Arbitrary<K> => fc.constant(name);
 
-/** Entries behind (prevIndex, prevTerm), their terms never falling. */
+/**
+ * Generates entries that follow the entry at (prevIndex, prevTerm), with terms that never decrease.
+ */
 function entriesAfter(
   prevIndex: number,
   prevTerm: number,

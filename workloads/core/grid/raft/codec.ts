@@ -1,7 +1,7 @@
-// Messages and durable records as bytes. A frame holds the messages of many groups from one member
-// to one other, so a turn costs one frame per peer and a heartbeat some eight bytes. Bytes that are
-// not exactly one well-formed frame or record are a returned reject, never a throw, and the work
-// done for them is bounded by their length.
+// Encodes Raft messages and durable records. A frame holds the messages of many groups from one
+// member to another, so an event-loop turn costs one frame per peer, and a heartbeat about eight
+// bytes. For bytes that are not exactly one well-formed frame or record, a decoder returns a reject
+// and never throws. Its work is bounded by the length of the input.
 //
 // frame  | version u8 | from text | to text | count varint | { group varint | message } |
 // record | version u8 | group varint | flags u8 | parts in order of the flags |
@@ -43,7 +43,7 @@ export interface Frame {
 
 /** The reason why decoding failed. */
 export type RejectReason = "version" | "malformed";
-/** The value, or why there is none. */
+/** A decoded value, or the reason why the bytes were rejected. */
 export type Decoded<T> =
   | { readonly kind: "decoded"; readonly value: T }
   | { readonly kind: "reject"; readonly reason: RejectReason };
@@ -71,7 +71,7 @@ export function encodeFrame(frame: Frame): Rope {
   return writer.finishRope();
 }
 
-/** The frame; data of entries are views into `bytes`. */
+/** Decodes a frame. The data of its entries are views into `bytes`. */
 export function decodeFrame(bytes: Uint8Array): Decoded<Frame> {
   const reader = new ByteReader(bytes);
   if (reader.byte() !== CODEC_VERSION) return rejected("version");
@@ -121,7 +121,7 @@ export function encodeRecord(group: GroupId, persist: Omit<Persist, "then" | "id
   return writer.finish();
 }
 
-/** The record; data of entries are views into `bytes`. */
+/** Decodes a durable record. The data of its entries are views into `bytes`. */
 export function decodeRecord(bytes: Uint8Array): Decoded<DurableRecord> {
   const reader = new ByteReader(bytes);
   if (reader.byte() !== CODEC_VERSION) return rejected("version");
@@ -162,7 +162,7 @@ function decodeHard(reader: ByteReader): HardState {
 
 function decodeSnapshot(reader: ByteReader): Snapshot {
   const base = decodeBase(reader);
-  // Written by encodeRecord from a handle.
+  // The cast is safe, because encodeRecord wrote this text from a snapshot handle.
   return { base, handle: reader.text(255) as Snapshot["handle"] };
 }
 

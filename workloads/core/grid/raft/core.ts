@@ -63,7 +63,7 @@ export class GroupCore {
   level: number;
   /** Configurations in index order. The first is at or before the log's base. */
   history: ConfigPoint[];
-  /** Entries of kind config and level above the commit index, ascending. */
+  /** The `config` and `level` entries above the commit index, in ascending order. */
   pendingSpecial: Entry[] = [];
 
   // Timers, counted in ticks.
@@ -71,7 +71,7 @@ export class GroupCore {
   heartbeatElapsed = 0;
   electionTimeout = 0;
   electionDelay = 0;
-  /** The highest feature level that was asked for here. */
+  /** The highest feature level that a `raise` input has requested on this replica. */
   levelAsked = 0;
   /** The highest feature level that was requested with `isAssured`. */
   levelAssured = 0;
@@ -85,7 +85,7 @@ export class GroupCore {
   /** Whether this replica has yielded an election since it last followed a leader. */
   hasYielded = false;
   readonly votes = new Map<MemberId, boolean>();
-  /** Our own vote, which counts once the write that holds it is durable. */
+  /** This replica's vote for itself, which counts once the write that records it is durable. */
   selfVote: { readonly term: Term; persistId: PersistId | undefined } | undefined = undefined;
 
   // The state of a leader.
@@ -101,7 +101,7 @@ export class GroupCore {
   tellsCommit = true;
 
   // The state of a follower.
-  /** Our log is known to equal that of this term's leader up to here. */
+  /** The index up to which this log is known to match the log of the current term's leader. */
   matchedTo: LogIndex = 0;
   refetch: Refetch | undefined = undefined;
 
@@ -151,7 +151,7 @@ export class GroupCore {
     this.randomizeTimeout();
   }
 
-  /** The durable state as it should be now. */
+  /** Returns the current hard state, which may not be persisted yet. */
   hardState(): HardState {
     return {
       term: this.term,

@@ -58,7 +58,7 @@ describe("a member whose log is longer than the candidate's", () => {
   const roleAfter = (solo: Solo): string => solo.hear(N3, "pre-vote", shorter).status.role;
 
   it("campaigns itself, if it has lost the leader too", () => {
-    // A timeout of 19 ticks, of which 10 have passed.
+    // Gives an election timeout of 19 ticks, of which 10 will have passed.
     const random = { random: () => 0.99 };
     const solo = lost(10, {}, random).hear(N3, "pre-vote", shorter);
     expect(solo.said()).toMatchObject([

@@ -16,19 +16,22 @@ import type {
 
 /** The number of a write to disk. Each group counts its writes from 1. */
 export type PersistId = number;
-/** The driver's own number of a proposal or a read; rises within one run of a replica. */
+/**
+ * The number that the driver gives to a proposal or a read. It increases within one run of a
+ * replica.
+ */
 export type RequestId = number;
 
-/** One addition or removal. Adding a voter as a learner demotes it. */
+/** The addition or removal of one member. Adding a voter as a learner demotes it. */
 export type MemberChange =
   | { readonly kind: "add-voter"; readonly member: MemberId }
   | { readonly kind: "add-learner"; readonly member: MemberId }
   | { readonly kind: "remove"; readonly member: MemberId };
 
 /**
- * A change of members. `auto` goes through a joint configuration, left automatically, when more
- * than one voter changes; `joint` always does; `joint-explicit` stays joint until a change with no
- * `changes`, which leaves it, is proposed.
+ * A membership change. `auto` uses a joint configuration if more than one voter changes, and leaves
+ * it automatically. `joint` always does so. `joint-explicit` stays in the joint configuration until
+ * a change with empty `changes` is proposed.
  */
 export interface ConfigChange {
   readonly transition: "auto" | "joint" | "joint-explicit";
@@ -38,8 +41,9 @@ export interface ConfigChange {
 /** An event or request that the driver passes to a group. */
 export type Input =
   /**
-   * One tick of the clock has passed. `nowMs` is monotonic. `isBeat` says whether leaders heartbeat
-   * on this tick, so that all groups of a node do it on the same one; without it each counts alone.
+   * One tick of the clock has passed. `nowMs` is monotonic. `isBeat` says whether leaders send
+   * heartbeats on this tick, so that all groups of a node send them together. Without it, each
+   * group counts its own ticks.
    */
   | { readonly kind: "tick"; readonly nowMs: number; readonly isBeat?: boolean }
   /** The event loop has stalled, which invalidates leases. */
@@ -53,7 +57,9 @@ export type Input =
       readonly kind: "propose";
       readonly id: RequestId;
       readonly data: Uint8Array;
-      /** `command` if not given; the other kinds are the core's own. */
+      /**
+       * The kind of the entry; `command` by default. The other kinds are internal to the Raft core.
+       */
       readonly entryKind?: EntryKind;
     }
   | { readonly kind: "change"; readonly id: RequestId; readonly change: ConfigChange }
@@ -62,8 +68,9 @@ export type Input =
   /** Hands leadership to `target`. A follower forwards the request to the leader. */
   | { readonly kind: "transfer"; readonly target: MemberId }
   /**
-   * A leader logs this feature level as soon as every member knows it; others do nothing. With
-   * `isAssured`, a member that the leader has not heard from counts as knowing it.
+   * Asks the leader to log this feature level as soon as every member supports it. Other replicas
+   * take no action. With `isAssured`, a member that the leader has not heard from counts as
+   * supporting it.
    */
   | { readonly kind: "raise"; readonly level: number; readonly isAssured?: boolean }
   /** Starts an election now, regardless of the election timer. */
@@ -84,7 +91,10 @@ export type Input =
   | { readonly kind: "compact"; readonly index: LogIndex }
   /** Election timeouts of this replica are longer by this many ticks; 0 for a preferred leader. */
   | { readonly kind: "election-delay"; readonly ticks: number }
-  /** Other replicas may be opened with `leaseReads` from now on, so this one keeps their leases. */
+  /**
+   * Other replicas may be opened with `leaseReads` from now on, so this replica must honour their
+   * leases.
+   */
   | { readonly kind: "keep-leases" }
   /** The digest of the state after applying `index`, a multiple of DIGEST_INTERVAL_ENTRIES. */
   | { readonly kind: "digest"; readonly index: LogIndex; readonly digest: Uint8Array };

@@ -42,14 +42,17 @@ function startPreVote(core: GroupCore): void {
   recordPreVote(core, core.self, true);
 }
 
-/** Asks again: a voter that still honours the lost leader's lease is silent until it expires. */
+/**
+ * Repeats the pre-vote requests, because a voter that still honours the lost leader's lease does
+ * not answer until the lease expires.
+ */
 export function tickPreCandidate(core: GroupCore): void {
   const { eagerElections, heartbeatTicks } = core.settings;
   if (core.role !== "pre-candidate" || !eagerElections) return;
   if (core.electionElapsed % heartbeatTicks === 0) askPreVotes(core);
 }
 
-/** Asks the voters that have not answered. */
+/** Sends pre-vote requests to the voters that have not answered. */
 function askPreVotes(core: GroupCore): void {
   for (const member of voters(core)) {
     if (member === core.self || core.votes.has(member)) continue;
@@ -63,7 +66,8 @@ function startVote(core: GroupCore, transfer: boolean): void {
   for (const member of voters(core)) {
     if (member === core.self) continue;
     const body = { lastIndex: core.log.last, lastTerm: core.log.lastTerm, transfer };
-    // A request promises nothing, but a term that others may adopt must not be forgotten.
+    // A vote request promises nothing, but its term must be durable before other members can adopt
+    // it.
     core.postAfterPersist(member, { kind: "vote", ...body });
   }
 }
@@ -99,7 +103,8 @@ export function handleVote(core: GroupCore, message: MessageOf<"vote" | "pre-vot
     (isPre && term > core.term);
   const granted = mayVote && !core.suspect && core.log.isUpToDate(lastIndex, lastTerm);
   const kind = isPre ? "pre-vote-reply" : "vote-reply";
-  // A granted pre-vote echoes the term asked for, or the sender would ignore it as an old one.
+  // A granted pre-vote echoes the requested term. Otherwise the requester would ignore the reply as
+  // stale.
   const body = { kind, granted, ...core.knownCommit() } as const;
   if (!granted || isPre) {
     // A refusal or a pre-vote changes no durable state, so send it at once.
@@ -127,8 +132,9 @@ function maybeYield(core: GroupCore, other: MemberId): void {
 }
 
 /**
- * The sender has lost the leader, so have we, and our log is longer: waiting for the rest of our
- * own timeout would gain nothing. A pre-vote does no harm if the leader is still there.
+ * Starts a pre-vote if this replica has lost the leader too. It is called when the sender of a
+ * pre-vote has a shorter log, so waiting for the rest of the election timeout would gain nothing. A
+ * pre-vote does no harm if the leader is still alive.
  */
 function maybeRunInstead(core: GroupCore): void {
   const hasLost = core.role === "follower" && core.electionElapsed >= core.settings.electionTicks;
@@ -165,7 +171,7 @@ function recordPreVote(core: GroupCore, member: MemberId, granted: boolean): voi
   else if (result === "lost") core.becomeFollower(core.term, undefined);
 }
 
-/** Counts a vote; the first answer of a member stands. */
+/** Records a vote. Only the first answer of each member counts. */
 export function recordVote(core: GroupCore, member: MemberId, granted: boolean): void {
   if (!core.votes.has(member)) core.votes.set(member, granted);
   const result = voteResult(core.config, core.votes);

@@ -6,7 +6,7 @@ import type { ConfigChange, MemberChange } from "./effects.ts";
 import type { EntryKind, LogIndex, MemberId } from "./types.ts";
 import { MEMBER_ID_BYTES_MAX } from "./types.ts";
 
-/** Changes in one proposal, at most. */
+/** The most member changes in one proposal. */
 export const MEMBER_CHANGES_MAX = 64;
 /** Longest digest, in bytes. */
 export const DIGEST_BYTES_MAX = 64;

@@ -20,7 +20,7 @@ const LEASES: Partial<RaftSettings> = {
   tickMs: 50,
   leaseDriftMs: 40,
 };
-/** (10 - 1) ticks of 50 ms less the drift. */
+/** The lease lasts (10 - 1) ticks of 50 ms, minus the allowed clock drift. */
 const LEASE_MS = 410;
 
 const vote = { term: 9, lastIndex: 99, lastTerm: 9, transfer: false };

@@ -49,9 +49,9 @@ export interface GroupStart {
   /** The last index that the applied state already includes; 0 if none. */
   readonly applied: LogIndex;
   /**
-   * Part of the log was lost (damage before the last synced mark) and what follows was cut off,
-   * while term and vote are known to be intact. The replica is suspect until it has refetched.
-   * If term and vote may be gone too, it must come back as another member instead.
+   * True if part of the log was lost (damage before the last synced position) and the rest was
+   * truncated, while term and vote are known to be intact. The replica is then suspect until it has
+   * fetched the entries again. If term and vote may be lost too, it must rejoin as a new member.
    */
   readonly damaged?: boolean;
 }
@@ -73,18 +73,19 @@ const NOTHING: Effects = {
 const SCAN_BYTES = 1 << 20;
 
 /**
- * One replica of one Raft group, without clock, network, disk or threads: inputs are stepped, the
- * effects of a turn are taken together.
+ * One replica of one Raft group, without clock, network, disk or threads. The driver passes inputs
+ * to `step`, and collects the effects of an event-loop turn with `take`.
  *
- * Why not effects from every step: a turn of the event loop brings many proposals, answers and
- * reads for one group. Taken together they cost one write, one append per member and one heartbeat
- * round, and the outcome does not depend on how inputs were cut into turns.
+ * Effects are collected per turn because a turn brings many proposals, answers and reads for one
+ * group. Batched, they cost one write, one append per member and one heartbeat round, and the
+ * outcome does not depend on how the inputs were divided into turns.
  *
- * The driver's loop:  step(...)*, take() -> write persist, send `send`; when the write is durable
- * send `persist.then`, step `persisted`; apply in order, step `applied`; and so on. Writes and
- * applies may be in flight while further inputs are stepped.
+ * The driver's loop calls `step` for each input and then `take`. It writes `persist` and sends
+ * `send`. When the write is durable, it sends `persist.then` and steps `persisted`. It applies
+ * entries in order and steps `applied`. Writes and applies may be in flight while further inputs
+ * are stepped.
  *
- * One instance belongs to one driver; nothing is re-entrant.
+ * Each instance belongs to one driver, and no method is re-entrant.
  */
 export class RaftGroup {
   private readonly core: GroupCore;
@@ -115,7 +116,7 @@ export class RaftGroup {
     }
   }
 
-  /** Brings configuration and level to the commit index. */
+  /** Replays the log to restore the configuration and the feature level as of the commit index. */
   private replaySpecial(view: LogView): void {
     const { core } = this;
     const committed = core.log.committed;
@@ -403,12 +404,12 @@ export class RaftGroup {
     return this.told;
   }
 
-  /** True while ticks change nothing: the node leaves the group out. */
+  /** True while the group is idle and ticks have no effect. The node then skips the group. */
   get isQuiesced(): boolean {
     return this.core.quiesced;
   }
 
-  /** The leader as far as known here. */
+  /** The current leader, if this replica knows it. */
   get leader(): MemberId | undefined {
     return this.core.lead;
   }
@@ -422,7 +423,10 @@ export class RaftGroup {
     return this.isLeader && this.core.committedInTerm;
   }
 
-  /** Feature level that every member has, as far as committed entries are known here. */
+  /**
+   * The feature level that all members support, according to the entries that this replica knows to
+   * be committed.
+   */
   get level(): number {
     return this.core.level;
   }

@@ -1,5 +1,5 @@
-// Public face: one replica of one group, a node of many groups, the wire and durable forms, and
-// exactly-once sessions; all without I/O.
+// Raft without I/O: one replica of one group, a node with many groups, the wire and storage
+// formats, and exactly-once sessions.
 export { ByteReader, ByteWriter, decodeKind } from "./bytes.ts";
 export {
   CODEC_VERSION,

@@ -13,7 +13,7 @@ const files = readdirSync(TESTDATA).filter((name) => name.endsWith(".txt"));
 
 describe("transcripts", () => {
   it("are all here", () => {
-    // 27 scenarios of etcd-io/raft and our own.
+    // The folder has 27 scenarios from etcd-io/raft, plus this project's own.
     expect(files.length).toBeGreaterThanOrEqual(33);
   });
 

@@ -106,7 +106,7 @@ export function handleAppendReject(core: GroupCore, message: MessageOf<"append-r
   const progress = core.progress.get(message.from);
   if (progress === undefined || !takeStanding(core, progress, message)) return;
   const { prevIndex, hintIndex, hintTerm } = message;
-  // Our terms above the hint's cannot be in the member's log, so they need not be tried.
+  // The leader's entries with a term above `hintTerm` cannot be in the member's log, so skip them.
   const hint: LogIndex =
     hintTerm > 0
       ? core.log.findMatch(Math.min(hintIndex, core.log.last), hintTerm).index

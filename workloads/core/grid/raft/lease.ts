@@ -32,7 +32,7 @@ export class Lease {
     if (this.sent.length > ROUNDS_MAX) this.sent.shift();
   }
 
-  /** A majority has answered `round`. */
+  /** Records that a majority has answered the heartbeat round `round`. */
   roundConfirmed(round: number): void {
     if (this.sent.length === 0) return;
     for (const each of this.sent) {

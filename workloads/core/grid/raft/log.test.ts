@@ -19,7 +19,7 @@ const persist = (part: Pick<Persist, "id" | "entries"> & Partial<Persist>): Pers
   ...part,
 });
 
-/** A log and its disk, which is written to by hand. */
+/** Creates a log and its disk. The test performs the disk writes itself. */
 function make(terms: readonly number[] = []) {
   const disk = new MemoryLog(base);
   if (terms.length > 0) disk.write(persist({ id: 0, entries: makeEntries(2, terms) }));
@@ -54,7 +54,7 @@ describe("the log", () => {
     const first = write(1);
     log.tryAppend({ index: 2, term: 1 }, makeEntries(3, [2]));
     const second = write(2);
-    // The same entry as in the first write, again.
+    // Append the entry of the first write again.
     log.tryAppend(
       { index: 2, term: 1 },
       makeEntries(3, [1]).map((entry) => ({ ...entry })),
@@ -135,7 +135,7 @@ describe("the log", () => {
     log.appliedTo(3);
     expect(log.takeApplyable(2 * 19)?.map(({ index }) => index)).toEqual([4]);
     log.appliedTo(4);
-    // 5 is committed, and not durable here.
+    // Entry 5 is committed, but not yet durable on this replica.
     expect(log.takeApplyable(2 * 19)).toEqual([]);
     expect(() => log.appliedTo(5)).toThrow("never handed out");
   });

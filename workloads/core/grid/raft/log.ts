@@ -15,32 +15,35 @@ import type { Entry, LogBase, LogIndex, Snapshot, Term } from "./types.ts";
 import { entriesBytes, entryBytes } from "./types.ts";
 
 /**
- * The durable log, given by the driver. Reads are synchronous and never wait: a driver holds recent
- * entries in memory and maps the rest, and a read is bounded by `bytesMax`. After `persisted` was
- * stepped the view shows that write and all before it; it may show later ones too.
+ * The durable log, which the driver provides. Reads are synchronous and never wait: a driver keeps
+ * recent entries in memory and memory-maps the rest, and a read is bounded by `bytesMax`. After the
+ * input `persisted`, the view shows that write and all earlier ones. It may show later ones too.
  */
 export interface LogView {
-  /** Where the log begins; entries up to its index are gone. */
+  /** The base of the log. Entries up to its index have been compacted away. */
   base(): LogBase;
-  /** Index of the last durable entry, that of the base if there is none. */
+  /** The index of the last durable entry, or that of the base if the log is empty. */
   lastIndex(): LogIndex;
   /** Term of the entry at `index`, base.index <= index <= lastIndex; undefined if unreadable. */
   term(index: LogIndex): Term | undefined;
   /**
-   * Entries `from`..`to`, both included and within the log: at least one, then more while they
-   * stay below `bytesMax` together. Undefined if the first one cannot be read: the log is damaged.
+   * Reads the entries `from` to `to`, inclusive, which must be in the log. Returns at least one,
+   * and more while their total size stays below `bytesMax`. Returns undefined if the first one
+   * cannot be read, which means that the log is damaged.
    */
   entries(from: LogIndex, to: LogIndex, bytesMax: number): readonly Entry[] | undefined;
 }
 
 interface Write {
   readonly id: PersistId;
-  /** Last entry of the write that has not been replaced since; 0 if none. */
+  /**
+   * The index of the write's last entry that has not been overwritten since; 0 if there is none.
+   */
   last: LogIndex;
   readonly snapshot: boolean;
 }
 
-/** Where two logs may agree: the highest candidate and its term, 0 if unknown. */
+/** The highest index at which two logs may match, and its term, which is 0 if unknown. */
 export interface MatchHint {
   readonly index: LogIndex;
   readonly term: Term;
@@ -52,14 +55,14 @@ export class RaftLog {
   private tail: Entry[] = [];
   /** Index of the first entry of `tail`, also while it is empty. */
   private offset: LogIndex;
-  /** First entry that was not handed out for writing. */
+  /** The index of the first entry that was not yet passed to the driver for writing. */
   private writing: LogIndex;
   private readonly writes: Write[] = [];
   private incoming: Snapshot | undefined = undefined;
   private incomingHandedOut = false;
-  /** Highest index known to be on a majority. */
+  /** The highest index known to be stored on a majority. */
   committed: LogIndex;
-  /** Highest index handed out for applying. */
+  /** The highest index that was passed to the driver for applying. */
   applying: LogIndex;
   /** Highest index that was applied. */
   applied: LogIndex;
@@ -122,15 +125,18 @@ export class RaftLog {
     return this.term(index) === term;
   }
 
-  /** True if a log that ends with this entry has everything this one may have committed. */
+  /**
+   * Whether a log that ends with this index and term is at least as up to date as this one, and so
+   * has every entry that this one may have committed.
+   */
   isUpToDate(lastIndex: LogIndex, lastTerm: Term): boolean {
     const ours = this.lastTerm;
     return lastTerm > ours || (lastTerm === ours && lastIndex >= this.last);
   }
 
   /**
-   * Entries from `from` on: one at least, then more up to `bytesMax`; empty beyond the end,
-   * undefined if the first is gone or damaged.
+   * Returns the entries starting at `from`: at least one, and more up to `bytesMax`. The result is
+   * empty beyond the end of the log, and undefined if the first entry is compacted or damaged.
    */
   entries(from: LogIndex, bytesMax: number, to = this.last): readonly Entry[] | undefined {
     if (from > to) return [];
@@ -195,7 +201,10 @@ export class RaftLog {
     for (const write of this.writes) write.last = Math.min(write.last, from - 1);
   }
 
-  /** Highest index at or below `index` whose term is at most `term`: the logs may agree there. */
+  /**
+   * Returns the highest index at or below `index` whose term is at most `term`. The two logs may
+   * match there.
+   */
   findMatch(index: LogIndex, term: Term): MatchHint {
     for (let at = index; at > 0; at -= 1) {
       const ours = this.term(at);
@@ -205,7 +214,7 @@ export class RaftLog {
     return { index: 0, term: 0 };
   }
 
-  /** Replaces everything by a snapshot that is not durable yet. */
+  /** Replaces the whole log with a snapshot that is not durable yet. */
   restore(snapshot: Snapshot): void {
     this.incoming = snapshot;
     this.incomingHandedOut = false;
@@ -237,7 +246,10 @@ export class RaftLog {
     return this.writing <= this.last || (this.incoming !== undefined && !this.incomingHandedOut);
   }
 
-  /** The write `id` and those before it are durable. True if a snapshot was among them. */
+  /**
+   * Records that the write `id` and all earlier ones are durable. Returns true if one of them was a
+   * snapshot.
+   */
   persisted(id: PersistId): boolean {
     let last = 0;
     let snapshot = false;
@@ -268,7 +280,10 @@ export class RaftLog {
     return true;
   }
 
-  /** The next entries to apply: committed, durable, below `bytesMax` with those still applying. */
+  /**
+   * Returns the next entries to apply. They are committed and durable, and stay below `bytesMax`
+   * together with the entries that are still being applied.
+   */
   takeApplyable(bytesMax: number): readonly Entry[] | undefined {
     if (this.incoming !== undefined) return [];
     const to = Math.min(this.committed, this.offset - 1);

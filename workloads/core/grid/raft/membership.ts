@@ -1,12 +1,12 @@
-// Changing the members of a group: from one configuration and a change to the next configuration,
-// or to the reason why not. Only values; when a change may be proposed and when it takes effect is
-// in proposals.ts and commit.ts. Source: Raft dissertation, section 4.3 (joint consensus).
+// Computes the next configuration of a group from the current one and a membership change, or the
+// reason why the change is invalid. proposals.ts and commit.ts decide when a change may be proposed
+// and when it takes effect. Source: Raft dissertation, section 4.3 (joint consensus).
 import { assertNever } from "#api/base/index.ts";
 
 import type { ConfigChange, MemberChange } from "./effects.ts";
 import type { Configuration, MemberId } from "./types.ts";
 
-/** The next configuration, or why there is none. */
+/** The next configuration, or the reason why the change is invalid. */
 export type ChangeResult =
   | { readonly kind: "changed"; readonly config: Configuration }
   | { readonly kind: "rejected"; readonly reason: string };
@@ -17,7 +17,7 @@ export function membersOf(config: Configuration): readonly MemberId[] {
   return [...all].sort();
 }
 
-/** True while two majorities are needed. */
+/** True for a joint configuration, in which decisions need two majorities. */
 export function isJoint(config: Configuration): boolean {
   return config.outgoing.length > 0;
 }
@@ -27,12 +27,12 @@ export function isVoter(config: Configuration, member: MemberId): boolean {
   return config.voters.includes(member) || config.outgoing.includes(member);
 }
 
-/** True if the change only leaves a joint configuration. */
+/** True if the change does nothing but exit a joint configuration. */
 export function isLeave(change: ConfigChange): boolean {
   return change.changes.length === 0;
 }
 
-/** Applies a change; the same on every member, for any configuration. */
+/** Applies a membership change. It is deterministic, and defined for every configuration. */
 export function changeConfiguration(config: Configuration, change: ConfigChange): ChangeResult {
   if (isLeave(change)) return leaveJoint(config);
   if (isJoint(config)) return rejected("a joint configuration must be left first");
@@ -78,7 +78,10 @@ function demoteNow(next: Draft): Configuration {
   return { ...next, outgoing: [], learnersNext: [], autoLeave: false };
 }
 
-/** Voters that become learners stay voters of the outgoing half until it is left. */
+/**
+ * Enters a joint configuration. Voters that become learners remain outgoing voters until the joint
+ * configuration ends.
+ */
 function enterJoint(
   config: Configuration,
   next: Draft,

@@ -47,7 +47,7 @@ export class MemoryLog implements LogView {
     return this.list.slice(first, end);
   }
 
-  /** Does one write, as {@link Persist} orders it. */
+  /** Performs one write, in the order that {@link Persist} specifies. */
   write(persist: Persist): void {
     if (persist.snapshot !== undefined) {
       this.start = persist.snapshot.base;
@@ -74,7 +74,7 @@ export class MemoryLog implements LogView {
     return copy;
   }
 
-  /** Removes everything from `from` on, as damage does. */
+  /** Removes all entries from index `from` on, to simulate a damaged log. */
   cut(from: LogIndex): void {
     this.list.length = Math.max(0, Math.min(this.list.length, from - this.start.index - 1));
   }

@@ -39,33 +39,38 @@ export interface Standing {
 }
 
 /**
- * The last entry that the sender knows to be committed. This stays true for ever: a member that
- * holds this very entry may take everything up to it as committed. Without it a candidate that has
- * not heard of a committed change of members could wait for ever for the vote of a removed one.
+ * The last entry that the sender knows to be committed. Commitment is permanent, so a member that
+ * holds this same entry may treat all entries up to it as committed. Without this, a candidate that
+ * has not learned that a membership change was committed could wait forever for the vote of a
+ * removed member.
  */
 export interface KnownCommit {
   readonly commitIndex: LogIndex;
   readonly commitTerm: Term;
 }
 
-/** A proposal on its way to the leader; `id` is unique to its origin and rises. */
+/** A proposal that is forwarded to the leader. `id` is unique per origin, and increases. */
 export interface ForwardedProposal {
   readonly id: number;
   readonly kind: EntryKind;
   readonly data: Uint8Array;
 }
 
-/** Why a proposal did not become an entry; nothing happened then and it may be proposed again. */
+/**
+ * The reason why a proposal did not become an entry. It had no effect, and may be proposed again.
+ */
 export type RefusalReason =
   /** This replica is not the leader. The outcome names the leader if one is known. */
   | "not-leader"
-  /** Too many bytes of entries wait for their commit, or too many proposals for the leader. */
+  /**
+   * Too many bytes of entries are uncommitted, or too many proposals are waiting for the leader.
+   */
   | "overloaded"
   /** The entry exceeds the size limit, so a retry cannot succeed. */
   | "too-large"
   /** Leadership is being handed to another member. */
   | "transferring"
-  /** Not all members know entries of this kind yet. */
+  /** Not all members support entries of this kind yet. */
   | "level"
   /**
    * A change of members is under way, the leader has not committed anything in its term, or a
@@ -116,7 +121,7 @@ export type MessageBody =
   /** Asks whether the receiver would grant its vote at `term`, without changing its state. */
   | { readonly kind: "pre-vote"; readonly lastIndex: LogIndex; readonly lastTerm: Term }
   | ({ readonly kind: "pre-vote-reply"; readonly granted: boolean } & KnownCommit)
-  /** `transfer`: the leader itself asked the sender to campaign. */
+  /** A vote request. `transfer` is true if the leader itself asked the sender to campaign. */
   | {
       readonly kind: "vote";
       readonly lastIndex: LogIndex;
@@ -124,7 +129,10 @@ export type MessageBody =
       readonly transfer: boolean;
     }
   | ({ readonly kind: "vote-reply"; readonly granted: boolean } & KnownCommit)
-  /** Leader's driver, through the bulk stream: the bytes behind `handle` are complete. */
+  /**
+   * Reports that the snapshot data identified by `handle` has arrived completely. The leader's
+   * driver sends this message through the bulk stream.
+   */
   | { readonly kind: "snapshot"; readonly base: LogBase; readonly handle: SnapshotHandle }
   /** From the leader: the receiver's log is complete, and it should campaign at once. */
   | { readonly kind: "timeout-now" }
@@ -133,8 +141,8 @@ export type MessageBody =
   /** Tells a leader of an older term the current term. It has no body. */
   | { readonly kind: "newer-term" }
   /**
-   * Proposals for the leader; those below `settledBelow` have had their outcome. Ids count within
-   * one `run` of the sender.
+   * Forwards proposals to the leader. Those with ids below `settledBelow` already have an outcome.
+   * Ids are counted within one `run` of the sender.
    */
   | {
       readonly kind: "propose";

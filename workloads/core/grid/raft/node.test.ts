@@ -1,4 +1,5 @@
-// A member with many groups: one write and one frame per turn, groups that sleep, one clock.
+// Tests a member with many groups: one write and one frame per turn, quiesced groups, and a shared
+// clock.
 import { describe, expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
@@ -153,7 +154,8 @@ describe("a node", () => {
     nodes.frames = 0;
     nodes.tick(100);
     expect(nodes.frames).toBe(0);
-    // Behind the entry that opened the term and the one that raised the level.
+    // The proposal follows the entry that opened the term and the one that raised the feature
+    // level.
     const group = nodes.groups[7] ?? (0 as GroupId);
     nodes.node(A).step(group, { kind: "propose", id: 1, data: new Uint8Array(1) });
     nodes.settle();

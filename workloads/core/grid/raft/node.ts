@@ -11,7 +11,7 @@ import type { GroupId, MemberId } from "./types.ts";
 /** The outgoing messages for each peer, in sending order. */
 export type Outbox = ReadonlyMap<MemberId, readonly GroupMessage[]>;
 
-/** One write for all groups that have something to write; see {@link Persist} for each. */
+/** One combined write for all groups that have changes to persist; see {@link Persist} for each. */
 export interface NodePersist {
   readonly id: PersistId;
   /** At most one record per group. The records' `then` messages are collected below. */
@@ -40,7 +40,7 @@ export interface NodeStart {
   readonly self: MemberId;
   readonly settings: RaftSettings;
   readonly rng: Rng;
-  /** A tick that comes later than this after it was due voids all leases. */
+  /** A tick that is late by more than this invalidates all leases. */
   readonly lagMsMax: number;
 }
 
@@ -59,9 +59,9 @@ interface Write {
 }
 
 /**
- * One member with all its groups: one clock, one write per turn for all of them, one frame per peer
- * and turn. Groups that sleep cost nothing: a tick visits the awake ones, `take` those that
- * something happened to.
+ * One member with all its Raft groups. They share one clock, one write per event-loop turn, and one
+ * frame per peer and turn. Quiesced groups cost nothing: a tick visits only the active groups, and
+ * `take` only those that had an input.
  *
  * The driver's turn:  receive / propose / read / tick ..., then take():
  *   1. hand `persist.records` to the store as one write; when it is durable send `persist.then` and
@@ -69,7 +69,7 @@ interface Write {
  *   2. send `send` at once;
  *   3. for each group: apply in order, answer reads, ask for snapshots, tell proposals.
  *
- * One instance belongs to one driver; nothing is re-entrant.
+ * Each instance belongs to one driver, and no method is re-entrant.
  */
 export class RaftNode {
   private readonly start: NodeStart;
@@ -132,15 +132,18 @@ export class RaftNode {
     return true;
   }
 
-  /** Takes a message of a peer that the transport has authenticated; false as in `step`. */
+  /**
+   * Handles a message from a peer that the transport has authenticated. Returns false if there is
+   * no such group.
+   */
   receive(item: GroupMessage): boolean {
     return this.step(item.group, { kind: "receive", message: item.message });
   }
 
   /**
-   * To be called about every `tickMs`, with the monotonic clock. However late a call is, it counts
-   * as one tick, because a stalled event loop has received no messages; one that is early counts as
-   * none. The first call only starts the clock. True if a tick was counted.
+   * Call this about every `tickMs` with the monotonic time. A late call counts as only one tick,
+   * because a stalled event loop has received no messages. An early call counts as none, and the
+   * first call only starts the clock. Returns true if a tick was counted.
    */
   tick(nowMs: number): boolean {
     const { settings, lagMsMax } = this.start;
@@ -160,7 +163,7 @@ export class RaftNode {
     return true;
   }
 
-  /** Node-level liveness, from the links: wakes the groups that this member leads. */
+  /** Reports that the links have found this member unreachable. Wakes the groups that it leads. */
   peerDown(member: MemberId): void {
     if (this.down.has(member)) return;
     this.down.add(member);
@@ -184,11 +187,14 @@ export class RaftNode {
     if (!raft.isQuiesced) this.awake.set(group, raft);
   }
 
-  /** The write `id` and all before it are durable, and the groups' views show them. */
+  /**
+   * Reports that the write `id` and all earlier ones are durable and visible in the groups' log
+   * views.
+   */
   persisted(id: PersistId): void {
     while (this.writes.length > 0 && (this.writes[0]?.id ?? 0) <= id) {
       for (const { group, raft, id: part } of this.writes.shift()?.parts ?? []) {
-        // The group may have been closed, or opened again, while it was written.
+        // The group may have been closed or reopened while the write was in flight.
         if (this.groups.get(group) !== raft) continue;
         raft.step({ kind: "persisted", id: part });
         this.touch(group, raft);

@@ -4,7 +4,7 @@
 //
 //   time, slot and length of the result, each in decimal with a space | result | fingerprint
 
-/** A request that is recognised by its key. */
+/** The stored result of a request that is identified by its idempotency key. */
 export interface KeyRecord {
   readonly fingerprint: string;
   readonly slot: number;

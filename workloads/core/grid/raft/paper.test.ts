@@ -143,7 +143,8 @@ describe("elections (5.2)", () => {
   });
 
   it("after a split vote each candidate starts a new election with a new timeout", () => {
-    // For the run's number, the first timeout and that of the first campaign.
+    // The random values for the run number, the first election timeout, and the timeout of the
+    // first campaign.
     const random = [0, 0, 0.5];
     const solo = new Solo({ random: () => random.shift() ?? 0.9 }).tick(10);
     expect(solo.status).toMatchObject({ role: "candidate", term: 1 });
@@ -273,7 +274,7 @@ describe("log replication (5.3)", () => {
     const solo = new Solo({ terms: [1, 1, 1, 3] }).step({ kind: "campaign" });
     solo.hear(N2, "vote-reply", { term: 4, granted: true, ...NO_COMMIT });
     solo.said();
-    // N2 has 1 1 2 2: it cannot have entries of term 3, so index 4 is not worth a try.
+    // N2's log has the terms 1 1 2 2. It has no entries of term 3, so the leader skips index 4.
     const hints = { prevIndex: 5, hintIndex: 5, hintTerm: 2, ...SOUND };
     solo.hear(N2, "append-reject", { term: 4, ...hints });
     expect(solo.saidOf("append").map(({ prevIndex }) => prevIndex)).toEqual([4]);
@@ -297,7 +298,8 @@ describe("safety (5.4)", () => {
   );
 
   it("figure 8: an entry of an older term on a majority is not committed by counting", () => {
-    // (c): S1, leader again in term 4, brings its entry of term 2 to S3; S5 has one of term 3.
+    // Step (c) of figure 8: S1, leader again in term 4, replicates its entry of term 2 to S3. S5
+    // has an entry of term 3.
     const solo = new Solo({ voters: FIVE, terms: [1, 2], hard: { term: 3, commit: 2 } });
     solo.step({ kind: "campaign" });
     for (const from of [N2, N3]) {
@@ -306,7 +308,7 @@ describe("safety (5.4)", () => {
     expect(solo.status).toMatchObject({ role: "leader", term: 4, last: 4 });
     solo.acknowledge(N2, 3).acknowledge(N3, 3);
     expect(solo.status.committed).toBe(2);
-    // (e): only an entry of term 4 on a majority commits it.
+    // Step (e): the entry is committed only once an entry of term 4 is on a majority.
     solo.acknowledge(N2, 4);
     expect(solo.status.committed).toBe(2);
     solo.acknowledge(N3, 4);

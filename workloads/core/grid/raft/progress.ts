@@ -10,7 +10,7 @@ import type { LogIndex, MemberId } from "./types.ts";
 /** The replication state of a follower; the file's header describes each one. */
 export type ProgressState = "probe" | "replicate" | "snapshot";
 
-/** Appends without an answer, oldest first; bounded in number and in bytes. */
+/** The unacknowledged appends, oldest first. Their number and total size are bounded. */
 class Inflights {
   private readonly messagesMax: number;
   private readonly bytesMax: number;
@@ -81,7 +81,10 @@ export class Progress {
   supports = 0;
   logEpoch = 0;
   isSuspect = false;
-  /** Our last index when we first heard of `logEpoch`. */
+  /**
+   * The leader's last index when it first learned of `logEpoch`. The follower must fetch the log
+   * again up to this index.
+   */
   refetchTarget: LogIndex = 0;
   /**
    * Ids of the proposals that the follower forwarded in its current run, from `settledBelow` on.
@@ -149,7 +152,7 @@ export class Progress {
     return true;
   }
 
-  /** Takes a rejection of an append at `prevIndex`; false if it is stale. */
+  /** Handles the rejection of an append at `prevIndex`. Returns false if the rejection is stale. */
   reject(prevIndex: LogIndex, matchHint: LogIndex): boolean {
     if (this.state === "replicate") {
       if (prevIndex <= this.match) return false;

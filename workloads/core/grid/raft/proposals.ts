@@ -8,7 +8,7 @@ import { appendOwn } from "./replicate.ts";
 import type { EntryKind, LogIndex, MemberId } from "./types.ts";
 import { ENTRY_KIND_LEVELS } from "./types.ts";
 
-/** A proposal of this replica's driver. */
+/** Handles a proposal from this replica's driver. */
 export function propose(core: GroupCore, proposal: ForwardedProposal): void {
   if (core.role === "leader") {
     const result = append(core, proposal);
@@ -27,7 +27,7 @@ export function propose(core: GroupCore, proposal: ForwardedProposal): void {
   }
 }
 
-/** A change of members as a proposal. */
+/** Proposes a membership change. */
 export function proposeChange(core: GroupCore, id: RequestId, change: ConfigChange): void {
   propose(core, { id, kind: "config", data: encodeConfigChange(change) });
 }
@@ -36,7 +36,7 @@ function appended(core: GroupCore, id: RequestId, index: LogIndex, term = core.t
   core.proposalOutcomes.push({ kind: "appended", id, index, term });
 }
 
-/** The index of the new entry, or why there is none. */
+/** Appends a proposal. Returns the index of the new entry, or the reason for refusing it. */
 function append(core: GroupCore, proposal: ForwardedProposal): LogIndex | RefusalReason {
   const { kind, data } = proposal;
   if (!core.progress.has(core.self)) return "not-leader";

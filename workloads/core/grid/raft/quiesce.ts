@@ -8,7 +8,7 @@ import { isJoint } from "./membership.ts";
 import type { MessageOf } from "./messages.ts";
 import type { MemberId } from "./types.ts";
 
-/** A tick of a leader: goes to sleep if there has been nothing to do for long enough. */
+/** Called on a leader's tick. Quiesces the group if it has been idle for long enough. */
 export function maybeQuiesce(core: GroupCore): void {
   const { quiesceTicks } = core.settings;
   if (quiesceTicks === 0 || core.role !== "leader") return;

@@ -10,7 +10,9 @@ const ALL = ["a", "b", "c", "d", "e", "f", "g"] as MemberId[];
 const voters = fc.subarray(ALL);
 const values = fc.array(fc.nat(5), { minLength: ALL.length, maxLength: ALL.length });
 
-/** The highest value that more than half have reached, tried one by one. */
+/**
+ * A brute-force reference: tries each value to find the highest that more than half have reached.
+ */
 function obvious(set: readonly MemberId[], reached: (member: MemberId) => number): number {
   if (set.length === 0) return Number.POSITIVE_INFINITY;
   let best = 0;

@@ -1,5 +1,5 @@
-// Majorities, of one set of voters or of two at once. A set without voters agrees with everything,
-// which makes a configuration that is not joint a joint one with an empty half.
+// Computes majorities of one set of voters, or of two sets at once. An empty set agrees with every
+// decision, so a configuration that is not joint can be treated as a joint one with an empty half.
 import type { Configuration, MemberId } from "./types.ts";
 
 /** The outcome of a vote so far. */
@@ -15,7 +15,7 @@ export function quorumValue(config: Configuration, reached: (member: MemberId) =
   return Math.min(incoming, majorityValue(config.outgoing, reached));
 }
 
-/** The result if each member's answer is true, false or not there yet. */
+/** Returns the outcome of a vote in which each member has granted, refused or not yet answered. */
 export function voteResult(
   config: Configuration,
   votes: ReadonlyMap<MemberId, boolean>,

@@ -31,7 +31,10 @@ export function askRead(
   core.reads.ask({ kind: "local", id });
 }
 
-/** End of a turn: one round, or one message to the leader, for all reads of the turn. */
+/**
+ * Called at the end of an event-loop turn. Starts one heartbeat round, or sends one message to the
+ * leader, for all reads of that turn.
+ */
 export function flushReads(core: GroupCore): void {
   if (!core.reads.hasAsked) return;
   if (core.role === "leader") {
@@ -45,7 +48,10 @@ export function flushReads(core: GroupCore): void {
   }
 }
 
-/** Leader: answers every read whose round a majority has answered; the leader answers its own. */
+/**
+ * On the leader, answers every read whose heartbeat round a majority has acknowledged. The leader
+ * counts as having acknowledged its own rounds.
+ */
 export function confirmReads(core: GroupCore): void {
   const round = quorumValue(core.config, (member) =>
     member === core.self ? core.round : (core.progress.get(member)?.round ?? 0),
@@ -63,7 +69,7 @@ export function handleRead(core: GroupCore, message: MessageOf<"read">): void {
   core.reads.ask({ kind: "remote", member: message.from, batch: message.batch });
 }
 
-/** The leader's answer to a batch of reads. */
+/** Handles the leader's reply to a batch of reads. */
 export function handleReadReply(core: GroupCore, message: MessageOf<"read-reply">): void {
   if (message.from === core.lead) core.reads.answer(message.batch, message.index);
 }

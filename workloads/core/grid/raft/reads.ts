@@ -64,7 +64,10 @@ export class ReadQueue {
     this.asked = [];
   }
 
-  /** Leader: a majority answered `round`. Local reads are granted, remote ones returned. */
+  /**
+   * On the leader, records that a majority has answered `round`. Grants the local reads, and
+   * returns the remote ones.
+   */
   confirm(round: number): readonly { readonly reader: Reader; readonly index: LogIndex }[] {
     const remote: { readonly reader: Reader; readonly index: LogIndex }[] = [];
     while (this.rounds.length > 0 && (this.rounds[0]?.round ?? 0) <= round) {
@@ -94,7 +97,10 @@ export class ReadQueue {
     return batch;
   }
 
-  /** Follower: the leader's answer; one without a pending read is ignored. */
+  /**
+   * On a follower, records the leader's reply to a batch. A reply without a pending read is
+   * ignored.
+   */
   answer(batch: number, index: LogIndex): void {
     for (const id of this.batches.get(batch)?.ids ?? []) {
       this.granted.push({ id, index, leaseUntilMs: undefined });
@@ -115,7 +121,7 @@ export class ReadQueue {
     return lost;
   }
 
-  /** Reads whose index has been applied. */
+  /** Removes and returns the reads whose index has been applied. */
   takeReady(applied: LogIndex): readonly ReadOutcome[] {
     if (this.granted.length === 0) return [];
     const ready = this.granted.filter((read) => read.index <= applied);

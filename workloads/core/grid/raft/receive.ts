@@ -42,7 +42,7 @@ export function receive(core: GroupCore, message: Message): void {
 function isHeardAsleep(core: GroupCore, message: Message): boolean {
   if (message.kind === "quiesce") return true;
   if (message.term !== core.term || core.role !== "leader") return false;
-  // Round 0 is the answer of a member that cannot sleep yet.
+  // A member that cannot quiesce yet answers with round 0, which must wake the leader.
   return message.kind === "append-ack" || (message.kind === "heartbeat-ack" && message.round > 0);
 }
 
@@ -103,7 +103,8 @@ function answerOlderTerm(core: GroupCore, message: Message): void {
     case "append":
     case "heartbeat":
     case "quiesce":
-      // Otherwise a member whose term is ahead could never come back: no peer adopts its term.
+      // Without this reply, a member whose term is ahead could never rejoin, because no peer adopts
+      // its term.
       core.post(from, { kind: "newer-term" });
       return;
     case "pre-vote":
@@ -191,7 +192,10 @@ function handleAnswer(core: GroupCore, message: Answer): void {
   }
 }
 
-/** A term has one leader. A second one is a broken member; its messages change nothing. */
+/**
+ * Whether the message comes from a second leader of this term. A term has only one leader, so the
+ * sender is faulty and its messages are ignored.
+ */
 function isFromOtherLeader(core: GroupCore, message: Message): boolean {
   if (core.role === "leader" || (core.lead !== undefined && core.lead !== message.from)) {
     ignore(core, message, "of a second leader in this term");

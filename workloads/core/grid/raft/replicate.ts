@@ -52,7 +52,7 @@ export function flush(core: GroupCore, progress: Progress): void {
   while (!progress.isPaused && sendAppend(core, progress));
 }
 
-/** One append, or a request for a snapshot; false if there is nothing more to send. */
+/** Sends one append, or requests a snapshot. Returns false if there is nothing more to send. */
 function sendAppend(core: GroupCore, progress: Progress): boolean {
   const { log, settings } = core;
   const prevIndex = progress.next - 1;
@@ -93,7 +93,7 @@ function requestSnapshot(core: GroupCore, progress: Progress): void {
   });
 }
 
-/** A new round of heartbeats to all followers. */
+/** Sends a new round of heartbeats to all followers. */
 export function sendHeartbeats(core: GroupCore): void {
   core.round += 1;
   core.lease.roundSent(core.round, core.nowMs);
@@ -113,8 +113,8 @@ export function sendHeartbeats(core: GroupCore): void {
 }
 
 /**
- * Asks a member to campaign at once, after telling it what is committed. No lease can be relied on
- * from here to the term's end.
+ * Tells a member the commit index and asks it to campaign at once. The leader cannot rely on a
+ * lease for the rest of the term.
  */
 export function sendTimeoutNow(core: GroupCore, to: MemberId): void {
   core.lease.refuse();

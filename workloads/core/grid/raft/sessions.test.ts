@@ -38,7 +38,10 @@ const keyed = (key: string, fingerprint = "", slot = 0): RequestIdentity => ({
   slot,
 });
 
-/** A table whose requests are counted; the result is the count. */
+/**
+ * Wraps a session table and counts executed requests. Each request returns that count as its
+ * result.
+ */
 function counted(table = new SessionTable(settings)) {
   let runs = 0;
   const apply = (atMs: number, identity: RequestIdentity): string => {

@@ -9,13 +9,16 @@ import { ByteReader, ByteWriter } from "./bytes.ts";
 import type { KeyRecord, PackedKey } from "./packed-key.ts";
 import { packKey, timeOfPacked, unpackKey } from "./packed-key.ts";
 
-/** Bounds; the same on all replicas of a group, so they change only with the feature level. */
+/**
+ * The limits of a session table. They must be equal on all replicas of a group, so they change only
+ * with the feature level.
+ */
 export interface SessionSettings {
   /** A session without a request for this long is forgotten. */
   readonly sessionTtlMs: number;
   /** Maximum number of sessions. Registering another evicts the one that was idle longest. */
   readonly sessionsMax: number;
-  /** Requests of one session whose answers the client has not confirmed. */
+  /** The most requests of one session whose responses the client has not confirmed yet. */
   readonly windowMax: number;
   readonly keyTtlMs: number;
   /** Maximum number of keys. New keys are refused, since eviction could run a request twice. */
@@ -34,7 +37,7 @@ export const DEFAULT_SESSION_SETTINGS: SessionSettings = {
   idBytesMax: 255,
 };
 
-/** A request of a client session that was opened through the log; they are numbered. */
+/** Identifies a numbered request of a client session that was opened through the log. */
 export interface SessionIdentity {
   readonly kind: "session";
   readonly session: string;
@@ -50,7 +53,9 @@ export type RequestIdentity =
   | {
       readonly kind: "key";
       readonly key: string;
-      /** Tells requests apart that wrongly share a key; "" for none. */
+      /**
+       * Distinguishes different requests that wrongly share a key; "" if there is no fingerprint.
+       */
       readonly fingerprint: string;
       /** The slot of the object that the request changes. The record moves with that slot. */
       readonly slot: number;
@@ -61,16 +66,16 @@ export type RequestOutcome =
   | { readonly kind: "executed"; readonly result: Uint8Array }
   /** The request ran earlier, with this result. */
   | { readonly kind: "repeated"; readonly result: Uint8Array }
-  /** The session is not known (any more): whether the request ran cannot be told. */
+  /** The session is unknown or has expired, so it is unknown whether the request ran. */
   | { readonly kind: "expired" }
   /** The request ran earlier, and the client has confirmed its answer. */
   | { readonly kind: "settled" }
   /** The key belongs to another request. */
   | { readonly kind: "mismatch" }
-  /** Too many answers are not confirmed, or too many keys are remembered. */
+  /** The session has too many unconfirmed responses, or the table holds too many keys. */
   | { readonly kind: "full" };
 
-/** A session without its answers. */
+/** The state of a session, without its stored responses. */
 export interface SessionHeader {
   readonly settledBelow: number;
   readonly lastMs: number;
@@ -108,7 +113,10 @@ const UNHEARD: SessionJournal = {
 
 const TABLE_VERSION = 1;
 
-/** Part of a state machine: changed only while entries are applied, in their order. */
+/**
+ * Deduplicates requests. The table is part of a state machine, so it changes only while entries are
+ * applied, in log order.
+ */
 export class SessionTable {
   private readonly settings: SessionSettings;
   /** Ordered by last use, the longest idle session first. */
@@ -251,7 +259,7 @@ export class SessionTable {
     this.journal.session(id, undefined);
   }
 
-  /** Makes a session; one that exists under this id stays as it is. */
+  /** Creates a session. An existing session with this id is left unchanged. */
   register(entryMs: number, session: string): void {
     this.advance(entryMs);
     const known = this.sessions.get(session);
@@ -279,7 +287,9 @@ export class SessionTable {
     if (known !== undefined) this.forget(session, known);
   }
 
-  /** Runs a request, or answers it from memory. `execute` runs at most once and must not throw. */
+  /**
+   * Runs a request, or returns its stored result. `execute` runs at most once and must not throw.
+   */
   apply(entryMs: number, identity: RequestIdentity, execute: () => Uint8Array): RequestOutcome {
     this.advance(entryMs);
     if (identity.kind === "session") return this.applyInSession(identity, execute);
@@ -338,8 +348,9 @@ export class SessionTable {
   }
 
   /**
-   * The table as bytes, equal for equal tables: for snapshots, digests and, with `slots`, for the
-   * target of a slot move, which needs all sessions and the keys of these slots.
+   * Encodes the table; equal tables give equal bytes. It is used for snapshots and digests and,
+   * with `slots`, for the target of a slot move, which needs all sessions and the keys of those
+   * slots.
    */
   encode(slots?: ReadonlySet<number>): Uint8Array {
     const writer = new ByteWriter();
@@ -467,7 +478,7 @@ function readCopy(reader: ByteReader): Uint8Array {
   return reader.bytes(reader.remaining).slice();
 }
 
-/** True if the identity can be remembered; if not, refuse the request before it is proposed. */
+/** Whether the table can store this identity. If not, refuse the request before proposing it. */
 export function isIdentity(identity: RequestIdentity, settings: SessionSettings): boolean {
   if (identity.kind === "session") {
     const { session, sequence, settledBelow } = identity;

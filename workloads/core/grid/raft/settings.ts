@@ -1,15 +1,18 @@
-// The numbers of a group and their defaults: a tick is 50 ms, a heartbeat
-// every 150 ms, an election after 600 to 1200 ms.
+// The settings of a Raft group and their defaults: a tick of 50 ms, a heartbeat every 150 ms, and
+// an election timeout of 600 to 1200 ms.
 import { assert } from "#api/base/index.ts";
 
 import { FEATURE_LEVEL } from "./types.ts";
 
 /** How a group behaves; the same for all members of a group, except `supports`. */
 export interface RaftSettings {
-  /** Real time between two ticks, at least; leases are computed from it. */
+  /** The minimum real time between two ticks. Leases are computed from it. */
   readonly tickMs: number;
   readonly heartbeatTicks: number;
-  /** An election starts after this many ticks without a leader, plus up to as many, at random. */
+  /**
+   * An election starts after this many ticks without a leader, plus a random number of up to as
+   * many ticks again.
+   */
   readonly electionTicks: number;
   /** Ask whether an election could be won before the term is raised. */
   readonly preVote: boolean;
@@ -25,7 +28,10 @@ export interface RaftSettings {
   readonly leaseReads: boolean;
   /** How far clocks of two members may drift apart within one election timeout. */
   readonly leaseDriftMs: number;
-  /** Followers pass proposals to the leader; else they are refused with the leader's name. */
+  /**
+   * If true, followers forward proposals to the leader. Otherwise they refuse them and name the
+   * leader.
+   */
   readonly forwardProposals: boolean;
   /** The number of idle ticks after which the group sleeps. With 0, it never sleeps. */
   readonly quiesceTicks: number;
@@ -38,7 +44,7 @@ export interface RaftSettings {
   readonly levelUnasked: number;
   /** The maximum size of one proposal's data, in bytes. */
   readonly entryBytesMax: number;
-  /** An append carries one entry, and more while they stay below this. */
+  /** The size limit of an append message. An append always carries one entry, even a larger one. */
   readonly appendBytesMax: number;
   /** Maximum number of unacknowledged appends to one member. */
   readonly inflightMessagesMax: number;

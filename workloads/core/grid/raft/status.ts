@@ -37,7 +37,7 @@ export interface GroupStatus {
   readonly quiesced: boolean;
   readonly transferee: MemberId | undefined;
   readonly uncommittedBytes: number;
-  /** Reads and forwarded proposals of this replica without an outcome. */
+  /** The number of this replica's reads and forwarded proposals that have no outcome yet. */
   readonly waiting: number;
   /** On a leader, the status of all members, ordered by id. Empty on other replicas. */
   readonly members: readonly MemberStatus[];

@@ -18,7 +18,9 @@ export type GroupId = Brand<number, "GroupId">;
 
 /** A Raft term. It is 0 before the first election and always below 2^53. */
 export type Term = number;
-/** Position in the log; the first entry has index 1, 0 is "before everything". Below 2^53. */
+/**
+ * A position in the log, below 2^53. The first entry has index 1, and 0 is the position before it.
+ */
 export type LogIndex = number;
 
 /**
@@ -29,7 +31,7 @@ export type LogIndex = number;
  */
 export type EntryKind = "command" | "empty" | "config" | "level" | "digest";
 
-/** One position of the log. `data` is never modified once the entry exists. */
+/** One entry of the log. `data` is never modified once the entry exists. */
 export interface Entry {
   readonly index: LogIndex;
   readonly term: Term;
@@ -40,12 +42,12 @@ export interface Entry {
 /** Bytes that every entry counts for in limits, in addition to its data. */
 export const ENTRY_OVERHEAD_BYTES = 16;
 
-/** The bytes an entry counts for in every limit. */
+/** Returns the size with which an entry counts towards all byte limits. */
 export function entryBytes(entry: Entry): number {
   return entry.data.byteLength + ENTRY_OVERHEAD_BYTES;
 }
 
-/** The bytes these entries count for. */
+/** Returns the total size with which these entries count towards byte limits. */
 export function entriesBytes(entries: readonly Entry[]): number {
   let bytes = 0;
   for (const entry of entries) bytes += entryBytes(entry);
@@ -103,20 +105,21 @@ export interface LogBase {
 /** Identifies a snapshot's bytes. Opaque to the core, and at most 255 bytes of UTF-8. */
 export type SnapshotHandle = Brand<string, "SnapshotHandle">;
 
-/** A snapshot: its place in the log and where the driver finds the bytes. */
+/** A snapshot: its position in the log, and the handle by which the driver finds its data. */
 export interface Snapshot {
   readonly base: LogBase;
   readonly handle: SnapshotHandle;
 }
 
 /**
- * Feature level of this release: the highest whose entry types, commands and apply rules it knows.
- * 2 brought digests of the state, 3 the commands of slot moves, 4 events, invocations and writes
- * with terms of their class, 5 events that move with their slots, 6 calls that writes queue,
- * 7 restores that discard objects and calls, 8 calls of durable functions, and moves that update
- * large objects in place, 9 writes with conditions on entries, 10 cancelling and retrying calls,
- * 11 call format 2: leases, holders and receipts, 12 moves that mirror calls, setting the time of a
- * partition back, purging tombstones and tokens, and idempotency keys that are read from the store.
+ * The feature level of this release: the highest level whose entry types, commands and apply rules
+ * it supports. The levels add these features. 2: digests of the state. 3: the commands of slot
+ * moves. 4: events, invocations, and writes with the terms of their class. 5: events that move with
+ * their slots. 6: calls that writes queue. 7: restores that discard objects and calls. 8: calls of
+ * durable functions, and moves that update large objects in place. 9: writes with conditions on
+ * entries. 10: cancelling and retrying calls. 11: call format 2 (leases, holders and receipts). 12:
+ * moves that mirror calls, setting the time of a partition back, purging tombstones and tokens, and
+ * idempotency keys that are read from the store.
  */
 export const FEATURE_LEVEL = 12;
 /** Level that every group starts with. */
@@ -158,9 +161,9 @@ export function joiningBase(): LogBase {
 }
 
 /**
- * Where the log of every founding member begins; all must be given the same configuration. The log
- * begins after index 1, so that a member which joins later cannot be fed the entries without the
- * configuration they rest on.
+ * Returns the log base of a founding member. All founders must be given the same configuration. The
+ * log begins after index 1, so that a member that joins later cannot receive the entries without
+ * the configuration that they depend on.
  */
 export function foundingBase(config: Configuration, level = FEATURE_LEVEL_FIRST): LogBase {
   return { index: 1, term: 0, config, level };

@@ -37,13 +37,13 @@ export interface ClusterClients {
   proposed(outcome: ProposalOutcome, appliedIndex: LogIndex): void;
   /** An entry is applied for the first time. */
   chosen(entry: Entry): void;
-  /** The member's state is that after `index`. */
+  /** Reports that the member has applied the entries up to `index`. */
   applied(member: MemberId, index: LogIndex): void;
   /** The member is about to read. */
   reads(id: RequestId, member: MemberId): void;
   /** Reports a read of the state after `index`; undefined if the read failed. */
   read(id: RequestId, index: LogIndex | undefined): void;
-  /** The member forgot everything that it had not written. */
+  /** Reports that the member has crashed and lost all state that it had not written. */
   crashed(member: MemberId): void;
 }
 
@@ -57,7 +57,7 @@ export interface ClusterOptions {
 
 interface Node {
   readonly id: MemberId;
-  /** Monotonic clocks of two machines have nothing to do with each other. */
+  /** The offset of the member's clock. The monotonic clocks of two machines are unrelated. */
   readonly clockOffsetMs: number;
   log: MemoryLog;
   raft: RaftGroup | undefined;
@@ -80,7 +80,7 @@ interface Flight {
 
 const TICK_MS = 10;
 const STALL_MS_MAX = 250;
-/** The clock of member n is ahead by so much times n. */
+/** The clock of member n is ahead by n times this value. */
 const CLOCK_STEP_MS = 1_000;
 const SETTINGS: RaftSettings = {
   ...DEFAULT_SETTINGS,
@@ -242,7 +242,7 @@ export class Cluster {
     for (const node of this.nodes.values()) {
       if (node.raft === undefined || this.nowMs - node.tickedAtMs < TICK_MS) continue;
       if (this.isStalled(node)) continue;
-      // Some ticks come late, and then count once.
+      // Skip some ticks, as a late timer does. The delayed tick then counts only once.
       if (this.rng.next() < 0.2) continue;
       node.tickedAtMs = this.nowMs;
       node.raft.step({ kind: "tick", nowMs: this.nowMs + node.clockOffsetMs });
@@ -393,11 +393,14 @@ export class Cluster {
     if (node.raft === undefined) this.boot(node, false);
   }
 
-  /** The end of the log of one member is lost, unless another is still without its own. */
+  /**
+   * Truncates the end of one member's log, unless another member is still recovering from such
+   * damage.
+   */
   private damage(node: Node, b: number): void {
     const { config } = this.config();
     const isSmall = config.voters.length < 3 || config.outgoing.length > 0;
-    // A member that does not know of a change yet may need exactly the vote that is now missing.
+    // A member that does not know the latest configuration may need the vote of the damaged member.
     const isKnown = config.voters.every(
       (id) => JSON.stringify(this.node(id).raft?.status().config) === JSON.stringify(config),
     );
@@ -406,8 +409,8 @@ export class Cluster {
     this.crash(node, 0);
     const from = Math.max(node.checkpoint.index + 1, node.log.lastIndex() - (b % 6));
     node.log.cut(from);
-    // The mark is durable before anything else happens, as a driver must make it. The loop that
-    // stood still ended with the process.
+    // The suspect flag becomes durable before any other input, as a driver must ensure. A stall of
+    // the event loop has ended with the crashed process.
     node.stalledUntilMs = 0;
     this.boot(node, true);
     while (node.writes.length > 0) this.finishWrite(node);
@@ -533,7 +536,7 @@ export class Cluster {
     this.trace?.(`  ${node.id} leads term ${term}`);
   }
 
-  /** Log matching, of all members now. */
+  /** Checks the Log Matching property on the current logs of all members. */
   checkLogs(): void {
     checkLogMatching([...this.nodes.values()]);
   }

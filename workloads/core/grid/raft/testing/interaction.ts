@@ -37,7 +37,7 @@ interface Node {
   written: HardState;
 }
 
-/** The lowest election timeout always: scenarios name every tick. */
+/** Always gives the lowest election timeout, because scenarios state every tick explicitly. */
 const NO_RANDOMNESS: Rng = { next: () => 0, bytes: (count) => new Uint8Array(count) };
 
 /**
@@ -167,7 +167,7 @@ class Interaction {
     this.nodes.set(id, { ...node, written: log.hard });
   }
 
-  /** Gives a member a durable log of entries with these terms, as if it had lived before. */
+  /** Gives a member a durable log of entries with these terms, as if from an earlier run. */
   private seed(node: Node, terms: readonly number[]): void {
     const first = node.log.base().index + 1;
     const entries = terms.map((term, at): Entry => {
@@ -201,7 +201,10 @@ class Interaction {
     this.take(id);
   }
 
-  /** Takes and does everything, again and again unless writes and applies are to be asked for. */
+  /**
+   * Takes and performs a member's effects until none are left. For an asynchronous member, it only
+   * queues the writes and applies, which the scenario completes explicitly.
+   */
   private take(id: string | undefined): void {
     const node = this.node(id);
     for (;;) {
@@ -285,7 +288,7 @@ class Interaction {
     return pulled;
   }
 
-  /** Delivers, writes and applies among these members until nothing moves. */
+  /** Delivers messages, writes and applies among these members until no work is left. */
   private settle(ids: readonly string[]): void {
     const members = ids.length === 0 ? [...this.nodes.keys()] : ids.map(member);
     for (let moved = true; moved;) {

@@ -10,7 +10,7 @@ export interface NamedLog {
   readonly log: MemoryLog;
 }
 
-/** Remembers the leaders and the applied entries. */
+/** Checks Raft's safety properties against the recorded leaders and applied entries. */
 export class Promises {
   private readonly leaders = new Map<Term, MemberId>();
   private readonly chosen = new Map<LogIndex, Entry>();
@@ -20,7 +20,10 @@ export class Promises {
     return this.chosen.get(index);
   }
 
-  /** State-machine safety: a member applies an entry. True if it is the first to do so. */
+  /**
+   * Records that a member applies an entry, and checks State Machine Safety. Returns true if it is
+   * the first member to apply it.
+   */
   applies(id: MemberId, entry: Entry): boolean {
     const chosen = this.chosen.get(entry.index);
     const isSame =
@@ -45,7 +48,10 @@ export class Promises {
   }
 }
 
-/** Log matching: where two logs hold the same index and term, all before is the same. */
+/**
+ * Checks Log Matching: if two logs have an entry with the same index and term, all earlier entries
+ * are equal too.
+ */
 export function checkLogMatching(logs: readonly NamedLog[]): void {
   for (const one of logs) for (const two of logs) if (one.id < two.id) checkPair(one, two);
 }

@@ -32,7 +32,10 @@ export const [N1, N2, N3, N4, N5] = ["n1", "n2", "n3", "n4", "n5"] as unknown as
   MemberId,
 ];
 
-/** Ten ticks of election timeout at least, one of heartbeat; no pre-vote, no checkQuorum. */
+/**
+ * Settings with an election timeout of at least ten ticks, a heartbeat on every tick, and neither
+ * pre-vote nor checkQuorum.
+ */
 export const PLAIN: RaftSettings = {
   ...DEFAULT_SETTINGS,
   electionTicks: 10,
@@ -45,9 +48,9 @@ export const PLAIN: RaftSettings = {
 /** A message without its sender, receiver and kind. */
 export type Said<Kind extends Message["kind"]> = Omit<MessageOf<Kind>, "from" | "to" | "kind">;
 
-/** The standing of a member that has nothing to tell. */
+/** The status fields in the replies of a healthy member whose log was never damaged. */
 export const SOUND = { logEpoch: 0, suspect: false, supports: 1 };
-/** A vote that knows nothing of commits. */
+/** The commit fields of a vote reply from a member that knows of no committed entry. */
 export const NO_COMMIT = { commitIndex: 0, commitTerm: 0 };
 
 /** The replica n1. Its outgoing messages are kept until {@link Solo.said} takes them. */
@@ -115,7 +118,7 @@ export class Solo {
     return this;
   }
 
-  /** Proposes these; the ids count from 1. */
+  /** Proposes one entry for each text. The ids count from 1. */
   propose(...datas: readonly string[]): this {
     for (const data of datas) {
       this.group.step({ kind: "propose", id: this.nextId, data: utf8Encode(data) });
@@ -127,12 +130,14 @@ export class Solo {
 
   /** Delivers a message to the replica. */
   hear<Kind extends Message["kind"]>(from: MemberId, kind: Kind, said: Said<Kind>): this {
-    // The parts of one kind, put together again.
+    // The cast is safe, because `kind` and `said` are the parts of one kind of message.
     const message = { from, to: N1, kind, ...said } as unknown as Message;
     return this.step({ kind: "receive", message });
   }
 
-  /** n1 becomes leader of the next term with the vote of n2, and its opening entry is everywhere. */
+  /**
+   * Makes n1 the leader of the next term. The `others` vote for it and acknowledge its first entry.
+   */
   lead(others: readonly MemberId[] = [N2, N3]): this {
     this.step({ kind: "campaign" });
     const { term } = this.status;
@@ -144,7 +149,9 @@ export class Solo {
     return this;
   }
 
-  /** This member acknowledges everything. */
+  /**
+   * Delivers this member's acknowledgement of the entries up to `index`, by default the whole log.
+   */
   acknowledge(from: MemberId, index = this.status.last): this {
     return this.hear(from, "append-ack", { term: this.status.term, index, ...SOUND });
   }
