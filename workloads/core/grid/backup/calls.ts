@@ -12,7 +12,7 @@ import {
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import type { StoreRange } from "#workloads/core/grid/store/index.ts";
 
-/** The ranges of a shard in which records of calls lie, in the order of their keys. */
+/** The key ranges of a shard that hold call records, in key order. */
 export function callRanges(shard: number): readonly [StoreRange, StoreRange] {
   const range = (first: number, last: number): StoreRange => {
     return { start: recordKeyOf(shard, first, ""), end: recordKeyOf(shard, last + 1, "") };
@@ -23,7 +23,10 @@ export function callRanges(shard: number): readonly [StoreRange, StoreRange] {
   ];
 }
 
-/** The slot of a record of a call; undefined for any other record. `key` has the shard's number. */
+/**
+ * Returns the slot of a call record, or undefined for any other record. `key` includes the shard
+ * number.
+ */
 export function slotOfCall(hasher: Hasher, key: Uint8Array, value: Uint8Array): number | undefined {
   if (isWaitingEvent(key)) return slotOfEvent(hasher, value)?.last;
   const slot = isInvocationRecord(key) ? slotOfInvocationRecord(key, value) : undefined;
@@ -41,7 +44,7 @@ export function isPendingDurableCall(key: Uint8Array): boolean {
   return isInvocationRecord(key) && key[5] === INVOCATION_KINDS.durableWaiting;
 }
 
-/** The key of a record in a backup as a key of the store, with 0 as the shard's number. */
+/** Converts the key of a record in a backup to a store key, with 0 as the shard number. */
 export function storeKeyOf(key: Uint8Array): Uint8Array {
   const whole = new Uint8Array(4 + key.byteLength);
   whole.set(key, 4);

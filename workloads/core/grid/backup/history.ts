@@ -41,8 +41,8 @@ export function historyOf(
 }
 
 /**
- * The backups of one history that go when `keep` stay. The last backup of a collection stays too
- * when later ones no longer include that collection.
+ * Returns the backups of one history to delete so that `keep` backups remain. The last backup of a
+ * collection also remains when later backups no longer include that collection.
  */
 export function outdatedIn(backups: readonly BackupManifest[], keep: number): readonly string[] {
   const lastOf = new Map<string, string>();
@@ -59,12 +59,15 @@ export function ownerKey({ cluster, namespace, name }: BackupOwner): string {
   return digestOf([cluster, namespace, name]);
 }
 
-/** Stands for a store in a manifest, which holds no identities of members. */
+/** Returns the key that identifies a store in a manifest, which contains no member identities. */
 export function storeKey(incarnation: string): string {
   return digestOf(incarnation);
 }
 
-/** Backups by the name of their history. Both are sorted from the newest to the oldest. */
+/**
+ * Groups backups by the name of their history. The histories and the backups in each are sorted
+ * newest first.
+ */
 export function byHistory(
   backups: readonly BackupManifest[],
 ): ReadonlyMap<string, readonly BackupManifest[]> {
@@ -107,7 +110,10 @@ export function sizeOf({ collections }: Pick<BackupManifest, "collections">): {
   return size;
 }
 
-/** Every partition that both have still has one of its stores. */
+/**
+ * Whether two origins describe the same data: every partition that both have still has one of its
+ * earlier stores.
+ */
 function isSameData({ stores: then = [] }: Origin, { stores: now = [] }: Origin): boolean {
   return (
     then.length > 0 &&

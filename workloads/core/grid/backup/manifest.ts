@@ -3,9 +3,9 @@ import type { BackupOwner } from "#api/workload/oaas/programs/backup.ts";
 import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 
 /**
- * Newest version of the layout and of the files. A newer one is refused, an older one is read.
- * Format 2 added records of calls, Mst partitions and Exact ids, format 3 pending durable calls,
- * and format 4 the records of call format 2; see {@link formatOf}.
+ * The newest version of the backup layout and its files. A newer version is refused, and an older
+ * one is read. Records of calls, Mst partitions and Exact ids need format 2, pending durable calls
+ * format 3, and records of call format 2 need format 4; see {@link formatOf}.
  */
 export const BACKUP_FORMAT = 4;
 
@@ -23,15 +23,18 @@ export interface BackupFile {
   readonly records: number;
   /** The number of objects that exist. */
   readonly objects: number;
-  /** Records of invocations and events. Absent: the file was written without them. */
+  /** The number of invocation and event records. Absent if the file was written without them. */
   readonly callRecords?: number;
   /** The number of stored calls that have yet to be made. */
   readonly pendingCalls?: number;
-  /** Calls of durable functions among the pending ones. Absent: none. */
+  /** The number of pending calls that are calls of durable functions. Absent if there are none. */
   readonly durableCalls?: number;
-  /** The format of its records of calls. Absent: 1. */
+  /** The format of the file's call records. Absent means format 1. */
   readonly callFormat?: number;
-  /** The partition's version floor, which stands for its purged objects. Absent: it has none. */
+  /**
+   * The partition's version floor, the highest version of its purged objects. Absent if it has
+   * none.
+   */
   readonly versionFloor?: number;
   /** A time in RFC 3339 format. The file holds every write that was answered before it. */
   readonly at: string;
@@ -68,14 +71,14 @@ export interface BackupManifest {
   /** The time at which the backup started, in RFC 3339 format. */
   readonly startedAt: string;
   readonly finishedAt: string;
-  /** Version of the program that wrote it. */
+  /** The version of the program that wrote the backup. */
   readonly program: string;
   /** The history is absent in backups from releases that did not record it. */
   readonly history?: BackupHistory;
   readonly collections: readonly BackupCollection[];
 }
 
-/** A manifest, or why there is none. */
+/** A parsed manifest, or the reason why it was rejected. */
 export type ManifestResult =
   | { readonly kind: "ok"; readonly manifest: BackupManifest }
   | { readonly kind: "invalid"; readonly problem: string };
@@ -126,12 +129,15 @@ export function parseManifest(text: string): ManifestResult {
   return { kind: "ok", manifest: value as unknown as BackupManifest };
 }
 
-/** Name of a backup that was begun then: sorted by name they are sorted by time. */
+/** Returns the name of a backup that started at `startedMs`. The names sort by start time. */
 export function idOf(startedMs: number): string {
   return new Date(startedMs).toISOString().replace(/[-:]|\.\d+/g, "");
 }
 
-/** When a backup of that name was begun, milliseconds since the epoch; undefined: it is none. */
+/**
+ * Returns the start time in a backup's name, in milliseconds since the epoch. Returns undefined if
+ * `id` is not a backup name.
+ */
 export function timeOfId(id: string): number | undefined {
   const parts = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/.exec(id);
   if (parts === null) return undefined;
@@ -145,7 +151,9 @@ export function partitionPath(name: string, partition: number): string {
   return `${name}/partition-${String(partition).padStart(5, "0")}.gz`;
 }
 
-/** The newest of these backups that was begun by then; undefined: none. */
+/**
+ * Returns the newest of these backups that was started by `atMs`, or undefined if there is none.
+ */
 export function chooseBackup(ids: readonly string[], atMs: number | undefined): string | undefined {
   return ids
     .filter((id) => (timeOfId(id) ?? Infinity) <= (atMs ?? Number.MAX_VALUE))

@@ -1,5 +1,5 @@
-// The chain that a call belongs to, from the first call that took the lock of an object to all that
-// it makes: its name begins with the time of its beginning, so that of two chains one is the older.
+// A call chain consists of the first call that took an object's lock and all calls that descend
+// from it. The name of a chain begins with its start time, so any two chains can be ordered by age.
 import { TraceMember } from "./trace-member.ts";
 
 const CHAIN = new TraceMember("oaas-chain", "[\\w-]{1,32}");
@@ -10,12 +10,12 @@ export function newChain(nowMs: number, random: string): string {
   return `${Math.floor(nowMs).toString(36).padStart(TIME_DIGITS, "0")}-${random}`;
 }
 
-/** The chain that a call is a part of; undefined: it begins one. */
+/** Returns the chain that a call belongs to, or undefined if the call starts a new chain. */
 export function chainOf(headers: Readonly<Record<string, string>>): string | undefined {
   return CHAIN.read(headers);
 }
 
-/** The headers of a call of this chain. */
+/** Returns the headers for a call that belongs to this chain. */
 export function withChain(
   headers: Readonly<Record<string, string>>,
   chain: string,

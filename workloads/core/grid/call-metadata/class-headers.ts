@@ -17,7 +17,7 @@ const CHECKS = new Map<string, (value: string) => unknown>([
   [SEAL_HEADER, (value) => sealOf({ [SEAL_HEADER]: value })],
 ]);
 
-/** Whether this is the name of such a header, in any spelling. */
+/** Whether `name` is the name of a class header, in any letter case. */
 export function isClassHeader(name: string): boolean {
   return CHECKS.has(name.toLowerCase());
 }

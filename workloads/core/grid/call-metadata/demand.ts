@@ -8,7 +8,7 @@ export const CONSISTENCIES = ["None", "ReadYourWrites", "BoundedStaleness", "Str
 /** One of {@link CONSISTENCIES}. */
 export type Consistency = (typeof CONSISTENCIES)[number];
 
-/** Whether this text is one of them, spelt as there. */
+/** Whether the text is exactly one of {@link CONSISTENCIES}. */
 export function isConsistency(text: string): text is Consistency {
   return (CONSISTENCIES as readonly string[]).includes(text);
 }
@@ -36,7 +36,7 @@ export function demandOf(
   return {
     strong: consistency === "Strong",
     boundMs: isBounded ? boundMs : undefined,
-    // Marks are always honoured: they are sent because the caller wants to see its writes.
+    // Session marks are always honoured, because the caller sends them to read its own writes.
     marks,
   };
 }

@@ -21,11 +21,17 @@ export const PREFER_HEADER = "prefer";
  * and any other call when it has ended.
  */
 export const ASYNC_IF_DURABLE = "oaas-async-if-durable";
-/** More than the class says, for one read: one of {@link CONSISTENCIES}. */
+/**
+ * Requests a stronger consistency than that of the class for one read. The value is one of
+ * {@link CONSISTENCIES}.
+ */
 export const CONSISTENCY_HEADER = "x-oprc-consistency";
 /** The bound of a read that asks for BoundedStaleness, in milliseconds. */
 export const STALENESS_HEADER = "x-oprc-max-staleness-ms";
-/** The session token: on the answer of a write, and handed back with reads. Empty begins one. */
+/**
+ * Carries the session token, which the response to a write returns and the client sends with its
+ * reads. An empty value starts a session.
+ */
 export const SESSION_HEADER = "x-oprc-session";
 /** The token that an Exclusive or Reentrant function receives and passes with its writes. */
 export const EXCLUSIVE_HEADER = "x-oprc-exclusive";
@@ -55,17 +61,19 @@ export interface CallHeaders {
   readonly retriedBy?: Retrier | undefined;
   /** The call's owner, origin and seal, by header name. They count only if a class calls. */
   readonly ofClass?: Readonly<Record<string, string>> | undefined;
-  /** The namespace whose class is meant. */
+  /** The namespace of the class that is called. */
   readonly namespace?: string | undefined;
-  /** The credential of a function that calls, as it came. */
+  /** The credential of the calling function, as it was received. */
   readonly caller?: string | undefined;
   /** See {@link PUBLIC_ONLY_HEADER}. */
   readonly isPublicOnly?: true;
-  /** The trace context, which goes on with the call: it also says how far a chain has come. */
+  /**
+   * The trace context, which is forwarded with the call. It also carries the depth of the chain.
+   */
   readonly trace?: Readonly<Record<string, string>> | undefined;
 }
 
-/** The headers, or which of them is wrong. */
+/** The parsed call headers, or a description of the invalid one. */
 export type CallHeadersResult =
   | { readonly kind: "ok"; readonly headers: CallHeaders }
   | { readonly kind: "invalid"; readonly reason: Reason; readonly message: string };
@@ -80,7 +88,7 @@ export const NO_CALL_HEADERS: CallHeaders = {
 };
 const NOTHING: CallHeadersResult = { kind: "ok", headers: NO_CALL_HEADERS };
 
-/** Reads them; `get` answers a header's value by its lower-case name. Never throws. */
+/** Parses the call headers. `get` returns a header's value by its lower-case name. Never throws. */
 export function readCallHeaders(get: (name: string) => string | undefined): CallHeadersResult {
   const key = get(IDEMPOTENCY_HEADER);
   const consistency = get(CONSISTENCY_HEADER);

@@ -44,7 +44,7 @@ function latin1(bytes: Uint8Array): string {
   return text;
 }
 
-/** Names one exclusive call of an object; a later call has a later token. */
+/** The fencing token of one exclusive call on an object. A later call has a later token. */
 export interface ExclusiveToken {
   readonly term: number;
   readonly sequence: number;
@@ -56,7 +56,10 @@ export function isOlderToken(token: ExclusiveToken, newest: ExclusiveToken): boo
   return token.sequence < newest.sequence;
 }
 
-/** A token and the object whose call it is of; for writes to other objects it says nothing. */
+/**
+ * A fencing token and the object that it was issued for. It does not apply to writes to other
+ * objects.
+ */
 export interface HeldToken extends ExclusiveToken {
   readonly cls: string;
   readonly object: string;
@@ -68,8 +71,8 @@ export interface HeldToken extends ExclusiveToken {
 }
 
 /**
- * As a header carries it: "term.sequence@class/object", with "+" before the "@" if staged. The id
- * is percent-encoded.
+ * Formats a token as a header value: "term.sequence@class/object", with "+" before the "@" if it is
+ * staged. The object id is percent-encoded.
  */
 export function renderExclusiveToken(token: HeldToken): string {
   const staged = token.staged === true ? "+" : "";

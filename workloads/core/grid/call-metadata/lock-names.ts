@@ -1,6 +1,7 @@
-// Under which locks of objects a call is made. A function that has its object to itself gives
-// everything that it calls the name of its lock, so that a call that comes back to the object is
-// recognised. Names are secrets of the member that holds the lock; a made-up one does nothing.
+// The names of the object locks under which a call is made. A function that holds the lock of its
+// object passes the lock's name to every call that it makes, so that a call that returns to the
+// object is recognised. The names are secrets of the member that holds the lock, and an invented
+// name has no effect.
 import { TraceMember } from "./trace-member.ts";
 
 /**

@@ -2,12 +2,16 @@
 // and the target stores the refusal as the key's result, so that no retry of the call can commit.
 import { unescapeId } from "#api/workload/oaas/classes/object-ids.ts";
 
-/** The reason, a space, and the percent-encoded message. Gateways accept it only from classes. */
+/**
+ * The header that carries a seal: the reason, a space, and the percent-encoded message. Gateways
+ * accept it only from classes.
+ */
 export const SEAL_HEADER = "x-oprc-seal";
 
 /**
- * Gateways put this before the function name of a seal. A member that ignores the header would
- * otherwise run the function, even one that the gateway has refused. It answers NO_FUNCTION.
+ * Gateways put this prefix before the function name of a seal. A member that ignores the seal
+ * header then answers NO_FUNCTION. Without the prefix it would run the function, even one that the
+ * gateway has refused.
  */
 export const SEALED_PREFIX = "seal of ";
 

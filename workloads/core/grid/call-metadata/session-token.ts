@@ -1,6 +1,6 @@
-// Session tokens: the marks of a client's writes, in a text that the client hands back with its
-// reads and need not understand. One token covers everything that a session wrote, over partitions
-// and classes; the gateway adds to it.
+// A session token is an opaque text that holds the log positions (marks) of a client's writes. The
+// client sends it with its reads. One token covers all writes of a session, across partitions and
+// classes; the gateway adds the marks.
 //
 //   "1." + base64url of: for each mark | class | partition | incarnation | index |
 //   texts with their length before them, numbers as varints of seven bits, lowest first
@@ -20,7 +20,7 @@ export interface PlacedMark extends SessionMark {
   readonly partition: number;
 }
 
-/** Marks of one token; a session that needs more has to begin anew. */
+/** The most marks in one token. A client that needs more must start a new session. */
 export const MARKS_MAX = 64;
 /** The maximum length of a session token, in characters. */
 export const TOKEN_LENGTH_MAX = 8192;
@@ -28,7 +28,9 @@ export const TOKEN_LENGTH_MAX = 8192;
 const VERSION = "1.";
 const ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-/** The marks of `before`, moved forward or joined by `mark`. */
+/**
+ * Adds `mark` to the marks of `before`, or advances the mark of the same partition and incarnation.
+ */
 export function mergeMarks(before: readonly PlacedMark[], mark: PlacedMark): readonly PlacedMark[] {
   const isSame = (other: PlacedMark): boolean =>
     other.cls === mark.cls &&
@@ -63,7 +65,10 @@ export function encodeSessionToken(marks: readonly PlacedMark[]): string | undef
   return token.length > TOKEN_LENGTH_MAX ? undefined : token;
 }
 
-/** The marks of a token; undefined if it is none of ours. The empty text has no marks. */
+/**
+ * Decodes the marks of a token; undefined if the text is not a valid token. The empty text has no
+ * marks.
+ */
 export function decodeSessionToken(token: string): readonly PlacedMark[] | undefined {
   if (token === "") return [];
   if (!token.startsWith(VERSION) || token.length > TOKEN_LENGTH_MAX) return undefined;

@@ -1,13 +1,14 @@
 type Headers = Readonly<Record<string, string>>;
 
 /**
- * A member of the W3C header tracestate, which functions hand on with everything that they call.
+ * One key-value entry (list member) of the W3C header tracestate, which functions forward with
+ * every call that they make.
  */
 export class TraceMember {
   readonly #name: string;
   readonly #pattern: RegExp;
 
-  /** `value`: regular expression of its values, without groups. */
+  /** `value` is a regular expression, without groups, that matches the entry's values. */
   constructor(name: string, value: string) {
     this.#name = name;
     this.#pattern = new RegExp(`(?:^|,)\\s*${name}=(${value})\\s*(?=,|$)`);

@@ -7,14 +7,20 @@ export interface TraceParent {
   readonly traceFlags: number;
 }
 
-/** The span id in a traceparent that a member has made up. It names no span and no decision. */
+/**
+ * The span id of a placeholder traceparent that a member has generated. Such a header identifies no
+ * span and carries no sampling decision.
+ */
 export const NO_SPAN_ID = "00000000000000aa";
 
 /** Only versions after 00 may have further fields. */
 const HEADER =
   /^(?!ff|00.{54})[\da-f]{2}-(?!0{32})([\da-f]{32})-(?!0{16})([\da-f]{16})-([\da-f]{2})(?:-|$)/;
 
-/** The span that the header names; undefined if it is absent, malformed or made up. */
+/**
+ * Returns the span that the header names; undefined if the header is absent, malformed or a
+ * placeholder.
+ */
 export function parseTraceParent(header: string | undefined): TraceParent | undefined {
   const [, traceId, spanId, flags] = HEADER.exec(header ?? "") ?? [];
   if (traceId === undefined || spanId === undefined || spanId === NO_SPAN_ID) return undefined;

@@ -11,17 +11,23 @@ import { tableOf } from "#workloads/core/grid/store/index.ts";
 
 import type { ClassState } from "./class-state.ts";
 
-/** Entries that a caller may neither see nor write, with their access. `NAME/` stands for rows. */
+/**
+ * The entries that a caller may neither read nor write, with their access modifiers. The key
+ * `NAME/` stands for the rows of the table NAME.
+ */
 export type HiddenEntries = ReadonlyMap<string, Access>;
 
 /** The empty set of hidden entries, for callers that may use every entry. */
 export const NOTHING_HIDDEN: HiddenEntries = new Map();
 
-/** Entries closed to functions of the class `caller`, undefined for an external caller. */
+/**
+ * Returns the entries that are hidden from functions of the class `caller`, which is undefined for
+ * an external caller.
+ */
 export function hiddenFrom(state: ClassState, caller: string | undefined): HiddenEntries {
   const hidden = [...state.access].filter(([, access]) => !mayCall(access, state.cls, caller));
   if (hidden.length === 0) return NOTHING_HIDDEN;
-  // Rows are closed before the first one is stored, or a caller could plant some.
+  // Rows are hidden even before the first one is stored. Otherwise a caller could insert rows.
   const isCollection = state.members !== undefined;
   const rows = hidden.filter(([key]) => state.hasTables || (isCollection && key === MEMBERS));
   return new Map([...hidden, ...rows.map(([key, access]) => [rowsName(key), access] as const)]);
@@ -54,7 +60,10 @@ function rowsName(table: string): string {
   return table + ROW_SEPARATOR;
 }
 
-/** The access that closes this entry or row to the caller; undefined if the caller may use it. */
+/**
+ * Returns the access modifier that hides this entry or row from the caller; undefined if the caller
+ * may use it.
+ */
 export function hiddenAccess(key: string, hidden: HiddenEntries): Access | undefined {
   const table = tableOf(key);
   return hidden.get(table === undefined ? key : rowsName(table));
@@ -66,7 +75,7 @@ export function withoutHidden(entries: readonly Entry[], hidden: HiddenEntries):
   return entries.filter(({ key }) => hiddenAccess(key, hidden) === undefined);
 }
 
-/** An entry that the write names and must not; undefined if there is none. */
+/** Returns a hidden entry that the write names, or undefined if it names none. */
 export function hiddenIn(write: ObjectWrite, hidden: HiddenEntries): string | undefined {
   if (hidden.size === 0 || write.kind === "delete") return undefined;
   const keys = [...write.sets.map(({ key }) => key), ...write.deletes];

@@ -15,12 +15,12 @@ import { notAName, parseName } from "./references.ts";
 
 type Mutation = Extract<ObjectWrite, { kind: "mutate" }>;
 
-/** The write with its terms, or why the class does not allow it. */
+/** The write with the terms that its class adds, or the reason why the class does not allow it. */
 export type CheckedWrite =
   | { readonly kind: "ok"; readonly write: ObjectWrite }
   | { readonly kind: "invalid"; readonly message: string };
 
-/** Checks a write. */
+/** Checks a write against the state that its class declares. */
 export function checkWrite(state: ClassState, write: ObjectWrite): CheckedWrite {
   if (write.kind === "delete") return { kind: "ok", write };
   for (const { key, value } of write.sets) {

@@ -26,13 +26,13 @@ export interface ClassState {
   readonly required: ReadonlySet<string>;
   /** The default values that are read for entries that an object lacks, sorted by key. */
   readonly defaults: readonly Entry[];
-  /** How long an object lives after its last write; undefined: for ever. */
+  /** How long an object lives after its last write; undefined if it never expires. */
   readonly ttlMs: number | undefined;
-  /** How long entries live after theirs, if not as long as the object. */
+  /** The times to live of entries after their last write, where they differ from the object's. */
   readonly entryTtls: ReadonlyMap<string, number>;
   /** The access level of each entry that is not Public. */
   readonly access: ReadonlyMap<string, Access>;
-  /** The bucket of its File entries; undefined if it has none. */
+  /** The bucket for the class's File entries; undefined if the class has none. */
   readonly files: FileStore | undefined;
   /** True if the code of the class can have tables. */
   readonly hasTables: boolean;
@@ -43,7 +43,7 @@ export interface ClassState {
   readonly related: RelatedClasses;
 }
 
-/** Types of which the shards themselves check what is written, as they merge it. */
+/** The CRDT types. The shards validate values of these types themselves while merging them. */
 const MERGED: ReadonlySet<KeyType> = new Set(["Counter", "Map", "CrdtMap"]);
 
 /** Collects the declarations of a class. Returns undefined if its entries need no checks. */
@@ -70,7 +70,8 @@ export function classStateOf(cls: string, settings: ClassSettings): ClassState |
     references.set(name, qualified(cls, target));
   }
   const members = stateType === "Collection" ? { cls: references.get(MEMBERS) } : undefined;
-  // In a Collection this reference is about the members. The entry itself may mark their table.
+  // In a Collection, this reference only declares the class of the members. The entry with that
+  // name may be the marker of the members' table.
   if (members !== undefined) references.delete(MEMBERS);
   const related = relatedClassesOf(cls, settings.relatedClasses ?? []);
   const namesObjects = references.size + related.size > 0 || members !== undefined;
@@ -95,7 +96,7 @@ export function classStateOf(cls: string, settings: ClassSettings): ClassState |
   };
 }
 
-/** An encoded oprc.ValData of bytes. */
+/** Encodes bytes as an oprc.ValData. */
 export function valData(data: Uint8Array): Uint8Array {
   return new WireWriter(data.byteLength + 8).bytes(1, data).finish();
 }

@@ -3,7 +3,7 @@
 import type { Entry, EntryBounds } from "#workloads/core/grid/store/index.ts";
 import { isInBounds, mergeEntries } from "#workloads/core/grid/store/index.ts";
 
-/** The entries of an object with the defaults of those it lacks; both sorted by key. */
+/** Adds the defaults of missing entries to an object's entries. Both lists are sorted by key. */
 export function withDefaults(
   entries: readonly Entry[],
   defaults: readonly Entry[],
@@ -18,7 +18,10 @@ export interface EntryPage {
   readonly more: boolean;
 }
 
-/** The page with the defaults that belong between its bounds, cut to the limit again. */
+/**
+ * Adds the defaults whose keys lie within the bounds of the page, and truncates the page to the
+ * limit again.
+ */
 export function pageWithDefaults(
   page: EntryPage,
   defaults: readonly Entry[],

@@ -1,12 +1,12 @@
-// Entries of an object as JSON, and back: as their class declares them, and without a declaration
-// a JSON text as its value, other text as text.
+// Converts the entries of an object to JSON and back, by the types that their class declares. An
+// undeclared entry becomes its parsed value if it holds JSON, and a string if it holds other text.
 import { base64Encode } from "@bufbuild/protobuf/wire";
 
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { KeyType } from "#api/oaas/v1alpha1/index.ts";
 import { entryValueOfJson } from "#api/workload/oaas/classes/entry-values.ts";
 
-/** The JSON value of an entry: bytes that are no text are base64. */
+/** Returns the JSON value of an entry. Bytes that are not valid text are encoded as base64. */
 export function jsonOfEntry(
   type: KeyType | undefined,
   data: Uint8Array,
@@ -23,7 +23,9 @@ export function jsonOfEntry(
   }
 }
 
-/** The entry that holds the value of a JSON text; undefined if it is none of the type. */
+/**
+ * Returns the entry value for a JSON text; undefined if the value does not have the declared type.
+ */
 export function entryOfJson(type: KeyType | undefined, text: string): Uint8Array | undefined {
   return type === undefined ? utf8Encode(text) : entryValueOfJson(type, text);
 }

@@ -6,13 +6,16 @@ import { parseClassRef, wireClassId } from "#api/oaas/v1alpha1/index.ts";
 import { parseId, parseReference } from "#api/workload/oaas/classes/object-ids.ts";
 import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 
-/** The classes that one class refers to or creates, by wire id. Ancestors are wire ids, too. */
+/**
+ * The classes that one class refers to or creates, by wire id. Their ancestors are also given as
+ * wire ids.
+ */
 export type RelatedClasses = ReadonlyMap<string, RelatedClass>;
 
 const WIRE_ID = /^[a-z0-9][-a-z0-9.]*\.[A-Za-z_][\w-]*$/;
 const PARTITION_MAX = 0xffff_ffff;
 
-/** The wire id of a class as the class `own` names it. */
+/** Returns the wire id of the class that the class `own` refers to as `cls`. */
 export function qualified(own: string, cls: ReferenceSpec["class"]): string {
   return wireClassId(parseClassRef(cls, packageOf(own)));
 }
@@ -49,7 +52,7 @@ export function parseName(
   return `${cls}/${isHashed ? 0 : partition}/${id}`;
 }
 
-/** The end of a sentence about a value that {@link parseName} has refused. */
+/** Returns the end of the error message for a value that {@link parseName} has refused. */
 export function notAName(wanted: string | undefined): string {
   const target = wanted === undefined ? "an object" : `${wanted} or a subclass`;
   return `is not a reference to ${target}: write "${wanted ?? "package.Class"}/0/ID"`;

@@ -27,12 +27,17 @@ export interface EventCause {
   readonly atMs: number;
 }
 
-/** One write calls its targets once per entry up to this many calls, beyond it once per target. */
+/**
+ * A write calls its targets once per changed entry, up to this many calls. Above this limit, it
+ * calls each target once.
+ */
 export const EVENTS_PER_WRITE_MAX = 256;
 /** The maximum number of entries that a call for a whole write names. */
 const SAMPLE_MAX = 10;
 
-/** Whether one of a write's changes says that the object has triggers of its own, or had. */
+/**
+ * Whether this change shows that the object has triggers of its own, or had them before the write.
+ */
 export function hasTriggers(change: ObjectChange): boolean {
   return change.kind === "event" || (change.kind === "record" && change.record.hasEvent);
 }
@@ -71,7 +76,7 @@ export function changesOf(before: EntriesBefore, write: ObjectWrite): readonly E
   return changes;
 }
 
-/** The events of these changes; `triggers` are those of the object, encoded. */
+/** Returns the events that these changes fire. `triggers` are the object's own encoded triggers. */
 export function changeEvents(
   rules: EventRules,
   triggers: Uint8Array | undefined,
@@ -88,7 +93,7 @@ export function changeEvents(
   return events;
 }
 
-/** The events of a function that has ended. */
+/** Returns the events that the end of a function fires. */
 export function endEvents(
   rules: EventRules,
   triggers: Uint8Array | undefined,
@@ -126,7 +131,9 @@ interface KeyGroup {
   readonly keys: string[];
 }
 
-/** One event for each target and kind, which says how many entries there are and names some. */
+/**
+ * Returns one summary event per target and kind, with the number of entries and some of their keys.
+ */
 function summaries(
   listening: readonly EventRule[],
   changes: readonly EntryChange[],

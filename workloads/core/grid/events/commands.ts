@@ -18,13 +18,13 @@ import {
   writeTexts,
 } from "./event.ts";
 
-/** Events `first`..`last` of one order, both included. */
+/** The events `first` to `last`, inclusive, that have the same `order`. */
 export interface EventRange extends Pick<EventId, "partition" | "order" | "replica"> {
   readonly first: number;
   readonly last: number;
 }
 
-/** An event that is given up. */
+/** An event whose delivery is abandoned, so that it becomes a dead letter. */
 export interface DeadEvent {
   readonly id: EventId;
   readonly why: string;
@@ -32,16 +32,19 @@ export interface DeadEvent {
 
 /** A command that is decided in the partition's order of writes. */
 export type OutboxCommand =
-  /** Writes are judged by these rules from here on; see rules.ts. */
+  /** Sets the trigger rules that apply to all later writes; see rules.ts. */
   | { readonly kind: "rules"; readonly text: string }
-  /** A function has ended. */
+  /** Reports that a function has ended, which can fire triggers. */
   | {
       readonly kind: "ended";
       readonly object: string | undefined;
       readonly depth: number;
       readonly end: FunctionEnd;
     }
-  /** Events were taken by their targets, are given up, or are not even remembered any more. */
+  /**
+   * Deletes the events that their targets have acknowledged, turns undeliverable events into dead
+   * letters, and deletes evicted records.
+   */
   | {
       readonly kind: "settle";
       readonly acknowledged: readonly EventRange[];
@@ -49,8 +52,8 @@ export type OutboxCommand =
       readonly evicted: readonly EventRange[];
     }
   /**
-   * A timer was due at this time and calls its target; without one it only begins to count.
-   * Repeated or late: nothing.
+   * Records that a timer was due at `dueMs`, and appends an event for its target. Without a target,
+   * the command only starts the timer. A repeated or late command has no effect.
    */
   | {
       readonly kind: "timer";
@@ -62,7 +65,7 @@ export type OutboxCommand =
   | { readonly kind: "no-timer"; readonly name: string }
   /** A durable call was given up. Occurs only with the command that ends that call. */
   | { readonly kind: "dead-call"; readonly event: GridEvent; readonly why: string }
-  /** Replaces a dead letter with a new event. Repeated: nothing. */
+  /** Replaces a dead letter with a new event. A repeated command has no effect. */
   | { readonly kind: "revive"; readonly id: EventId };
 
 const KINDS = ["rules", "ended", "settle", "timer", "no-timer", "dead-call", "revive"] as const;
@@ -134,7 +137,7 @@ export function encodeOutboxCommand(command: OutboxCommand): Uint8Array {
   return writer.finish();
 }
 
-/** The command; undefined if the bytes are none. */
+/** Decodes an outbox command; undefined if the bytes are malformed. */
 export function decodeOutboxCommand(bytes: Uint8Array): OutboxCommand | undefined {
   const reader = new ByteReader(bytes);
   const kind = KINDS[reader.byte()];

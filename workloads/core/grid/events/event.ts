@@ -36,23 +36,23 @@ export interface GridEvent {
   readonly object: string | undefined;
   /** The key of the entry that was changed. */
   readonly key: string | undefined;
-  /** Function that has ended, or timer that was due. */
+  /** The name of the function that has ended, or of the timer that was due. */
   readonly fn: string | undefined;
   readonly context: Readonly<Record<string, string>>;
   readonly payload: Uint8Array | undefined;
   readonly target: EventTarget;
 }
 
-/** Names an event. */
+/** Identifies an event. */
 export interface EventId {
   /** The partition in which the event was first written. */
   readonly partition: number;
   readonly order: number;
-  /** Place among those of this order. */
+  /** The event's position among the events that have the same `order`. */
   readonly n: number;
   /**
-   * Which replica it was written at, where each has events of its own and it has come from another
-   * one.
+   * The replica at which the event was written. Set only if each replica has its own events and
+   * this event came from another replica.
    */
   readonly replica?: string | undefined;
 }
@@ -63,7 +63,9 @@ export interface StoredEvent {
   readonly event: GridEvent;
 }
 
-/** Kinds of records with the empty id that belong to events; see ../store/keys.ts. */
+/**
+ * The record kinds of the outbox, which are stored under the empty object id; see ../store/keys.ts.
+ */
 export const EVENT_RECORD = { waiting: 9, dead: 10, timer: 11, head: 12 } as const;
 
 const KINDS: readonly EventKind[] = [
@@ -102,7 +104,7 @@ export function eventRecordKey(
   return key;
 }
 
-/** Key of an event, waiting or dead. */
+/** Returns the key of a waiting event or a dead letter. */
 export function eventRecord(shard: number, kind: number, id: EventId): Uint8Array {
   return eventRecordKey(shard, kind, encodeEventId(id));
 }
@@ -114,12 +116,15 @@ export function eventIdOf(key: Uint8Array): EventId {
   return id;
 }
 
-/** Whether the record, one of the partition's own, is an event that waits. */
+/** Whether this key of a partition's bookkeeping record is that of a waiting event. */
 export function isWaitingEvent(key: Uint8Array): boolean {
   return key[HEAD - 2] === 0 && key[HEAD - 1] === EVENT_RECORD.waiting;
 }
 
-/** Whether it is an event, waiting or dead, or a timer: one of many, each of which stands alone. */
+/**
+ * Whether the key is that of a waiting event, a dead letter or a timer. A partition has many such
+ * records, and each is independent of the others.
+ */
 export function isOutboxItem(key: Uint8Array): boolean {
   const kinds: readonly (number | undefined)[] = [
     EVENT_RECORD.waiting,
@@ -130,8 +135,9 @@ export function isOutboxItem(key: Uint8Array): boolean {
 }
 
 /**
- * The slot with which a waiting event moves. Unless the move mirrors it, it goes after the
- * cut-over, because it can be delivered until then. Undefined for an event without an object.
+ * Returns the slot with which a waiting event moves, or undefined for an event without an object.
+ * Unless the move mirrors events, the event is copied after the cut-over, because the source can
+ * deliver it until then.
  */
 export function slotOfEvent(
   hasher: Hasher,
@@ -141,7 +147,7 @@ export function slotOfEvent(
   return object === undefined ? undefined : { last: slotOf(hasher, object) };
 }
 
-/** Bytes in whose order events lie. */
+/** Encodes an event id as bytes that sort in the order of the events. */
 export function encodeEventId(id: EventId): Uint8Array {
   const replica = utf8Encode(id.replica ?? "");
   const bytes = new Uint8Array(ID_BYTES + replica.byteLength);

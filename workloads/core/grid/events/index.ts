@@ -1,4 +1,4 @@
-// Public face of the events of a partition.
+// The events of a partition: trigger rules, the outbox and the delivery queue.
 export {
   changeEvents,
   changesOf,

@@ -11,14 +11,14 @@ import type { EventKind, StoredEvent } from "./event.ts";
 import { eventIdText } from "./event.ts";
 import { WRITER_OPTION } from "./writers.ts";
 
-/** Where events come from. */
+/** The class, and possibly the replica, from which events originate. */
 export interface EventSource {
   readonly cls: string;
-  /** The replica, where each keeps events of its own. */
+  /** The replica's name. Set only if each replica keeps its own events. */
   readonly replica?: string | undefined;
 }
 
-/** Begins the idempotency key of every call that delivers an event. */
+/** The prefix of the idempotency key of every call that delivers an event. */
 const EVENT_KEY_PREFIX = "event-";
 /** The first bytes that `jsonPayload` writes. */
 const JSON_START = utf8Encode('{"event_info":{"source_cls_id":');
@@ -32,13 +32,16 @@ export function eventCallKey(source: EventSource, stored: StoredEvent, failures:
   return failures === 0 ? key : `${key}.${failures}`;
 }
 
-/** How a payload is written. */
+/** The options for encoding an event's payload. */
 export interface PayloadForm {
   readonly format: PayloadFormat;
   readonly base64: (bytes: Uint8Array) => string;
 }
 
-/** Upstream has no number for timers; `context.timer` names theirs. */
+/**
+ * Upstream has no event type for timers, so they are sent as UNKNOWN. `context.timer` holds the
+ * timer's name.
+ */
 const TYPES: Readonly<Record<EventKind, EventType>> = {
   Created: EventType.DATA_CREATE,
   Updated: EventType.DATA_UPDATE,
@@ -85,8 +88,8 @@ export function isEventPayload(payload: Uint8Array): boolean {
 }
 
 /**
- * An event as oprc.EventInfo tells of it. The same for each call: the receiver refuses a key that
- * comes with another payload.
+ * Returns the fields of oprc.EventInfo for an event. They are the same in every delivery attempt,
+ * because the receiver refuses an idempotency key that is reused with another payload.
  */
 export function eventInfo(source: EventSource, stored: StoredEvent) {
   const { kind, atMs, object, key, fn, context } = stored.event;

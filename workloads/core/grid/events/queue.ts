@@ -98,7 +98,7 @@ export class EventQueue {
    * so that reading the outbox again does not queue a delivered event a second time.
    */
   private readonly unsettledIds = new Map<string, TargetState>();
-  /** The targets of those events, by name. */
+  /** The targets of the events in `unsettledIds`, by name. */
   private readonly targets = new Map<string, TargetState>();
   /** Number of lanes whose `isInFlight` is true. */
   private inFlight = 0;
@@ -110,12 +110,12 @@ export class EventQueue {
     return this.unsettledIds.size;
   }
 
-  /** Number of targets with such events. */
+  /** Number of targets that have unsettled events. */
   get targetCount(): number {
     return this.targets.size;
   }
 
-  /** Number of such events for one {@link targetName}. */
+  /** Number of unsettled events for one {@link targetName}. */
   sizeOf(target: string): number {
     return this.targets.get(target)?.size ?? 0;
   }
@@ -235,7 +235,10 @@ export class EventQueue {
     return [...this.lanes.values()].flatMap((lane) => progressIn(lane) ?? []);
   }
 
-  /** Ends the pause of the event's lane. The events before it still go first. */
+  /**
+   * Ends the retry backoff of the event's lane. Earlier events of the lane are still delivered
+   * first.
+   */
   hasten(stored: StoredEvent): void {
     const lane = this.lanes.get(laneKey(stored));
     if (lane !== undefined) lane.notBeforeMs = 0;

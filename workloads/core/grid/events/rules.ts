@@ -1,5 +1,5 @@
-// Which changes of a class call which functions. Rules come from the triggers of the class; objects
-// have triggers of their own beside them (oprc.ObjectEvent).
+// Trigger rules say which changes of a class call which functions. They come from the triggers of
+// the class. Objects can have additional triggers of their own (oprc.ObjectEvent).
 import { fromBinary } from "@bufbuild/protobuf";
 
 import type { ObjectEvent, TriggerTarget as ObjectTarget } from "#api/gen/oprc-data_pb.ts";
@@ -25,19 +25,19 @@ export interface EventRules {
   readonly functions: readonly EventRule[];
 }
 
-/** Object of a target that stands for the one where the event happened. */
+/** A placeholder for a target's object, which means the object on which the event occurred. */
 const SOURCE = "$source";
 
 /**
- * The part of a class that says which events there are, as text that is the same for the same
- * triggers; "" if there are none, not even those of objects.
+ * Serializes the part of a class that defines its events. Equal triggers give equal text. Returns
+ * "" if the class has no events, not even from the triggers of objects.
  */
 export function rulesText(cls: string, body: ClassBody): string {
   if (!effectiveEvents(body.events).enabled) return "";
   return JSON.stringify({ cls, triggers: body.triggers ?? [] });
 }
 
-/** The rules in a text of {@link rulesText}; undefined: events are off. */
+/** Parses a text from {@link rulesText}. Returns undefined if events are disabled. */
 export function parseRules(text: string): EventRules | undefined {
   if (text === "") return undefined;
   // The text comes from `rulesText`, so it needs no validation.
@@ -70,7 +70,10 @@ export function eventTarget(cls: string, target: TriggerTarget): EventTarget {
   };
 }
 
-/** Targets that an event of an entry or function calls, those of the class first. */
+/**
+ * Returns the targets that an event of an entry or function calls, with those of the class's
+ * triggers first.
+ */
 export function targetsOf(
   rules: readonly EventRule[],
   event: {

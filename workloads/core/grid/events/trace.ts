@@ -8,8 +8,9 @@ import { NO_SPAN_ID } from "#workloads/core/grid/call-metadata/traceparent.ts";
 const MEMBER = /(?:^|,)\s*oaas=d(\d{1,4})\s*(?:,|$)/;
 
 /**
- * Trace headers of the call that an event makes. The traceparent is made up from the key, because
- * libraries forward no tracestate without one. The trace of the event's cause replaces it.
+ * Returns the trace headers of the call that delivers an event. The traceparent is a placeholder
+ * derived from the key, because libraries forward no tracestate without one. If the event's cause
+ * has a trace, that trace replaces the placeholder.
  */
 export function eventTrace(
   key: string,
@@ -27,7 +28,7 @@ export function eventTrace(
   };
 }
 
-/** The depth of the event on whose behalf a call is; 0: of none. */
+/** Returns the depth of the event that caused a call, or 0 if no event caused it. */
 export function eventDepth(headers: Readonly<Record<string, string>>): number {
   const state = headers["tracestate"];
   if (state === undefined) return 0;

@@ -16,7 +16,9 @@ import { decodeTriggers } from "./rules.ts";
 /** The option that names the writer. The class's own triggers do not have it. */
 export const WRITER_OPTION = "oaas-writer";
 
-/** The class of the object, another class of its package, or anyone else. */
+/**
+ * The writer of a trigger: the object's class, another class of its package, or any other caller.
+ */
 export type TriggerWriter = "class" | "package" | "outside";
 
 /**

@@ -14,7 +14,7 @@ export interface FlowStart {
   readonly object: string | undefined;
   /** Payload of the call. */
   readonly input: unknown;
-  /** Entries of the object; undefined if the flow does not look at them. */
+  /** The object's entries; undefined if the flow does not read them. */
   readonly state: unknown;
 }
 
@@ -35,7 +35,7 @@ export interface FlowCall {
   readonly delayMs: number;
 }
 
-/** How a call ended: with JSON, or with a refusal that may be tried again. */
+/** The outcome of a step's call: a JSON result, or a failure that may be retried. */
 export type StepEnd =
   | { readonly ok: true; readonly result: unknown }
   | { readonly ok: false; readonly message: string };
@@ -66,7 +66,9 @@ export class FlowProgress {
     this.#start = start;
   }
 
-  /** Calls that are to be made now; to be asked once at first, and after each end of a call. */
+  /**
+   * Returns the calls to make now. Call it once at the start, and again after each call has ended.
+   */
   next(): readonly FlowCall[] {
     if (this.#fault !== undefined) return [];
     const ready = this.#flow.steps.filter(
@@ -100,7 +102,7 @@ export class FlowProgress {
     return undefined;
   }
 
-  /** How the flow ended; undefined while a call runs or one is to be made. */
+  /** The outcome of the flow; undefined while a call is running or still has to be made. */
   get end(): FlowEnd | undefined {
     if (this.#running > 0) return undefined;
     if (this.#fault !== undefined) return { kind: "failed", message: this.#fault };

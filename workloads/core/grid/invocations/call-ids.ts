@@ -14,7 +14,7 @@ import { findInvocation } from "./records.ts";
 
 /** A key has no line feed. The name of an alarm may have one, but it follows a second space. */
 const SCOPED_ID = /^[^ \n]+(?: [^ \n]+)?\n/;
-/** Most records that a lookup by key alone reads to get past expired ones. */
+/** The most records that a lookup by key alone reads while it skips expired ones. */
 const SEARCHED_MAX = 1_000;
 
 /**

@@ -19,9 +19,9 @@ export interface KeyedResult extends InvocationHead {
 }
 
 /**
- * A command for the invocation state machine. `admittedBy` is the id of the object's holder, if
- * that gives way to the call. `failure` becomes the call's last error, and `letter` also keeps the
- * call as a dead letter.
+ * A command for the invocation state machine. `admittedBy` is the id of the durable call that holds
+ * the object, if that holder lets this call run first. `failure` becomes the call's last error, and
+ * `letter` also keeps the call as a dead letter.
  */
 export type InvocationCommand =
   /**

@@ -34,7 +34,10 @@ export function refusalOfCommit(
     : undefined;
 }
 
-/** A synchronous invocation that never ended leaves its key unused. Its `end` then fails. */
+/**
+ * Returns the outcome if the idempotency key is already used, and otherwise undefined. A
+ * synchronous invocation that never ended counts as unused; its own `end` then fails.
+ */
 function refusalOfKey(
   keyed: KeyedResult,
   reader: RecordReader,

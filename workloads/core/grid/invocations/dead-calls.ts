@@ -20,13 +20,19 @@ import { decodeInvocation, encodeInvocation, functionOfInvocation } from "./invo
 import type { RecordedStep } from "./steps.ts";
 import { TIME_DIGITS, timeText } from "./time-keys.ts";
 
-/** The ids of all letters begin with this. An idempotency key contains no space. */
+/**
+ * The id prefix of all dead letters. It cannot collide with an idempotency key, which contains no
+ * space.
+ */
 export const DEAD_PREFIX = "dead ";
 /** How long a dead letter is kept. */
 export const DEAD_CALL_TTL_MS = 30 * 24 * 3_600_000;
-/** Bytes of a whole letter. As text they take up to twice as many, and a command has 1 MiB. */
+/**
+ * The size limit of a complete dead letter. Stored as text it takes up to twice as many bytes, and
+ * a command is limited to 1 MiB.
+ */
 export const DEAD_CALL_BYTES_MAX = 448 * 1024;
-/** Marks the record as a letter; no binding can have this name. */
+/** The function name that marks a record as a dead letter. No binding can have this name. */
 const DEAD_FUNCTION = "~dead";
 const NO_BYTES = new Uint8Array(0);
 
@@ -42,19 +48,19 @@ export interface DeadCall {
   readonly isWhole: boolean;
 }
 
-/** The ids of an object's letters begin with this. The object is empty for calls on the class. */
+/** Returns the id prefix of an object's dead letters. `object` is empty for calls on the class. */
 export function deadPrefixOf(object: string): string {
   return `${DEAD_PREFIX}${escapeId(object)} `;
 }
 
-/** The id of the letter of a call that dies at this time. */
+/** Returns the id of the dead letter for a call that is given up at `diedAtMs`. */
 export function letterIdOf(id: string, object: string, diedAtMs: number): string {
   // The id of a send or an alarm repeats the object in its second word.
   const name = object === "" ? id : keyOfId(id).replace(/^\S+ \S+ /, "");
   return `${deadPrefixOf(object)}${timeText(diedAtMs)}${name}`;
 }
 
-/** Splits the id of a letter. For a call on the class, `name` is the id of the call. */
+/** Splits the id of a dead letter. For a call on the class, `name` is the id of the call. */
 export function parseLetterId(id: string): { readonly diedAtMs: number; readonly name: string } {
   const rest = id.slice(id.indexOf(" ", DEAD_PREFIX.length) + 1);
   const diedAtMs = Number.parseInt(rest.slice(0, TIME_DIGITS), 16);
@@ -92,17 +98,23 @@ export function letterCommand(
   };
 }
 
-/** Whether the command stores a letter. It belongs to the end of a call, and starts nothing. */
+/**
+ * Whether the command stores a dead letter. Such a command is part of ending a call, and starts no
+ * new one.
+ */
 export function storesLetter(command: InvocationCommand): boolean {
   return command.kind === "open" && command.fn === DEAD_FUNCTION;
 }
 
-/** Whether an encoded invocation is a letter. The id of a session's call can look like one. */
+/**
+ * Whether an encoded invocation is a dead letter. The id cannot decide this, because the id of a
+ * session's call can look like that of a dead letter.
+ */
 export function isLetterRecord(value: Uint8Array): boolean {
   return functionOfInvocation(value) === DEAD_FUNCTION;
 }
 
-/** The call in a letter; undefined if the record is not a letter. */
+/** Returns the call in a dead letter; undefined if the record is not a dead letter. */
 export function deadCallOf(record: Invocation | undefined): DeadCall | undefined {
   if (record?.fn !== DEAD_FUNCTION) return undefined;
   const reader = new ByteReader(textBytes(record.fingerprint));

@@ -6,7 +6,10 @@ import type { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts"
 const ORIGINS = ["client", "send", "alarm", "event"] as const;
 /** Maximum characters of a stored error. */
 const WHY_MAX = 4_096;
-/** A longer report is left out, because a part of it could not be parsed. */
+/**
+ * The size limit of an attempt's report. A longer report is omitted, because a truncated one could
+ * not be parsed.
+ */
 const REPORT_MAX = 16 * 1024;
 
 /** The origin of a call. Only a client can read an error as the result. */
@@ -29,7 +32,7 @@ export interface StoredError {
   readonly report: string;
   /** Epoch milliseconds. */
   readonly atMs: number;
-  /** The failures that count, since the call was stored or its dead letter was retried. */
+  /** The number of counted failures since the call was stored or its dead letter was retried. */
   readonly count: number;
 }
 
@@ -37,7 +40,10 @@ export interface StoredError {
 export interface LetterTerms {
   /** The last error, as "CODE: message". */
   readonly why: string;
-  /** Part of the letter's id; see `letterIdOf`. */
+  /**
+   * The time at which the call was given up, which is part of the dead letter's id; see
+   * `letterIdOf`.
+   */
   readonly diedAtMs: number;
   /** A shorter request that replaces the full one if the dead letter would be too large. */
   readonly shortRequest: Uint8Array;

@@ -4,7 +4,10 @@ import type { Invocation } from "./invocation.ts";
 import { LATER_PREFIX, SEND_FUNCTION } from "./later.ts";
 import { isPromptSend } from "./send-order.ts";
 
-/** A stored time that is further ahead of the member's clock comes from a wrong clock. */
+/**
+ * A stored time that is more than this far ahead of the member's clock must come from a wrong
+ * clock.
+ */
 export const AHEAD_MS_MAX = 60_000;
 
 /** Whether a call that is in no queue of sends may start. */
@@ -14,7 +17,8 @@ export function isDue(call: Invocation, nowMs: number): boolean {
   if (call.durable === undefined) return call.fn !== SEND_FUNCTION || attempt > 0;
   if (attempt === 0 || call.state === "running") return true;
   if (atMs <= nowMs + AHEAD_MS_MAX) return false;
-  // Call format 2 records the failure that begins a long pause. Its calls have an origin.
+  // In call format 2, every long backoff begins with a recorded failure, so a call without one is
+  // due. Calls of that format are recognised by their origin.
   if (lastError === undefined) return call.origin !== undefined;
   return lastError.atMs > nowMs + AHEAD_MS_MAX;
 }

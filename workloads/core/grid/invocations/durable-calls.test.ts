@@ -305,7 +305,7 @@ describe("after an attempt", () => {
 });
 
 describe("cancelling and retrying", () => {
-  /** Ends the running attempt with a letter. */
+  /** Ends the running attempt and stores the call as a dead letter. */
   function giveUp(partition: Partition) {
     const { call, records, nowMs } = partition;
     assert(call !== undefined, "a running call");

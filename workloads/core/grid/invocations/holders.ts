@@ -8,14 +8,16 @@ import { putHolderIds, readHolderIds } from "./holder-records.ts";
 import type { Invocation, StoredCall } from "./invocation.ts";
 import { findPendingCall } from "./records.ts";
 
-/** Most calls that hold one object. A further one waits, even if it is admitted. */
+/**
+ * The most calls that may hold one object. A further call waits, even if a holder has admitted it.
+ */
 const HOLDERS_MAX = 64;
 
 /** A call that wants to begin or commit on an object. */
 export interface Entrant {
   /** The invocation id; undefined for a call without a key. */
   readonly id?: string | undefined;
-  /** The id of the holder that gives way to this call. */
+  /** The id of the holder that lets this call run first, to resolve a deadlock. */
   readonly admittedBy?: string | undefined;
 }
 

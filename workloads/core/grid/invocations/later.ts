@@ -9,9 +9,12 @@ import type { InvocationHead } from "./invocation.ts";
 import { deleteQueued, putQueued } from "./records.ts";
 import { PRINCIPAL_MARK_MS } from "./stored-principal.ts";
 
-/** Name of the function that hands such a call to its target; no binding can have it. */
+/**
+ * The name of the internal function that delivers a send or an alarm to its target. No binding can
+ * have this name.
+ */
 export const SEND_FUNCTION = "~send";
-/** The ids of all such calls begin with this. */
+/** The id prefix of all sends and alarms. */
 export const LATER_PREFIX = "later ";
 /**
  * The time to live of a result that is never read. It also marks a record that may hold a
@@ -19,7 +22,10 @@ export const LATER_PREFIX = "later ";
  */
 const RESULT_MS = PRINCIPAL_MARK_MS;
 
-/** Queues the calls of a write to this object, or takes them back. */
+/**
+ * Queues the sends and alarms that a write to this object has requested. A call without a request
+ * cancels the queued call of that name.
+ */
 export function queueLater(
   calls: readonly LaterCall[],
   of: { readonly object: string; readonly slot: number },
@@ -43,7 +49,10 @@ export function isAlarm(
   return fn === SEND_FUNCTION && id.startsWith(laterId(object, ALARM_NAME_PREFIX));
 }
 
-/** The id of such a call. Neither an idempotency key nor an escaped id contains a space. */
+/**
+ * Returns the id of a send or an alarm. The id is unambiguous, because neither an idempotency key
+ * nor an escaped object id contains a space.
+ */
 export function laterId(object: string, name: string): string {
   return `${LATER_PREFIX}${escapeId(object)} ${name}`;
 }

@@ -12,7 +12,10 @@ import {
   textBytes,
 } from "#workloads/core/grid/store/index.ts";
 
-/** The newest value of a key, and how many of its changes the records beneath still lack. */
+/**
+ * The newest value of a key, and the number of its changes that the underlying records do not have
+ * yet.
+ */
 interface Change {
   readonly value: Uint8Array | undefined;
   unsettled: number;
@@ -52,7 +55,10 @@ export class RecordLayer implements RecordWriter {
     this.changed.set(text, { value, unsettled: (this.changed.get(text)?.unsettled ?? 0) + 1 });
   }
 
-  /** Reports that the records beneath have one more `set` of the key. The last report drops it. */
+  /**
+   * Reports that one more `set` of the key has reached the underlying records. The last report
+   * removes the key from this layer.
+   */
   settled(key: Uint8Array): void {
     const text = byteText(key);
     const change = this.changed.get(text);

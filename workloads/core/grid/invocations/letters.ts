@@ -11,7 +11,7 @@ import { KIND } from "./keys.ts";
 import { findInvocation, putIndexEntry, putInvocation } from "./records.ts";
 import { readSteps } from "./steps.ts";
 
-/** Stores the letter of a pending call with its steps. The call itself is left unchanged. */
+/** Stores the dead letter of a pending call with its steps. The call itself is left unchanged. */
 export function putLetter(
   { id, call }: StoredCall,
   { why, diedAtMs, shortRequest, requestSuffix, forget }: LetterTerms,
@@ -37,7 +37,7 @@ export function putLetter(
   });
 }
 
-/** Whether the call has a letter. Reads the keys of all letters of its object. */
+/** Whether the call has a dead letter. Reads the keys of all dead letters of its object. */
 export function hasLetter(
   reader: RecordReader,
   { id, object }: { readonly id: string; readonly object: string },

@@ -16,12 +16,15 @@ import { hasDetails, isDurableInvocation, slotOfInvocation } from "./invocation.
 import { indexKey, INVOCATION_KINDS, KIND } from "./keys.ts";
 import { deleteQueued } from "./records.ts";
 
-/** The id of a send. Its queue is a range of such ids, in which no deleted one may reappear. */
+/**
+ * Matches the id of a send. A send queue is a range of such ids, in which a deleted id must never
+ * reappear.
+ */
 const SEND_ID = /^later \S+ send /;
 /** Most records that one page of `leftBehindFrom` reads. Their keys fit into one command. */
 const PAGE_RECORDS = 500;
 
-/** The kinds whose records {@link slotOfInvocationRecord} never leaves until the cut-over. */
+/** The record kinds that {@link slotOfInvocationRecord} never defers until after the cut-over. */
 export const EARLY_CALL_KINDS: readonly number[] = [KIND.expiry, KIND.receipt, KIND.finished];
 
 /**

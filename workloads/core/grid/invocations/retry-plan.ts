@@ -18,7 +18,10 @@ const FINAL_STATUSES: ReadonlySet<number | undefined> = new Set([
 export interface FailedAttempt extends Pick<DurableOrigin, "acceptedAtMs" | "interruptedMs"> {
   /** The number of the attempt, starting at 1. */
   readonly attempt: number;
-  /** False if the failure says nothing about the call, which is then retried at any age. */
+  /**
+   * False if the failure was not caused by the call itself. The call is then retried regardless of
+   * its age.
+   */
   readonly mayGiveUp: boolean;
 }
 

@@ -20,7 +20,7 @@ import { timeText } from "./time-keys.ts";
 
 const ORDERED_ID = /^(later \S+ send [0-9a-f]{16} )(?:now |at ([0-9a-f]{12}))([0-9a-f]{12}) /;
 
-/** Where a send stands in its queue. */
+/** The position of a send in its queue. */
 export interface SendPlace {
   /** A hash of the target, as 16 hexadecimal digits. */
   readonly target: string;
@@ -41,7 +41,7 @@ export function orderedName({ target, position, dueMs }: SendPlace, key: string)
   return `send ${target} ${when}${timeText(position)} ${key}`;
 }
 
-/** Names a queue. The ids of its sends begin with this. */
+/** Returns the id prefix of the sends in one queue, which also identifies the queue. */
 export function sendQueuePrefix(object: string, target: string): string {
   return laterId(object, `send ${target} `);
 }
@@ -66,14 +66,15 @@ export function lastSendPosition(reader: RecordReader, queue: string): number {
   return 0;
 }
 
-/** A range of a queue gets a mark when a search passes this many ended sends. */
+/** A position is remembered in `SendMarks` once a search has skipped this many ended sends. */
 const PASSED_MIN = 32;
 /** The maximum number of ranges with a mark. Beyond it, all marks are forgotten. */
 const MARKS_MAX = 4_096;
 
 /**
- * Where the ended sends of long queues stop. They stay until the sweep has deleted all results that
- * expired before them, and without a mark every search would read them again.
+ * Remembers where the ended sends of long queues stop. Ended sends stay until the sweep has deleted
+ * all results that expired before them, and without these positions every search would read them
+ * again.
  */
 export class SendMarks {
   /** By range: an id before which no send is pending. `set` advances it, and `note` deletes it. */

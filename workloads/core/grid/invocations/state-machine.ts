@@ -34,7 +34,10 @@ import {
 } from "./records.ts";
 import { deleteSteps, putStep } from "./steps.ts";
 
-/** A `finish` sweeps in one of this many milliseconds, because the scan costs more than it does. */
+/**
+ * A `finish` command sweeps expired records only if its time is a multiple of this many
+ * milliseconds, because the scan costs more than the command itself.
+ */
 const FINISH_SWEEP_MS = 7;
 /** Maximum number of expired invocations that one command deletes. */
 const SWEPT_MAX = 32;

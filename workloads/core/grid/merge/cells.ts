@@ -64,7 +64,10 @@ export interface DocumentLife {
   readonly bytes: Uint8Array | undefined;
 }
 
-/** A document of a CRDT library. Lives are keyed `<node>@<time of creation>`. */
+/**
+ * A document of a CRDT library. Each life (creation to deletion) has the key
+ * `<node>@<time of creation>`.
+ */
 export interface DocumentCell {
   readonly kind: "document";
   readonly lives: ReadonlyMap<string, DocumentLife>;
@@ -81,14 +84,14 @@ export interface Documents {
   merge(a: Uint8Array, b: Uint8Array): Uint8Array;
   /** Returns equal bytes for documents with the same history, however they are encoded. */
   identity(document: Uint8Array): Uint8Array;
-  /** Whether these bytes, which a client sent, are a document. */
+  /** Whether these bytes from a client are a valid document. */
   isValid(document: Uint8Array): boolean;
 }
 
 /** The largest count that a number represents exactly. */
 export const COUNT_MAX = Number.MAX_SAFE_INTEGER;
 
-/** The join of two cells of one kind. */
+/** Merges two cells of the same kind (the CRDT join). */
 export function mergeCells(a: Cell, b: Cell, documents: Documents): Cell {
   if (a.kind === "register" && b.kind === "register") return mergeRegisters(a, b);
   if (a.kind === "counter" && b.kind === "counter") {
@@ -169,7 +172,7 @@ function mergeMaps<T>(
   return merged;
 }
 
-/** Whether a reader sees a value. */
+/** Whether the cell has a value that readers can see. */
 export function isLive(cell: Cell): boolean {
   switch (cell.kind) {
     case "register":

@@ -1,4 +1,4 @@
-// Public face of mergeable objects. Pure.
+// Mergeable (CRDT) objects, as Mst shards store them. The code is pure.
 export type {
   Cell,
   CellKind,

@@ -9,7 +9,10 @@ import { isCovered } from "./stamp.ts";
 export interface ObjectState {
   /** The last deletion. It removes all registers and map fields stamped at or before it. */
   readonly deletedAt: Stamp | undefined;
-  /** Makes the object exist even without entries; always after `deletedAt`. */
+  /**
+   * The stamp of the write that makes the object exist even without entries. It is always after
+   * `deletedAt`.
+   */
   readonly existsAt: Stamp | undefined;
   /** The latest stamp of any write to the object, a purged tombstone's included. */
   readonly modified: Stamp;
@@ -72,7 +75,7 @@ function uncovered(cell: Cell, deletedAt: Stamp): Cell | undefined {
   return fields.size === 0 && bare === undefined ? undefined : { kind: "map", fields, bare };
 }
 
-/** Whether a reader sees the object. */
+/** Whether the object exists for readers. */
 export function objectExists(state: ObjectState): boolean {
   if (state.existsAt !== undefined) return true;
   for (const [key, cell] of state.cells) if (isLive(cell) && !isEndKey(key)) return true;

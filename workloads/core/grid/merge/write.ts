@@ -16,8 +16,9 @@ export interface EntrySet {
   readonly key: string;
   readonly kind: CellKind;
   /**
-   * register: any bytes. counter: a decimal integer as text, the value that a reader shall see.
-   * map: a JSON object; fields that are missing are deleted. document: bytes of the library.
+   * The value, by the kind of the entry. Register: any bytes. Counter: the value that readers
+   * should see, as a decimal integer in text. Map: a JSON object, whose missing fields are deleted.
+   * Document: bytes in the format of the CRDT library.
    */
   readonly value: Uint8Array;
   /** The entry's time to live; if absent, the entry lives as long as the object. */
@@ -41,11 +42,11 @@ export type MergeWrite =
   | { readonly kind: "add"; readonly key: string; readonly amount: number }
   | { readonly kind: "delete" };
 
-/** The wall-clock times of a write, which differ only while the clock is in doubt. */
+/** The wall-clock times of a write. They differ only while the local clock may be wrong. */
 export interface WriteTimes {
   /** The write deletes the values that have expired by this time. */
   readonly expiredMs: number;
-  /** The write's own times to live begin at this time. */
+  /** The times to live that this write sets are counted from this time. */
   readonly beginsMs: number;
 }
 
@@ -54,7 +55,9 @@ export type MergeOutcome =
   | { readonly kind: "written"; readonly state: ObjectState }
   /** The write changes nothing, for example because it deletes an absent entry. */
   | { readonly kind: "unchanged" }
-  /** The value does not fit the entry's kind, or a count would leave the exact integers. */
+  /**
+   * The value does not fit the entry's kind, or a counter would leave the range of safe integers.
+   */
   | { readonly kind: "invalid"; readonly key: string; readonly why: string };
 
 /**

@@ -1,4 +1,4 @@
-// Durable forms of the meta group.
+// The stored formats of the meta group.
 //
 //   command   | u8 version 1 | u8 kind: 1 next, 2 adopt | u64 expected | u64 generation | content |
 //   state     | u8 version 1 | u64 generation | content |
@@ -27,7 +27,7 @@ export function encodeCommand(command: MetaCommand): Uint8Array {
   return bytes;
 }
 
-/** The inverse; undefined if it is not one that this release knows. */
+/** Decodes a command of the meta group; undefined if this release does not know its format. */
 export function decodeCommand(bytes: Uint8Array): MetaCommand | undefined {
   if (bytes.byteLength < COMMAND_HEAD || bytes[0] !== VERSION) return undefined;
   const view = viewOf(bytes);
@@ -48,7 +48,7 @@ export function encodeState(state: MetaState): Uint8Array {
   return bytes;
 }
 
-/** The inverse; undefined if it is not one that this release knows. */
+/** Decodes the meta group's snapshot; undefined if this release does not know its format. */
 export function decodeState(bytes: Uint8Array): MetaState | undefined {
   if (bytes.byteLength < STATE_HEAD || bytes[0] !== VERSION) return undefined;
   return {
@@ -66,7 +66,10 @@ export function encodeOutcome(outcome: MetaOutcome): Uint8Array {
   return bytes;
 }
 
-/** The inverse. It never leaves the process that encoded it: anything else is a bug. */
+/**
+ * Decodes a command's outcome, and asserts that it is well-formed: these bytes never leave the
+ * process that encoded them.
+ */
 export function decodeOutcome(bytes: Uint8Array): MetaOutcome {
   assert(bytes.byteLength === OUTCOME_BYTES && bytes[0] === VERSION, "an outcome of this release");
   const number = viewOf(bytes).getBigUint64(2);

@@ -44,7 +44,8 @@ export function checkConversionSteps(
     if (founder === undefined && isLastStep) {
       return invalid(`partition ${partition} has not been converted to Raft`);
     }
-    // The mark ends with the founder's store, whose loss a person has accepted.
+    // The conversion mark may be removed if the founder's store has left the generation, because a
+    // person has then accepted its loss.
     if (founder === undefined || !stores.has(founder)) continue;
     if (next.get(partition)?.join() === founders.join()) continue;
     return invalid(`the conversion of partition ${partition} to Raft cannot be undone`);

@@ -11,7 +11,9 @@ const { COPYING, CUT_OVER, ACTIVATED } = SlotMoveState;
 type Change = MessageInitShape<typeof CollectionSpecSchema>;
 type Move = NonNullable<Change["moves"]>[number];
 
-/** Two partitions, the second one made for slots of the first, which has them all. */
+/**
+ * A spec with two partitions. The first has all slots, and the second was added to receive some.
+ */
 function spec(change: Change = {}): CollectionSpec {
   return create(CollectionSpecSchema, {
     collection: "shop.Cart",

@@ -99,8 +99,9 @@ export function checkMoveSteps(
 }
 
 /**
- * Whether a partition serves only the slots that moves have brought to it does not change, except
- * when a Basic partition is marked for conversion: it has all its slots then.
+ * Checks that no partition changes its `unslotted` flag, which says that it serves only the slots
+ * that moves have brought to it. The exception is a Basic partition that is marked for conversion,
+ * because it has all its slots by then.
  */
 function checkPartitionKinds(
   current: CollectionSpec,

@@ -1,4 +1,4 @@
-/** Why a generation is not taken. */
+/** The reason why a generation is rejected. */
 export interface SpecProblem {
   readonly reason: "INVALID_SPEC" | "UNSUPPORTED";
   readonly message: string;

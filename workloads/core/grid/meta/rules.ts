@@ -13,7 +13,10 @@ import type { SpecProblem } from "./problem.ts";
 import { invalid, unsupported } from "./problem.ts";
 import { checkSites, checkSiteSteps } from "./sites.ts";
 
-/** Partitions of one collection; the shard number in the store's keys leaves room for these. */
+/**
+ * The most partitions of one collection. The shard number in the store's keys has room for this
+ * many.
+ */
 export const PARTITIONS_MAX = 1 << 20;
 
 const SHARD_TYPES: ReadonlySet<string> = new Set(["Basic", "Mst", "Raft"]);
@@ -60,7 +63,8 @@ export function checkTransition(
   const step = checkSiteSteps(current, wanted) ?? checkConversionSteps(current, wanted);
   if (step !== undefined) return step;
   if (wanted.partitioning !== current.partitioning) return unsupported("changing the partitioning");
-  // The operator disables a collection and sees that it is empty before it changes the rule.
+  // The operator disables a collection and checks that it is empty before it changes the rule for
+  // object ids.
   if (wanted.objectIds !== current.objectIds && !current.disabled) {
     return unsupported("changing the object ids of a collection that is in use");
   }
@@ -73,8 +77,9 @@ export function checkTransition(
       const before = ordinalOf(current, id);
       return next?.members.some((other) => ordinalOf(wanted, other) === before) === true;
     });
-    // Basic has one member, so it stays; of Mst one must stay from which the new ones learn. A Raft
-    // group brings its members there by itself, one after the other.
+    // A Basic partition has only one member, which must stay. An Mst partition must keep one member
+    // from which the new ones copy its data. A Raft group changes its members itself, one at a
+    // time.
     if (!stays && wanted.shardType !== "Raft")
       return unsupported(`moving partition ${partition} to other members at once`);
   }
@@ -86,7 +91,10 @@ export function checkTransition(
   return checkMoveSteps(current, wanted);
 }
 
-/** A replica that merges may have writes of its own: it hands them over before it goes. */
+/**
+ * Refuses a generation that drops an Mst replica at once. The replica may have writes that no other
+ * has, and must hand them over before it leaves.
+ */
 function lostReplica(current: CollectionSpec, wanted: CollectionSpec): SpecProblem | undefined {
   for (const { partition, members } of current.partitions) {
     const next = wanted.partitions.find((candidate) => candidate.partition === partition);
@@ -130,7 +138,7 @@ function checkVoters({ metaVoters, members }: CollectionSpec): SpecProblem | und
   const unknown = metaVoters.find((id) => !ids.has(id));
   if (unknown !== undefined) return invalid(`voter ${unknown} is no member`);
   if (new Set(metaVoters).size !== metaVoters.length) return invalid("a voter is named twice");
-  // None: from before voters were named; the member of ordinal 0 votes.
+  // The list is empty in generations of older releases. The member with ordinal 0 then votes alone.
   const isOdd = metaVoters.length === 0 || metaVoters.length % 2 === 1;
   return isOdd ? undefined : invalid(`${metaVoters.length} voters: 1, 3 or 5 can agree`);
 }

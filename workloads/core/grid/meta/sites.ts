@@ -42,8 +42,9 @@ function checkSite(site: CollectionSite, nextSite: number): SpecProblem | undefi
 }
 
 /**
- * The history that a generation belongs to, on a store with this identity. Only the stores that
- * founded a collection serve generations that name no founder.
+ * Returns the founder, which identifies the history that a generation belongs to, as seen by a
+ * store with this identity. Only the stores that founded a collection serve generations that name
+ * no founder.
  */
 export function founderOf(spec: Pick<CollectionSpec, "founder">, identity: string): string {
   return spec.founder === "" ? identity : spec.founder;
@@ -72,7 +73,8 @@ export function checkSiteSteps(
 ): SpecProblem | undefined {
   if (current.sites.length === 0) return undefined;
   if (wanted.sites.length === 0) {
-    // The collection of site 0 continues alone, and proposes for itself again.
+    // Without sites, the collection of site 0 continues alone and proposes its own generations
+    // again.
     const other = current.sites.find(({ number }) => number !== 0);
     return other && invalid(`sites is empty while site ${other.number} has not been drained`);
   }

@@ -4,17 +4,20 @@
 
 /** The generation that the group has agreed on. */
 export interface MetaState {
-  /** Number of the newest generation; 0 = the collection was never bootstrapped. */
+  /** The number of the newest generation; 0 if the collection was never bootstrapped. */
   readonly generation: bigint;
   /** The encoded content of the generation; empty for generation 0. Never modified. */
   readonly content: Uint8Array;
 }
 
-/** A generation that shall be the newest one. */
+/** A command that proposes a generation as the newest one. */
 export interface MetaCommand {
-  /** `next` follows `expected`; `adopt` is for a group that holds nothing, and keeps its number. */
+  /**
+   * `next` commits the successor of the generation `expected`. `adopt` stores a generation, with
+   * its existing number, in a group that has none.
+   */
   readonly kind: "next" | "adopt";
-  /** The number that it was judged against; 0 for `adopt`. */
+  /** The number of the generation against which the proposal was validated; 0 for `adopt`. */
   readonly expected: bigint;
   readonly generation: bigint;
   readonly content: Uint8Array;
@@ -33,7 +36,7 @@ export function isBootstrapped(state: MetaState): boolean {
   return state.generation > 0n;
 }
 
-/** Applies a command: the same on every replica, and without a look at the content. */
+/** Applies a command deterministically, without interpreting the generation's content. */
 export function applyMeta(
   state: MetaState,
   command: MetaCommand,

@@ -34,7 +34,7 @@ export interface RecordSlots {
 /** How one attempt treats the bookkeeping records of its shard. */
 export interface CopyRules {
   readonly slotOfRecord: RecordSlots;
-  /** Kinds of which no record is sent after the cut-over. The last scan does not read them. */
+  /** The record kinds that are never sent after the cut-over. The final scan skips them. */
   readonly earlyKinds: readonly number[];
   /**
    * These records are mirrored, regardless of `slotOfRecord`. The target must have deleted those of

@@ -1,4 +1,4 @@
-// Public face: moving slots from one partition to another.
+// Moves slots from one partition to another.
 export {
   changesPlaces,
   decodeMoveCommand,

@@ -56,7 +56,7 @@ export interface MirroredRecords {
 
 /** The records that a source may delete between two attempts of a move, such as ended calls. */
 export interface SweptRecords {
-  /** The ranges that hold them, in key order. */
+  /** The key ranges that hold these records, in key order. */
   ranges(shard: number): readonly StoreRange[];
   /** Undefined for a record that belongs to no slot. */
   slotOf(key: Uint8Array, value: Uint8Array): number | undefined;
@@ -78,7 +78,10 @@ export interface MoveHost {
 export const LEDGER_KIND = 8;
 /** One `clean` command stops at the first object boundary after scanning this many keys. */
 const CLEAN_KEYS = 1_000;
-/** A cleaned object with more bytes of values is not small, however few keys it has. */
+/**
+ * The cleanup treats an object with more bytes of values than this as large, however few keys it
+ * has.
+ */
 const SMALL_BYTES_MAX = 64 * 1024;
 /** One `sweep` command stops after reading this many records, or this many bytes of values. */
 const SWEEP_KEYS = 1_000;
@@ -249,7 +252,8 @@ export class SlotMoves {
       return 0;
     }
     const isShardRecord = change.key[0] === 0;
-    // The shard may keep one of its own records in memory for long.
+    // Copy the value of a bookkeeping record, because the shard may keep it in memory for a long
+    // time.
     const value = isShardRecord ? new Uint8Array(change.value) : shortLivedCopy(change.value);
     if (isShardRecord && this.host.adopt(key, value)) return 0;
     const replaced = change.kind === "replace" ? countLive(writer.get(key)?.value) : 0;
@@ -328,7 +332,10 @@ function countLive(record: Uint8Array | undefined): 0 | 1 {
   return record === undefined || decodeRecord(record).tombstone ? 0 : 1;
 }
 
-/** Deletes an object's records, which are read unless `scanned` has them. Returns 1 if it lived. */
+/**
+ * Deletes an object's records, which are read unless `scanned` has them. Returns 1 if the object
+ * was live.
+ */
 function wipe(writer: RecordWriter, id: string, scanned: ScannedObject | undefined): 0 | 1 {
   if (scanned !== undefined) {
     for (const key of scanned.keys) writer.set(key, undefined);

@@ -35,9 +35,9 @@ const SPANS = [
 const MOVE = { id: 7, to: 1, spans: SPANS };
 const isIn = slotSet(SPANS);
 const moves = (id: string): boolean => isIn(slotOf(xxh3, id));
-/** Kind of a record of the shard itself that goes with a slot: its value is an object's id. */
+/** The kind of a bookkeeping record that moves with a slot. Its value is an object id. */
 const REMEMBERED = 6;
-/** Kind of one that goes with the last parts of its slot. */
+/** The kind of a bookkeeping record that moves with its slot after the cut-over. */
 const WAITING = 9;
 const SESSION = 4;
 const CALL = 16;
@@ -93,7 +93,7 @@ class Partition implements RecordWriter {
     yield* items;
   }
 
-  /** Over the wire and through the log. */
+  /** Applies a command after encoding and decoding it, as the network and the log would. */
   run(command: MoveCommand): MoveOutcome {
     const decoded = decodeMoveCommand(encodeMoveCommand(command));
     if (decoded === undefined) throw new Error("a command that cannot be read");
@@ -104,7 +104,10 @@ class Partition implements RecordWriter {
     return answer;
   }
 
-  /** Whether it serves the object: 0 has everything in the beginning, 1 nothing. */
+  /**
+   * Whether this partition serves the object. Initially partition 0 serves all slots, and partition
+   * 1 none.
+   */
   serves(id: string): boolean {
     const { kind } = this.machine.markOf(id);
     return kind === "owned" || (kind === "plain" && this.number === 0);
@@ -136,7 +139,7 @@ type Step =
   | { readonly kind: "late"; readonly at: number }
   | { readonly kind: "restart" };
 
-/** Two partitions, writers, and one attempt after the other. */
+/** A source and a target partition, with concurrent writes and successive attempts of a move. */
 class World {
   readonly source = new Partition(0);
   readonly target = new Partition(1);
@@ -183,7 +186,7 @@ class World {
     }
   }
 
-  /** One step of the newest attempt. */
+  /** Runs one step of the newest attempt. */
   advance(): void {
     this.#attempt ??= this.#run();
     if (this.#attempt.next().done === true) this.#attempt = undefined;
@@ -350,7 +353,7 @@ describe("a move of slots", () => {
     const world = new World();
     world.source.set(recordKeyOf(0, SESSION, "client"), new Uint8Array(1));
     for (let id = 0; id < 30; id += 1) world.write(`object-${id}`, 1);
-    // Begun, and everything was sent once.
+    // After two steps, the move has begun and every record has been sent once.
     for (let step = 0; step < 2; step += 1) world.advance();
     for (let id = 0; id < 40; id += 3) world.write(`object-${id}`, 2);
     for (let step = 0; !world.isOver && step < 100; step += 1) world.advance();

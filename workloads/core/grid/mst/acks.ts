@@ -44,7 +44,7 @@ export class AckTable {
     this.#acks.set(member, ack === 0 ? 0 : Math.max(ack, this.#acks.get(member) ?? 0));
   }
 
-  /** Whether everything that `member` wrote up to this time is merged here. */
+  /** Whether this replica has merged all writes that `member` made up to this time. */
   hasFrom(member: string, time: number): boolean {
     return time <= Math.max(this.#promises.get(member) ?? 0, this.ack());
   }
@@ -56,14 +56,15 @@ export class AckTable {
     return Math.max(this.#floor, Math.min(...promises));
   }
 
-  /** The other members that were not pulled from in this generation. */
+  /** The other members from which this replica has not pulled in this generation. */
   get missing(): readonly string[] {
     return this.#others.filter((member) => !this.#promises.has(member));
   }
 
   /**
-   * The cut that every member has acknowledged, as far as we know. `ownAck` is our durable ack;
-   * `alone` is what a group of one member may cut at: its own promise.
+   * Returns the latest cut that every member is known to have acknowledged. `ownAck` is this
+   * replica's durable acknowledgement. `alone` is the result if there are no other members: this
+   * replica's own promise.
    */
   cut(ownAck: number, alone: number): number {
     if (this.#others.length === 0) return alone;

@@ -10,13 +10,13 @@ export interface DurableMark {
   readonly joined: boolean;
 }
 
-/** An object that came from another member, decoded. Its bytes are the caller's. */
+/** A decoded object from another member. The caller owns its bytes. */
 export interface IncomingObject {
   readonly id: string;
   readonly state: ObjectState;
 }
 
-/** Objects that a pull has brought. */
+/** Asks the driver to merge the objects that a pull has fetched. */
 export interface MergeEffect {
   readonly kind: "merge";
   readonly from: string;
@@ -46,6 +46,6 @@ export type PullFailure =
   | "Stale"
   | "Malformed"
   | "Timeout"
-  /** The request could not be handed over, or its answer will not come. */
+  /** The request could not be sent, or its reply will not arrive. */
   | "Lost"
   | "Superseded";

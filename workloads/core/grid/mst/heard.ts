@@ -39,7 +39,10 @@ export class Heard {
     return this.#pulledMs.get(member);
   }
 
-  /** See `MstReplica.unheard`. */
+  /**
+   * Whether the latest pull from this member succeeded, and the member has not restarted since. See
+   * `MstReplica.unheard`.
+   */
   isLevel(member: string): boolean {
     return this.#level.has(member);
   }

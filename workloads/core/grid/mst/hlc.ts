@@ -15,10 +15,13 @@ export const CLOCK_BOUND_MS = 5_000;
  */
 export const RESERVE_AHEAD_MS = CLOCK_BOUND_MS - 1_000;
 
-/** The promise of a replica that is still recovering its own writes: no stamp is that early. */
+/**
+ * The promise that a replica sends while it is still recovering its own writes. It covers no write,
+ * because no stamp is that early.
+ */
 export const WITHHELD = 1;
 
-/** A stamp, or why there is none now. */
+/** A new stamp, or the reason why none can be issued now. */
 export type IssueOutcome =
   | { readonly kind: "stamp"; readonly stamp: Stamp }
   /** Persist this high-water mark, call {@link HybridClock.reserved}, then try again. */
@@ -39,8 +42,9 @@ export class HybridClock {
   }
 
   /**
-   * A stamp later than every stamp issued or observed. It stays pending, and holds the
-   * {@link promise} back, until {@link settled} says that its write is in the tree or given up.
+   * Returns a stamp that is later than every stamp issued or observed. The stamp stays pending, and
+   * keeps the {@link promise} from advancing, until {@link settled} reports that its write is in
+   * the tree or was abandoned.
    */
   issue(nowMs: number): IssueOutcome {
     const time = Math.max(this.#last + 1, timeOfMs(nowMs));
@@ -50,7 +54,10 @@ export class HybridClock {
     return { kind: "stamp", stamp: { time, node: this.node } };
   }
 
-  /** A mark that is worth persisting before it is needed; undefined if there is room left. */
+  /**
+   * Returns a high-water mark to persist ahead of need; undefined if the current one leaves enough
+   * room.
+   */
   wantedReserve(nowMs: number): number | undefined {
     const time = Math.max(this.#last + 1, timeOfMs(nowMs));
     const room = this.#reserved - time;
@@ -62,7 +69,7 @@ export class HybridClock {
     this.#reserved = Math.max(this.#reserved, highWater);
   }
 
-  /** The write with this stamp is in the tree, or will never be. */
+  /** Reports that the write with this stamp is in the tree, or was abandoned. */
   settled(stamp: Stamp): void {
     assert(this.#pending.delete(stamp.time), "a stamp is settled once");
   }
@@ -110,10 +117,10 @@ export class HybridClock {
 }
 
 /**
- * The times by which a write with this stamp measures times to live. Stamps never go back, so a
- * stamp far ahead of `nowMs` means that the clock was ahead or is behind. Unless a peer agrees with
- * the clock, each of the two times is the one that deletes later. No time to live begins before the
- * cut, because a purge removes all that expires up to the cut.
+ * Returns the times from which a write with this stamp measures times to live. Stamps never
+ * decrease, so a stamp far ahead of `nowMs` means that the clock was ahead or is now behind. Unless
+ * a peer agrees with the clock, each of the two times is chosen so that data is deleted later. No
+ * time to live begins before the cut, because a purge removes all data that expires up to the cut.
  */
 export function writeTimesOf(
   stamp: Stamp,
@@ -145,14 +152,15 @@ export class ClockSkew {
     this.#offsets.delete(peer);
   }
 
-  /** Drops the samples of all other peers. */
+  /** Drops the samples of all peers that are not in this list. */
   keep(peers: readonly string[]): void {
     for (const peer of this.#offsets.keys()) if (!peers.includes(peer)) this.#offsets.delete(peer);
   }
 
   /**
-   * How far the peers' median is ahead of us; 0 without peers. Of the two middle ones of an even
-   * number it is the nearer, so that one wrong clock of three condemns only itself.
+   * Returns how far the median of the peers' clocks is ahead of ours; 0 without peers. With an even
+   * number of peers, it uses the middle offset that is closer to zero, so that among three members
+   * only the one with the wrong clock sees a skew.
    */
   medianMs(): number {
     const sorted = [...this.#offsets.values()].sort((a, b) => a - b);

@@ -1,4 +1,4 @@
-// Public face of the Merkle search tree and its exchange. Pure.
+// The Merkle search tree, and the protocol by which Mst replicas synchronize. The code is pure.
 export { decodeMstMessage, encodeMstMessage } from "./codec.ts";
 export { AckTable } from "./acks.ts";
 export type { DurableMark, IncomingObject, MstEffect, PullFailure } from "./effects.ts";

@@ -5,9 +5,9 @@ import type { Digest, KeyRange, PageView } from "./tree.ts";
 
 /** The header of every message. Times are in units of `Stamp.time`. */
 export interface Header {
-  /** Generation of the collection's spec that the sender serves by. */
+  /** The generation of the collection's spec that the sender uses. */
   readonly generation: number;
-  /** The sender has merged everything that any member wrote up to this time. */
+  /** The sender has merged all writes that any member made up to this time. */
   readonly ack: number;
   /** The sender has purged its tombstones up to this time. */
   readonly cut: number;
@@ -46,14 +46,14 @@ export interface RootReply {
   readonly kind: "root-reply";
   readonly pull: number;
   readonly header: Header;
-  /** All writes of the sender up to this time are in the tree that it answers from. */
+  /** The tree from which the sender answers contains all of the sender's writes up to this time. */
   readonly promise: number;
   readonly digest: Digest;
   /** The top page if the digests differ; undefined if they are equal, or the sender is joining. */
   readonly page: PageView | undefined;
 }
 
-/** A piece of an object's canonical bytes. */
+/** A piece of an object's canonical encoding. */
 export interface ObjectPiece {
   readonly id: string;
   /** Digest of the whole object; pieces of different digests do not belong together. */
@@ -64,7 +64,9 @@ export interface ObjectPiece {
   readonly bytes: Uint8Array;
 }
 
-/** Answers {@link FetchRequest}: the first of the ranges and of the wants, as many as fit. */
+/**
+ * Answers a {@link FetchRequest} with as many of the requested ranges and objects as fit, in order.
+ */
 export interface FetchReply {
   readonly kind: "fetch-reply";
   readonly pull: number;
@@ -75,7 +77,7 @@ export interface FetchReply {
   readonly objects: readonly ObjectPiece[];
 }
 
-/** Why a request is not answered. */
+/** The reason why a member refuses a request. */
 export type RefusalReason =
   /** The two members are in different generations; the older must learn the newer one first. */
   | "Generation"
@@ -93,13 +95,16 @@ export interface Refused {
 /** Any message of the Mst protocol. */
 export type MstMessage = RootRequest | FetchRequest | RootReply | FetchReply | Refused;
 
-/** Bytes of pages and objects in one reply; a first item that is larger is sent all the same. */
+/**
+ * The size limit of the pages and objects in one reply. The first item is sent even if it is
+ * larger.
+ */
 export const REPLY_BYTES_MAX = 192 * 1024;
 /** Maximum number of ranges in one request. */
 export const RANGES_MAX = 64;
 /** Maximum number of objects in one request. */
 export const WANTS_MAX = 512;
-/** Largest object that a member takes from another. */
+/** The size of the largest object that a member accepts from another. */
 export const OBJECT_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Upper bound of a key's bytes in UTF-8; exact for ASCII. */

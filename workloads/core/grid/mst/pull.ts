@@ -52,7 +52,10 @@ export class PullWalk {
     }
   }
 
-  /** The next request. Objects go first, so that few ranges wait. */
+  /**
+   * Returns the next request of the pull. Objects are requested before further ranges, which keeps
+   * the backlog small.
+   */
   next(): Ask | undefined {
     const wants = this.#wants.slice(0, WANTS_MAX).map((id, at) => ({
       id,

@@ -1,5 +1,6 @@
-// One member of an Mst group, sans-io: a tree over what is durable, pulls from the other members,
-// acks, the cut and the clock. The driver stores objects, merges what comes and keeps time.
+// One member of an Mst group, without I/O. It keeps a tree of the durable objects, pulls from the
+// other members, and tracks acknowledgements, the cut and the clock. The driver stores objects,
+// merges incoming ones and supplies the time.
 //
 // Order of duties, which the effects rely on:
 //   - `applied` is called after an object's new state is durable, never before;
@@ -113,12 +114,12 @@ export class MstReplica {
     return this.#tree.count;
   }
 
-  /** Root of the tree; equal roots at equal cuts are equal contents. */
+  /** The root digest of the tree. Replicas with equal roots and equal cuts have equal contents. */
   get root(): Digest {
     return this.#tree.root;
   }
 
-  /** Durable ack and cut, and whether the member may serve. */
+  /** The durable acknowledgement and cut, and whether the member may serve requests. */
   get mark(): DurableMark {
     return this.#mark;
   }
@@ -128,12 +129,15 @@ export class MstReplica {
     return this.#wanted;
   }
 
-  /** The digest of an object as it is durable: with its version it tells contents apart. */
+  /**
+   * Returns the digest of an object's durable state. Together with the version, it identifies the
+   * object's content.
+   */
   digestOf(id: string): Digest | undefined {
     return this.#tree.get(id);
   }
 
-  /** Begins to serve by a generation. Pulls under way end. */
+  /** Switches to a new generation, and aborts the pulls in progress. */
   setGeneration(generation: number, members: readonly string[]): readonly MstEffect[] {
     assert(generation >= this.#generation, "generations only grow");
     const isSame =
@@ -180,7 +184,7 @@ export class MstReplica {
     return this.#others.every((member) => this.#acks.hasFrom(member, FOREVER));
   }
 
-  /** Whether for every other member the last completed pull began at most `boundMs` ago. */
+  /** Whether the last completed pull from every other member began at most `boundMs` ago. */
   isFresh(boundMs: number, monotonicMs: number): boolean {
     return this.#others.every((member) => {
       const startedMs = this.#known.sinceMs(member);
@@ -189,9 +193,9 @@ export class MstReplica {
   }
 
   /**
-   * How long ago the oldest of the last completed pulls began, one of each other member; a member
-   * that was not pulled from yet counts from `sinceMs`. 0 without others. If `among` is given,
-   * only those members count.
+   * Returns the age of this replica's data: the longest time since the last completed pull from
+   * another member began. A member that was not pulled from yet counts from `sinceMs`. Returns 0
+   * without other members. If `among` is given, only those members count.
    */
   ageMs(monotonicMs: number, sinceMs: number, among?: ReadonlySet<string>): number {
     const counted = this.#others.filter((member) => among?.has(member) ?? true);
@@ -213,8 +217,8 @@ export class MstReplica {
   }
 
   /**
-   * Whether everything that `member` wrote up to this stamp time is here; undefined if it is no
-   * member of the generation, so that the answer is unknown.
+   * Whether this replica has all writes that `member` made up to this stamp time. Undefined if
+   * `member` is not in the generation, so that the answer is unknown.
    */
   hasFrom(member: string, time: number): boolean | undefined {
     if (member === this.#self) return true;
@@ -240,7 +244,7 @@ export class MstReplica {
     return [{ kind: "send", to: from, message }];
   }
 
-  /** Ends pulls that hang, and moves the cut. */
+  /** Fails the pulls that have timed out, and advances the cut. */
   tick(now: Now): readonly MstEffect[] {
     const effects: MstEffect[] = [];
     for (const [from, pull] of this.#pulls) {
@@ -251,14 +255,15 @@ export class MstReplica {
     const highWater = this.clock.wantedReserve(now.wallMs);
     if (highWater !== undefined) effects.push({ kind: "reserve", highWater });
     const acknowledged = this.#acks.cut(this.#mark.ack, this.clock.promise(now.wallMs));
-    // A purge also removes what expires up to the cut, and promises can be ahead of the time.
+    // Limit the cut to the current time: a purge also removes data that expires up to the cut, and
+    // promises can be ahead of the clock.
     const cut = Math.min(acknowledged, timeOfMs(now.wallMs));
     const step = this.#times.cutStepMs * STAMPS_PER_MS;
     if (this.#mark.joined && cut >= this.#mark.cut + step) effects.push(...this.#wantPurge(cut));
     return effects;
   }
 
-  /** Handles a message of a member; drops those of other senders. */
+  /** Handles a message from a member. Messages from other senders are dropped. */
   receive(from: string, message: MstMessage, now: Now): readonly MstEffect[] {
     if (!this.#members.includes(from)) return [];
     const isAnswer = message.kind !== "root" && message.kind !== "fetch";
@@ -322,7 +327,8 @@ export class MstReplica {
     // The peer assumes that it has all writes up to its ack, so we must stamp above it.
     this.clock.advance(header.ack);
     if (header.cut <= this.#mark.cut) return [];
-    // All replicas acknowledge a cut before any purges. If we have not, we were not counted.
+    // All replicas acknowledge a cut before any of them purges. If this replica has not
+    // acknowledged the sender's cut, the others purged without counting it.
     if (this.#mark.joined && header.cut > this.#mark.ack) {
       this.#pulls.clear();
       return [{ kind: "resync" }];

@@ -10,9 +10,11 @@ export interface Now {
 export interface MstTimes {
   /** A pull without a reply for this long has failed. */
   readonly pullTimeoutMs: number;
-  /** The cut moves in steps of at least this much, because every step costs a purge. */
+  /** The cut advances by at least this much at a time, because every advance costs a purge. */
   readonly cutStepMs: number;
 }
 
-/** Defaults: links answer within seconds; tombstones may wait a minute. */
+/**
+ * The default times. Links answer within seconds, and tombstones can wait a minute for their purge.
+ */
 export const MST_TIMES: MstTimes = { pullTimeoutMs: 10_000, cutStepMs: 60_000 };

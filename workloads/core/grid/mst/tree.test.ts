@@ -8,7 +8,7 @@ import { EMPTY_DIGEST, MerkleSearchTree } from "./tree.ts";
 
 const sha: Digester = (data) =>
   createHash("sha256").update(data).digest().toString("latin1").slice(0, 16);
-/** A hash whose levels are high, so that small trees are deep. */
+/** A hash that gives keys high levels, so that even small trees are deep. */
 const deep: Digester = (data) => {
   const hash = sha(data);
   const zeros = hash.charCodeAt(15) % 4;
@@ -63,7 +63,7 @@ describe.each([
         for (const order of [rising, rising.toReversed()]) {
           expect(tree.root).toBe(treeOf(new Map(order), digester).root);
         }
-        // The last change of all is a removal.
+        // End the sequence of changes with removals.
         for (const gone of model.keys()) {
           tree.delete(gone);
           model.delete(gone);

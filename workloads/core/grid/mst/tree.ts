@@ -27,7 +27,10 @@ export interface KeyRange {
   readonly high: string | undefined;
 }
 
-/** The top page of a range. `children[i]` covers what lies before `keys[i]`, the last the rest. */
+/**
+ * The top page of a range. `children[i]` covers the keys before `keys[i]`, and the last child
+ * covers the remaining keys.
+ */
 export interface PageView {
   readonly keys: readonly string[];
   readonly digests: readonly Digest[];
@@ -44,7 +47,10 @@ interface Page {
   hash: Digest | undefined;
 }
 
-/** Keys (at most 65,535 bytes of UTF-8) with a digest each. Not shared between turns. */
+/**
+ * Maps keys (at most 65,535 bytes of UTF-8) to digests. The tree is changed in place, so an
+ * iteration must end within one event-loop turn.
+ */
 export class MerkleSearchTree {
   readonly #digest: Digester;
   #root: Page | undefined;
@@ -62,7 +68,7 @@ export class MerkleSearchTree {
     return this.#count;
   }
 
-  /** The digest of everything; {@link EMPTY_DIGEST} if there is nothing. */
+  /** The digest of the whole tree; {@link EMPTY_DIGEST} if the tree is empty. */
   get root(): Digest {
     return this.#hashOf(this.#root);
   }
@@ -93,7 +99,10 @@ export class MerkleSearchTree {
     this.#noteChange();
   }
 
-  /** Hashes now and then, or the first digest after a load would hash all pages in one turn. */
+  /**
+   * Hashes the tree periodically. Otherwise the first digest after a load would hash all pages in
+   * one event-loop turn.
+   */
   #noteChange(): void {
     this.#changes = (this.#changes + 1) % UNHASHED_MAX;
     if (this.#changes === 0) this.#hashOf(this.#root);
@@ -104,7 +113,10 @@ export class MerkleSearchTree {
     yield* keysOf(this.#root, range);
   }
 
-  /** The digest of a range: equal exactly (but for collisions) if keys and digests are. */
+  /**
+   * Returns the digest of a range. Barring hash collisions, two ranges have equal digests exactly
+   * if their keys and the digests of those keys are equal.
+   */
   rangeDigest(range: KeyRange): Digest {
     return this.#hashOf(cut(this.#root, range));
   }
@@ -160,7 +172,10 @@ export class MerkleSearchTree {
     return level;
   }
 
-  /** level | for each key: child, length, key, digest | last child; a child is 16 bytes. */
+  /**
+   * Hashes a page, encoded as: level | for each key: child, length, key, digest | last child. Each
+   * child is a digest of 16 bytes.
+   */
   #hashOf(page: Page | undefined): Digest {
     if (page === undefined) return EMPTY_DIGEST;
     if (page.hash !== undefined) return page.hash;
@@ -248,7 +263,10 @@ function split(page: Page | undefined, key: string): readonly [Page | undefined,
   ];
 }
 
-/** The keys from `from` to before `to`, with another first or last child. */
+/**
+ * Copies the part of a page from index `from` up to, but not including, `to`. `ends` replaces its
+ * first or last child.
+ */
 function slice(
   page: Page,
   from: number,
@@ -267,13 +285,16 @@ function slice(
   };
 }
 
-/** The canonical tree of an open range, sharing whatever lies wholly inside. */
+/**
+ * Returns the canonical tree of an open range. It shares the pages that lie wholly inside the
+ * range.
+ */
 function cut(page: Page | undefined, range: KeyRange): Page | undefined {
   const above = range.low === undefined ? page : split(page, range.low)[1];
   return range.high === undefined ? above : split(above, range.high)[0];
 }
 
-/** The tree without `key`, which is in it. */
+/** Returns the tree without `key`, which must be in it. */
 function remove(page: Page, key: string): Page | undefined {
   page.hash = undefined;
   const at = position(page.keys, key);

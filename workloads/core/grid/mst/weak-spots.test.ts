@@ -40,7 +40,7 @@ function views(group: Group, id: string): readonly Record<string, string>[] {
   return [...group.members.values()].map(({ disk }) => view(disk.get(id)));
 }
 
-/** Every member asks every other one. */
+/** Makes every member pull from every other member. */
 function exchange(group: Group): void {
   const nodes = [...group.members.keys()];
   for (const to of nodes) {
@@ -77,7 +77,8 @@ describe("weak spot mst tie-break", () => {
       if (outcome.kind !== "written") throw new Error(outcome.kind);
       return outcome.state;
     };
-    // Odd and even names: the rule is an order, not a property of the receiver.
+    // The node names are both odd and even: ties must be decided by the order of the names, not by
+    // a property of the receiver.
     const three = [at("node-1", "one"), at("node-2", "two"), at("node-3", "three")];
     for (const order of [
       [0, 1, 2],

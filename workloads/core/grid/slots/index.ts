@@ -1,6 +1,7 @@
-// From an object id to the partition that owns it: 4096 slots by hash, slots to partitions by a
-// table of ranges that travels with the generation. Hash version 1 is XXH3-64 with seed 0 over the
-// id's bytes, modulo 4096; it is recorded, so that another can come later without moving data.
+// Maps an object id to the partition that owns it. The id hashes to one of 4096 slots, and a table
+// of ranges in the generation assigns slots to partitions. Hash version 1 is XXH3-64 with seed 0
+// over the id's bytes, modulo 4096. The version is recorded, so that another one can be added later
+// without moving data.
 import type { Hasher } from "#api/base/index.ts";
 import { utf8Encode } from "#api/base/index.ts";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";

@@ -11,7 +11,7 @@ export interface DiskFile {
   read(at: number, length: number): Promise<Uint8Array>;
   /** Resolves when the data is in the page cache. `bytes` must not change until then. */
   write(at: number, bytes: Uint8Array): Promise<void>;
-  /** Everything written before is durable when it resolves. Never called again after a failure. */
+  /** Makes all earlier writes durable. It is never called again after a failure. */
   sync(): Promise<void>;
   /** Like `sync`, but blocks the calling thread, which is cheaper on a fast disk. */
   syncInline?(): void;
@@ -30,43 +30,45 @@ export interface Disk {
   remove(name: string): Promise<void>;
   /** Renames a file, which may be open. The new name must be unused. */
   rename(from: string, to: string): Promise<void>;
-  /** Names made, changed and removed before are durable when it resolves. */
+  /** Makes all earlier creations, renames and removals of files durable. */
   syncNames(): Promise<void>;
 }
 
-/** A key with its sealed value. The bytes belong to the reader. */
+/** A key with its sealed (checksummed) value. The reader owns the bytes. */
 export interface SealedItem {
   readonly key: Uint8Array;
   readonly sealed: Uint8Array;
 }
 
-/** A change; `sealed` undefined removes the key. */
+/** A change to one key. If `sealed` is undefined, the key is removed. */
 export interface SealedWrite {
   readonly key: Uint8Array;
   readonly sealed: Uint8Array | undefined;
 }
 
 /**
- * An ordered file of sealed values. The engine moves values here from its log, and then deletes
- * that part of the log.
+ * An ordered file of sealed (checksummed) values. The engine moves values here from its log, and
+ * then deletes that part of the log.
  */
 export interface Checkpoint {
   get(key: Uint8Array): Uint8Array | undefined;
   /**
-   * At most `limit` items in the order asked for. Holds nothing open. Values of hidden keys are not
-   * read and come empty.
+   * Returns at most `limit` items in the requested order, and leaves no cursor open. The values of
+   * keys for which `isHidden` is true are not read, and are returned empty.
    */
   page(
     range: StoreRange,
     options: Required<ScanOptions>,
     isHidden?: (key: Uint8Array) => boolean,
   ): readonly SealedItem[];
-  /** Throws FILES_NO_SPACE if a commit of these may not find the room that it needs. */
+  /** Throws FILES_NO_SPACE if the disk may not have enough space to commit these writes. */
   room(writes: readonly SealedWrite[]): Promise<void>;
   /** Commits atomically and durably. After a failure, the checkpoint must not be used again. */
   commit(writes: readonly SealedWrite[]): Promise<void>;
   usage(): StoreUsage;
-  /** How long the oldest reader has kept old pages from being used again; 0 if none does. */
+  /**
+   * Returns how long the oldest reader has prevented the reuse of old pages; 0 if no reader does.
+   */
   readerAgeMs(): number;
   close(): Promise<void>;
 }

@@ -4,15 +4,15 @@ import type { ObjectRecord } from "./record.ts";
 /** The state that a write reads. It includes all earlier writes of the shard, durable or not. */
 export interface ObjectReader {
   record(id: string): ObjectRecord | undefined;
-  /** An entry of an object whose entries are not inline. */
+  /** Reads one entry of an object whose entries are not inline. */
   entry(id: string, key: string): Uint8Array | undefined;
-  /** The keys of all entries of such an object, sorted. */
+  /** Returns the sorted entry keys of an object whose entries are not inline. */
   keys(id: string): Iterable<string>;
   /** The version from which an object without a record counts; see floor.ts. */
   versionFloor(): number;
 }
 
-/** A record to write; `value` undefined removes it. */
+/** A change to the stored records of an object. An undefined `value` removes the record. */
 export type ObjectChange =
   | { readonly kind: "record"; readonly id: string; readonly record: ObjectRecord }
   | {

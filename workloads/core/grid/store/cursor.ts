@@ -25,7 +25,7 @@ export function encodeCursor(scope: CursorScope, position: string): Uint8Array {
   return cursor;
 }
 
-/** The position, or undefined if these bytes are no cursor of this listing. */
+/** Returns the position in a cursor, or undefined if the bytes are not a cursor of this listing. */
 export function decodeCursor(scope: CursorScope, cursor: Uint8Array): string | undefined {
   const { kind, name } = parts(scope);
   if (cursor[0] !== VERSION || cursor[1] !== kind || cursor[2] !== name.byteLength) {
@@ -37,7 +37,7 @@ export function decodeCursor(scope: CursorScope, cursor: Uint8Array): string | u
   return utf8Decode(cursor.subarray(end));
 }
 
-/** How many items a page has: 0 means 100, and 1024 is the most. */
+/** Returns the page size for a requested limit: 100 for a limit of 0, and at most 1024. */
 export function pageLimit(asked: number): number {
   return asked === 0 ? 100 : Math.min(asked, 1024);
 }

@@ -1,4 +1,4 @@
-// Names, cursors and seals.
+// Tests the validation of names, and the encodings of cursors and sealed values.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 

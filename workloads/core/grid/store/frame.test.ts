@@ -1,4 +1,4 @@
-// Frames and segments in bytes.
+// Tests the binary format of the log's frames and segments.
 import { describe, expect, it } from "@jest/globals";
 
 import type { LogIdentity } from "./frame.ts";

@@ -45,7 +45,7 @@ export interface LogIdentity {
 /** One change as the log keeps it. */
 export interface LogRecord {
   readonly key: Uint8Array;
-  /** A view of the frame's bytes. Undefined: the key is removed. */
+  /** The sealed value, as a view of the frame's bytes. Undefined if the key is removed. */
   readonly sealed: Uint8Array | undefined;
 }
 
@@ -85,7 +85,7 @@ export type SegmentHeader =
   | { readonly kind: "newer"; readonly version: number }
   | { readonly kind: "bad" };
 
-/** The inverse of {@link encodeSegmentHeader}. */
+/** Decodes a segment header that {@link encodeSegmentHeader} wrote. */
 export function decodeSegmentHeader(crc32: Crc32, bytes: Uint8Array): SegmentHeader {
   if (bytes.byteLength < SEGMENT_HEADER_BYTES) return { kind: "bad" };
   const view = new DataView(bytes.buffer, bytes.byteOffset, SEGMENT_HEADER_BYTES);
@@ -100,7 +100,10 @@ export function decodeSegmentHeader(crc32: Crc32, bytes: Uint8Array): SegmentHea
   };
 }
 
-/** A frame of these commits, padded to a multiple of eight, and its records. */
+/**
+ * Encodes these commits as a frame, padded to a multiple of eight bytes, and returns it with its
+ * records.
+ */
 export function encodeFrame(
   identity: LogIdentity,
   mark: FrameMark,
@@ -178,13 +181,13 @@ export function readMark(
   };
 }
 
-/** Position of an offset in a segment. */
+/** Combines a segment number and an offset in that segment into one log position. */
 export function positionOf(number: number, offset: number): number {
   assert(offset < SEGMENT_SPAN, "a segment ends within its span");
   return number * SEGMENT_SPAN + offset;
 }
 
-/** The inverse of {@link positionOf}. */
+/** Splits a log position into its segment number and offset; see {@link positionOf}. */
 export function placeOfPosition(position: number): {
   readonly number: number;
   readonly offset: number;

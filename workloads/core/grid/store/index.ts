@@ -1,4 +1,4 @@
-// Public face of object storage: keys, records, semantics and wire forms. Pure.
+// Object storage: keys, records, the semantics of writes, and wire formats. The code is pure.
 export { ALL_TABLES, isInBounds, tableBounds, tableOf, withoutTables } from "./bounds.ts";
 export type { TableFilter } from "./bounds.ts";
 export { ChangeMap, scanWithChanges } from "./changed-scan.ts";

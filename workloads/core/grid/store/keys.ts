@@ -3,10 +3,10 @@
 //
 //   | u32 BE shard | id bytes (1..160) | 0x00 | kind u8 | entry key bytes (0..1280) |
 //
-// Kind 0 is the object's record, 1 an entry, 2 its trigger configuration. The shard's own record
-// has the empty id; kind 3 with the empty id is a request that is remembered by its idempotency
-// key, kind 13 says when an object is to be looked at, and kind 15 is the version floor. Shard
-// 0xffffffff holds the records of the store itself.
+// Kind 0 is the object's record, 1 an entry, and 2 its trigger configuration. The shard's own
+// records have the empty id. Among them, kind 3 is a request that is remembered by its idempotency
+// key, kind 13 is the expiry index, and kind 15 is the version floor. Shard 0xffffffff holds the
+// records of the store itself.
 import { assert, shortLivedBytes, utf8Decode, utf8Encode } from "#api/base/index.ts";
 
 /** Kinds of records of an object, and of a shard. */
@@ -19,7 +19,7 @@ export const RECORD_KIND = {
   versionFloor: 15,
 } as const;
 
-/** The shard number that no collection gets. */
+/** The shard number that is reserved for the store's own records. No collection uses it. */
 export const SYSTEM_SHARD = 0xffff_ffff;
 
 /** The parts of a store key. */
@@ -76,7 +76,7 @@ export function systemKey(name: string): Uint8Array {
   return recordKey(SYSTEM_SHARD, name, RECORD_KIND.object);
 }
 
-/** The first key after everything of the object. */
+/** Returns the first key after all records of the object. */
 export function afterObject(shard: number, id: string): Uint8Array {
   const key = recordKey(shard, id, RECORD_KIND.object);
   key[key.byteLength - 2] = 1;
@@ -91,7 +91,10 @@ export function objectRange(
   return { start: objectKey(shard, id), end: afterObject(shard, id) };
 }
 
-/** The first key at or after every id that starts with `prefix`; ids start after shard records. */
+/**
+ * Returns the lower bound of the keys of objects whose ids start with `prefix`. An empty prefix
+ * skips the shard's own records.
+ */
 export function firstObject(shard: number, prefix: string): Uint8Array {
   const bytes = utf8Encode(prefix === "" ? "\u0001" : prefix);
   return concat(shardPrefix(shard), bytes);
@@ -212,7 +215,10 @@ function shardPrefix(shard: number): Uint8Array {
   return bytes;
 }
 
-/** Big-endian; a DataView would cost more than all the rest of a key. */
+/**
+ * Writes the shard number as big-endian. Creating a DataView would cost more than building the rest
+ * of the key.
+ */
 function setShard(key: Uint8Array, shard: number): void {
   key[0] = shard >>> 24;
   key[1] = shard >>> 16;
@@ -220,7 +226,10 @@ function setShard(key: Uint8Array, shard: number): void {
   key[3] = shard;
 }
 
-/** The first key that does not start with `prefix`, whose bytes are not all 0xff. */
+/**
+ * Returns the first key after all keys that start with `prefix`. The prefix must not consist only
+ * of 0xff bytes.
+ */
 function successor(prefix: Uint8Array): Uint8Array {
   let length = prefix.byteLength;
   while (length > 0 && prefix[length - 1] === 0xff) length -= 1;

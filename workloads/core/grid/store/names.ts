@@ -7,7 +7,7 @@ export const ENTRY_KEY_BYTES_MAX = 1024;
 /** The limit in a private collection. With the longest id, such a key still fits a store key. */
 export const PRIVATE_KEY_BYTES_MAX = 1280;
 
-/** A name that is fit for use, or why it is not. */
+/** A valid name, or the reason why the name is invalid. */
 export type NameResult =
   | { readonly kind: "ok"; readonly name: string }
   | { readonly kind: "invalid"; readonly message: string };

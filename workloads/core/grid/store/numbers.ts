@@ -24,7 +24,10 @@ const OF_METADATA: IdFields = { number: 3, text: 4 };
 const OF_TARGET: IdFields = { number: 3, text: 6 };
 const OF_INVOCATION: IdFields = { number: 2, text: 7 };
 
-/** The varint of a decimal text; undefined if it is no such number, or has zeros in front. */
+/**
+ * Encodes a decimal text as a varint; undefined if it is not a number up to `max`, or has leading
+ * zeros.
+ */
 function numberOf(text: string, max: bigint): Uint8Array | undefined {
   if (text.length > 20 || !/^(0|[1-9]\d*)$/.test(text)) return undefined;
   let rest = BigInt(text);

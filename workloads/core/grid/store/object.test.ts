@@ -65,7 +65,7 @@ class Model implements ObjectReader {
     return plan;
   }
 
-  /** Key -> text of the value; undefined if the object does not exist. */
+  /** Returns the object's values as text by key; undefined if the object does not exist. */
   read(id: string): Record<string, string> | undefined {
     const record = this.record(id);
     if (record === undefined || record.tombstone) return undefined;

@@ -57,7 +57,10 @@ export type ObjectWrite =
       readonly event?: Uint8Array | undefined;
       /** Makes the object exist even if nothing is set. */
       readonly create: boolean;
-      /** Refuse to merge two values of a CRDT type, which is not served. */
+      /**
+       * If true, the write is refused if it would merge two values of a CRDT type, which is not
+       * supported.
+       */
       readonly refuseCrdtMerge?: boolean;
       /** The version that the object must have; 0 = it does not exist. */
       readonly expectedVersion?: number | undefined;
@@ -85,18 +88,19 @@ export type WritePlan =
       readonly version: number;
       /** The change in the number of existing objects. */
       readonly objects: number;
-      /** Whether it may make the store larger; deletes never count as growth. */
+      /** Whether the write may make the store larger. Deletions never count as growth. */
       readonly grows: boolean;
     }
   | { readonly kind: "version-mismatch"; readonly expected: number; readonly actual: number }
   | { readonly kind: "crdt-merge"; readonly key: string }
-  /** The object does not exist, and without this entry it is not created. */
+  /** The object does not exist, and cannot be created without the required entry `key`. */
   | { readonly kind: "entry-missing"; readonly key: string };
 
 const VAL_TYPE_CRDT_MAP = 1;
 
 /**
- * Plans a write at this time, which never goes back. Reads only through `reader`, changes nothing.
+ * Plans a write at the time `nowMs`, which must never decrease. Reads only through `reader`, and
+ * changes nothing.
  */
 export function planWrite(reader: ObjectReader, write: ObjectWrite, nowMs: number): WritePlan {
   const stored = reader.record(write.id);
@@ -229,7 +233,10 @@ interface ChangedEntries {
   readonly deleted: boolean;
 }
 
-/** Entries that lie in the record, and move out of it when they grow too large. */
+/**
+ * Changes entries that are stored inline in the object's record. If they grow too large, they get
+ * records of their own.
+ */
 function changeInline(change: EntryChange, stored: readonly Entry[]): ChangedEntries {
   const { id, sets, deletes } = change;
   const all = mergeEntries(stored, sets);
@@ -244,7 +251,10 @@ function changeInline(change: EntryChange, stored: readonly Entry[]): ChangedEnt
   return { inline: undefined, changes, count, deleted };
 }
 
-/** Entries with records of their own; they stay there until the object is deleted. */
+/**
+ * Changes entries that have records of their own. Such entries never become inline again until the
+ * object is deleted.
+ */
 function changeSpilled(
   reader: ObjectReader,
   { id, sets, deletes }: EntryChange,

@@ -36,10 +36,10 @@ interface Place {
   readonly length: number;
 }
 
-/** The place of a key that is removed. */
+/** The placeholder location that marks a key as removed. */
 const REMOVED: Place = { frame: new ArrayBuffer(0), at: 0, length: 0 };
 
-/** Changes by key, the newest only. Keeps the frames of its records in memory. */
+/** The newest change of each key. It keeps the log frames that hold those changes in memory. */
 export class Overlay implements Layer {
   readonly #places = new SortedMap<Place>();
   #liveBytes = 0;
@@ -53,7 +53,7 @@ export class Overlay implements Layer {
     return this.#removedKeys;
   }
 
-  /** Bytes of keys and values that are set. */
+  /** The total size of the keys and values that are set. */
   get liveBytes(): number {
     return this.#liveBytes;
   }
@@ -69,7 +69,7 @@ export class Overlay implements Layer {
     return { sealed: sealed && shortLivedCopy(sealed) };
   }
 
-  /** Returns the {@link byteText} of the key. */
+  /** Applies one log record, and returns the {@link byteText} of its key. */
   apply({ key, sealed }: LogRecord): string {
     const text = byteText(key);
     const place =
@@ -100,15 +100,15 @@ export class Overlay implements Layer {
   }
 }
 
-/** A merged page, and where the next one begins; `rest` undefined: there is none. */
+/** A merged page. `rest` is the range of the next page, or undefined after the last page. */
 export interface MergedPage {
   readonly items: readonly (LayerItem & { readonly sealed: Uint8Array })[];
   readonly rest: TextRange | undefined;
 }
 
 /**
- * Reads up to `limit` items of every layer, the newest layer first, and merges them as far as every
- * layer is known.
+ * Reads up to `limit` items from every layer, the newest layer first, and merges them up to the
+ * last key that all layers have been read to.
  */
 export function mergedPage(
   layers: readonly Layer[],
@@ -121,7 +121,7 @@ export function mergedPage(
     const isNewest = pages.every((page) => page.length === 0);
     pages.push(layer.page(range, options, isNewest ? undefined : isAmong(pages)));
   }
-  // Beyond the last item of a full page its layer may hold more.
+  // A layer that returned a full page may hold more keys after the last item of that page.
   let horizon: string | undefined;
   for (const page of pages) {
     const last = page.length < limit ? undefined : page.at(-1)?.text;

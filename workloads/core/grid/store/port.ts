@@ -42,7 +42,7 @@ export interface StoreRange {
   readonly end: Uint8Array;
 }
 
-/** How a range is read. */
+/** The options of a range scan. */
 export interface ScanOptions {
   /** Scans from the last key to the first. The default order is ascending. */
   readonly reverse?: boolean;
@@ -63,7 +63,7 @@ export interface StoreUsage {
   readonly fileBytes: number;
 }
 
-/** How a commit is made. */
+/** The options of a commit. */
 export interface CommitOptions {
   /**
    * If false, the commit resolves and is readable once it is in the log, and becomes durable with
@@ -83,11 +83,14 @@ export interface CommitOptions {
  * false`. After a failed commit, every call throws STORE_SUSPECT.
  */
 export interface Store {
-  /** Throws {@link StoreError}: STORE_DAMAGED if the checksum does not hold, STORE_SUSPECT. */
+  /**
+   * Reads the value of a key. Throws {@link StoreError} with STORE_DAMAGED if the checksum does not
+   * match, or with STORE_SUSPECT.
+   */
   get(key: Uint8Array): StoreValue | undefined;
   /**
-   * Lazy; shows one state if it is consumed in the turn in which it was asked for. Throws as
-   * {@link get}.
+   * Scans a range lazily. The scan sees one consistent state if it is consumed in the event-loop
+   * turn in which it was created. Throws the same errors as {@link get}.
    */
   scan(range: StoreRange, options?: ScanOptions): Iterable<StoreItem>;
   /**
@@ -104,7 +107,10 @@ export interface Store {
 /** The state that a conditional commit requires of a key. */
 export interface StoreCondition {
   readonly key: Uint8Array;
-  /** Index under which the present value was written; undefined: the key is absent. */
+  /**
+   * The index under which the current value must have been written; undefined if the key must be
+   * absent.
+   */
   readonly index: number | undefined;
 }
 
@@ -126,12 +132,12 @@ export interface StoreSnapshot {
   readonly count: number;
   /** Streams the snapshot. `fromByte` resumes an interrupted transfer. */
   chunks(fromByte?: number): AsyncIterable<Uint8Array>;
-  /** The items, some at a time, in the order of their keys. */
+  /** Yields the items in batches, in key order. */
   items(): AsyncIterable<readonly StoreWrite[]>;
   discard(): Promise<void>;
 }
 
-/** Acknowledged writes are missing; see {@link KvEngine.damage}. */
+/** Describes a loss of acknowledged writes; see {@link KvEngine.damage}. */
 export interface StoreDamage {
   /** Describes the damage and its location. */
   readonly message: string;
@@ -150,7 +156,7 @@ export interface KvStats {
   readonly lastSyncMs: number;
   /** Age of the oldest reader of the checkpoint; while one is too old, no checkpoint is made. */
   readonly readerAgeMs: number;
-  /** Values whose checksum did not hold, found by reads or by a scrub. */
+  /** The number of values with a checksum mismatch that reads or a scrub have found. */
   readonly damagedValues: number;
   /** True while writes wait because the disk has no room. */
   readonly waitsForSpace: boolean;
@@ -170,7 +176,7 @@ export interface KvEngine extends Store {
    * without replicas must not be served.
    */
   readonly damage: StoreDamage | undefined;
-  /** Values in the order of the keys. Throws as {@link Store.get}. */
+  /** Returns the values in the order of `keys`. Throws the same errors as {@link Store.get}. */
   getMany(keys: readonly Uint8Array[]): readonly (StoreValue | undefined)[];
   /** Counts the keys. A large range takes several turns, so concurrent commits may affect it. */
   count(range: StoreRange): Promise<number>;
@@ -196,7 +202,7 @@ export interface KvEngine extends Store {
   checkpoint(): Promise<void>;
   /** Removes the expired keys and returns their number. */
   sweep(): Promise<number>;
-  /** Checks every checksum at rest, in small steps with pauses between them. */
+  /** Verifies the checksums of all stored values, in small steps with pauses between them. */
   scrub(pauseMs?: number): Promise<ScrubReport>;
   /** Durably clears {@link damage}, once the lost data has been fetched from other replicas. */
   clearDamage(): Promise<void>;
@@ -217,7 +223,7 @@ export const RESERVED_KEYS_START: Uint8Array = new Uint8Array(8).fill(0xff);
  */
 export type StoreErrorCode = "STORE_DAMAGED" | "STORE_SUSPECT" | "STORE_REFUSED";
 
-/** A failure of the store; none of them goes away by trying again. */
+/** A failure of the store. Retrying never resolves it. */
 export class StoreError extends PlatformError {
   override readonly name = "StoreError";
   override readonly code: StoreErrorCode;

@@ -1,4 +1,4 @@
-// Listing and removing all keys of a range, through the shortcut of a state that has one.
+// Lists or removes all keys of a range, using the state's fast path if it offers one.
 import type { StoreItem, StoreRange } from "./port.ts";
 
 /** Operations that a state can offer if it does them faster than by a scan. */

@@ -10,7 +10,7 @@ import { assert } from "#api/base/index.ts";
 import { compareText } from "./keys.ts";
 import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 
-/** A key with the encoded oprc.ValData. */
+/** An entry of an object: its key and its encoded oprc.ValData. */
 export interface Entry {
   readonly key: string;
   readonly value: Uint8Array;
@@ -31,19 +31,19 @@ export interface ObjectRecord {
   readonly tombstone: boolean;
   readonly entryCount: number;
   readonly hasEvent: boolean;
-  /** Sorted by key; undefined if the entries have records of their own. */
+  /** The entries, sorted by key; undefined if they have records of their own. */
   readonly inline: readonly Entry[] | undefined;
   /** The expiry times, if any; see `recordAsOf`. */
   readonly expiry?: Expiry | undefined;
 }
 
-/** Encoded size of the entries up to which they stay in the record. */
+/** Entries stay inline in the object's record up to this total encoded size. */
 export const INLINE_BYTES_MAX = 2048;
 
 const FLAG_TOMBSTONE = 1;
 const FLAG_INLINE = 2;
 const FLAG_EVENT = 4;
-/** Number of `entries` in oprc.ObjData, and of key and value in a map entry. */
+/** The field numbers of `entries` in oprc.ObjData, and of the key and value in a map entry. */
 const ENTRIES = 4;
 const END = 5;
 const ENTRY_END = 6;
@@ -135,7 +135,10 @@ export function decodeRecord(bytes: Uint8Array): ObjectRecord {
   };
 }
 
-/** Adds to a list that most often has one item: V8 makes room for 17 in an empty one. */
+/**
+ * Appends to a list that usually has one item. Pushing to an empty array would make V8 allocate
+ * room for 17.
+ */
 export function withItem<Item>(list: Item[] | undefined, item: Item): Item[] {
   if (list === undefined) return [item];
   list.push(item);

@@ -1,4 +1,4 @@
-// Responses of oprc.DataService, written around the stored bytes.
+// Encodes the responses of oprc.DataService directly from the stored bytes.
 import type { Entry } from "./record.ts";
 import { inlineBytes, writeEntryField } from "./record.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
@@ -6,7 +6,7 @@ import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 /** The encoded oprc.EmptyResponse. */
 export const EMPTY_RESPONSE = new Uint8Array(0);
 
-/** Room for the numbers of a response, and for the sizes in it. */
+/** The bytes reserved for the numeric fields and length prefixes of a response. */
 const FIELDS_BYTES = 96;
 
 /** An object as a response presents it. */
@@ -21,7 +21,10 @@ export interface ObjectView {
   readonly digest?: Uint8Array | undefined;
 }
 
-/** oprc.ObjectResponse, with metadata, our object_version and object_digest. */
+/**
+ * Encodes an oprc.ObjectResponse with the metadata, and with the extension fields object_version
+ * and object_digest.
+ */
 export function encodeObjectResponse(view: ObjectView): Uint8Array {
   const { cls, id, event, digest } = view;
   const beside = (event?.byteLength ?? 0) + (digest?.byteLength ?? 0);

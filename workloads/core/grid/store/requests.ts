@@ -1,6 +1,6 @@
-// Requests of oprc.DataService and oprc.OprcFunction, read just as far as they are needed; values
-// stay encoded. `undefined` = the bytes are not such a message. Absent texts are undefined, absent
-// numbers 0. Ids and keys may come as numbers, see numbers.ts.
+// Decodes the requests of oprc.DataService and oprc.OprcFunction only as far as needed; values stay
+// encoded. A decoder returns undefined if the bytes are malformed. Absent strings are undefined,
+// and absent numbers 0. Ids and keys may arrive as numbers; see numbers.ts.
 import { eventWithNumbers, hasNumbers } from "./numbers.ts";
 import type { EntryCondition, LaterCall } from "./object.ts";
 import type { Entry } from "./record.ts";
@@ -28,11 +28,11 @@ export interface ObjectRequest extends Addressed {
 
 /** The request of Get and Delete. */
 export interface SingleObjectRequest extends ObjectRequest {
-  /** Set only by a Get that asks for it. */
+  /** True if a Get asks for the object without the rows of its tables. */
   readonly withoutRows?: true | undefined;
 }
 
-/** GetValue, DeleteValue, SetValue (`value`: encoded ValData). */
+/** The request of GetValue, DeleteValue and SetValue. `value` is an encoded ValData. */
 export interface EntryRequest extends Addressed {
   readonly key: string | undefined;
   readonly value: Uint8Array | undefined;
@@ -57,14 +57,14 @@ export interface BatchRequest extends ObjectRequest {
   readonly later: readonly LaterCall[];
 }
 
-/** ListValues, ListObjects (without id). */
+/** The request of ListValues, and of ListObjects, which has no object id. */
 export interface ListRequest extends Addressed {
   readonly prefix: string;
   readonly limit: number;
   readonly cursor: Uint8Array | undefined;
-  /** ListObjects between members: packed numbers, pairs of first and last slot. */
+  /** The slot ranges of a ListObjects between members, as packed pairs of first and last slot. */
   readonly slots: Uint8Array | undefined;
-  /** ListObjects: the page may end early, with a message that has only a cursor. */
+  /** For ListObjects: true if the page may end early, with a message that has only a cursor. */
   readonly allowsShortPage?: boolean;
 }
 
@@ -75,7 +75,7 @@ export interface ValuesRequest extends ListRequest {
   readonly reverse: boolean;
 }
 
-/** InvokeFn (without id), InvokeObj. */
+/** The request of InvokeObj, and of InvokeFn, which has no object id. */
 export interface InvokeRequest extends Addressed {
   readonly fn: string;
 }
@@ -304,7 +304,7 @@ function readExpected(fields: WireReader, request: Draft<ObjectRequest>): boolea
   return true;
 }
 
-/** oprc.ObjData as a caller sends it; its metadata is not looked at. */
+/** Reads an oprc.ObjData from a caller, and ignores its metadata. */
 function readObjectData(fields: WireReader): ObjectData {
   let entries: Entry[] | undefined;
   let numbered: Entry[] | undefined;
@@ -345,8 +345,9 @@ function readNumberedEntry(fields: WireReader): Entry {
 }
 
 /**
- * An encoded oprc.ValData. Upstream's clients before May 2025 had the bytes of CRDT maps where the
- * type is now: these are refused, since they would be lost.
+ * Reads an encoded oprc.ValData. Upstream's clients from before May 2025 put the bytes of CRDT maps
+ * into the field that now holds the type. Such values are refused, because their data would be
+ * lost.
  */
 function readValue(fields: WireReader): Uint8Array {
   const value = fields.message();

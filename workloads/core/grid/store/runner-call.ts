@@ -3,7 +3,10 @@ import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 
 /** The trailer by which a function says that it serves oaas.Runner. */
 export const RUNNER_TRAILER = "oaas-runner";
-/** Largest state or write that travels with a call. The runner reads or writes a larger one. */
+/**
+ * The largest state or write that is sent inline with a call. The runner reads or writes a larger
+ * one with separate requests.
+ */
 export const CARRIED_BYTES_MAX = 256 * 1024;
 
 const NOTHING: Uint8Array = new Uint8Array(0);

@@ -33,12 +33,12 @@ const EXPIRY_BYTES = 8;
 const EXPIRES = 0x8000_0000;
 const HIGH = 2 ** 32;
 
-/** Bytes of the sealed value. */
+/** Returns the size of the value once it is sealed. */
 export function sealedBytes(value: Uint8Array | Rope, expiresAtMs: number | undefined): number {
   return ropeBytes(value) + SEAL_BYTES + (expiresAtMs === undefined ? 0 : EXPIRY_BYTES);
 }
 
-/** The sealed value, as a new array. */
+/** Seals a value with its checksum, and returns it as a new array. */
 export function sealValue(crc32: Crc32, item: Sealable): Uint8Array {
   const length = sealedBytes(item.value, item.expiresAtMs);
   const { key } = item;
@@ -74,7 +74,10 @@ export function writeSealed(
   return at + SEAL_BYTES;
 }
 
-/** The value (a view of `sealed`) and its index, or undefined if the checksum does not hold. */
+/**
+ * Returns the value (a view of `sealed`) and its index, or undefined if the checksum does not
+ * match.
+ */
 export function openSealed(
   crc32: Crc32,
   key: Uint8Array,

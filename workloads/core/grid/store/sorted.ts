@@ -2,20 +2,20 @@ import { shortLivedBytes } from "#api/base/index.ts";
 
 import type { ScanOptions } from "./port.ts";
 
-/** Keys `start` <= key < `end`; `end` undefined = to the last. */
+/** The keys with `start` <= key < `end`. If `end` is undefined, the range has no upper bound. */
 export interface TextRange {
   readonly start: string;
   readonly end: string | undefined;
 }
 
-/** Keys of a block; a full one is split. */
+/** The most keys in one block. A full block is split. */
 const BLOCK = 256;
 
 /**
- * An ordered map from byte strings, for what a store keeps in memory. Keys are texts with one
- * character (U+0000 to U+00FF) per byte: the order of such texts is the order of the bytes, and the
- * engine compares them natively. Blocks of sorted keys keep an insertion at one microsecond and a
- * range at the cost of what it yields.
+ * An ordered map with byte-string keys, for the data that a store keeps in memory. Keys are strings
+ * with one character (U+0000 to U+00FF) per byte, which sort like the bytes and which V8 compares
+ * natively. The keys are kept in sorted blocks, so an insertion takes about a microsecond, and a
+ * range scan takes time proportional to its result.
  */
 export class SortedMap<Value extends NonNullable<unknown>> {
   readonly #values = new Map<string, Value>();
@@ -89,7 +89,7 @@ export class SortedMap<Value extends NonNullable<unknown>> {
     const block = this.#blocks[at] ?? [];
     block.splice(lowerBound(block, key), 0, key);
     if (block.length < BLOCK) return;
-    // Keys often come in ascending order: then the left half stays full.
+    // Keys often arrive in ascending order. In that case, split so that the left block stays full.
     const isAscending = block.at(-1) === key && at === this.#blocks.length - 1;
     const right = block.splice(isAscending ? BLOCK - 1 : BLOCK / 2);
     this.#blocks.splice(at + 1, 0, right);
@@ -133,12 +133,15 @@ export function byteText(bytes: Uint8Array): string {
   return text;
 }
 
-/** An array-like will do for `apply`, which is several times faster than an iterator. */
+/**
+ * Converts bytes to text with `apply`, which accepts an array-like and is several times faster than
+ * spreading an iterator.
+ */
 function spread(bytes: Uint8Array): string {
   return String.fromCharCode.apply(undefined, bytes as unknown as number[]);
 }
 
-/** The inverse of {@link byteText}. */
+/** Converts a text from {@link byteText} back to bytes. */
 export function textBytes(text: string): Uint8Array {
   const bytes = shortLivedBytes(text.length);
   for (let at = 0; at < text.length; at += 1) bytes[at] = text.charCodeAt(at);

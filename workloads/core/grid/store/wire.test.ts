@@ -1,4 +1,4 @@
-// Our partial readers and writers against the full protobuf library.
+// Compares the partial protobuf readers and writers with the full protobuf library.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";

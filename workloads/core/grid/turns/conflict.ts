@@ -1,14 +1,14 @@
 // The data of a LOCK_CONFLICT. It is the end of the failure's message, because that is the only
 // part that functions, gateways and members of every release pass on.
 
-/** A turn that must give way. */
+/** A turn that must give way: it lets the calls of a deadlock cycle run first. */
 export interface Release {
   readonly turn: string;
-  /** The turn whose calls it must admit. */
+  /** The turn whose calls the yielding turn must admit. */
   readonly admit: string;
 }
 
-/** The refusal of a waiting call, or the end of a run that gives way. */
+/** A lock conflict: a waiting call was refused, or a run has ended to let other calls go first. */
 export interface Conflict {
   /** The message without the data. */
   readonly text: string;
@@ -16,17 +16,22 @@ export interface Conflict {
   readonly releases: readonly Release[];
   /** The failed call or one of its descendants may have had effects. */
   readonly hasEffects: boolean;
-  /** The function that has failed has set `hasEffects`. Other functions only pass a refusal on. */
+  /**
+   * True if the failed function set `hasEffects` itself, and false if it only passed on a refusal.
+   */
   readonly isReported: boolean;
 }
 
-/** A cycle whose release is left out is found again after the restart. */
+/**
+ * The most releases in one message. A cycle whose release is omitted is detected again after the
+ * restart.
+ */
 const RELEASES_MAX = 16;
 const DATA = / \[release=([\w:,-]+) effects=(yes|no)( reported)?\]/;
 
-/** Reads the message of a LOCK_CONFLICT. One without data comes from wait-die. */
+/** Parses the message of a LOCK_CONFLICT. A message without data comes from the wait-die rule. */
 export function parseConflict(message: string): Conflict {
-  // An object id in the text may look like data.
+  // Search from the end, because an object id in the text may look like the data.
   const at = message.lastIndexOf(" [release=");
   const data = at < 0 ? null : DATA.exec(message.slice(at));
   if (data === null) return { text: message, releases: [], hasEffects: true, isReported: false };
@@ -39,7 +44,7 @@ export function parseConflict(message: string): Conflict {
   return { text, releases, hasEffects: effects === "yes", isReported: reported !== undefined };
 }
 
-/** The inverse of {@link parseConflict}. */
+/** Formats a conflict as the message that {@link parseConflict} reads. */
 export function renderConflict({ text, releases, hasEffects, isReported }: Conflict): string {
   if (releases.length === 0) return text;
   const pairs = new Set(releases.map(({ turn, admit }) => `${turn}:${admit}`));
@@ -48,7 +53,7 @@ export function renderConflict({ text, releases, hasEffects, isReported }: Confl
   return `${text} [release=${list} effects=${effects}]`;
 }
 
-/** The message with which a run gives way, from the messages of its refused calls. */
+/** Builds the failure message of a run that gives way, from the messages of its refused calls. */
 export function givingWayMessage(refusals: readonly string[], hasEffects: boolean): string {
   const conflicts = refusals.map(parseConflict);
   const fromRoot = conflicts.find(({ releases }) => releases.length === 0);

@@ -7,7 +7,9 @@ import type { Parent } from "./parent.ts";
 export interface Waiter {
   /** The waiter's id, which is unique among all waiters. */
   readonly id: string;
-  /** True: it wants the turn's object. False: the turn runs this call. */
+  /**
+   * True if the call is queued for the turn's object, and false if the turn is running this call.
+   */
   readonly isQueued: boolean;
   readonly parent: Parent;
 }
@@ -17,24 +19,30 @@ export type WaitersOf = (turn: string) => readonly Waiter[];
 
 interface Edge {
   readonly waiter: Waiter;
-  /** The turn that it waits for. */
+  /** The turn that the waiter waits for. */
   readonly behind: string;
 }
 
-/** A waiter to refuse. */
+/** A waiting call that is refused to break a cycle. */
 export interface Victim extends Edge {
-  /** Undefined if the call has come back into its own chain, which no restart resolves. */
+  /**
+   * The turn that must give way. Undefined if the call waits for its own chain, which no restart
+   * resolves.
+   */
   readonly release: Release | undefined;
   /** The classes of the cycle's turns, each waiting for the next; the victim's caller is first. */
   readonly classes: readonly string[];
 }
 
-/** Each victim costs a search of the graph. Further cycles are left to the next probe. */
+/**
+ * The most victims of one probe, because each costs a search of the graph. Further cycles are left
+ * to the next probe.
+ */
 const VICTIMS_MAX = 256;
 
 /**
- * The victims that break the cycles through the turn `holder`. Each ranks last in a cycle, so that
- * all who see that cycle choose the same one.
+ * Returns the victims that break the cycles through the turn `holder`. Each victim is the
+ * lowest-ranked waiter of a cycle, so all members that see the cycle choose the same one.
  */
 export function findVictims(holder: string, waitersOf: WaitersOf): Victim[] {
   const victims: Victim[] = [];
@@ -89,7 +97,10 @@ function victimOf(cycle: readonly Edge[]): Victim | undefined {
   };
 }
 
-/** Waiters without a durable ancestor lose first, then the youngest chain, then the highest id. */
+/**
+ * Whether `one` is chosen as the victim before `other`. Waiters without a durable ancestor are
+ * chosen first, then the youngest chain, then the highest id.
+ */
 function losesTo(one: Waiter, other: Waiter): boolean {
   if (one.parent.isDurable !== other.parent.isDurable) return other.parent.isDurable;
   if (one.parent.age !== other.parent.age) return one.parent.age > other.parent.age;

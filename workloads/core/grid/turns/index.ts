@@ -1,4 +1,4 @@
-// Public face of the rules by which calls take turns at objects.
+// The rules by which calls take turns on an object, including deadlock detection.
 export { givingWayMessage, parseConflict, renderConflict } from "./conflict.ts";
 export type { Conflict, Release } from "./conflict.ts";
 export { findVictims, turnsAwaitedBy } from "./cycles.ts";

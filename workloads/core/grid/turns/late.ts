@@ -1,15 +1,18 @@
-// The message of a call that got no turn.
+// The start of the error message for a call that timed out while waiting for its turn.
 const WAITED = "the call has waited for ";
 
 /**
- * How the message begins with which a call leaves the queue of this object at its deadline. The
- * rest names only a function of the class, so gateways show it to every caller.
+ * Returns the start of the error message for a call whose deadline passed in this object's queue.
+ * The rest of the message names only a function of the class, so gateways show it to every caller.
  */
 export function lateMessagePrefix(object: string): string {
   return `${WAITED}"${object}" until its deadline: `;
 }
 
-/** Whether this is such a message, for any object and any spelling of its id. */
+/**
+ * Whether the message reports a deadline that passed in a queue, for any object and any spelling of
+ * its id.
+ */
 export function isLateMessage(message: string): boolean {
   return message.startsWith(WAITED);
 }

@@ -1,7 +1,11 @@
-/** A call that has given way, and stays at the front of its line. */
+/**
+ * A call that has given way to resolve a deadlock, and stays at the front of the object's queue.
+ */
 export interface GivingWay<Call> {
   readonly call: Call;
-  /** The durable call that held the object then. Admitted calls pass its hold. */
+  /**
+   * The durable call that held the object when this call gave way. Admitted calls bypass its hold.
+   */
   readonly holder: string | undefined;
   /** Whether a nested call belongs to the cycle. */
   readonly admits: (call: Call) => boolean;
@@ -23,7 +27,10 @@ export class Line<Call extends { readonly id?: string | undefined }> {
   /** An admitted call can give way too, so this is a stack. Its last entry decides. */
   #givingWay: readonly GivingWay<Call>[] = [];
 
-  /** Adds a call at the end of its queue. A plain call that is added as nested changes queues. */
+  /**
+   * Adds a call at the end of its queue. A waiting call that is added again as nested moves to the
+   * queue of nested calls.
+   */
   add(call: Call, isNested: boolean): void {
     if (isNested) this.#plain.delete(call);
     (isNested ? this.#nested : this.#plain).add(call);
@@ -48,7 +55,10 @@ export class Line<Call extends { readonly id?: string | undefined }> {
     this.#givingWay = this.#givingWay.filter((one) => one.call !== call);
   }
 
-  /** The call that may begin while `holder` holds the object. It stays until it is removed. */
+  /**
+   * Returns the next call that may begin while `holder` holds the object. The call stays queued
+   * until it is removed.
+   */
   next(holder: string | undefined): Call | undefined {
     const front = this.#givingWay.at(-1);
     if (holder !== undefined && holder !== front?.holder) return this.#byId.get(holder);

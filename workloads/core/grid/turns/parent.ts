@@ -13,9 +13,11 @@ export interface Parent {
   readonly namespace: string;
   readonly cls: string;
   readonly partition: number;
-  /** Random; letters, digits, "-" and "_". Each run of a call has another. */
+  /**
+   * The random id of the turn, of letters, digits, "-" and "_". Each run of a call gets a new id.
+   */
   readonly turn: string;
-  /** The chain of the first call above it. Ages sort as text, the oldest first. */
+  /** The chain name of the topmost ancestor call. These names sort as text, the oldest first. */
   readonly age: string;
   /** The turn or one of its ancestors belongs to a durable call. */
   readonly isDurable: boolean;
@@ -23,10 +25,15 @@ export interface Parent {
 
 const PARENT = new TraceMember("oaas-parent", "[^,\\s]*");
 const FIELDS = /^([\w-]{1,32}):([\w-]+):([\w-]{0,32}):([01]):(\d{1,9}):([a-z\d-]{0,63}):(.+)$/;
-/** The characters of its lock's name that a parent repeats; the other 72 bits stay secret. */
+/**
+ * The number of characters of the lock's name that a parent repeats. The other 72 bits stay secret.
+ */
 const LOCK_PREFIX_LENGTH = 4;
 
-/** The headers of the calls that this turn makes. They must have the name of its lock already. */
+/**
+ * Adds the parent to the headers for the calls that this turn makes. The headers must already
+ * contain the name of the turn's lock.
+ */
 export function withParent(headers: Headers, parent: Parent): Headers {
   const { turn, age, isDurable, partition, namespace, cls } = parent;
   const lock = lockNames(headers)[0]?.slice(0, LOCK_PREFIX_LENGTH) ?? "";
@@ -54,7 +61,7 @@ export function withoutParent(headers: Headers): Headers {
   return left;
 }
 
-/** Whether a call that has an object to itself waits for this one. */
+/** Whether a call that holds an object's lock is waiting for this call. */
 export function isNested(headers: Headers): boolean {
   return lockNames(headers).length > 0 || parentOf(headers) !== undefined;
 }

@@ -1,4 +1,4 @@
-// Test material: documents that are sets of words, and histories of writes on several replicas.
+// Test support: documents that are sets of words, and histories of writes on several replicas.
 import fc from "fast-check";
 
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
@@ -65,7 +65,7 @@ function entry<K extends "register" | "counter" | "map" | "document">(
     .map(([key, value]) => ({ key, kind, value: utf8Encode(value) }));
 }
 
-/** A history of `replicas` replicas. */
+/** Generates a random history of steps on `replicas` replicas. */
 export function anyHistory(replicas: number): fc.Arbitrary<readonly Step[]> {
   const replica = fc.nat(replicas - 1);
   return fc.array(
@@ -77,7 +77,7 @@ export function anyHistory(replicas: number): fc.Arbitrary<readonly Step[]> {
   );
 }
 
-/** The states of all replicas after the history, with every state that was there on the way. */
+/** Runs a history. Returns the final states of all replicas, and every intermediate state. */
 export function play(
   steps: readonly Step[],
   replicas: number,
@@ -99,7 +99,7 @@ export function play(
   return { ends, seen };
 }
 
-/** The join, where either may be unknown. */
+/** Merges two states, either of which may be undefined. */
 export function join(
   a: ObjectState | undefined,
   b: ObjectState | undefined,

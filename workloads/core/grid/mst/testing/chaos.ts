@@ -9,7 +9,10 @@ const KINDS = ["register", "counter", "map", "document"] as const;
 /** The longest time to live of any object or entry. */
 const TTL_MS = 40_000;
 
-/** `ends`: every object ends by itself, and some entries before it. */
+/**
+ * Returns a random write. With `ends`, every object gets a time to live, and some entries a shorter
+ * one.
+ */
 function anyWrite(random: () => number, ends: boolean): MergeWrite {
   const pick = (count: number): number => Math.floor(random() * count);
   const key = `k${pick(2)}`;

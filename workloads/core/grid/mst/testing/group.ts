@@ -1,6 +1,6 @@
-// Test material: a whole Mst group in one process. Messages are lost, doubled, reordered and late,
-// members restart between a write and its commit, clocks differ, members are replaced. An oracle
-// joins every acknowledged write and never forgets a tombstone.
+// Test support: a whole Mst group in one process. Messages are lost, duplicated, reordered and
+// delayed, members restart between a write and its commit, clocks differ, and members are replaced.
+// An oracle merges every acknowledged write and never purges a tombstone.
 import { createHash } from "node:crypto";
 
 import { assert } from "#api/base/index.ts";
@@ -26,7 +26,7 @@ import { wordDocuments } from "../../merge/testing/replicas.ts";
 export const shaDigest: Digester = (data) =>
   createHash("sha256").update(data).digest().toString("latin1").slice(0, 16);
 
-/** In a round without faults a few dozen messages are enough. */
+/** The message limit of a round without faults, which normally needs only a few dozen. */
 const CALM_MESSAGES_MAX = 2_000;
 
 interface Pending {
@@ -71,7 +71,7 @@ export class Group {
     this.#cutStepMs = options.cutStepMs;
   }
 
-  /** A member of the next generation; `joined` for the first ones. */
+  /** Adds a member for the next generation. `joined` is true for the founding members. */
   add(node: string, options: { readonly joined: boolean; readonly clockOffsetMs?: number }): void {
     const disk = new Map<string, Uint8Array>();
     const clockOffsetMs = options.clockOffsetMs ?? 0;
@@ -148,7 +148,7 @@ export class Group {
     }
   }
 
-  /** One message arrives, maybe not the oldest, maybe not for the last time, maybe never. */
+  /** Delivers one message. It may be delivered out of order, duplicated or lost. */
   deliver(): void {
     const at = this.isCalm ? 0 : Math.floor(this.random() * this.flights.length);
     const flight = this.flights[at];

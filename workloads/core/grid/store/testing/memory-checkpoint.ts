@@ -96,7 +96,7 @@ export class MemoryCheckpoint implements Checkpoint {
     return this.#items.size;
   }
 
-  /** Changes one bit of a value at rest. */
+  /** Flips one bit of a stored value. */
   flipBit(key: Uint8Array): void {
     const item = this.#items.get(byteText(key));
     if (item !== undefined) item.sealed[0] = (item.sealed[0] ?? 0) ^ 1;

@@ -13,7 +13,9 @@ export interface DiskFaults {
   failNext?: "write" | "sync" | "read";
   /** A hook that every sync awaits, so that a test can delay syncs. */
   beforeSync?: () => Promise<void>;
-  /** Called in every inline sync. Only files that are opened while it is set offer those. */
+  /**
+   * Called in every inline sync. Only files that are opened while it is set support inline syncs.
+   */
   beforeInlineSync?: () => void;
 }
 
