@@ -23,15 +23,18 @@ export class AbuseLimits {
     this.#unreadAnswers = 0;
   }
 
-  /** Whether another answer may wait for a peer that does not read. */
+  /**
+   * Counts one more reply to a control frame. Returns false if too many replies are waiting for a
+   * peer that does not read them.
+   */
   mayAsk(): boolean {
     this.#unreadAnswers += 1;
     return this.#unreadAnswers <= UNREAD_ANSWERS_MAX;
   }
 
   /**
-   * Whether a client may give up another stream that it has opened, by a reset (CVE-2023-44487) or
-   * by a mistake that makes us reset it (CVE-2025-8671).
+   * Counts a stream that the client has wasted, by a reset (CVE-2023-44487) or by an error that
+   * makes the server reset it (CVE-2025-8671). Returns false if the client exceeds the rate limit.
    */
   mayWaste(): boolean {
     const nowMs = this.#nowMs();

@@ -7,7 +7,7 @@ import type { Stream } from "./stream.ts";
 
 const PRIORITY_BYTES = 5;
 
-/** The payload without padding; undefined = malformed. */
+/** Returns the payload without padding, or undefined if it is malformed. */
 export function unpadded(flags: number, payload: Uint8Array): Uint8Array | undefined {
   if ((flags & Flag.padded) === 0) return payload;
   const padding = payload[0];
@@ -15,7 +15,10 @@ export function unpadded(flags: number, payload: Uint8Array): Uint8Array | undef
   return payload.subarray(1, payload.length - padding);
 }
 
-/** The field block of a HEADERS frame; undefined = malformed. Priorities are not looked at. */
+/**
+ * Returns the field block of a HEADERS frame, or undefined if it is malformed. Priorities are
+ * ignored.
+ */
 export function blockOf(flags: number, id: number, payload: Uint8Array): Uint8Array | undefined {
   const bytes = unpadded(flags, payload);
   if (bytes === undefined || (flags & Flag.priority) === 0) return bytes;

@@ -60,7 +60,7 @@ class Wire {
   }
 }
 
-/** Sends back what comes, and the sum of it in a trailer's place: the end. */
+/** Echoes the request's data, and ends the response with trailers. */
 class Echo implements StreamListener {
   readonly stream: Stream;
 
@@ -81,7 +81,7 @@ class Echo implements StreamListener {
   }
 
   gone(): void {
-    // A call that was cancelled.
+    // A cancelled call needs no cleanup.
   }
 }
 
@@ -114,7 +114,7 @@ function body(request: Request): readonly Uint8Array[] {
   return request.pieces.map((size, at) => PATTERN.subarray(at, at + size));
 }
 
-/** Runs until nothing moves any more. */
+/** Runs until no more bytes are exchanged. */
 function run(world: World): { heard: readonly Heard[]; ended: readonly string[] } {
   const ended: string[] = [];
   const open = new Set<Stream>();

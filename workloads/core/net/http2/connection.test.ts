@@ -260,14 +260,14 @@ describe("garbage", () => {
   });
 });
 
-/** As {@link StreamListener} promises. */
+/** Checks that each stream ends only once, as {@link StreamListener} guarantees. */
 function expectOneEnd({ heard, streams }: Subject, role: "server" | "client"): void {
   for (const id of streams.keys()) {
     const about = heard.filter((line) => line.startsWith(`${id} `));
     const ends = about.filter((line) => /^\d+ (end|gone .*)$/.test(line));
     const gone = ends.filter((line) => line.includes("gone"));
     if (role === "client") expect(ends).toHaveLength(1);
-    // The server answers the third alone.
+    // The server answers only stream 3, so all other streams are reported as gone.
     else expect(gone).toHaveLength(id === 3 ? 0 : 1);
     if (gone.length > 0) expect(about.at(-1)).toBe(gone[0]);
   }

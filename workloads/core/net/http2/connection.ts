@@ -27,7 +27,10 @@ import { Streams } from "./streams.ts";
 
 /** The largest frame payload that we accept. */
 const FRAME_BYTES = 64 * 1024;
-/** RFC 9113, 6.5.2: the recommended minimum. */
+/**
+ * The limit of concurrent streams until the peer announces its own: the minimum that RFC 9113,
+ * 6.5.2 recommends.
+ */
 const STREAMS_AT_FIRST = 100;
 /** Marks the PING whose reply shows that a client has received the first GOAWAY. */
 const CLOSING_MARK = 1;
@@ -71,7 +74,9 @@ export class Connection {
     this.#greet();
   }
 
-  /** HEADERS and DATA frames so far: traffic from the peer other than answers to PING. */
+  /**
+   * The number of HEADERS and DATA frames received, which shows traffic other than replies to PING.
+   */
   get framesOfStreams(): number {
     return this.#framesOfStreams;
   }
@@ -146,7 +151,9 @@ export class Connection {
     if (this.#state !== "ended") writePing(this.#writer, 0);
   }
 
-  /** Takes no new streams, and ends with the last one. */
+  /**
+   * Shuts down gracefully: accepts no new streams, and ends the connection after the last stream.
+   */
   close(): void {
     if (this.#state !== "open") return;
     if (this.#isServer) {
@@ -157,7 +164,7 @@ export class Connection {
     } else this.takeNoMore();
   }
 
-  /** Sends the final GOAWAY at once, without waiting for requests that are on their way. */
+  /** Sends the final GOAWAY at once, without waiting for requests that are in flight. */
   takeNoMore(): void {
     if (this.#state === "last" || this.#state === "ended") return;
     this.#state = "last";
@@ -296,7 +303,7 @@ export class Connection {
       return;
     }
     if (this.#isServer) return;
-    // First, so that refused calls are not retried on this connection.
+    // Stop opening streams first, so that refused calls are not retried on this connection.
     this.takeNoMore();
     this.#streams.refusedAfter(uint32(payload, 0) & INT31_MAX);
   }

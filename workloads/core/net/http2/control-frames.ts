@@ -3,7 +3,7 @@
 import type { FrameWriter } from "./frame-writer.ts";
 import { Flag, FrameType } from "./protocol.ts";
 
-/** A SETTINGS frame with these identifiers and values in turn. */
+/** Writes a SETTINGS frame. `values` alternates identifiers and their values. */
 export function writeSettings(writer: FrameWriter, values: readonly number[]): void {
   writer.head(FrameType.settings, Flag.none, 0, values.length * 3);
   for (let at = 0; at < values.length; at += 2) {
@@ -17,7 +17,7 @@ export function writeSettingsAck(writer: FrameWriter): void {
   writer.head(FrameType.settings, Flag.ack, 0, 0);
 }
 
-/** A PING of our own, marked by a number. */
+/** Writes a PING whose payload is the number `mark`. */
 export function writePing(writer: FrameWriter, mark: number): void {
   writer.head(FrameType.ping, Flag.none, 0, 8);
   writer.uint32(0);
@@ -48,7 +48,7 @@ export function writeWindowUpdate(writer: FrameWriter, id: number, bytes: number
   writer.uint32(bytes);
 }
 
-/** Ends a stream at once. */
+/** Writes an RST_STREAM frame, which ends a stream at once. */
 export function writeReset(writer: FrameWriter, id: number, code: number): void {
   writer.head(FrameType.rstStream, Flag.none, id, 4);
   writer.uint32(code);

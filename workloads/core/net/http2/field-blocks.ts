@@ -13,7 +13,7 @@ export interface FieldBlocksHost {
   fail(code: number, problem: string): void;
 }
 
-/** The longest list that is read, counted as SETTINGS_MAX_HEADER_LIST_SIZE is. */
+/** The largest header list that is accepted, measured as for SETTINGS_MAX_HEADER_LIST_SIZE. */
 export const LIST_BYTES = 64 * 1024;
 const BLOCK_BYTES = 64 * 1024;
 const TABLE_BYTES = 4096;
@@ -67,7 +67,7 @@ export class FieldBlocks {
     this.#heldBytes = retainedBytes(block);
   }
 
-  /** Takes a CONTINUATION frame. */
+  /** Handles a CONTINUATION frame. */
   continuation(flags: number, id: number, payload: Uint8Array): void {
     if (id === 0 || id !== this.#id) {
       this.#host.fail(Http2Code.protocolError, "a CONTINUATION continues nothing");

@@ -14,7 +14,7 @@ const OF_CONNECTIONS: ReadonlySet<string> = new Set([
   "upgrade",
 ]);
 
-/** Names that were found to be well-formed, so that each is looked at once. */
+/** Caches the header names that were found valid, so that each is checked only once. */
 const wellFormed = new Set<string>();
 const WELL_FORMED_MAX = 1000;
 
@@ -75,8 +75,8 @@ export function joinedFieldOf(fields: FieldList, name: string): string | undefin
 }
 
 /**
- * The list without spaces around values. RFC 9113 (8.2.1) calls them malformed; senders of gRPC
- * metadata have them all the same, and gRPC lets them be cut off.
+ * Returns the list with the spaces around values removed. RFC 9113 (8.2.1) treats them as
+ * malformed, but senders of gRPC metadata include them, and gRPC allows trimming them.
  */
 export function trimmedFields(fields: FieldList): FieldList {
   for (let at = 1; at < fields.length; at += 2) {

@@ -5,7 +5,7 @@ import { FRAME_HEAD_BYTES, Flag, FrameType } from "./protocol.ts";
 /** Receives one frame. `payload` is a view of the received bytes. */
 export type OnFrame = (type: number, flags: number, id: number, payload: Uint8Array) => void;
 
-/** A DATA frame of which more is to come. */
+/** A DATA frame that has been received only in part. */
 interface Begun {
   readonly flags: number;
   readonly id: number;
@@ -20,7 +20,7 @@ export function retainedBytes(view: Uint8Array): number {
   return view.buffer.byteLength + CHUNK_BYTES;
 }
 
-/** Holds at most one frame that is not whole. */
+/** Splits received bytes into frames. It buffers at most one incomplete frame. */
 export class FrameReader {
   readonly #payloadBytesMax: number;
   #chunks: Uint8Array[] = [];

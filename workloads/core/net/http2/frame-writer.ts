@@ -3,7 +3,7 @@
 import { FRAME_HEAD_BYTES } from "./protocol.ts";
 
 const BLOCK_BYTES = 32 * 1024;
-/** Payloads from here on are not copied. */
+/** Payloads of at least this size are referenced instead of copied. */
 const REFERENCE_BYTES = 4 * 1024;
 
 /** Collects frames until they are taken. */
@@ -21,7 +21,7 @@ export class FrameWriter {
     this.#onFirst = onFirst;
   }
 
-  /** The head of a frame; exactly `length` bytes of payload must follow. */
+  /** Writes the header of a frame. Exactly `length` bytes of payload must follow. */
   head(type: number, flags: number, id: number, length: number): void {
     const at = this.#room(FRAME_HEAD_BYTES);
     const block = this.#block;

@@ -1,4 +1,4 @@
-// Public face: HTTP/2 without I/O.
+// The HTTP/2 protocol, without I/O.
 export { Connection } from "./connection.ts";
 export { fieldOf, joinedFieldOf, joinedValues } from "./fields.ts";
 export { encodeFields, HpackEncoder } from "./hpack/index.ts";

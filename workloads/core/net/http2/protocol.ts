@@ -1,9 +1,9 @@
-// Numbers of HTTP/2 (RFC 9113): frames, flags, errors, settings.
+// The constants of HTTP/2 (RFC 9113): frame types, flags, error codes and settings.
 
 /** The connection preface that a client sends first (3.4). */
 export const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
-/** Bytes in front of each frame's payload (4.1). */
+/** The size of a frame header (4.1). */
 export const FRAME_HEAD_BYTES = 9;
 
 /** The frame types (RFC 9113, section 6). */

@@ -17,10 +17,10 @@ export class Sender {
   #isHeld = false;
   #isPumping = false;
   peer: PeerSettings = INITIAL_SETTINGS;
-  /** Bytes of data that the peer has taken so far. */
+  /** The number of data bytes sent to the peer so far. */
   sentBytes = 0;
 
-  /** `onEnd` hears of every stream whose last frame has been written. */
+  /** `onEnd` is called for every stream whose last frame has been written. */
   constructor(writer: FrameWriter, onEnd: (stream: Stream) => void) {
     this.#writer = writer;
     this.#onEnd = onEnd;
@@ -93,13 +93,14 @@ export class Sender {
     this.#isPumping = true;
     for (const stream of this.#waiting) {
       if (this.#isHeld) break;
-      // A stream that has sent goes behind all others, also when the next window opens.
+      // Round robin: a stream that has sent a frame moves to the end of the queue, and keeps that
+      // place when the window opens again.
       if (this.#advance(stream) && this.#waiting.delete(stream)) this.#waiting.add(stream);
     }
     this.#isPumping = false;
   }
 
-  /** Sends a frame of this stream; false = it has to wait. */
+  /** Sends one frame of this stream. Returns false if the stream has to wait. */
   #advance(stream: Stream): boolean {
     const item = stream.unsent.first;
     if (item === undefined) return false;

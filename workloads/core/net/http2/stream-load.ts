@@ -5,7 +5,10 @@ import type { Stream } from "./stream.ts";
 const STREAM_BYTES = 2 * 1024;
 const TEXT_BYTES = 32;
 
-/** Sums up the open streams of a server, so that it can bound those on which it does no work. */
+/**
+ * Tracks the open streams of a server, so that it can limit the memory of those that it is not
+ * serving.
+ */
 export class StreamLoad {
   /** Streams whose request is being carried out; see {@link Stream.setServed}. */
   servedCount = 0;
@@ -18,7 +21,7 @@ export class StreamLoad {
     this.unservedBytes += stream.costBytes;
   }
 
-  /** Moves an open stream from one sum to the other. */
+  /** Moves an open stream between the served and the unserved totals. */
   setServed(stream: Stream, isServed: boolean): void {
     if (stream.isServed === isServed) return;
     stream.isServed = isServed;

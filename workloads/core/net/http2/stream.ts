@@ -10,9 +10,12 @@ import { UnsentQueue } from "./unsent.ts";
  * `gone`, {@link Stream.reset}, or the sending of a server's complete answer.
  */
 export interface StreamListener {
-  /** Fields after those that opened the stream: a response, or trailers. */
+  /** Receives a header list after the one that opened the stream: response headers or trailers. */
   fields?(fields: FieldList): void;
-  /** A view of the receive buffer: copy it to keep a small part for long. */
+  /**
+   * Receives body data as a view of the receive buffer. Copy it before keeping a small part for
+   * long.
+   */
   data(bytes: Uint8Array): void;
   /** Called when the peer has sent its whole message. */
   end(): void;
@@ -21,8 +24,8 @@ export interface StreamListener {
   /** Called when all output that waited for the peer's window has been sent. */
   drained?(): void;
   /**
-   * The connection ends with its last stream, and both sides know: long-running streams should end,
-   * and the peer sent any later data knowing this.
+   * Called once both sides know that the connection will end after its last stream. Long-running
+   * streams should end. The peer sent any later data in the knowledge of the shutdown.
    */
   closing?(): void;
 }
@@ -91,7 +94,7 @@ export class Stream {
     return !this.#ending && !this.closed;
   }
 
-  /** Bytes that wait for the peer to take them. */
+  /** The number of bytes that are queued until the peer accepts more data. */
   get unsentBytes(): number {
     return this.unsent.bytes;
   }
@@ -103,7 +106,7 @@ export class Stream {
     this.#host.send(this, { kind: "fields", bytes: block, isEnd });
   }
 
-  /** Sends data, which must not change any more. */
+  /** Sends data. The caller must not modify the bytes afterwards. */
   send(bytes: Uint8Array, isEnd = false): void {
     if (!this.isWritable) return;
     this.#ending = isEnd;
@@ -120,7 +123,7 @@ export class Stream {
     if (this.isWritable) this.#host.load.setServed(this, isServed);
   }
 
-  /** Lets the peer send no more than one window from now on. */
+  /** Applies backpressure: from now on, the peer may send at most one more flow-control window. */
   hold(): void {
     this.isHeld = true;
   }

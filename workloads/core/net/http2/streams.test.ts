@@ -275,7 +275,8 @@ describe("the receive window", () => {
   it("is at most the window of the connection", () => {
     const server = Subject.greeted("server", { streamWindowBytes: 200_000 });
     server.receive(request(1));
-    // Renewed after each frame, so that only one that is larger than the window breaks the rule.
+    // The window is renewed after each frame, so only a frame that is larger than the window
+    // violates flow control.
     expect(server.receive(data(1, 65_535))).toContain("WINDOW_UPDATE 0 65535");
     expect(server.receive(data(1, 65_536))).toEqual(["GOAWAY 1 flowControlError"]);
   });

@@ -17,7 +17,7 @@ import type { Unsent } from "./unsent.ts";
 
 /** The operations that the streams need from their connection. */
 export interface StreamsHost {
-  /** An error of the connection (5.4.1); every stream is gone when this returns. */
+  /** Reports a connection error (5.4.1). All streams are closed when this returns. */
   fail(code: number, problem: string): void;
   /** Whether a reply to the peer's frame may be written. False if the connection has ended. */
   mayAnswer(): boolean;
@@ -78,7 +78,7 @@ export class Streams implements StreamHost {
     return this.#open.size;
   }
 
-  /** Whether there are numbers left for streams of our own. */
+  /** Whether stream ids are left for streams that this side opens. */
   get hasIds(): boolean {
     return this.#nextOwnId < INT31_MAX;
   }
@@ -173,7 +173,10 @@ export class Streams implements StreamHost {
     this.#noticeEnd();
   }
 
-  /** For {@link Stream.release}: tells the peer once half of the window was used. */
+  /**
+   * Called by {@link Stream.release}. Sends a WINDOW_UPDATE once half of the stream's window is
+   * used.
+   */
   renew(stream: Stream): void {
     if (stream.closed || stream.remoteEnded || stream.isHeld) return;
     if (stream.usedBytes * 2 < this.#options.streamWindowBytes) return;
@@ -207,7 +210,7 @@ export class Streams implements StreamHost {
     else this.renew(stream);
   }
 
-  /** Takes a list of fields: a request, the head of a response, or trailers. */
+  /** Handles a header list: a request, response headers or trailers. */
   fields(id: number, isEnd: boolean, fields: FieldList | undefined): void {
     const stream = this.#open.get(id);
     if (stream !== undefined) this.#moreFields(stream, isEnd, fields);
@@ -216,7 +219,7 @@ export class Streams implements StreamHost {
     } else this.#lateFields(id);
   }
 
-  /** Takes an RST_STREAM frame. */
+  /** Handles an RST_STREAM frame. */
   peerReset(id: number, code: number): void {
     const stream = this.#open.get(id);
     if (stream === undefined) {
@@ -224,14 +227,14 @@ export class Streams implements StreamHost {
       this.#host.fail(Http2Code.protocolError, "a stream was reset that is not open yet");
       return;
     }
-    // A client that has its response may abandon its request.
+    // A client that already has its response may reset the stream without counting as abusive.
     if (!this.#unwanted.has(stream) && !this.#mayWaste()) return;
     this.#forget(stream, false);
     this.#tellGone(stream, code);
     this.#noticeEnd();
   }
 
-  /** Takes a WINDOW_UPDATE frame. */
+  /** Handles a WINDOW_UPDATE frame. */
   windowUpdate(id: number, bytes: number): void {
     if (id === 0) {
       if (bytes === 0) this.#host.fail(Http2Code.protocolError, "a window increment is 0");
@@ -250,7 +253,10 @@ export class Streams implements StreamHost {
     }
   }
 
-  /** Counts against the window of the connection, and renews it: the listener buffers the bytes. */
+  /**
+   * Counts received bytes against the connection's window, and renews the window without waiting,
+   * because the stream's listener buffers the bytes.
+   */
   #use(bytes: number): boolean {
     this.#receiveWindow -= bytes;
     if (this.#receiveWindow < 0) {
@@ -348,7 +354,7 @@ export class Streams implements StreamHost {
       this.#abort(stream, Http2Code.protocolError);
       return;
     }
-    // A 1xx says that the answer is still to come.
+    // A 1xx status is an interim response; the final one is still to come.
     const isInterim = isHead && fieldOf(fields, ":status")?.startsWith("1") === true;
     if (isInterim ? isEnd : !this.#fitsLength(stream, isEnd, fields)) {
       this.#abort(stream, Http2Code.protocolError);
@@ -361,7 +367,10 @@ export class Streams implements StreamHost {
     if (isEnd) this.#receivedEnd(stream);
   }
 
-  /** An answer without a body may say how long the body would be, as for HEAD. */
+  /**
+   * Checks the body against its content-length. A response without a body may still state a length,
+   * as for HEAD.
+   */
   #fitsLength(stream: Stream, isEnd: boolean, fields: FieldList): boolean {
     if (!stream.hasHead) return isEnd || expectLength(stream, fields);
     return isEnd && !isLengthWrong(stream, isEnd);
@@ -411,9 +420,7 @@ export class Streams implements StreamHost {
     this.#cut(oldest, Http2Code.noError);
   }
 
-  /**
-   * Cuts a peer that keeps sending unwanted data until less than a quarter of the window is left.
-   */
+  /** Resets a stream once the peer's unwanted data has left less than a quarter of its window. */
   #tireOf(stream: Stream): void {
     if (stream.receiveWindow * 4 >= this.#options.streamWindowBytes) return;
     this.#cut(stream, Http2Code.noError);

@@ -7,7 +7,7 @@ import { schemaRef } from "./model.ts";
 /** The components by name, or why the schema cannot be used. */
 export type Embedded = { readonly schemas: Parts } | { readonly problem: string };
 
-/** Levels of JSON, which bound the recursion here and in JSON.stringify. */
+/** The maximum nesting depth of a schema, which bounds the recursion here and in JSON.stringify. */
 const DEPTH_MAX = 100;
 /** Keywords whose members have names that the author chooses. */
 const MAPS = new Set([
@@ -19,12 +19,18 @@ const MAPS = new Set([
 ]);
 /** Keywords that hold data, in which "$ref" is an ordinary name. */
 const DATA = new Set(["const", "enum", "default", "example", "examples", "dependentRequired"]);
-/** These would change the base of references, or collide with those of another method. */
+/**
+ * Keywords that are dropped, because they would change the base of references or collide with those
+ * of another method.
+ */
 const DROPPED = new Set(["$schema", "$id", "$anchor", "$dynamicAnchor"]);
 
 class Unusable extends Error {}
 
-/** A text as a part of a component's name, without dots. Different texts give different parts. */
+/**
+ * Escapes a text for use in a component's name, without dots. Different texts give different
+ * results.
+ */
 export function namePart(text: string): string {
   return text.replace(/\W/g, (unit) => (unit === "-" ? "--" : `-${unit.charCodeAt(0)}-`));
 }

@@ -1,4 +1,4 @@
-// The document and the router name the same routes.
+// Checks that the OpenAPI document and the router have the same routes.
 import { readFileSync } from "node:fs";
 
 import { expect, it } from "@jest/globals";
@@ -32,7 +32,8 @@ function* candidates(): Iterable<string> {
   for (const prefix of new Set(prefixes)) {
     const paths = words.map((word) => `${prefix}/${word}`);
     yield* paths;
-    // All base paths share the code that matches their rest, so one of them gets the long search.
+    // All base paths share the code that matches the rest of the path, so the full search runs for
+    // only one of them.
     if (/namespaces\/0\/class|class\/0\/0/.test(prefix)) continue;
     for (const word of words) yield* paths.flatMap((at) => [`${at}/${word}`, `${at}/0/${word}`]);
   }
@@ -54,7 +55,7 @@ it("has exactly the routes of the router", () => {
 it("has the status of every error that a client can receive", () => {
   const statuses = new Set(operations.flatMap(({ responses }) => Object.keys(responses)));
   const missing = Object.values(REASON_ROWS).filter(({ http }) => !statuses.has(String(http)));
-  // 499 is only counted: its client has gone.
+  // The status 499 appears only in metrics, because its client has already disconnected.
   expect(missing.filter(({ http }) => Number(http) !== 499)).toEqual([]);
 });
 

@@ -43,7 +43,10 @@ export const SECURITY_SCHEMES: Parts = {
   },
 };
 
-/** The rules of a class decide whether a caller needs a credential. */
+/**
+ * Marks the bearer token as optional, because the rules of a class decide whether a caller needs
+ * one.
+ */
 export const OPTIONAL_BEARER: readonly Part[] = [{ bearer: [] }, {}];
 
 /** A reference to a schema of the document. */

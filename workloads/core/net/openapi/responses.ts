@@ -26,7 +26,7 @@ const ERROR_ROWS: readonly ErrorRow[] = [
   [507, "StorageFull", "The disk is nearly full."],
 ];
 
-/** A function chooses the type and form of its payload. */
+/** Any media type is allowed, because a function chooses the type and form of its payload. */
 const PAYLOAD = { ...json({}), "*/*": {} };
 
 /** The shared responses by name. */

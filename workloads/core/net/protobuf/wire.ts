@@ -78,7 +78,7 @@ export class WireReader {
     return false;
   }
 
-  /** The varint as a decimal text with all of its digits; undefined if the field is none. */
+  /** Returns the varint as exact decimal text; undefined if the field is not a varint. */
   digits(): string | undefined {
     if (this.#valueAt !== this.#at || this.#isSized) return undefined;
     // The byte in front of a varint is the last one of its tag, and below 0x80.
@@ -96,7 +96,7 @@ export class WireReader {
     return this.#valueAt === this.#at ? EMPTY : this.#bytes.subarray(this.#valueAt, this.#at);
   }
 
-  /** The value as a text. If it is not UTF-8 the message is not whole. */
+  /** Returns the value as text. Invalid UTF-8 marks the message as malformed. */
   text(): string {
     if (this.#valueAt === this.#at) return "";
     const text = utf8Decode(this.#bytes.subarray(this.#valueAt, this.#at));
@@ -104,7 +104,10 @@ export class WireReader {
     return text ?? "";
   }
 
-  /** The value as a message. If that turns out not to be whole, this one is not either. */
+  /**
+   * Returns a reader for the value as a nested message. If that is malformed, this message is
+   * marked as malformed too.
+   */
   message(): WireReader {
     return new WireReader(this.#bytes, this.#valueAt, this.#at, this);
   }
@@ -116,7 +119,7 @@ export class WireReader {
     return this.bytes();
   }
 
-  /** Takes the message for one that is not whole. */
+  /** Marks the message as malformed. */
   refuse(): void {
     this.#fail();
   }
@@ -168,7 +171,7 @@ export function scanFields(
 export class WireWriter {
   #bytes: Uint8Array;
   #length = 0;
-  /** Large values of {@link WireWriter.rope}. */
+  /** The large arrays that {@link WireWriter.rope} references instead of copying them. */
   #references: References | undefined;
 
   constructor(sizeHint = 64) {
@@ -191,8 +194,8 @@ export class WireWriter {
   }
 
   /**
-   * As {@link WireWriter.bytes}, of all arrays as one. Large ones are referred to and must not
-   * change any more.
+   * Like {@link WireWriter.bytes}, for the concatenation of several arrays. Large arrays are
+   * referenced instead of copied, and must not be modified afterwards.
    */
   rope(number: number, value: Rope): this {
     this.#reserve(20);

@@ -16,7 +16,7 @@ export interface CallQuery {
   readonly cursor: string;
 }
 
-/** `state`, `kind`, `function`, `limit` and `cursor`. */
+/** Parses the query parameters `state`, `kind`, `function`, `limit` and `cursor`. */
 export function parseCallQuery(query: string): Parsed<CallQuery> {
   const parsed = parseQuery(query);
   if (parsed.kind === "fault") return parsed;

@@ -1,4 +1,4 @@
-// The condition of a binding, asked about an encoded request of either method of invocation.
+// Evaluates the condition of a binding on an encoded InvokeFn or InvokeObj request.
 import type { Condition } from "#api/workload/oaas/classes/condition.ts";
 import { readCondition } from "#api/workload/oaas/classes/condition.ts";
 
@@ -6,14 +6,17 @@ import { invocationWithNumber } from "#workloads/core/grid/store/index.ts";
 
 import { parseInvocation } from "./invocation-request.ts";
 
-/** {@link readCondition}; undefined if the text is empty, as nearly always. */
+/**
+ * Parses a condition with {@link readCondition}. Returns undefined for an empty text, which is the
+ * usual case.
+ */
 export function conditionOf(text: string): Condition | undefined {
   return text === "" ? undefined : readCondition(text);
 }
 
 /**
- * Why the call may not be made; undefined: it may. The request is one with its default options, and
- * only looked into where there is a condition.
+ * Returns the reason why the condition rejects the call, or undefined if the call is allowed. The
+ * request must include its default options, and is decoded only if there is a condition.
  */
 export function refusedBy(
   condition: Condition | undefined,

@@ -15,7 +15,7 @@ export interface CorsPolicy {
 
 type Headers = Readonly<Record<string, string>>;
 
-/** The longest that browsers keep an answer. */
+/** The longest time for which browsers cache a preflight response. */
 const MAX_AGE_SECONDS = 7200;
 const METHODS = "GET, HEAD, POST, PUT, DELETE";
 const READ_METHODS: readonly string[] = ["GET", "HEAD", "OPTIONS"];
@@ -53,7 +53,7 @@ export function preflightHeaders(policy: CorsPolicy, request: HeaderSource): Hea
   };
 }
 
-/** Whether a browser asks before it sends a request for a page. */
+/** Whether the request is a CORS preflight request. */
 export function isPreflight(method: string, request: HeaderSource): boolean {
   const asks = request["access-control-request-method"] !== undefined;
   return method === "OPTIONS" && asks && request["origin"] !== undefined;

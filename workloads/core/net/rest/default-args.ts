@@ -5,12 +5,15 @@ import { create, toBinary } from "@bufbuild/protobuf";
 
 import { InvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 
-/** The options as fields of a request of either method; empty if there are none. */
+/**
+ * Encodes default options as fields of an InvokeFn or InvokeObj request. The result is empty if
+ * there are none.
+ */
 export function encodeDefaultArgs(args: Readonly<Record<string, string>>): Uint8Array {
   return toBinary(InvocationRequestSchema, create(InvocationRequestSchema, { options: args }));
 }
 
-/** The encoded request with these {@link encodeDefaultArgs}. */
+/** Prepends the result of {@link encodeDefaultArgs} to an encoded request. */
 export function withDefaultArgs(args: Uint8Array, request: Uint8Array): Uint8Array {
   if (args.byteLength === 0) return request;
   const whole = new Uint8Array(args.byteLength + request.byteLength);

@@ -1,7 +1,7 @@
-// Every way in which a REST call can fail, as one value: HTTP status, machine code, text. The
-// tables turn gRPC codes, machine reasons and function statuses into it. Codes are upstream's where
-// it has one (oaas-rs oprc-gateway error.rs); `INVALID_PROTOBUF` is spelt as a word here. Machine
-// reasons have their rows in api/workload/reasons.ts.
+// Represents every failure of a REST call as one value with an HTTP status, an error code and a
+// message. Tables convert gRPC codes, reasons and function statuses to it. The codes are upstream's
+// where it has one (oaas-rs oprc-gateway error.rs); `INVALID_PROTOBUF` is spelt as a word here. The
+// table of reasons is in api/workload/reasons.ts.
 import { GrpcCode, reasonRow } from "#api/workload/reasons.ts";
 
 /** A failed REST call. `retryAfterSeconds` and `allow` become headers of that name. */
@@ -14,7 +14,9 @@ export interface RestFault {
   readonly allow?: string;
 }
 
-/** A failed call as gRPC says it; `reason` is the trailer `oaas-reason`, empty if there is none. */
+/**
+ * A failed call as gRPC reports it. `reason` is the trailer `oaas-reason`, or empty without one.
+ */
 export interface CallFault {
   readonly code: number;
   readonly message: string;

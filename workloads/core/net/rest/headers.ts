@@ -7,9 +7,9 @@ import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
 /** Request headers with lower-case names, one value each. */
 export type HeaderSource = Readonly<Record<string, string | readonly string[] | undefined>>;
 
-/** Prefix of request headers that become options without it. */
+/** A request header with this prefix becomes an invocation option, named without the prefix. */
 export const OPTION_PREFIX = "x-oprc-opt-";
-/** Prefix of response headers made of the function's headers. */
+/** The prefix that a function's headers get in the HTTP response. */
 export const RESULT_PREFIX = "x-oprc-h-";
 /** The caller's timeout in milliseconds. */
 export const TIMEOUT_HEADER = "x-oprc-timeout-ms";
@@ -22,9 +22,15 @@ export const INVOCATION_HEADER = "x-oprc-invocation-id";
 export const INVOCATION_STATE_HEADER = "x-oprc-invocation-state";
 /** Names the function in the response that accepts an asynchronous invocation. */
 export const FUNCTION_HEADER = "x-oprc-function";
-/** "true" on the answer of a request that had been carried out before under its idempotency key. */
+/**
+ * This response header is "true" if the result was replayed from an earlier request with the same
+ * idempotency key.
+ */
 export const REPEATED_HEADER = "idempotent-replayed";
-/** Machine code of a function's own failure, beside its own payload. */
+/**
+ * The response header with the error code of a function's failure. The body is the function's own
+ * payload.
+ */
 export const STATUS_HEADER = "x-oprc-status";
 
 const COPIED = ["accept", "content-type", "traceparent", "tracestate"] as const;
@@ -61,11 +67,11 @@ export function optionsFromHeaders(headers: HeaderSource): Record<string, string
   return Object.fromEntries(options);
 }
 
-/** The wait that a caller asks for; `timeoutMs` is undefined if it says nothing. */
+/** The timeout that a caller requests. `timeoutMs` is undefined if the caller gives none. */
 export type TimeoutRequest =
   { readonly kind: "ok"; readonly timeoutMs: number | undefined } | { readonly kind: "malformed" };
 
-/** Reads `x-oprc-timeout-ms`; longer waits are cut to {@link TIMEOUT_MS_MAX}. */
+/** Parses `x-oprc-timeout-ms`. Longer timeouts are capped at {@link TIMEOUT_MS_MAX}. */
 export function parseTimeoutMs(headers: HeaderSource): TimeoutRequest {
   const text = single(headers[TIMEOUT_HEADER]);
   if (text === undefined) return { kind: "ok", timeoutMs: undefined };
@@ -79,9 +85,9 @@ export function isHeaderValue(text: string): boolean {
 }
 
 /**
- * Response headers made of a function's: `content-type` as it is, all others behind `x-oprc-h-`.
- * Names and values that HTTP cannot carry are left out, and so is the type note, which can exceed
- * the header limits of proxies.
+ * Converts a function's headers to response headers: `content-type` unchanged, and all others with
+ * the prefix `x-oprc-h-`. Names and values that HTTP cannot carry are left out, and so is the type
+ * note, which can exceed the header limits of proxies.
  */
 export function resultHeaders(headers: Readonly<Record<string, string>>): Record<string, string> {
   const result: Record<string, string> = {};
@@ -95,7 +101,7 @@ export function resultHeaders(headers: Readonly<Record<string, string>>): Record
   return result;
 }
 
-/** Content type of a payload whose function named none: upstream's rule. */
+/** Returns the content type for a payload whose function has set none, by upstream's rule. */
 export function payloadContentType(accept: string | undefined): string | undefined {
   if (accept === undefined) return undefined;
   return accept.includes("application/json") ? "application/json" : "application/octet-stream";
@@ -106,7 +112,7 @@ const JSON_TYPE = "application/json";
 /** Encodings of an ObjData that a request body may have. */
 export type BodyFormat = "json" | "protobuf";
 
-/** Encoding by content type; undefined = unsupported (415). */
+/** Returns the body encoding for a content type; undefined if it is unsupported (status 415). */
 export function parseBodyFormat(contentType: string | undefined): BodyFormat | undefined {
   // Fast path for the usual spelling.
   if (contentType === JSON_TYPE) return "json";

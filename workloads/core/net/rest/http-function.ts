@@ -28,7 +28,7 @@ const OWN_HEADERS: ReadonlySet<string> = new Set([
   "tracestate",
 ]);
 
-/** Headers of a response that speak of the connection or of how the body came. */
+/** Response headers that describe the connection or the transport of the body. */
 const OF_TRANSPORT: ReadonlySet<string> = new Set([
   "connection",
   "content-encoding",
@@ -47,15 +47,15 @@ export interface HttpFunctionRequest {
 }
 
 /**
- * The POST for an encoded request of either method. `handedOn` goes with it as it is. Throws if the
- * bytes are no request.
+ * Builds the HTTP POST for an encoded InvokeFn or InvokeObj request. The headers in `handedOn` are
+ * forwarded unchanged. Throws if the request is malformed.
  */
 export function httpFunctionRequest(
   request: Uint8Array,
   handedOn: Readonly<Record<string, string>>,
   timeoutMs: number,
 ): HttpFunctionRequest {
-  // Requests without an object have the same fields but its id.
+  // A request without an object has the same fields, except for the object id.
   const call = fromBinary(ObjectInvocationRequestSchema, invocationWithNumber(request));
   const headers: Record<string, string> = { "content-type": "application/octet-stream" };
   for (const [name, value] of Object.entries(call.options)) {
@@ -98,13 +98,19 @@ export function httpFunctionAnswer({ status, headers, body }: HttpFunctionRespon
   return toBinary(InvocationResponseSchema, answer);
 }
 
-/** 4xx is a refusal of the function's own; a redirect is not followed. */
+/**
+ * Maps an HTTP status to a response status. A 4xx is an application error of the function.
+ * Redirects are not followed.
+ */
 function responseStatus(status: number): ResponseStatus {
   if (status >= 200 && status < 300) return ResponseStatus.OKAY;
   return status >= 400 && status < 500 ? ResponseStatus.APP_ERROR : ResponseStatus.SYSTEM_ERROR;
 }
 
-/** Printable ASCII but "%" stays; a space at either end would be cut off. */
+/**
+ * Percent-encodes a header value. Printable ASCII is kept, except for "%" and for leading or
+ * trailing spaces, which HTTP would strip.
+ */
 function headerText(text: string): string {
   return text.replace(/[^ -$&-~]+|^ +| +$/g, percentEncoded);
 }

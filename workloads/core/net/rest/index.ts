@@ -1,4 +1,4 @@
-// Public face of the pure half of the REST gateway.
+// The parts of the REST gateway that need no I/O.
 export { GrpcCode } from "#api/workload/reasons.ts";
 export { parseCallQuery } from "./call-query.ts";
 export { conditionOf, refusedBy } from "./condition.ts";

@@ -1,8 +1,8 @@
-// Upstream's JSON of its messages: plain serde on the structs, not proto3-JSON. Names in
-// snake_case, bytes as standard base64 with padding, enums as integers, u64 as JSON numbers, absent
-// optional fields as null on the way out and as null or nothing on the way in. Unknown names are
-// ignored, as serde does. A u64 that a JSON number cannot carry exactly is refused instead of
-// rounded; it may be written as a string.
+// Upstream's JSON form of its messages, which is plain serde on the structs and not proto3 JSON.
+// Names are in snake_case, bytes are standard base64 with padding, enums are integers, and u64
+// values are JSON numbers. An absent optional field is written as null, and may be null or missing
+// in input. Unknown names are ignored, as serde does. A u64 that a JSON number cannot carry exactly
+// is refused instead of rounded; it may be written as a string.
 import { create } from "@bufbuild/protobuf";
 
 import { assertNever } from "#api/base/index.ts";
@@ -26,7 +26,9 @@ import {
   ValDataSchema,
 } from "#api/gen/oprc-data_pb.ts";
 
-/** Standard base64 of the platform; the pure layers have none that is fast. */
+/**
+ * The platform's standard base64 codec. It is passed in because the pure layers have no fast one.
+ */
 export interface Base64 {
   /** Encodes bytes as base64 with padding. */
   encode(bytes: Uint8Array): string;
@@ -39,7 +41,7 @@ export type JsonDecoded<T> =
   | { readonly kind: "ok"; readonly value: T }
   | { readonly kind: "invalid"; readonly message: string };
 
-/** JSON text; bigint becomes a number of all its digits. */
+/** A value that can be written as JSON. A bigint is written as a number with all its digits. */
 export type JsonOut =
   | null
   | boolean
@@ -116,7 +118,7 @@ function reject(path: string, want: string): never {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The fields of an object of JSON. */
+/** Returns the fields of a JSON object. */
 export function fieldsOf(value: unknown, path: string): Fields {
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
     return reject(path, "must be an object");
@@ -125,7 +127,7 @@ export function fieldsOf(value: unknown, path: string): Fields {
   return value as Fields;
 }
 
-/** The value of a field of its own, so that `__proto__` and friends are data. */
+/** Reads only own properties, so that names such as `__proto__` are treated as data. */
 export function field(fields: Fields, name: string): unknown {
   return Object.hasOwn(fields, name) ? fields[name] : undefined;
 }
@@ -170,7 +172,9 @@ function listField<T>(value: unknown, path: string, each: (item: unknown, path: 
   return value.map((item: unknown, index) => each(item, `${path}[${index}]`));
 }
 
-/** Reads a value. An enum on the wire is any int32; the data service judges it. */
+/**
+ * Reads a ValData. On the wire an enum may be any int32, so the data service validates the type.
+ */
 export function readValue(
   value: unknown,
   path: string,

@@ -1,5 +1,5 @@
-// An object as JSON and as the bytes of oprc.ObjData, from one to the other without a message in
-// between: every object of the REST edge passes here.
+// Converts an object between JSON and encoded oprc.ObjData directly, without building a message,
+// because every object of the REST API passes through here.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { joined } from "#api/base/index.ts";
@@ -24,8 +24,8 @@ const [METADATA, EVENT, ENTRIES] = [1, 3, 4];
 const INT32_MAX = 2_147_483_647;
 
 /**
- * Writes the object that parsed JSON says; `entries` is required, and each value needs both `data`
- * and `type`. Rejects fields, see `decoded`; then some of it may have been written.
+ * Encodes an object from parsed JSON. `entries` is required, and each value needs both `data` and
+ * `type`. An invalid field throws a reject (see `decoded`), and may leave a partial object in `to`.
  */
 export function writeJsonObject(to: WireWriter, value: unknown, base64: Base64): void {
   const fields = fieldsOf(value, "object");
@@ -38,7 +38,8 @@ export function writeJsonObject(to: WireWriter, value: unknown, base64: Base64):
     const { data, type } = readValue(entries[key], `entries.${key}`, base64);
     to.message(ENTRIES, (entry) => {
       entry.text(1, key).message(2, (written) => {
-        // A number below zero is written as 64 bits; no type that we know is one.
+        // A negative number is encoded with 64 bits, which is left to the library. No known type is
+        // negative.
         if (type < 0) written.raw(toBinary(ValDataSchema, create(ValDataSchema, { data, type })));
         else written.bytes(1, data).varint(2, type);
       });
@@ -46,14 +47,16 @@ export function writeJsonObject(to: WireWriter, value: unknown, base64: Base64):
   }
 }
 
-/** An object as the data service answers it, and its content's name if it has one. */
+/** An object as the data service returns it, with its entity tag if it has one. */
 export interface FoundObject {
   /** The object, encoded as oprc.ObjData. */
   readonly object: Uint8Array;
   readonly tag: EntityTag | undefined;
 }
 
-/** Reads oprc.ObjectResponse; undefined without an object. Throws if the bytes are none. */
+/**
+ * Decodes an oprc.ObjectResponse; undefined if it has no object. Throws if the bytes are malformed.
+ */
 export function readObjectResponse(response: Uint8Array): FoundObject | undefined {
   let object: Uint8Array | undefined;
   let version: bigint | undefined;
@@ -70,8 +73,9 @@ export function readObjectResponse(response: Uint8Array): FoundObject | undefine
 }
 
 /**
- * The encoded object with its metadata, because upstream's readers take one without for a missing
- * one, and with its numbers, because older ones know no others. Throws if the bytes are none.
+ * Adds metadata and numeric ids and keys to an encoded object. Upstream's clients treat an object
+ * without metadata as missing, and its older clients know only numeric ids and keys. Throws if the
+ * bytes are malformed.
  */
 export function withMetadata(object: Uint8Array, place: ObjectPlace): Uint8Array {
   let hasMetadata = false;
@@ -84,7 +88,7 @@ export function withMetadata(object: Uint8Array, place: ObjectPlace): Uint8Array
   return joined([toBinary(ObjDataSchema, message), numbered]);
 }
 
-/** JSON text of an encoded object, with its metadata. Throws if the bytes are none. */
+/** Renders an encoded object and its metadata as JSON. Throws if the bytes are malformed. */
 export function renderObject(object: Uint8Array, place: ObjectPlace, base64: Base64): string {
   let metadata: ObjMeta | undefined;
   let event = "null";
@@ -121,7 +125,7 @@ function renderEntry(entry: WireReader, base64: Base64): string {
 
 const NO_VALUE = '{"data":"","type":0}';
 
-/** The value that the reader has come to. */
+/** Renders the value at the reader's current position as JSON. */
 function renderValue(entry: WireReader, base64: Base64): string {
   let data = "";
   let type = 0;
@@ -130,7 +134,8 @@ function renderValue(entry: WireReader, base64: Base64): string {
     if (value.number === 1) data = base64.encode(value.bytes());
     else if (value.number === 2) type = value.varint;
   }
-  // Below zero it takes 64 bits, of which a number here has lost the last ones.
+  // A negative type has 64 bits, and the reader's number has lost the lowest ones, so decode it
+  // with the library.
   if (type > INT32_MAX) ({ type } = fromBinary(ValDataSchema, entry.bytes()));
   return `{"data":"${data}","type":${type}}`;
 }

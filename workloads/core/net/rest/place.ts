@@ -1,7 +1,10 @@
 // The address of the object that a request is for.
 import type { EntityTag } from "./query.ts";
 
-/** An object, and the content that a write expects of it; undefined = any. */
+/**
+ * The address of an object, and the entity tag that a write expects. An undefined tag matches any
+ * content.
+ */
 export interface ObjectPlace {
   readonly cls: string;
   readonly partition: number;

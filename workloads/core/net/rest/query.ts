@@ -8,7 +8,7 @@ import type { RestFault } from "./fault.ts";
 import { restFault } from "./fault.ts";
 import { withEscapedBytes } from "./url-text.ts";
 
-/** Page of a listing as the caller asks for it. */
+/** The page of a listing that the caller requests. */
 export interface ListQuery {
   readonly prefix: string;
   /** 1 to {@link LIST_LIMIT_MAX}; upstream's default 100. */
@@ -17,7 +17,7 @@ export interface ListQuery {
   readonly cursor?: Uint8Array;
 }
 
-/** Entries of one page at most; larger limits are cut down to it, as upstream does. */
+/** The most entries in one page. Larger limits are capped at it, as upstream does. */
 export const LIST_LIMIT_MAX = 1000;
 const LIST_LIMIT_DEFAULT = 100;
 
@@ -59,8 +59,8 @@ function fault(code: string, message: string): { readonly kind: "fault"; fault: 
 }
 
 /**
- * `prefix`, `limit` and `cursor`. A prefix of object ids is checked by the rule of their class; one
- * of entry keys is taken as it is.
+ * Parses `prefix`, `limit` and `cursor`. A prefix of object ids is checked by the id rule of their
+ * class, and a prefix of entry keys is used unchanged.
  */
 export function parseListQuery(query: string, of: ObjectIds | "entries"): Parsed<ListQuery> {
   const parsed = parseQuery(of === "Exact" ? withEscapedBytes(query) : query);
@@ -135,7 +135,10 @@ function parseFlag(values: ReadonlyMap<string, string>, name: string): Parsed<bo
   return fault("INVALID_REQUEST", `the parameter "${name}" must be true or false`);
 }
 
-/** The content of an object: its version, and a digest where equal versions may differ. */
+/**
+ * Identifies the content of an object: its version, and a digest if equal versions can differ in
+ * content.
+ */
 export interface EntityTag {
   readonly version: bigint;
   /** The digest of the content, 16 bytes long. */

@@ -1,4 +1,4 @@
-// The requests that the REST edge makes most, written field by field. Source:
+// Encodes the most frequent requests of the REST API field by field. Source:
 // api/proto/oprc-data.proto.
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import type { Base64, JsonDecoded } from "./json.ts";
@@ -7,7 +7,7 @@ import { writeJsonObject } from "./object-json.ts";
 import type { ObjectPlace } from "./place.ts";
 import type { EntityTag } from "./query.ts";
 
-/** Room for the numbers of a request, and for the sizes in it. */
+/** The bytes reserved for the numeric fields and length prefixes of a request. */
 const FIELDS_BYTES = 96;
 /** The field numbers of oprc.SetObjectRequest. */
 const [OBJECT, OBJECT_ID] = [4, 5];

@@ -1,6 +1,7 @@
-// The REST surface as one pure function: method and path in, a typed route or a fault out.
-// Upstream's paths, plus the same without a partition (Hashed classes) and the entries of an
-// object. Object ids are percent-decoded but not checked: their rule depends on the class.
+// The REST router as one pure function, which maps a method and a path to a typed route or a fault.
+// It has upstream's paths, the same paths without a partition (for Hashed classes), and the entries
+// of an object. Object ids are percent-decoded but not checked, because their rule depends on the
+// class.
 //
 //   /api/class/{cls}[/{pid}]/invokes[/{fn}]                    POST, without a name: the default
 //   /api/class/{cls}[/{pid}]/invokes/{fn}/async/{id}           PUT, without waiting for the answer
@@ -35,11 +36,14 @@ export type RestVerb = "get" | "put" | "delete" | "post";
 export interface RestScope {
   readonly cls: string;
   readonly partition?: number;
-  /** The namespace whose class is meant. */
+  /** The namespace of the addressed class. */
   readonly namespace?: string;
 }
 
-/** A matched path. `template` is the path with its variables unnamed, bounded in number. */
+/**
+ * A matched path. `template` is the path with placeholders for its variables, so the number of
+ * templates is bounded.
+ */
 export type RestRoute = { readonly template: string; readonly verb: RestVerb } & (
   | { readonly kind: "health" }
   | { readonly kind: "ready" }
@@ -88,7 +92,7 @@ export type RestRoute = { readonly template: string; readonly verb: RestVerb } &
       readonly scope: RestScope;
       /** The object id; empty for a call without an object. */
       readonly object: string;
-      /** The id that a listing gives. */
+      /** The id of the call, as a listing of calls shows it. */
       readonly call: string;
     }
   | { readonly kind: "object"; readonly scope: RestScope; readonly object: string }
@@ -333,7 +337,7 @@ function matchPackage(method: string, namespace: string, rest: readonly string[]
   return route({ kind: "package-openapi", template, verb: checked.verb, namespace, package: name });
 }
 
-/** `segments` has the class as its third. */
+/** Matches the routes of a class. The third element of `segments` is the class. */
 function matchClass(
   method: string,
   segments: readonly string[],

@@ -18,7 +18,7 @@ interface Layout {
   readonly cls: number;
   readonly partition: number;
   readonly object: number;
-  /** The object's id as a number, from clients that know no others. */
+  /** The field number of the numeric object id, which clients without string ids send. */
   readonly objectNumber: number;
   readonly fn: number;
 }
@@ -81,7 +81,9 @@ class Scanner {
     return undefined;
   }
 
-  /** A varint with all of its bits, which is known to end. */
+  /**
+   * Reads a varint as exact decimal text. The caller must have checked that the varint is complete.
+   */
   exactVarint(): string {
     let value = 0n;
     for (let shift = 0n; ; shift += 7n) {
@@ -92,14 +94,16 @@ class Scanner {
     }
   }
 
-  /** Moves on by `count`; false if the message is shorter. */
+  /** Skips `count` bytes. Returns false if the message is too short. */
   skip(count: number): boolean {
     this.at += count;
     return this.at <= this.bytes.length;
   }
 }
 
-/** Reads the target of a request; undefined if the bytes are no message or the method has none. */
+/**
+ * Reads the target of a request; undefined if the bytes are malformed or the method has no target.
+ */
 export function scanTarget(method: number, request: Uint8Array): CallTarget | undefined {
   const layout = LAYOUTS[method];
   if (layout === undefined) return undefined;
@@ -165,7 +169,9 @@ function nameOf(layout: Layout, number: number): "cls" | "object" | "fn" | undef
   return undefined;
 }
 
-/** `status` of an encoded oprc.InvocationResponse; undefined if the bytes are no message. */
+/**
+ * Returns the `status` of an encoded oprc.InvocationResponse; undefined if the bytes are malformed.
+ */
 export function responseStatus(response: Uint8Array): number | undefined {
   const scanner = new Scanner(response);
   let status = 0;
@@ -181,7 +187,7 @@ export function responseStatus(response: Uint8Array): number | undefined {
   return status;
 }
 
-/** The invocation with the name of this function: a copy with the field appended. */
+/** Returns a copy of the invocation request with this function name appended as a field. */
 export function withFunction(request: Uint8Array, fn: string): Uint8Array {
   const name = utf8Encode(fn);
   const copy = new Uint8Array(request.length + 1 + VARINT_BYTES_MAX + name.length);
@@ -198,7 +204,7 @@ export function withPartition(method: number, request: Uint8Array, partition: nu
   return joined([request, partitionField(method, partition)]);
 }
 
-/** The field that says this partition, when it comes behind a request of this method. */
+/** Encodes the field that sets this partition when it is appended to a request of this method. */
 export function partitionField(method: number, partition: number): Uint8Array {
   const layout = LAYOUTS[method];
   if (layout === undefined) return new Uint8Array(0);
@@ -210,7 +216,7 @@ export function partitionField(method: number, partition: number): Uint8Array {
 /** The longest varint of a 32-bit number. */
 const VARINT_BYTES_MAX = 5;
 
-/** Writes it at `at`; answers where it ends. */
+/** Writes a varint at `at`, and returns the offset after it. */
 function putVarint(bytes: Uint8Array, at: number, value: number): number {
   let end = at;
   let rest = value >>> 0;

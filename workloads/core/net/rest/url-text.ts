@@ -1,4 +1,4 @@
-// Small parts of a URL: partition numbers, and bytes that a client left unescaped.
+// Helpers for parts of a URL: partition numbers, and bytes that a client left unescaped.
 
 /** A partition id in a path: decimal u16 without sign; undefined otherwise. */
 export function parsePartition(text: string): number | undefined {

@@ -1,16 +1,16 @@
-// A stream of bytes, cut into batches wherever its chunks are split, and messages that are larger
-// than a batch, put together again.
+// Splits a byte stream into Zenoh batches, regardless of chunk boundaries, and reassembles
+// fragmented messages that are larger than a batch.
 import { BATCH_BYTES_MAX } from "./transport.ts";
 import type { ReadTransport } from "./transport.ts";
 
 const LENGTH_BYTES = 2;
 const NONE = new Uint8Array(0);
 
-/** Cuts a stream into batches; holds less than one of them. */
+/** Splits a byte stream into batches. It buffers less than one batch. */
 export class BatchCutter {
   #rest: Uint8Array = NONE;
 
-  /** The batches that this chunk completes. They may be views of it. */
+  /** Returns the batches that this chunk completes. They may be views of the chunk. */
   push(chunk: Uint8Array): readonly Uint8Array[] {
     const bytes = join([this.#rest, chunk]);
     const batches: Uint8Array[] = [];
@@ -49,7 +49,7 @@ export type Assembled =
 
 const PART = { kind: "part" } as const;
 
-/** Puts messages of one channel together. Never holds more than its limit. */
+/** Reassembles the fragmented messages of one channel. It never buffers more than its limit. */
 export class Assembly {
   readonly #bytesMax: number;
   readonly #isMarked: boolean;
@@ -57,16 +57,19 @@ export class Assembly {
   #bytes = 0;
   /** Number of the fragment that comes next; undefined between messages. */
   #next: number | undefined;
-  /** The message was too large, and the rest of it is still to come. */
+  /** True while the remaining fragments of an oversized message are being skipped. */
   #isSkipping = false;
 
-  /** `isMarked`: the other side marks the first fragment of a message. */
+  /** `isMarked` is true if the peer marks the first fragment of each message. */
   constructor(bytesMax: number, isMarked: boolean) {
     this.#bytesMax = bytesMax;
     this.#isMarked = isMarked;
   }
 
-  /** `next` follows the number of this fragment; one without its predecessors is passed over. */
+  /**
+   * Adds a fragment. `next` is the sequence number that follows this fragment's. A fragment whose
+   * predecessors are missing is skipped.
+   */
   push(fragment: Fragment, next: number): Assembled {
     const { sequence, isFirst, isDropped, hasMore, payload } = fragment;
     const begins = isFirst || (!this.#isMarked && this.#next === undefined);

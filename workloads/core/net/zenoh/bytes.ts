@@ -1,6 +1,6 @@
-// Zenoh's binary forms: integers of up to 64 bits in seven bits per byte, byte strings and texts
-// with their length before them, and extensions. A reader never throws; after a bad read it has
-// `failed` and answers zeros.
+// Zenoh's binary primitives: varints of up to 64 bits, length-prefixed byte strings and texts, and
+// extensions. A reader never throws. After an invalid read, its `failed` is true and it returns
+// zeros.
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
 
 /** An integer of 64 bits has nine bytes at most; the ninth counts with all of its bits. */
@@ -91,7 +91,10 @@ export class Reader {
     return value;
   }
 
-  /** Beyond 2^53, where only times are, the lowest bits are lost. More than `max` is a bad read. */
+  /**
+   * Reads an integer. Above 2^53, which only timestamps reach, the lowest bits are lost. A value
+   * above `max` fails the reader.
+   */
   integer(max = Number.POSITIVE_INFINITY): number {
     let value = 0;
     let scale = 1;
@@ -142,8 +145,8 @@ export type Extensions = ReadonlyMap<number, number | Uint8Array>;
 const NO_EXTENSIONS: Extensions = new Map();
 
 /**
- * Reads the extensions that `header` announces. One that is mandatory and not among `known` is a
- * bad read; others are optional.
+ * Reads the extensions that `header` announces. A mandatory extension that is not in `known` fails
+ * the reader.
  */
 export function readExtensions(
   reader: Reader,
@@ -172,7 +175,10 @@ export interface Extension {
   readonly value?: number | Uint8Array;
 }
 
-/** Writes them one after the other. Their message says {@link HAS_EXTENSIONS} if there are any. */
+/**
+ * Writes the extensions in order. If there are any, the header of their message must have the flag
+ * {@link HAS_EXTENSIONS}.
+ */
 export function writeExtensions(writer: Writer, extensions: readonly Extension[]): void {
   for (const [at, { id, isMandatory = false, value }] of extensions.entries()) {
     const more = at < extensions.length - 1 ? HAS_EXTENSIONS : 0;

@@ -1,5 +1,5 @@
-// Batches that Zenoh's own runtime (1.10.2) exchanged, client and router, taken from the connection
-// between them; and properties of reading and writing.
+// Tests the codec with batches captured between a client and a router of Zenoh's own runtime
+// (1.10.2), and with property tests of reading and writing.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -66,7 +66,7 @@ const handshake: readonly { name: string; hex: string; message: ReadTransport }[
 const time = "90ff81d9bec2f0956b 10 482ee07b47bcaa8b145f6a49efb163fc";
 const responder = "4312 f0 2896b3b30b8cee75fb7f714aa35c7152 06";
 
-/** `isOurs`: this side writes the same message with the same bytes. */
+/** `isOurs` is true if this codec encodes the message to the same bytes. */
 const messages: readonly {
   name: string;
   hex: string;

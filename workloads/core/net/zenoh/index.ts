@@ -1,4 +1,4 @@
-// Public face: the side of a client in the protocol of Zenoh 1.x, without I/O.
+// The client side of the Zenoh 1.x protocol, without I/O.
 export { startSession, stepSession } from "./session.ts";
 export type {
   ClientEvent,

@@ -79,7 +79,8 @@ const TIMEOUT = 6;
 const QUERY_BODY = 3;
 const WIRE_KEY = 0x0f;
 
-// Priority in the lowest three bits; 8 = wait for room rather than drop the message.
+// The QoS of control messages. The lowest three bits are the priority, and 8 means to block under
+// congestion instead of dropping the message.
 const CONTROL: Extension = { id: QOS, value: 8 | 0 };
 const DATA: Extension = { id: QOS, value: 8 | 5 };
 
@@ -155,7 +156,7 @@ function writeDeclaration(
     return;
   }
   const { id, key, isComplete = false } = message;
-  // A key is declared by its sender anyway; there the flag means nothing.
+  // A key declaration always uses the sender's mapping, so it has no mapping flag.
   const flags = message.what === "key" ? keyFlags(key) & HAS_SUFFIX : keyFlags(key);
   writer.byte(declaration | flags | (isComplete ? HAS_EXTENSIONS : 0));
   writer.integer(id);
@@ -170,12 +171,12 @@ function writeQuery(writer: Writer, query: Extract<NetworkMessage, { kind: "quer
   writer.byte(Body.query | (payload === undefined ? 0 : HAS_EXTENSIONS));
   if (payload === undefined) return;
   const body = new Writer();
-  body.integer(0); // No encoding.
+  body.integer(0); // A zero means that no encoding is specified.
   body.raw(payload);
   writeExtensions(writer, [{ id: QUERY_BODY, value: body.finish() }]);
 }
 
-/** Reads one message. After a bad one the reader has failed and the answer is worthless. */
+/** Reads one message. If it is malformed, the reader fails and the result must not be used. */
 export function readMessage(reader: Reader): ReadMessage {
   const header = reader.byte();
   switch (header & ID_MASK) {
@@ -217,7 +218,7 @@ function readPush(reader: Reader, header: number): ReadMessage {
   return payload === undefined ? { kind: "delete", key } : { kind: "put", key, payload };
 }
 
-/** A value, or undefined for a deletion. */
+/** Reads the value of a sample, or undefined for a deletion. */
 function readSample(reader: Reader): Uint8Array | undefined {
   const header = reader.byte();
   const body = header & ID_MASK;
@@ -235,7 +236,7 @@ const HAS_ENCODING = 0x40;
 
 function skipTime(reader: Reader): void {
   reader.integer();
-  reader.bytes(); // Whose clock it is.
+  reader.bytes(); // Skip the id of the node whose clock gave the timestamp.
 }
 
 function readData(reader: Reader, header: number): Uint8Array {

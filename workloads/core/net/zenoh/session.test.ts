@@ -1,4 +1,4 @@
-// The session machine against a router of a few lines that speaks with the same codec.
+// Tests the session state machine against a minimal router that uses the same codec.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 

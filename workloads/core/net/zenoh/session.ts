@@ -77,7 +77,7 @@ export interface SessionState {
   /** The key expressions that the router has declared, by id. */
   readonly keys: Map<number, string>;
   phase: "init" | "open" | "running" | "ended";
-  /** Numbers of frames are taken modulo this. */
+  /** The modulus of the frames' sequence numbers. */
   sequences: number;
   sequence: number;
   batchBytesMax: number;
@@ -356,7 +356,10 @@ function hear(state: SessionState, effects: SessionEffect[], message: ReadMessag
   }
 }
 
-/** The whole key expression. This side declares no numbers of its own. */
+/**
+ * Resolves a wire key to its full key expression. Only the peer's key ids can be resolved, because
+ * this side declares none.
+ */
 function keyOf(state: SessionState, { scope, suffix, isSenders }: WireKey): string | undefined {
   if (scope === 0) return suffix;
   const prefix = isSenders ? state.keys.get(scope) : undefined;

@@ -15,7 +15,7 @@ export const BATCH_BYTES_MAX = 0xffff;
 /** Version of the protocol, that of every Zenoh 1.x. */
 export const PROTOCOL_VERSION = 9;
 
-/** Level of the protocol at which fragments are marked; see {@link TransportMessage}. */
+/** The protocol patch level at which fragments are marked; see {@link TransportMessage}. */
 const PATCH = 1;
 
 /** The role of a node in its network. */
@@ -25,7 +25,9 @@ export type NodeRole = "router" | "peer" | "client";
 export type TransportMessage =
   | {
       readonly kind: "init";
-      /** Missing in the first message of a connection, whose answer has one. */
+      /**
+       * The cookie is absent in the first message of a connection, and present in the reply to it.
+       */
       readonly cookie: Uint8Array | undefined;
       readonly version: number;
       readonly role: NodeRole;
@@ -34,7 +36,10 @@ export type TransportMessage =
       /** The width of the frames' sequence numbers in bits. */
       readonly sequenceBits: number;
       readonly batchBytesMax: number;
-      /** The first fragment of a message is marked, and so is the last of one that is given up. */
+      /**
+       * True if the first fragment of a message is marked, as is the last fragment of an abandoned
+       * one.
+       */
       readonly marksFragments: boolean;
     }
   | {
@@ -134,7 +139,8 @@ function writeInit(writer: Writer, init: Extract<TransportMessage, { kind: "init
   writer.byte(init.version);
   writer.byte(((node.byteLength - 1) << 4) | ROLES.indexOf(init.role));
   writer.raw(node);
-  // The lower two bits are of frames, the upper two of requests, whose numbers have 32 bits.
+  // The lower two bits give the width of frame sequence numbers. The upper two give that of request
+  // ids, which is 32 bits.
   writer.byte(Math.log2(init.sequenceBits / 8) | (2 << 2));
   writer.byte(batchBytesMax & 0xff);
   writer.byte(batchBytesMax >> 8);
@@ -156,7 +162,7 @@ function writeFragment(
   writer.raw(fragment.payload);
 }
 
-/** The messages of a batch; undefined if it holds anything that makes no sense. */
+/** Decodes the messages of a batch; undefined if any part of it is malformed. */
 export function decodeBatch(batch: Uint8Array): readonly ReadTransport[] | undefined {
   const reader = new Reader(batch);
   const messages: ReadTransport[] = [];

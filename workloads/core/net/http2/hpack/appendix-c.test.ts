@@ -13,7 +13,10 @@ interface Step {
   readonly table: FieldList;
 }
 
-/** Decodes the blocks on one connection; the table is read by naming its numbers, from 62 on. */
+/**
+ * Decodes the blocks on one connection, and reads the dynamic table through its indexes, which
+ * start at 62.
+ */
 function check(steps: readonly Step[], before = ""): void {
   const decoder = new HpackDecoder({ tableBytesMax: 4096, listBytesMax: 65_536 });
   if (before !== "") expect(decoder.decode(bytesOf(before)).kind).toBe("fields");
@@ -71,7 +74,9 @@ const responses: readonly Omit<Step, "hex">[] = [
 const withHex = (steps: readonly Omit<Step, "hex">[], hexes: readonly string[]): Step[] =>
   steps.map((step, at) => ({ ...step, hex: hexes[at] ?? "" }));
 
-/** The responses are for a table of 256 bytes: an update of its size, alone in a block. */
+/**
+ * A block with only a table size update, because the RFC's responses assume a table of 256 bytes.
+ */
 const SIZE_256 = "3f e1 01";
 
 describe("RFC 7541 appendix C", () => {

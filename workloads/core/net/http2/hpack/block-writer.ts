@@ -1,8 +1,10 @@
-// Writes the parts of which header blocks consist (RFC 7541 section 5). Text is written plainly:
-// Huffman code would save some bytes on the wire and cost more time than the rest of a request's
-// way here.
+// Writes the primitives of header blocks (RFC 7541 section 5). Strings are written without Huffman
+// coding, which would save a few bytes but take more time than the rest of a request's handling.
 
-/** The largest that the runtime makes without asking the system for memory, which takes long. */
+/**
+ * The initial buffer size: the largest that the runtime creates without a slow allocation from the
+ * system.
+ */
 const FIRST_BYTES = 64;
 /** An upper bound on the encoded size of any integer that is written here. */
 const INTEGER_BYTES_MAX = 6;
@@ -10,12 +12,15 @@ const LENGTH_MASK = 0x7f;
 const LATIN1_MAX = 0xff;
 const QUESTION_MARK = 0x3f;
 
-/** Grows as it is written to, and serves for one block after the other. */
+/** A growing buffer that is reused for one header block after another. */
 export class BlockWriter {
   #bytes = new Uint8Array(FIRST_BYTES);
   #length = 0;
 
-  /** Section 5.1: `pattern` has the first byte's bits before the integer, `mask` the others. */
+  /**
+   * Writes an integer (section 5.1). `pattern` holds the leading bits of the first byte, and `mask`
+   * selects the bits that belong to the integer.
+   */
   integer(pattern: number, mask: number, value: number): void {
     this.#reserve(INTEGER_BYTES_MAX);
     if (value < mask) {
@@ -29,8 +34,8 @@ export class BlockWriter {
   }
 
   /**
-   * Section 5.2, without Huffman code. A character beyond latin1 becomes `?`: its lower byte could
-   * be anything, a line end for example.
+   * Writes a string without Huffman coding (section 5.2). A character outside latin1 becomes `?`,
+   * because its low byte could be any character, such as a line feed.
    */
   text(text: string): void {
     this.integer(0, LENGTH_MASK, text.length);

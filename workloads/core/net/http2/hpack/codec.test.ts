@@ -73,7 +73,7 @@ describe("HpackDecoder", () => {
   });
 });
 
-/** Few names and values, so that they come again, and any others. */
+/** Mixes a few recurring names and values with arbitrary ones. */
 const text = fc.oneof(
   fc.constantFrom(":path", "/", "cookie", "authorization", "te", "trailers", "x-a", "x-b", ""),
   fc.uint8Array({ maxLength: 200 }).map((bytes) => Buffer.from(bytes).toString("latin1")),

@@ -1,24 +1,28 @@
-// Reads header blocks (RFC 7541 sections 3 and 6). It is on the way of every request, so an indexed
-// field costs two look-ups, and there are no objects or closures per field.
+// Decodes header blocks (RFC 7541 sections 3 and 6). It runs for every request, so an indexed field
+// costs only two lookups, and no object or closure is allocated per field.
 import { DynamicTable, FIELD_OVERHEAD_BYTES } from "./dynamic-table.ts";
 import { decodeHuffman, huffmanBytesMax } from "./huffman.ts";
 import { latin1Text } from "./latin1.ts";
 import { STATIC_COUNT, STATIC_NAMES, STATIC_VALUES } from "./static-table.ts";
 
-/** Names and values in turn: [name, value, name, value, ...]; text is latin1. */
+/** Alternating names and values: [name, value, name, value, ...]. The text is latin1. */
 export type FieldList = readonly string[];
 
 /** The limits that we have announced to the peer. */
 export interface DecoderLimits {
   /** SETTINGS_HEADER_TABLE_SIZE as we announced it; 4096 if we did not. */
   readonly tableBytesMax: number;
-  /** The largest list, each field counting its name, its value and 32 (RFC 9113 section 6.5.2). */
+  /**
+   * The size limit of a header list. Each field counts its name, its value and 32 bytes (RFC 9113
+   * section 6.5.2).
+   */
   readonly listBytesMax: number;
 }
 
 /**
- * `compression` is a connection error COMPRESSION_ERROR: the decoder must not be used again. After
- * `too-large` it is as good as before: the block was read to its end, only its list is not kept.
+ * The result of decoding a block. `compression` is the connection error COMPRESSION_ERROR, after
+ * which the decoder must not be used. After `too-large` the decoder is still usable: it has read
+ * the whole block, and only dropped the list.
  */
 export type DecodedBlock =
   | { readonly kind: "fields"; readonly fields: FieldList }
@@ -35,13 +39,22 @@ const LITERAL_MASK = 0x0f;
 const HUFFMAN = 0x80;
 const LENGTH_MASK = 0x7f;
 
-/** An integer has four bytes after the first at most: 28 bits, more than anything here needs. */
+/**
+ * Limits an integer to four bytes after the first. These 28 bits are more than any valid value here
+ * needs.
+ */
 const INTEGER_SHIFT_MAX = 21;
 const NONE = new Uint8Array(0);
-/** Room for text in Huffman code that each decoder keeps; longer text gets its own. */
+/**
+ * The size of each decoder's reusable buffer for Huffman-coded strings. A longer string gets its
+ * own buffer.
+ */
 const UNPACKED_BYTES = 1024;
 
-/** One direction of one connection. Blocks must come in the order in which they were sent. */
+/**
+ * Decodes the header blocks of one direction of one connection. Blocks must be passed in the order
+ * in which they were sent.
+ */
 export class HpackDecoder {
   readonly #limits: DecoderLimits;
   /**

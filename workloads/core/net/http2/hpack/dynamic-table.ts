@@ -4,10 +4,13 @@
 /** The bytes that a field counts for in addition to its text (section 4.1). */
 export const FIELD_OVERHEAD_BYTES = 32;
 
-/** The table's size before anyone speaks of it (RFC 9113 section 6.5.2). */
+/** The size of the dynamic table until a setting changes it (RFC 9113 section 6.5.2). */
 export const TABLE_BYTES_DEFAULT = 4096;
 
-/** Evicted places before the fields that are left move up; so a move is rare and pays. */
+/**
+ * The table's arrays are compacted only after at least this many evictions, so that compaction is
+ * rare.
+ */
 const FREE_PLACES_MAX = 64;
 
 /** A table with a maximum size, which evicts its oldest fields first. */
@@ -28,13 +31,19 @@ export class DynamicTable {
     return this.#bytesMax;
   }
 
-  /** The name of a field; `number` is 1 or more, and there may be none. */
+  /**
+   * Returns the name of the field with this index, counted from 1; undefined if there is no such
+   * field.
+   */
   name(number: number): string | undefined {
     const at = this.#names.length - number;
     return at >= this.#oldest ? this.#names[at] : undefined;
   }
 
-  /** The value of a field; `number` is 1 or more, and there may be none. */
+  /**
+   * Returns the value of the field with this index, counted from 1; undefined if there is no such
+   * field.
+   */
   value(number: number): string | undefined {
     const at = this.#values.length - number;
     return at >= this.#oldest ? this.#values[at] : undefined;

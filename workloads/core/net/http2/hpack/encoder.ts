@@ -1,5 +1,5 @@
-// Writes header blocks (RFC 7541 section 6): once and for all without the dynamic table, or with
-// one for a client that says the same again and again.
+// Encodes header blocks (RFC 7541 section 6), either as reusable blocks without the dynamic table,
+// or with that table for a client that sends the same fields repeatedly.
 import { BlockWriter } from "./block-writer.ts";
 import type { FieldList } from "./decoder.ts";
 import { DynamicTable, FIELD_OVERHEAD_BYTES, TABLE_BYTES_DEFAULT } from "./dynamic-table.ts";
@@ -16,8 +16,8 @@ const NOT_INDEXED = 0x00;
 const LITERAL_MASK = 0x0f;
 
 /**
- * Proxies must not index them either: an attacker that adds fields could guess them (section
- * 7.1.3).
+ * Fields that are never indexed, not even by proxies, because an attacker who can add fields could
+ * guess their values (section 7.1.3).
  */
 const SECRET: ReadonlySet<string> = new Set(["authorization", "cookie"]);
 
@@ -56,7 +56,10 @@ export class HpackEncoder {
   readonly #volatile: ReadonlySet<string>;
   readonly #table = new DynamicTable();
   readonly #writer = new BlockWriter();
-  /** The smallest and the last size that the table shall have had before the next block. */
+  /**
+   * The smallest and the latest table size limit since the previous block. The next block must
+   * announce them.
+   */
   #smallestBytesMax = TABLE_BYTES_DEFAULT;
   #nextBytesMax = TABLE_BYTES_DEFAULT;
 
@@ -73,7 +76,7 @@ export class HpackEncoder {
     this.#smallestBytesMax = Math.min(this.#smallestBytesMax, this.#nextBytesMax);
   }
 
-  /** The next block, which is the caller's. Names must be in lower case. */
+  /** Encodes the next block; the caller owns the result. Names must be in lower case. */
   encode(fields: FieldList): Uint8Array<ArrayBuffer> {
     this.#writeSizeUpdates();
     for (let at = 0; at < fields.length; at += 2) {
@@ -115,7 +118,10 @@ export class HpackEncoder {
     this.#table.insert(name, value);
   }
 
-  /** The table has 128 fields at most and mostly ten, so looking at each is fast enough. */
+  /**
+   * Finds a field by linear search, which is fast enough: the table has at most 128 fields, and
+   * usually about ten.
+   */
   #numberOf(name: string, value: string): number {
     const { count } = this.#table;
     for (let number = 1; number <= count; number += 1) {

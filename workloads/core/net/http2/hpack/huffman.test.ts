@@ -1,9 +1,10 @@
-// Codes of RFC 7541 appendix B, among them those that no text in HTTP has.
+// Tests the Huffman codes of RFC 7541 appendix B, including those of characters that never occur in
+// HTTP.
 import { describe, expect, it } from "@jest/globals";
 
 import { decodeHuffman, huffmanBytesMax } from "./huffman.ts";
 
-/** The characters that these bits, filled up with ones, stand for. */
+/** Pads these bits with ones, and decodes them to characters. */
 function decodeBits(bits: string): readonly number[] | undefined {
   const padded = bits.padEnd(Math.ceil(bits.length / 8) * 8, "1");
   const source = Uint8Array.from(padded.match(/.{8}/g) ?? [], (byte) => Number.parseInt(byte, 2));

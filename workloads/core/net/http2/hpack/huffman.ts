@@ -1,8 +1,12 @@
-// The Huffman code of HPACK (RFC 7541 section 5.2 and appendix B), read four bits at a time: a
-// table says for each inner node of the code's tree and each half of a byte which node comes next
-// and which character ended on the way. That is one at most, for none has fewer than five bits.
+// Decodes the Huffman code of HPACK (RFC 7541 section 5.2 and appendix B), four bits at a time. For
+// each inner node of the code tree and each nibble, a table gives the next node and the character
+// that was completed. A nibble completes at most one character, because every code has at least
+// five bits.
 
-/** Bits of the codes of the characters 0 to 255 and of EOS; the codes follow from them (below). */
+/**
+ * The code lengths in bits of the characters 0 to 255 and of EOS. `growTree` derives the codes from
+ * them.
+ */
 const CODE_BITS: readonly number[] = [
   13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 30, 28,
   28, 28, 28, 28, 28, 28, 28, 28, 6, 10, 10, 12, 13, 6, 8, 11, 10, 10, 8, 11, 8, 6, 6, 6, 5, 5, 5,
@@ -22,14 +26,18 @@ const DEAD = NODE_COUNT;
 /** Padding is the beginning of EOS, which is all ones, and shorter than a byte. */
 const PADDING_BITS_MAX = 7;
 
-/** A step is the next node times 16 (from bit 12 on), whether a character ended (bit 8), and it. */
+/**
+ * The layout of a table entry: the next node times 16 from bit 12 on, whether a character was
+ * completed in bit 8, and that character in the low byte.
+ */
 const NODE_SHIFT = 12;
 const HAS_CHARACTER = 0x100;
 
 /**
- * Children of each inner node, two in a row: an inner node, or the bitwise complement of a leaf's
- * character. Codes of one length are consecutive numbers in the order of their characters, and
- * begin where the shorter ones end, so that filling the tree from the left yields appendix B.
+ * Builds the code tree as two consecutive children per inner node. Each child is an inner node, or
+ * the bitwise complement of a leaf's character. Codes of one length are consecutive numbers in the
+ * order of their characters, and begin where the shorter codes end, so filling the tree from the
+ * left yields appendix B.
  */
 function growTree(): Int16Array {
   const children = new Int16Array(NODE_COUNT * 2);
@@ -70,7 +78,9 @@ function tabulateSteps(children: Int16Array): Int32Array {
   return steps;
 }
 
-/** 1 for the nodes, times 16, at which a text may end. */
+/**
+ * Returns a table, indexed by node times 16, that holds 1 for each node at which a string may end.
+ */
 function tabulateEnds(children: Int16Array): Uint8Array {
   const ends = new Uint8Array((NODE_COUNT + 1) * 16);
   let node = 0;
@@ -91,9 +101,9 @@ export function huffmanBytesMax(length: number): number {
 }
 
 /**
- * Decodes the bytes of `source` from `start` to `end` into `target`, which has room for
- * {@link huffmanBytesMax}. Answers how many bytes there are now, or -1 if the code has an EOS or
- * does not end with the padding that section 5.2 demands.
+ * Decodes the bytes of `source` from `start` to `end` into `target`, which must have room for
+ * {@link huffmanBytesMax}. Returns the number of decoded bytes, or -1 if the input contains EOS or
+ * lacks the padding that section 5.2 requires.
  */
 export function decodeHuffman(
   source: Uint8Array,

@@ -1,5 +1,5 @@
-// Text of bytes, one character per byte. Node's Buffer does it in one call but does not exist in
-// this layer; for fields of usual length this is as fast.
+// Converts bytes to text with one character per byte. Node's Buffer can do this, but is not
+// available in this layer. For fields of the usual length, this code is as fast.
 import { utf8Decode } from "#api/base/index.ts";
 
 /** From this length on, the runtime's own decoder is faster for pure ASCII. */

@@ -1,4 +1,5 @@
-// The static table (RFC 7541 appendix A): fields that every HPACK program knows by their numbers.
+// The static table (RFC 7541 appendix A): the fields that have a fixed index in every HPACK
+// implementation.
 
 /** Alternating names and values, starting with field 1. */
 const STATIC_FIELDS: readonly string[] = [
@@ -34,7 +35,7 @@ export const STATIC_VALUES: readonly (string | undefined)[] = [
   ...STATIC_FIELDS.filter((_, at) => at % 2 === 1),
 ];
 
-/** The numbers of each name's fields, which are neighbours. */
+/** The indexes of the fields with each name. They are consecutive. */
 const NUMBERS: ReadonlyMap<string, readonly number[]> = numbersByName();
 
 function numbersByName(): ReadonlyMap<string, readonly number[]> {

@@ -28,7 +28,7 @@ export function bytes32(value: number): readonly number[] {
   return [value >>> 24, value >>> 16, value >>> 8, value].map((byte) => byte & 0xff);
 }
 
-/** SETTINGS with identifiers and values in turn. */
+/** Builds a SETTINGS frame from alternating identifiers and values. */
 export function settings(...pairs: readonly number[]): Uint8Array {
   const payload = pairs.flatMap((value, at) => (at % 2 === 0 ? [0, value] : bytes32(value)));
   return frame(FrameType.settings, Flag.none, 0, payload);
@@ -114,7 +114,7 @@ export class FrameTeller {
   }
 }
 
-/** As in {@link Http2Code}. */
+/** Returns the name of an error code in {@link Http2Code}. */
 export function codeName(code: number | undefined): string {
   return code === undefined ? "lost" : (CODES[code] ?? String(code));
 }

@@ -4,7 +4,7 @@ import { Connection, fieldOf, PREFACE } from "../index.ts";
 
 import { codeName, concat, FrameTeller, settings } from "./frames.ts";
 
-/** A connection under test, with a peer that is the test itself. */
+/** A connection under test. The test plays its peer. */
 export class Subject {
   readonly connection: Connection;
   /** The events of its listeners, such as `["1 opened /", "1 data 5", "1 end"]`. */
