@@ -1,4 +1,5 @@
-// Requests as the kernel lays them out (include/uapi/linux/fuse.h), written here by hand.
+// Tests with requests that are built byte by byte in the kernel's layout
+// (include/uapi/linux/fuse.h).
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 

@@ -1,4 +1,4 @@
-// Public face: the FUSE protocol of one regular file, without I/O.
+// The FUSE protocol for serving one regular file, without I/O.
 export { fuseErrno, REPLY_HEAD_BYTES, REQUEST_BYTES_MAX, TRANSFER_BYTES_MAX } from "./protocol.ts";
 export type { FuseRequest } from "./protocol.ts";
 export {

@@ -8,7 +8,7 @@ export const REQUEST_HEAD_BYTES = 40;
 export const REPLY_HEAD_BYTES = 16;
 /** The maximum size of a READ or a WRITE. */
 export const TRANSFER_BYTES_MAX = 1 << 20;
-/** The kernel asks for a buffer that takes the largest request. */
+/** The size of the read buffer. The kernel requires one that can hold the largest request. */
 export const REQUEST_BYTES_MAX = TRANSFER_BYTES_MAX + 4096;
 
 /** Linux error numbers that a reply carries. */
@@ -41,7 +41,7 @@ export const opcodes = {
   fallocate: 43,
 } as const;
 
-/** One request. `unique` names it in the reply, bit for bit. */
+/** One FUSE request. The reply must repeat `unique` exactly. */
 export type FuseRequest = { readonly unique: bigint } & (
   | {
       readonly kind: "init";
@@ -53,7 +53,7 @@ export type FuseRequest = { readonly unique: bigint } & (
   | { readonly kind: "read"; readonly offset: number; readonly lengthBytes: number }
   /** `data` is a view into the bytes that were decoded. */
   | { readonly kind: "write"; readonly offset: number; readonly data: Uint8Array }
-  /** The range is to read as zeros. */
+  /** After this request, the range must read as zeros. */
   | { readonly kind: "zero"; readonly offset: number; readonly lengthBytes: number }
   /** A request that only needs an empty reply of success. */
   | { readonly kind: "release" }

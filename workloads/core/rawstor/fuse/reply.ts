@@ -4,7 +4,7 @@ import type { FuseRequest } from "./protocol.ts";
 import { fuseErrno, REPLY_HEAD_BYTES, TRANSFER_BYTES_MAX } from "./protocol.ts";
 
 const PROTOCOL_MAJOR = 7;
-/** The newest minor version whose layouts are the ones here. */
+/** The newest minor protocol version whose layouts match this code. */
 const PROTOCOL_MINOR = 41;
 /** The oldest supported minor version, that of Linux 5.4. */
 const PROTOCOL_MINOR_MIN = 31;
@@ -20,7 +20,7 @@ const WANTED = ASYNC_READ | BIG_WRITES | ASYNC_DIO | MAX_PAGES | INIT_EXT | HAS_
 /** Linux 5.16: closing the file does not wait for the server, which may be the closing process. */
 const NO_FLUSH = 1 << 5;
 
-/** Requests that the kernel sends without waiting for answers; it holds the rest back. */
+/** The most background requests that the kernel has outstanding. It holds further ones back. */
 const BACKGROUND_MAX = 64;
 const REGULAR_FILE = 0o100600;
 const BLOCK_BYTES = 4096;
@@ -32,7 +32,9 @@ export interface ServedFile {
 
 /** The kernel's features, from its INIT request. */
 export interface KernelFeatures {
-  /** Linux 6.9 and newer: open requests are sent again when a server takes over. */
+  /**
+   * True on Linux 6.9 and newer, which can resend unanswered requests when a new server takes over.
+   */
   readonly canResend: boolean;
 }
 

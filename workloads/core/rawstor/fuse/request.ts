@@ -7,7 +7,10 @@ import { fuseErrno, opcodes, REQUEST_HEAD_BYTES } from "./protocol.ts";
 const ZEROING_MODES: readonly number[] = [0x03, 0x11];
 const WRITE_HEAD_BYTES = 40;
 
-/** The request in `bytes`, one whole read of the device; undefined if they are none. */
+/**
+ * Decodes the request in `bytes`, which are one whole read from the device; undefined if they are
+ * malformed.
+ */
 export function decodeRequest(bytes: Uint8Array): FuseRequest | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   return decodeRequestIn({ bytes, view }, bytes.byteLength);

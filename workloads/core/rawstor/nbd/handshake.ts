@@ -82,7 +82,10 @@ export function decodeOptionHead(
   return { option: view.getUint32(8), lengthBytes };
 }
 
-/** Answers an option before TLS. Such a client learns nothing about the export. */
+/**
+ * Answers an option that arrives before TLS has started. The reply reveals nothing about the
+ * export.
+ */
 export function planPlainOption(option: number, data: Uint8Array): OptionStep {
   const ack = [encodeReply(option, nbdReply.ack)];
   switch (option) {
@@ -99,7 +102,7 @@ export function planPlainOption(option: number, data: Uint8Array): OptionStep {
   }
 }
 
-/** Answers an option of a client that has proved the key. */
+/** Answers an option from a client that has authenticated with the TLS key. */
 export function planOption(option: number, data: Uint8Array, info: NbdExportInfo): OptionStep {
   const ack = encodeReply(option, nbdReply.ack);
   switch (option) {
@@ -147,7 +150,7 @@ export function encodeAdmission(
   return [bytes];
 }
 
-/** Tells a client why it may not enter. EXPORT_NAME has no such reply. */
+/** Tells a client why it may not use the export. The option EXPORT_NAME has no error reply. */
 export function encodeRefusal(option: number, message: string): readonly Uint8Array[] {
   return option === nbdOption.go ? [encodeReply(option, nbdReply.policy, utf8Encode(message))] : [];
 }
@@ -161,7 +164,10 @@ function enterStepOf({ name }: NbdExportInfo, requested: Uint8Array): EnterStep 
   return clientName === undefined ? { kind: "enter" } : { kind: "enter", clientName };
 }
 
-/** The data of INFO and GO is a name and a list of wishes. The server sends all that it has. */
+/**
+ * Returns the export name in an INFO or GO option. The list of information requests after it is
+ * ignored, because the server always sends all its information.
+ */
 function decodeRequestedName(data: Uint8Array): Uint8Array | undefined {
   if (data.byteLength < 6) return undefined;
   const view = viewOf(data);

@@ -1,4 +1,4 @@
-// Public face: the messages and decisions of an NBD server.
+// The messages and decisions of an NBD server, without I/O.
 export {
   decodeClientFlags,
   decodeOptionHead,

@@ -1,5 +1,5 @@
-// Numbers of the NBD protocol (as the NetworkBlockDevice project specifies it), and the
-// limits of our server. All integers on the wire are big-endian.
+// The constants of the NBD protocol (as the NetworkBlockDevice project specifies it), and the
+// limits of this server. All integers on the wire are big-endian.
 
 /** Options of the handshake that the server knows. */
 export const nbdOption = { exportName: 1, abort: 2, list: 3, startTls: 5, info: 6, go: 7 } as const;
@@ -29,7 +29,7 @@ export const NBD_OPTION_BYTES_MAX = 8192;
 
 /** The properties of the export that the server offers. */
 export interface NbdExportInfo {
-  /** Clients may also ask for the default export, whose name is empty. */
+  /** The export's name. Clients may also ask for the default export, whose name is empty. */
   readonly name: string;
   readonly sizeBytes: number;
   readonly isReadOnly: boolean;

@@ -14,7 +14,7 @@ const COMMANDS = ["read", "write", "disconnect", "flush", "trim", "unknown", "ze
 export interface NbdRequest {
   readonly command: (typeof COMMANDS)[number];
   readonly cookie: bigint;
-  /** Inexact above 2^53, which is beyond the end of every volume. */
+  /** The byte offset. It is inexact above 2^53, which is beyond the end of every volume. */
   readonly offset: number;
   readonly lengthBytes: number;
   /** The change must be durable before the reply (FUA). */
@@ -24,7 +24,10 @@ export interface NbdRequest {
   readonly hasUnknownFlags: boolean;
 }
 
-/** The request, or why the connection must be closed: the next request cannot be found. */
+/**
+ * Decodes a request header. Returns a message if it is invalid; the connection must then be closed,
+ * because the start of the next request is unknown.
+ */
 export function decodeRequest(head: Uint8Array): NbdRequest | string {
   const view = viewOf(head);
   if (view.getUint32(0) !== REQUEST_MAGIC) return "a request has a wrong magic number";

@@ -8,7 +8,7 @@ import type { Hasher } from "#api/base/index.ts";
 import type { OstCall, OstRequest, OstResponse } from "./protocol.ts";
 import { CID_COUNT } from "./protocol.ts";
 
-/** The caller's name for a call; unique while the call runs. */
+/** The caller's id for a call, which is unique while the call runs. */
 export type CallToken = number;
 
 /**
@@ -32,7 +32,10 @@ export type ClientInput =
   | { readonly kind: "reject" }
   | { readonly kind: "lost" };
 
-/** `end` asks the shell to drop the connection; nothing is sent after it. */
+/**
+ * An effect of the client session. `end` asks the I/O layer to close the connection, and nothing is
+ * sent after it.
+ */
 export type ClientEffect =
   | { readonly kind: "send"; readonly request: OstRequest }
   | { readonly kind: "complete"; readonly token: CallToken; readonly response: OstResponse }
@@ -43,7 +46,7 @@ interface Pending {
   readonly token: CallToken;
   readonly command: OstCall["command"];
   readonly deadlineAtMs: number;
-  /** The most bytes that a READ may answer. */
+  /** The most bytes that the response to a READ may carry. */
   readonly lengthBytes: number;
 }
 

@@ -1,4 +1,4 @@
-// Public face: the Rawstor wire protocol as codec and session machines, without I/O.
+// The Rawstor wire protocol: its codecs and session state machines, without I/O.
 export { startClientSession, stepClient } from "./client-session.ts";
 export type {
   CallFailure,

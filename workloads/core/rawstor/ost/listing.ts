@@ -9,7 +9,10 @@ export interface ListPage {
   readonly next?: ObjectId;
 }
 
-/** 16 (n + 1) bytes: the ids, then the token, all zero at the end. */
+/**
+ * Encodes a page as 16 * (n + 1) bytes: the n ids, then the continuation token, which is all zeros
+ * on the last page.
+ */
 export function encodeListPage(page: ListPage): Uint8Array {
   const bytes = new Uint8Array(ID_BYTES * (page.ids.length + 1));
   page.ids.forEach((id, index) => {
@@ -19,7 +22,7 @@ export function encodeListPage(page: ListPage): Uint8Array {
   return bytes;
 }
 
-/** The page in a LIST payload, also an empty one; undefined if the length is no multiple of 16. */
+/** Decodes a LIST payload, which may be empty; undefined if its length is not a multiple of 16. */
 export function decodeListPage(payload: Uint8Array): ListPage | undefined {
   if (payload.byteLength % ID_BYTES !== 0) return undefined;
   if (payload.byteLength === 0) return { ids: [] };
@@ -55,7 +58,7 @@ export function encodeLocationInfo(info: LocationInfo): Uint8Array {
   return bytes;
 }
 
-/** The info, or undefined if the payload is not 16 bytes. */
+/** Decodes a LOCATION_INFO payload; undefined if it does not have 16 bytes. */
 export function decodeLocationInfo(payload: Uint8Array): LocationInfo | undefined {
   if (payload.byteLength !== 16) return undefined;
   return { usedBytes: readSize(payload, 0), totalBytes: readSize(payload, 8) };

@@ -1,13 +1,13 @@
-// The vocabulary of the Rawstor wire protocol: commands, statuses, frame sizes and the requests and
-// responses as values. Layouts stand at the codecs. Source: librawstor include/rawstor/protocol.h
-// (v0.2.0 to v0.2.8).
+// The definitions of the Rawstor wire protocol: commands, statuses, frame sizes, and the types of
+// requests and responses. The codecs document the byte layouts. Source: librawstor
+// include/rawstor/protocol.h (v0.2.0 to v0.2.8).
 import type { Brand } from "#api/base/index.ts";
 
 /** First four bytes of every frame, little-endian `72 74 73 72`. The only endianness check. */
 export const MAGIC = 0x72737472;
 /** The size of every frame's header: magic, command and cid. */
 export const HEAD_BYTES = 8;
-/** A request that is not READ, WRITE or DISCARD. */
+/** The size of every request other than READ, WRITE and DISCARD. */
 export const BASIC_REQUEST_BYTES = 40;
 /** The size of a READ, WRITE (without its payload) or DISCARD request. */
 export const IO_REQUEST_BYTES = 29;
@@ -76,7 +76,10 @@ export type ObjectId = Brand<string, "ObjectId">;
 
 const idPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
 
-/** LIST token: where a listing starts and how it says that it ended. Also an id like any other. */
+/**
+ * The all-zero id. As a LIST token it marks both the start and the end of a listing. It is also a
+ * valid object id.
+ */
 export const ID_ZERO = "00000000-0000-0000-0000-000000000000" as ObjectId;
 
 /** The id written as `text` (any case), or undefined if it is no UUID. */
@@ -85,7 +88,7 @@ export function parseObjectId(text: string): ObjectId | undefined {
   return idPattern.test(lower) ? (lower as ObjectId) : undefined;
 }
 
-/** The offset on the wire was 2^63 or more, which upstream reads as negative. */
+/** Stands for an offset of 2^63 or more on the wire, which upstream reads as negative. */
 export const OFFSET_NEGATIVE = -1;
 
 /** A byte range: `offset` is exact up to 2^53-1 and clamped there, or {@link OFFSET_NEGATIVE}. */
@@ -146,8 +149,8 @@ export function carriesPayload(command: CommandName): boolean {
 }
 
 /**
- * Why a byte stream is not this protocol. The connection ends without an answer, as upstream's;
- * `versioned-handshake` is answered first (unreleased.ts).
+ * The reason why a byte stream violates the protocol. As in upstream, the connection is closed
+ * without a response, except that `versioned-handshake` is answered first (unreleased.ts).
  */
 export type RejectReason =
   "bad-magic" | "unknown-command" | "frame-too-large" | "versioned-handshake";

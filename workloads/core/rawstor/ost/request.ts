@@ -1,4 +1,4 @@
-// Requests as bytes.
+// The binary format of requests.
 //
 //   basic, 40 bytes                          io, 29 bytes (READ, WRITE, DISCARD)
 //   0  magic u32 | 4 cmd u16 | 6 cid u16     0  magic u32 | 4 cmd u16 | 6 cid u16
@@ -79,9 +79,9 @@ function idOf(call: OstCall) {
 type WriteRequest = Extract<OstRequest, { command: "write" }>;
 
 /**
- * Cuts a byte stream into requests, wherever the chunks are split. Takes ownership of the chunks:
- * a payload that lies within one chunk is a view of it. Holds at most one frame, and a payload's
- * memory is only touched as its bytes arrive.
+ * Splits a byte stream into requests, regardless of chunk boundaries. It takes ownership of the
+ * chunks: a payload that lies within one chunk is a view of it. It buffers at most one frame, and
+ * touches a payload's memory only as the bytes arrive.
  */
 export class RequestDecoder {
   readonly #take: (lengthBytes: number) => Uint8Array;
@@ -95,7 +95,10 @@ export class RequestDecoder {
   #chunk: Uint8Array = empty;
   #at = 0;
 
-  /** `take` lends the memory for payloads that come in several chunks; it need not be zeros. */
+  /**
+   * `take` provides the buffer for a payload that spans several chunks. The buffer need not be
+   * zeroed.
+   */
   constructor(take: (lengthBytes: number) => Uint8Array = (length) => new Uint8Array(length)) {
     this.#take = take;
   }
@@ -105,7 +108,10 @@ export class RequestDecoder {
     return this.#headFill > 0 || this.#write !== undefined;
   }
 
-  /** Memory for the rest of the payload under way. Bytes put there are pushed as a view of it. */
+  /**
+   * The unfilled part of the current payload's buffer. A caller may read into it directly, and then
+   * push a view of those bytes.
+   */
   get rest(): Uint8Array | undefined {
     return this.#write?.payload.subarray(this.#writeFill);
   }
@@ -115,7 +121,10 @@ export class RequestDecoder {
     return this.#refusedCid;
   }
 
-  /** The requests that this chunk completes, in order, and why the stream is no good if so. */
+  /**
+   * Returns the requests that this chunk completes, in order, and the reject reason if the stream
+   * is invalid.
+   */
   push(chunk: Uint8Array): Decoded<OstRequest> {
     const frames: OstRequest[] = [];
     this.#chunk = chunk;
@@ -150,7 +159,10 @@ export class RequestDecoder {
     return this.#parse(this.#head, 0);
   }
 
-  /** Length of the fixed part, or 0 before its first 8 bytes are there; sets the reject. */
+  /**
+   * Returns the length of the request's fixed part, or 0 until its first 8 bytes have arrived. Sets
+   * `#reject` for a wrong magic number or an unknown command.
+   */
   #headBytes(bytes: Uint8Array, at: number, count: number): number {
     if (count < HEAD_BYTES) return 0;
     const command = commandNames[readU16(bytes, at + 4)];

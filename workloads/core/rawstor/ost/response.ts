@@ -1,4 +1,4 @@
-// Responses as bytes.
+// The binary format of responses.
 //
 //   0  magic u32 | 4 cmd u16 | 6 cid u16 | 8 res i32 | 12 hash u64, then the payload if one is due
 import { assert } from "#api/base/index.ts";
@@ -36,8 +36,8 @@ export function encodeResponse(response: OstResponse): Uint8Array {
 const empty = new Uint8Array(0);
 
 /**
- * Cuts a byte stream into responses, wherever the chunks are split. Takes ownership of the chunks:
- * a payload that lies within one chunk is a view of it. A payload above 64 MiB is a reject.
+ * Splits a byte stream into responses, regardless of chunk boundaries. It takes ownership of the
+ * chunks: a payload that lies within one chunk is a view of it. A payload above 64 MiB is rejected.
  */
 export class ResponseDecoder {
   readonly #head = new Uint8Array(RESPONSE_BYTES);
@@ -48,12 +48,18 @@ export class ResponseDecoder {
   #chunk: Uint8Array = empty;
   #at = 0;
 
-  /** Memory for the rest of the payload under way. Bytes put there are pushed as a view of it. */
+  /**
+   * The unfilled part of the current payload's buffer. A caller may read into it directly, and then
+   * push a view of those bytes.
+   */
   get rest(): Uint8Array | undefined {
     return this.#response?.payload.subarray(this.#payloadFill);
   }
 
-  /** The responses that this chunk completes, in order, and why the stream is no good if so. */
+  /**
+   * Returns the responses that this chunk completes, in order, and the reject reason if the stream
+   * is invalid.
+   */
   push(chunk: Uint8Array): Decoded<OstResponse> {
     const frames: OstResponse[] = [];
     this.#chunk = chunk;

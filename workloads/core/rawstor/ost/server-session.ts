@@ -8,7 +8,10 @@ import type { Hasher } from "#api/base/index.ts";
 import type { CommandName, ObjectId, OstRequest, OstResponse } from "./protocol.ts";
 import { errno, PAYLOAD_BYTES_MAX } from "./protocol.ts";
 
-/** An object as the store knows it while it exists; a new object of the same id has another. */
+/**
+ * The store's handle for an object while it exists. A new object with the same id gets a different
+ * handle.
+ */
 export type ObjectHandle = number;
 
 /** An operation for the store. Offsets are non-negative, lengths positive, hashes checked. */
@@ -43,8 +46,8 @@ export type StoreOperation =
   | { readonly kind: "location-info" };
 
 /**
- * How an operation ended: `result` as on the wire; `hash` of the bytes that a READ found or a WRITE
- * stored; `object` for a successful open.
+ * The outcome of an operation. `result` is as on the wire, `hash` covers the bytes that a READ
+ * found or a WRITE stored, and `object` is set for a successful open.
  */
 export interface StoreOutcome {
   readonly result: number;
@@ -65,8 +68,9 @@ export type ServerInput =
   | { readonly kind: "drained" };
 
 /**
- * `execute` may be answered by `finished` at once or later, in any order. `pause` asks the shell to
- * stop reading from the connection until `resume`; requests already decoded are still taken.
+ * An effect of the server session. `execute` may be answered by `finished` at once or later, in any
+ * order. `pause` asks the I/O layer to stop reading from the connection until `resume`; requests
+ * that are already decoded are still accepted.
  */
 export type ServerEffect =
   | { readonly kind: "execute"; readonly ticket: Ticket; readonly operation: StoreOperation }
@@ -76,10 +80,15 @@ export type ServerEffect =
 
 /** The limits on one connection's requests in flight. */
 export interface ServerLimits {
-  /** Bytes of WRITE payload being executed; a WRITE beyond it is answered -EBUSY
-   * unless it is the only one. */
+  /**
+   * The most bytes of WRITE payloads in progress. A WRITE beyond this limit is answered with
+   * -EBUSY, unless it is the only one.
+   */
   readonly writeBacklogBytesMax: number;
-  /** Bytes of READ being executed; requests beyond it wait. One READ is always let through. */
+  /**
+   * The most bytes of READs in progress. Requests beyond this limit wait, but one READ is always
+   * allowed.
+   */
   readonly readBacklogBytesMax: number;
 }
 
@@ -105,7 +114,7 @@ export interface ServerState {
   paused: boolean;
 }
 
-/** A fresh connection: nothing bound, nothing running. */
+/** Returns the state of a new connection, with no bound object and no running operation. */
 export function startServerSession(limits: ServerLimits, hasher: Hasher): ServerState {
   return {
     limits,
@@ -260,7 +269,10 @@ function startIo(state: ServerState, request: IoRequest, effects: ServerEffect[]
   run(state, request, { bytes, operation: ioOperation(request, state.bound) }, effects);
 }
 
-/** Why an I/O is answered at once: a negated errno, 0 for a length of 0, or undefined to run it. */
+/**
+ * Returns the immediate result of an I/O request: a negated errno, or 0 for a length of 0. Returns
+ * undefined if the request must run.
+ */
 function refuse(state: ServerState, request: IoRequest): number | undefined {
   if (state.bound === undefined) return -errno.EBADF;
   if (request.command === "flush") return undefined;

@@ -8,7 +8,7 @@ import { startServerSession, stepServer } from "./server-session.ts";
 import type { ServerInput } from "./server-session.ts";
 
 const id = "0190aaaa-bbbb-7ccc-8ddd-000000000001" as ObjectId;
-/** Stands for XXH3: the number of bytes. */
+/** A stand-in for XXH3 that returns the number of bytes. */
 const hasher = (data: Uint8Array): bigint => BigInt(data.byteLength);
 const limits = { writeBacklogBytesMax: 8, readBacklogBytesMax: 8 };
 

@@ -17,11 +17,14 @@ export function isVersionedHandshake(bytes: Uint8Array, at: number): boolean {
   const version = readU32(bytes, at + 8);
   if (version === 0 || version > VERSION_MAX || readSize(bytes, at + 12) !== 0) return false;
   const hasId = readSize(bytes, at + 24) !== 0 || readSize(bytes, at + 32) !== 0;
-  // @NOTE Without an id it opens a connection for metadata. No UUID of any version looks like that.
+  // @NOTE A versioned handshake without an object id opens a connection for metadata. No UUID of
+  // any version has these bytes.
   return hasId || readU32(bytes, at + 20) === 0;
 }
 
-/** The answer that such a client reads as "protocol not supported". */
+/**
+ * Encodes the response that a client of the unreleased protocol reads as "protocol not supported".
+ */
 export function encodeHandshakeRefusal(cid: number): Uint8Array {
   const bytes = new Uint8Array(24);
   writeU32(bytes, 0, MAGIC);

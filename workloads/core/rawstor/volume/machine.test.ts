@@ -1,4 +1,5 @@
-// Single rules of the machine; thousands of faults at once: `npm run sim -- volume`.
+// Tests each rule of the state machine on its own. `npm run sim -- volume` tests combinations of
+// thousands of faults.
 import { describe, expect, it } from "@jest/globals";
 
 import { READ_LEASE_MS, stepVolume } from "./machine.ts";

@@ -36,7 +36,10 @@ const NAME_START = PREFIX.object.length + BUCKET_ID_LENGTH + 1;
 
 /** The index key of a bucket's settings. */
 export const bucketKey = (name: string): string => PREFIX.bucket + name;
-/** Exists as long as the bucket does and never changes, so commits are conditional on it. */
+/**
+ * The key of a marker that exists as long as the bucket does and never changes, so that commits can
+ * be conditional on it.
+ */
 export const liveBucketKey = (bucketId: string): string => PREFIX.liveBucket + bucketId;
 /** The index key of a bucket's usage. */
 export const usageKey = (bucketId: string): string => PREFIX.usage + bucketId;
@@ -46,18 +49,18 @@ export const accessKeyKey = (accessKeyId: string): string => PREFIX.accessKey + 
 export const segmentKey = (name: string): string => PREFIX.segment + name;
 /** The index key of a gateway's heartbeat. */
 export const gatewayKey = (gatewayId: string): string => PREFIX.gateway + gatewayId;
-/** Starts the keys of a gateway's receipts. Removing a receipt is always safe. */
+/** The key prefix of a gateway's receipts. Removing a receipt is always safe. */
 export const receiptPrefix = (gatewayId: string): string => `${PREFIX.receipt}${gatewayId}/`;
 /** The receipt of one lane of a gateway's commits. */
 export const receiptKey = (gatewayId: string, lane: number): string =>
   `${receiptPrefix(gatewayId)}${lane}`;
 
-/** Starts the keys of a bucket's objects. */
+/** The key prefix of a bucket's objects. */
 export const objectPrefix = (bucketId: string): string => `${PREFIX.object}${bucketId}/`;
 /** The index key of an object. */
 export const objectKey = (bucketId: string, key: string): string => objectPrefix(bucketId) + key;
 
-/** The inverse of {@link objectKey}. */
+/** Splits an index key from {@link objectKey} into the bucket id and the object's key. */
 export function parseObjectKey(indexKey: string): { bucketId: string; key: string } {
   return {
     bucketId: indexKey.slice(PREFIX.object.length, NAME_START - 1),
@@ -65,10 +68,13 @@ export function parseObjectKey(indexKey: string): { bucketId: string; key: strin
   };
 }
 
-/** Starts the keys of a bucket's open uploads. */
+/** The key prefix of a bucket's open uploads. */
 export const uploadPrefix = (bucketId: string): string => `${PREFIX.upload}${bucketId}/`;
 
-/** An open upload. No object's key contains NUL, so uploads sort by key and then by id. */
+/**
+ * Returns the index key of an open upload. No object's key contains NUL, so uploads sort by key and
+ * then by id.
+ */
 export function uploadKey(bucketId: string, key: string, uploadId: string): string {
   return `${uploadPrefix(bucketId)}${key}\0${uploadId}`;
 }
@@ -89,10 +95,10 @@ export function parseUploadKey(indexKey: string): {
 /** The token that every part of an upload rewrites. It is set and removed with the upload. */
 export const uploadTokenKey = (uploadId: string): string => PREFIX.uploadToken + uploadId;
 
-/** Starts the keys of a set of parts. */
+/** The key prefix of a set of parts. */
 export const partPrefix = (uploadId: string): string => `${PREFIX.part}${uploadId}/`;
 
-/** A part. The keys of one set sort by number. */
+/** Returns the index key of a part. The keys of one set of parts sort by part number. */
 export function partKey(uploadId: string, number: number): string {
   return partPrefix(uploadId) + String(number).padStart(PART_NUMBER_LENGTH, "0");
 }

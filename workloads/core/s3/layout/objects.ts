@@ -1,9 +1,13 @@
-// The entries of objects, uploads and parts. Objects and parts are many, so they are stored as
-// arrays without field names, and each names a segment once however many chunks lie there.
+// The index entries of objects, uploads and parts. Objects and parts are numerous, so they are
+// stored as arrays without field names. Each entry names a segment only once, however many of its
+// chunks that segment holds.
 import { assert } from "#api/base/index.ts";
 import { type Codec, packedCodec, plainCodec } from "./codec.ts";
 
-/** A piece of a body and where it lies. It serves as the `ChunkPlace` of the segments' port. */
+/**
+ * A piece of an object's body and its location. It serves as the `ChunkPlace` of the segments'
+ * interface.
+ */
 export interface Chunk {
   readonly segment: { readonly name: string; readonly id: string };
   readonly offset: number;
@@ -48,7 +52,10 @@ export type Content =
 
 /** The index entry of an object. */
 export interface ObjectEntry {
-  /** Random, and new whenever the bytes are. Compaction and new headers keep it. */
+  /**
+   * A random id that changes whenever the object's bytes do. Compaction and changes of headers keep
+   * it.
+   */
   readonly version: string;
   readonly sizeBytes: number;
   readonly modifiedMs: number;

@@ -51,13 +51,16 @@ export interface AccessKeyEntry {
 }
 
 /**
- * A segment. It is `creating` from before its volume exists, `open` once its id is known, and
- * `sealed` when no commit may refer to it anew. Commits are conditional on the exact value of the
- * open entry, so any change of that entry seals the segment. `removing` precedes its destruction.
+ * The index entry of a segment. It is `creating` from before its volume exists, `open` once its id
+ * is known, and `sealed` when no new commit may refer to it. Commits are conditional on the exact
+ * value of the open entry, so any change of that entry seals the segment. It is `removing` before
+ * it is destroyed.
  */
 export interface SegmentEntry {
   readonly state: "creating" | "open" | "sealed" | "removing";
-  /** The gateway that created it. Its heartbeat was set before this entry. */
+  /**
+   * The gateway that created the segment. That gateway's heartbeat was stored before this entry.
+   */
   readonly gateway: string;
   readonly sizeBytes: number;
   readonly createdMs: number;
@@ -68,13 +71,13 @@ export interface SegmentEntry {
   readonly unreferencedMs?: number | undefined;
 }
 
-/** A gateway's heartbeat. A gateway that finds it removed continues under a new id. */
+/** A gateway's heartbeat. A gateway that finds its heartbeat removed continues under a new id. */
 export interface GatewayEntry {
   /** Grows with every heartbeat, so silence can be observed without comparing clocks. */
   readonly beat: number;
   /**
-   * The segments that it holds. A name is added in the batch that records the segment, so any other
-   * segment of this gateway has been given up.
+   * The segments that the gateway holds. A name is added in the batch that records the segment, so
+   * any other segment of this gateway has been abandoned.
    */
   readonly segments: readonly string[];
   /** Set if the gateway last found no room for a segment, which asks the sweeper for a scan. */
@@ -87,7 +90,7 @@ export interface GatewayEntry {
 export interface UsageEntry {
   readonly objects: number;
   readonly bytes: number;
-  /** The sizes of the parts of its open uploads. */
+  /** The total size of the parts of the bucket's open uploads. */
   readonly uploadBytes: number;
   /** When the scan began. For the quota, a gateway adds the bytes that it has written since. */
   readonly scannedMs: number;

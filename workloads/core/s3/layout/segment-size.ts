@@ -5,12 +5,12 @@
 export interface SegmentSizes {
   readonly minBytes: number;
   readonly maxBytes: number;
-  /** The least that is tried when room is short. It holds at least one chunk. */
+  /** The smallest size that is tried when disk space is short. It holds at least one chunk. */
   readonly shortBytes: number;
   readonly unitBytes: number;
 }
 
-/** The sizes of a real store. */
+/** The segment sizes that are used in production. */
 export const SEGMENT_SIZES: SegmentSizes = {
   minBytes: 256 * 2 ** 20,
   maxBytes: 32 * 2 ** 30,

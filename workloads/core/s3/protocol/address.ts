@@ -9,7 +9,10 @@ import { uriDecode } from "./target.ts";
 /** The longest key, prefix or marker, in bytes of UTF-8. */
 export const KEY_BYTES_MAX = 1024;
 
-/** The key is empty for a bucket, and both are empty for the service. */
+/**
+ * The bucket and key of a request. The key is empty in a request for a bucket, and both are empty
+ * in a request for the service.
+ */
 export interface Address {
   readonly bucket: string;
   readonly key: string;
@@ -17,7 +20,10 @@ export interface Address {
 
 const BUCKET_NAME = /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
 
-/** A request to BUCKET.DOMAIN is virtual-hosted; the longest of `domains` that fits counts. */
+/**
+ * Parses the bucket and key of a request. A request to BUCKET.DOMAIN is virtual-hosted, and the
+ * longest matching entry of `domains` is used.
+ */
 export function parseAddress(head: RequestHead, domains: readonly string[]): Address | Refusal {
   const host = (head.headers.get("host") ?? "").toLowerCase().replace(/:\d+$/, "");
   const [domain] = domains

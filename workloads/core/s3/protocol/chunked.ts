@@ -41,7 +41,7 @@ export class ChunkedDecoder {
   #refusal: Refusal | undefined;
   /** The unfinished line, or the trailers so far. */
   #text = "";
-  /** Bytes that later chunks must still bring; each size line lowers it. */
+  /** The number of bytes that later chunks must still supply. Each size line reduces it. */
   #bodyBytesLeft: number;
   /** Bytes missing from the current chunk; positive exactly in the phase `data`. */
   #chunkBytesLeft = 0;
@@ -78,7 +78,10 @@ export class ChunkedDecoder {
     return this.#refusal ?? data;
   }
 
-  /** Call at the end of the HTTP body. The value of the announced trailer, if there is one. */
+  /**
+   * Call this at the end of the HTTP body. Returns the value of the announced trailer, if there is
+   * one.
+   */
   end(): { readonly trailerValue: string | undefined } | Refusal {
     if (this.#refusal !== undefined) return this.#refusal;
     if (this.#phase !== "trailers" || !this.#text.endsWith("\r\n")) {

@@ -48,7 +48,9 @@ const ONLY_VERSION_4 = refuse(
     "Set the client's region to rawstor, or its signature version to s3v4.",
 );
 
-/** The claim of a request whose time is acceptable. A request without one is refused. */
+/**
+ * Parses the signature that a request claims, and checks its time. An unsigned request is refused.
+ */
 export function parseClaim(head: RequestHead, nowMs: number): Claim | Refusal {
   const authorization = head.headers.get("authorization");
   const presigned = head.query.has("X-Amz-Algorithm");

@@ -65,7 +65,10 @@ export function parseRange(
   return { start, end: isClosed ? Math.min(bytes, Number(last) + 1) : bytes };
 }
 
-/** The range of UploadPartCopy, which must lie inside the source. Without one, all of it. */
+/**
+ * Parses the range of UploadPartCopy, which must lie inside the source. Without a range, the whole
+ * source is copied.
+ */
 export function parseCopyRange(value: string | undefined, bytes: number): ByteRange | Refusal {
   if (value === undefined) return { start: 0, end: bytes };
   const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(value) ?? [];

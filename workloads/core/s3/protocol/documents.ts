@@ -39,7 +39,10 @@ export function parsePartNumber(text: string | undefined): number | Refusal {
   return refuse("InvalidArgument", `A part number must be from 1 to ${PART_NUMBER_MAX}.`);
 }
 
-/** Keys keep their white space. A condition that is not implemented refuses the whole request. */
+/**
+ * Parses the body of DeleteObjects. Keys keep their white space. An unimplemented condition causes
+ * the whole request to be refused.
+ */
 export function parseDeleteDocument(root: XmlNode): DeleteDocument | Refusal {
   const nodes = root.children.filter(({ name }) => name === "Object");
   if (root.name !== "Delete" || nodes.length === 0 || nodes.length > DELETE_KEYS_MAX) {

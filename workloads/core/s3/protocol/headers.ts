@@ -9,9 +9,12 @@ import type { Operation } from "./routes.ts";
 import { CONTENT_HEADERS } from "./routes.ts";
 import type { HeaderMap, RequestHead } from "./target.ts";
 
-/** Names without their prefix and values of all `x-amz-meta-` headers together. */
+/**
+ * The limit on the total size of all `x-amz-meta-` headers: their values, and their names without
+ * the prefix.
+ */
 export const USER_METADATA_BYTES_MAX = 2048;
-/** Values of all stored content headers together. */
+/** The limit on the total size of the values of all stored content headers. */
 export const CONTENT_HEADERS_BYTES_MAX = 2048;
 
 /** Lower-case names with their values, in which each character is one byte. */
@@ -55,7 +58,10 @@ const ONLY_VALUES: ReadonlyMap<string, readonly string[]> = new Map([
   ["x-amz-tagging", [""]],
 ]);
 
-/** Headers that only these operations obey. Other reads ignore those of HTTP, as caches expect. */
+/**
+ * Headers that only the listed operations support. Other reads ignore the standard HTTP headers
+ * among them, as caches expect.
+ */
 const ONLY_OPERATIONS: ReadonlyMap<string, readonly Operation[]> = new Map([
   ["content-range", []],
   ["if-match", [...READS, ...COMMITS, "DeleteObject"]],
@@ -69,9 +75,9 @@ const ONLY_OPERATIONS: ReadonlyMap<string, readonly Operation[]> = new Map([
   ["x-amz-copy-source-range", ["UploadPartCopy"]],
 ]);
 
-/** Parameters of a presigned query that are no headers. */
+/** The parameters of a presigned query that do not stand for headers. */
 const SIGNING = /^x-amz-(algorithm|credential|date|expires|signedheaders|signature)$/;
-/** The checksums of no bytes, in base64. */
+/** The checksums of an empty body, in base64. */
 const EMPTY_CHECKSUMS = [
   "AAAAAA==",
   "AAAAAAAAAAA=",

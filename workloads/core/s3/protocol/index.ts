@@ -1,4 +1,4 @@
-// Public face of the S3 protocol: pure parsers and renderers without HTTP and without a store.
+// The S3 protocol: pure parsers and renderers, without HTTP and without a store.
 export { checkKeyLength, parseAddress, parseCopySource } from "./address.ts";
 export type { Address } from "./address.ts";
 export {

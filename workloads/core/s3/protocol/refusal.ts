@@ -51,12 +51,12 @@ export interface Refusal {
   readonly message: string;
 }
 
-/** A {@link Refusal}. */
+/** Creates a {@link Refusal}. */
 export function refuse(refused: S3ErrorCode, message: string): Refusal {
   return { refused, message };
 }
 
-/** Tells a parser's refusal from its result. */
+/** Whether a parser has returned a refusal instead of a result. */
 export function isRefusal(value: unknown): value is Refusal {
   return typeof value === "object" && value !== null && "refused" in value;
 }

@@ -43,7 +43,7 @@ function presigned(path: string): string {
   return presign(request, signingHashes).slice(origin.length);
 }
 
-/** Every text that differs from `text` in one of the characters before `end`. */
+/** Generates texts that differ from `text` in one of the characters before `end`. */
 function damaged(text: string, end = text.length): fc.Arbitrary<string> {
   return fc
     .tuple(fc.nat(end - 1), fc.integer({ min: 0, max: 255 }))

@@ -11,11 +11,11 @@ export const VOLUME_PROTOCOL_VERSION = 1;
 /** The maximum size of a volume's map as JSON. */
 export const MAP_BYTES_MAX = 64 << 10;
 
-/** HELLO: which volume, by which client, and 16 random bytes or more as hex. */
+/** The body of HELLO: the volume, the client, and a nonce of at least 16 random bytes as hex. */
 export interface HelloBody {
   readonly version: number;
   readonly volume: VolumeId;
-  /** Names the client for ALLOCATE; the same after its restart. */
+  /** Identifies the client for ALLOCATE. It stays the same when the client restarts. */
   readonly client: string;
   readonly nonce: string;
   /** Whether the client understands STOPPING. */
@@ -32,34 +32,37 @@ export interface HelloAnswer {
   readonly nonce: string;
 }
 
-/** AUTH and its answer: proof of the volume's key as hex. */
+/** The body of AUTH and of its response: a proof of the volume's key, as hex. */
 export interface ProofBody {
   readonly proof: string;
 }
 
-/** INSTALL; the epoch stands in the frame. */
+/** The body of INSTALL. The epoch is in the frame header. */
 export interface InstallBody {
   readonly map: VolumeMapDocument;
 }
 
-/** ALLOCATE, RESIZE, RELEASE and OPEN (without a size). OPEN answers `sizeBytes`. */
+/**
+ * The body of ALLOCATE, RESIZE, RELEASE and OPEN. OPEN sends no size, and its response has
+ * `sizeBytes`.
+ */
 export interface ObjectBody {
   readonly id: ObjectId;
   readonly sizeBytes: number;
 }
 
-/** VOLUMES, for administrators: ids above `after`. */
+/** The body of VOLUMES, an administrative request that lists the volume ids above `after`. */
 export interface VolumesBody {
   readonly after: VolumeId;
 }
 
-/** VOLUMES' answer; `next` is missing at the end. */
+/** The response to VOLUMES. `next` is absent on the last page. */
 export interface VolumesAnswer {
   readonly volumes: readonly VolumeRecord[];
   readonly next?: VolumeId;
 }
 
-/** Payload of a refusal: for people, and the installed epoch with -ESTALE. */
+/** The payload of a refusal: a human-readable message and, with -ESTALE, the installed epoch. */
 export interface RefusalBody {
   readonly message: string;
   readonly epoch?: number;
@@ -76,7 +79,7 @@ export function decodeBody(payload: Uint8Array): Readonly<Record<string, unknown
     const value: unknown = JSON.parse(utf8Decode(payload) ?? "");
     return isRecord(value) ? value : {};
   } catch {
-    return {}; // The caller misses the fields that it needs and says so.
+    return {}; // The caller reports the missing fields as the error.
   }
 }
 
@@ -130,7 +133,7 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** A bitmap of regions, as short as the last of them allows. */
+/** Encodes regions as a bitmap that ends with the byte of the highest region. */
 export function encodeRegions(regions: readonly number[]): Uint8Array {
   const last = regions.reduce((most, region) => Math.max(most, region), -1);
   const bits = new Uint8Array(Math.ceil((last + 1) / 8));

@@ -1,4 +1,4 @@
-// The checksums of damaged blocks. No data matches them, but they tell which data is missing.
+// The checksums of damaged blocks. No data matches them, but they identify the data that was lost.
 
 /** Stands for the checksum of a damaged block if nothing is known about its data. */
 export const UNKNOWN_CHECKSUM = 0n;

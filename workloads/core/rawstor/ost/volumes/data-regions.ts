@@ -2,6 +2,6 @@
 export interface DataRegions {
   /** The regions in ascending order. They are few enough to be found quickly. */
   readonly regions: readonly number[];
-  /** The first region that the answer does not cover. It is above the requested one. */
+  /** The first region that the response does not cover. It is above the first requested region. */
   readonly end: number;
 }

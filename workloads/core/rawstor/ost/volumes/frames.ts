@@ -1,4 +1,5 @@
-// Frames of the volume protocol, little-endian. The first byte tells it from the published one.
+// The frames of the volume protocol, in little-endian. Their first byte distinguishes them from
+// those of the published Rawstor protocol.
 //
 //   request, 56 bytes, then its payload        response, 32 bytes, then its payload
 //   0  magic "vrst"                            0  magic "vrst"
@@ -55,17 +56,19 @@ export const volumeCommands = {
   stopping: 26,
   /** This command and LAYER_REGIONS need a target with the feature "data-regions". */
   "data-regions": 28,
-  // Only for a target that names the feature "checkpoints". CHANGED answers a bitmap of regions.
+  // Only for a target that announces the feature "checkpoints". CHANGED returns a bitmap of
+  // regions.
   checkpoint: 27,
   changed: 29,
   /** This command and LAYER_MARK_DAMAGED need a target with the feature "known-bad". */
   "mark-damaged": 31,
-  // Only for a target that names the feature "layers"; an older one would end the connection.
+  // Only for a target that announces the feature "layers". An older target would close the
+  // connection.
   "layer-list": 32,
   "layer-create": 33,
   "layer-delete": 34,
   "layer-open": 35,
-  // These carry, as their object, the handle that LAYER_OPEN has answered.
+  // In the following commands, the object field holds the handle that LAYER_OPEN returned.
   "layer-read": 36,
   "layer-checksums": 37,
   "layer-held": 38,
@@ -164,7 +167,7 @@ export interface DecodedVolumeFrames<Frame> {
   readonly reject?: VolumeReject;
 }
 
-/** Lends the memory for a payload; it need not be zeros. */
+/** Provides the buffer for a payload. The buffer need not be zeroed. */
 type Take = (lengthBytes: number) => Uint8Array;
 
 const takeNew: Take = (lengthBytes) => new Uint8Array(lengthBytes);
@@ -177,7 +180,7 @@ interface Shape<Frame extends { readonly payload: Uint8Array }> {
 }
 
 /**
- * Cuts a byte stream into frames, wherever the chunks are split. Payloads are copied, so the
+ * Splits a byte stream into frames, regardless of chunk boundaries. Payloads are copied, so the
  * memory of a chunk may be reused after `push`.
  */
 class FrameDecoder<Frame extends { readonly payload: Uint8Array }> {
@@ -204,12 +207,18 @@ class FrameDecoder<Frame extends { readonly payload: Uint8Array }> {
     return this.#headFill > 0 || this.#frame !== undefined;
   }
 
-  /** Memory for the rest of the payload under way. Bytes put there are pushed as a view of it. */
+  /**
+   * The unfilled part of the current payload's buffer. A caller may read into it directly, and then
+   * push a view of those bytes.
+   */
   get rest(): Uint8Array | undefined {
     return this.#frame?.payload.subarray(this.#payloadFill);
   }
 
-  /** The frames that this chunk completes, in order, and why the stream is no good if so. */
+  /**
+   * Returns the frames that this chunk completes, in order, and the reject reason if the stream is
+   * invalid.
+   */
   push(chunk: Uint8Array): DecodedVolumeFrames<Frame> {
     const frames: Frame[] = [];
     this.#chunk = chunk;

@@ -14,7 +14,10 @@ export type LayerPlan =
   | { readonly kind: "exists" }
   | { readonly kind: "refused"; readonly message: string };
 
-/** Bounds the length of a chain while deletions lag behind. */
+/**
+ * The most layers that may be awaiting deletion. It bounds the length of a chain while deletions
+ * lag behind.
+ */
 const DELETING_MAX = LAYERS_MAX;
 
 /** Decides whether and where a layer joins the chain of a live object of `liveBytes`. */

@@ -13,10 +13,13 @@ export type VolumeId = ObjectId;
 export const REGION_BYTES = 2 << 20;
 /** The number of bytes that one checksum covers. */
 export const CHECKSUM_BLOCK_BYTES = 4096;
-/** Data bytes whose checksums one request lists at most. */
+/** The largest range of data for which one request may list checksums. */
 export const CHECKSUMS_RANGE_BYTES_MAX = 1 << 30;
 
-/** Names the time in which answered writes survive restarts of the target's process. */
+/**
+ * Identifies a period in which acknowledged writes survive restarts of the target's process. If it
+ * changes, unflushed writes may be lost.
+ */
 export interface Incarnation {
   /** The boot id of the kernel. */
   readonly boot: string;
@@ -45,7 +48,10 @@ export const FEATURE_CHECKPOINTS = "checkpoints";
 /** The longest id of a checkpoint. */
 export const CHECKPOINT_ID_BYTES_MAX = 512;
 
-/** The volume's map as JSON, which the target stores with the epoch. It reads only two flags. */
+/**
+ * The volume's map as JSON, which the target stores with the epoch. The target reads only two flags
+ * of it.
+ */
 export type VolumeMapDocument = Readonly<Record<string, unknown>>;
 
 /** A flag in the document that mds installs before it deletes the replica on a target. */
@@ -72,20 +78,21 @@ export interface VolumeRecord {
 /** The storage space of a target. */
 export interface TargetSpace {
   readonly capacityBytes: number;
-  /** The largest object that ALLOCATE takes now. */
+  /** The size of the largest object that ALLOCATE would accept now. */
   readonly freeBytes: number;
 }
 
-/** Names a run of FILL_START. */
+/** Identifies the fill that one FILL_START has begun. */
 export type FillToken = Brand<number, "FillToken">;
 
 /**
- * One connection to one target for one volume. It lives once: after it broke, every call rejects
- * with RAWSTOR_UNREACHABLE; open another and compare the incarnation. Nothing is repeated inside.
+ * One connection to one target for one volume. It never reconnects or retries: once it is broken,
+ * every call rejects with RAWSTOR_UNREACHABLE. The caller must then open a new connection and
+ * compare the incarnation.
  *
- * Every call rejects with a RawstorError, by code: RAWSTOR_FENCED (another epoch is installed: see
- * its `epoch`), RAWSTOR_DAMAGED, RAWSTOR_IO, RAWSTOR_NO_SPACE, RAWSTOR_NOT_FOUND, RAWSTOR_TIMEOUT,
- * RAWSTOR_UNREACHABLE, RAWSTOR_REFUSED.
+ * A failed call rejects with a RawstorError that has one of these codes: RAWSTOR_FENCED (another
+ * epoch is installed: see its `epoch`), RAWSTOR_DAMAGED, RAWSTOR_IO, RAWSTOR_NO_SPACE,
+ * RAWSTOR_NOT_FOUND, RAWSTOR_TIMEOUT, RAWSTOR_UNREACHABLE, RAWSTOR_REFUSED.
  */
 export interface VolumeTarget {
   readonly hello: TargetHello;
@@ -100,12 +107,15 @@ export interface VolumeTarget {
   readonly epoch: number;
   /** Undefined if the target does not name {@link FEATURE_LAYERS}. */
   readonly layers?: TargetLayers | undefined;
-  /** Durable on the target, and older epochs fenced, when it resolves. */
+  /**
+   * Installs an epoch and its map. When it resolves, they are durable on the target and older
+   * epochs are fenced.
+   */
   install(epoch: number, map: VolumeMapDocument): Promise<void>;
   /** The target's record of the volume; undefined if it has none. */
   record(): Promise<VolumeRecord | undefined>;
   space(): Promise<TargetSpace>;
-  /** Makes an object of zeros, durably; harmless to repeat by the same client. */
+  /** Durably creates a zero-filled object. The same client may safely repeat the call. */
   allocate(id: ObjectId, sizeBytes: number): Promise<void>;
   /** Grows an object, durably; harmless to repeat. */
   resize(id: ObjectId, sizeBytes: number): Promise<void>;
@@ -140,9 +150,12 @@ export interface TargetObject {
   readonly sizeBytes: number;
   /** The callback form of `read`, `write`, `discard` and `flush`. */
   submit(request: BlockRequest): void;
-  /** Fewer bytes than asked only at the end of the object. At most 64 MiB at a time. */
+  /** Reads at most 64 MiB. Returns fewer bytes than requested only at the end of the object. */
   read(offset: number, lengthBytes: number): Promise<Uint8Array>;
-  /** All or nothing, at most 64 MiB; `payload` must not change until it resolves. */
+  /**
+   * Writes at most 64 MiB, completely or not at all. `payload` must not change until the call
+   * resolves.
+   */
   write(offset: number, payload: Uint8Array, options?: { readonly sync?: boolean }): Promise<void>;
   discard(
     offset: number,
@@ -167,9 +180,9 @@ export interface TargetObject {
    * With a token it acts as `fill` does, otherwise as `write`. At most 64 MiB.
    */
   markDamaged(offset: number, checksums: BigUint64Array, token?: FillToken): Promise<void>;
-  /** Numbers of the regions that are marked, ascending. */
+  /** Returns the numbers of the regions that are marked as dirty, in ascending order. */
   dirtyRegions(): Promise<readonly number[]>;
-  /** Unmarks regions: all copies are equal there. */
+  /** Clears the dirty marks of regions in which all copies are equal. */
   clean(regions: readonly number[]): Promise<void>;
   /**
    * Takes a checkpoint with a globally unique id, and forgets all but the one before it. Harmless
