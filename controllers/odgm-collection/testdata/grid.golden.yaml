@@ -15,9 +15,10 @@
         app.kubernetes.io/name: odgm
         app.kubernetes.io/part-of: oaas-operator
         oaas.io/collection: shop._grid.main
+  adopt: true
+  prerequisite: true
   ownership: Label
   prune: Keep
-  adopt: true
 - object:
     apiVersion: v1
     automountServiceAccountToken: false
