@@ -1,3 +1,4 @@
+// Cases of server-side apply, which the fake API server must answer like the real one.
 import type { Case } from "./cases-writes.ts";
 import { gizmo } from "./gizmo.ts";
 import type { CallOptions, Document, Session } from "./session.ts";

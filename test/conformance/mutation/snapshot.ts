@@ -1,3 +1,4 @@
+// Records the effects of a custom resource, so that a test can tell what a changed field does.
 import { toJson } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";

@@ -1,3 +1,4 @@
+// The invariant that the operator keeps the labels that other clients put on its children.
 import type { Invariant } from "#controllers/runtime/testing/index.ts";
 import type { World } from "../world/world.ts";
 import { FOREIGN_LABEL } from "../world/users.ts";
