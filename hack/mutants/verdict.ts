@@ -55,7 +55,9 @@ export function notGreen(
     const ran = found.filter((one) => one.status !== "pending");
     if (ran.length === 0) return [`${file}: there is no test "${test}"`];
     const bad = ran.find((one) => one.status !== "passed");
-    return bad === undefined ? [] : [`${file}: "${test}" is ${bad.status} without any mutant`];
+    if (bad === undefined) return [];
+    const errors = bad.failureMessages.map((message) => `: ${firstLine(message)}`).join("");
+    return [`${file}: "${test}" is ${bad.status} without any mutant${errors}`];
   });
   return [...unread, ...missing];
 }

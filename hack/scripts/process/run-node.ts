@@ -20,6 +20,8 @@ export interface RunOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Whether the output is printed in one piece at the end. */
   readonly isQuiet?: boolean;
+  /** Receives the output of a quiet program when it has ended. */
+  readonly onOutput?: (output: string) => void;
   /** File that it writes last, and how long it may go on after that before it is ended. */
   readonly last?: { readonly path: string; readonly lingerMs: number };
   /** Ends it, and everything that it has started; absent: SIGINT, SIGTERM and SIGHUP do. */
@@ -32,7 +34,7 @@ export interface RunOptions {
  */
 export async function runNode(
   args: readonly string[],
-  { env = {}, isQuiet = false, ended, last }: RunOptions = {},
+  { env = {}, isQuiet = false, onOutput, ended, last }: RunOptions = {},
 ): Promise<number> {
   const signals = ended === undefined ? new Signals() : undefined;
   const stop = ended ?? signals?.ended;
@@ -66,7 +68,9 @@ export async function runNode(
     clearInterval(watch);
     stop?.removeEventListener("abort", begin);
     signals?.close();
-    if (isQuiet) process.stdout.write(Buffer.concat(said));
+    const output = Buffer.concat(said).toString();
+    if (isQuiet) process.stdout.write(output);
+    onOutput?.(output);
   }
 }
 

@@ -43,7 +43,7 @@ export async function runBatch(
   const label = command.kind === "node" && tier === "random" ? command.args.join(" ") : name;
   const counts =
     command.kind === "node"
-      ? tallyCheck(label, await runNode(command.args, options))
+      ? await runCheck(label, command.args, options)
       : await runJestFiles(suites, command.project, options, onFile);
   if (options.ended.aborted) return tallyStopped(suites, verdicts);
   const { passed, failed, skips } = counts;
@@ -54,6 +54,16 @@ export async function runBatch(
     report(suite, { passed, failed, skipped: skips.length, seconds });
   }
   return counts;
+}
+
+async function runCheck(
+  label: string,
+  args: readonly string[],
+  options: RunOptions,
+): Promise<Counts> {
+  let output = "";
+  const exitCode = await runNode(args, { ...options, onOutput: (text) => void (output = text) });
+  return tallyCheck(label, exitCode, output);
 }
 
 function fileOf({ command }: Suite): string | undefined {

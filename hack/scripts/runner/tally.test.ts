@@ -93,3 +93,10 @@ it("ends a run with times, grouped skips, failures and the sums", () => {
     "2 passed, 4 failed, 6 skipped",
   ]);
 });
+
+it("the failure of a program repeats the end of its output", () => {
+  const output = `${"progress\n".repeat(20)}the list is stale\n`;
+  const [failure = ""] = tallyCheck("mutants", 1, output).failures;
+  expect(failure.split("\n")).toHaveLength(9);
+  expect(failure).toMatch(/^mutants: ended with code 1\n.* the list is stale$/s);
+});

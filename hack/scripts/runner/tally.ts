@@ -81,8 +81,10 @@ export function tallyJest(options: {
 }
 
 /** The counts of a program that either succeeds or fails. */
-export function tallyCheck(name: string, exitCode: number): Counts {
-  const failures = exitCode === 0 ? [] : [`${name}: ended with code ${exitCode}`];
+export function tallyCheck(name: string, exitCode: number, output = ""): Counts {
+  const lastLines = output.trimEnd().split("\n").slice(-EXCERPT.lines).join("\n");
+  const failures =
+    exitCode === 0 ? [] : [`${name}: ended with code ${exitCode}${excerpt(lastLines)}`];
   return { passed: 1 - failures.length, failed: failures.length, failures, skips: [] };
 }
 
