@@ -1,4 +1,5 @@
-// The driver put together: CSI on a Unix socket, for the controller, for a node, or for both.
+// Assembles the driver, which serves CSI on a Unix socket as the controller, for a node, or as
+// both.
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
@@ -52,13 +53,18 @@ export interface DriverOptions {
 
 /** A running CSI driver. */
 export interface RunningDriver {
-  /** Why it is not ready: it has yet to adopt some volumes. Undefined if it is ready. */
+  /**
+   * Returns why the driver is not ready: it has yet to adopt some volumes. Returns undefined if it
+   * is ready.
+   */
   readonly notReady: () => string | undefined;
-  /** Ends its calls and leaves volumes to the next process. */
+  /** Ends the driver's calls, and leaves its volumes to the next process. */
   close(): Promise<void>;
 }
 
-/** Begins to take over this node's volumes, and answers. Rejects without a keeper. */
+/**
+ * Starts to adopt this node's volumes and to serve CSI calls. Rejects if the keeper is unreachable.
+ */
 export async function startDriver(options: DriverOptions): Promise<RunningDriver> {
   const volumes = options.mode === "controller" ? undefined : await restoredVolumes(options);
   try {

@@ -1,5 +1,5 @@
-// The csi-driver program: the controller's half of CSI, the node's half, or the keeper. `--help`
-// tells the rest.
+// The csi-driver program, which runs as the CSI controller, as the CSI node plugin, or as the
+// keeper. `--help` lists its options.
 import { Registry } from "prom-client";
 
 import type { Logger } from "#api/base/index.ts";
@@ -35,8 +35,8 @@ function servesDevices({ mode }: CsiOptions): boolean {
 }
 
 /**
- * Node has started its threads by now. The size of the pool and the I/O flusher flag reach them
- * only if the program is executed again.
+ * Node has already started its threads. The size of the pool and the I/O flusher flag apply to them
+ * only if the program executes itself again.
  */
 function prepareThreads(): void {
   const hasNewFlag = !isIoFlusher() && becomeIoFlusher();
@@ -79,7 +79,8 @@ async function start(config: CsiOptions, log: Logger): Promise<RunningDriver> {
   const { mode, keeperSocket } = config;
   if (mode !== "controller") await checkKernel();
   if (mode !== "keeper") {
-    // Loaded late: the first execution of a node's driver and the keeper do not need it.
+    // The driver is imported late, because neither the keeper nor the first execution of a node's
+    // driver needs it.
     const { startDriver } = await import("./driver.ts");
     return await startDriver({ ...config, mode, log, env: process.env });
   }

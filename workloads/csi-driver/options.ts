@@ -27,7 +27,7 @@ export interface CsiOptions {
 type Flags = Omit<CsiOptions, "socket" | "keeperSocket"> &
   Partial<CsiOptions> & { readonly kubeletDir: string };
 
-/** The command line of `args`; commander prints help and errors, and ends the process. */
+/** Parses `args`. For help and errors, commander prints the text and ends the process. */
 export function parseCommandLine(args: readonly string[]): CsiOptions {
   const { kubeletDir, ...flags } = new Command("csi-driver")
     .description("Mounts Rawstor volumes in pods: CSI driver csi.rawstor.io and its keeper")

@@ -1,5 +1,6 @@
-// Registers CSI services of which this driver serves a part: the specification answers
-// UNIMPLEMENTED for the rest, and its capabilities say which.
+// Registers the CSI services that this driver implements in part. The other methods answer
+// UNIMPLEMENTED, as the specification requires, and the driver's capabilities list what it
+// supports.
 import type { DescService } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";

@@ -14,15 +14,18 @@ import type { VolumeDevice } from "./node/source-ports.ts";
 
 /** `ost://IP:PORT`, as upstream writes it. */
 const LOCATION = /^ost:\/\/([^/:\s]+|\[[0-9a-f:]+\]):(\d{1,5})$/;
-/** Opening outlasts a restart of the target. Requests wait without a limit. */
+/**
+ * The retries for opening an object outlast a restart of the target. Later requests wait without a
+ * limit.
+ */
 const RETRY = { attempts: 100, delayMinMs: 50, delayMaxMs: 2000 };
 
-/** Opening a volume with copies. The kubelet gives up after two minutes. */
+/** The timeout for opening a replicated volume. The kubelet gives up after two minutes. */
 const OPEN_MS = 60_000;
 /** Key of a volume's context with the name of its RawstorMap, the volume's id in mds. */
 export const VOLUME_ID_KEY = "volumeId";
 
-/** The address in a location; undefined if it is none. */
+/** Parses the address in a location. Returns undefined if the text is not a location. */
 export function parseLocation(text: string): TargetAddress | undefined {
   const [, host = "", port = ""] = LOCATION.exec(text) ?? [];
   if (host === "" || Number(port) > 65_535) return undefined;
@@ -51,8 +54,8 @@ export function mdsOfCluster(node: string): NodeAttachmentsOptions {
 }
 
 /**
- * Opens a volume and attaches it to the node; undefined if there is none of this id. Its requests
- * wait while a copy can return. Rejects with RawstorError.
+ * Opens a volume and attaches it to the node; returns undefined if no volume has this id. Its
+ * requests wait as long as a copy may come back. Rejects with RawstorError.
  */
 export async function openSource(
   volumeId: string,

@@ -30,7 +30,7 @@ export function callersOf(
   return {
     credentialOf: (cls, namespace, isForProtected) => {
       if (isForProtected) return credentials.issue(`${namespace}/${cls}`);
-      // An open class could replay the credential of a protected one.
+      // A protected class gets no credential here, because an open class could replay it.
       const route = table.find(cls, namespace === "" ? undefined : namespace);
       if (route?.rules !== undefined) return undefined;
       const isAlone = table.isInOneNamespace(packageOf(cls));
@@ -64,7 +64,7 @@ export function callerIn(
   return { cls, namespace, isTrusted };
 }
 
-/** A credential counts only in the cluster that signed it, whichever site of the class did so. */
+/** A credential is valid only in the cluster in which it was signed, by any site of the class. */
 function isOwnMember({ linkIdentity, siteMembers }: ClassRoute, name: string): boolean {
   if (name === linkIdentity) return true;
   return [...siteMembers.values()].some((one) => one.identity === name && one.distance < 2);

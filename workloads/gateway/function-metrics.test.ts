@@ -38,7 +38,7 @@ function begin(fn: string, method: Method = Method.INVOKE_FN) {
   return route && metrics.begin(route, subject);
 }
 
-/** Values of the lines of a metric that have all of these texts. */
+/** Returns the values of those lines of a metric that contain all of these texts. */
 async function values(...texts: readonly string[]): Promise<readonly number[]> {
   return (await registry.metrics())
     .split("\n")

@@ -27,7 +27,7 @@ class FunctionSeries {
   }
 }
 
-/** A call that runs. Either `answered` or `left` is called, once. */
+/** A call in progress. Exactly one of `answered` and `left` is called, once. */
 export class RunningCall {
   readonly #series: FunctionSeries;
   readonly #isInvocation: boolean;

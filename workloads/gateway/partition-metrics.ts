@@ -29,7 +29,10 @@ export class PartitionMetrics {
   /** The series, indexed by namespace and class, then by partition. */
   #classes = new Map<string, Map<number, PartitionSeries>>();
   #routes: () => Iterable<ClassRoute> = () => [];
-  /** Calls until the next sample. It is random, so that no pattern of calls can keep in step. */
+  /**
+   * The number of calls until the next sample. It is random, so that a periodic pattern of calls
+   * cannot bias the sample.
+   */
   #countdown = 1;
 
   constructor(registry: Registry, hash: Hasher, random: () => number) {

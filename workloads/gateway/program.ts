@@ -1,5 +1,5 @@
-// The gateway put together from its configuration. Everything that is started here can be ended
-// again, so that tests run it in their own process.
+// Assembles the gateway from its configuration. Every part that starts here can be stopped again,
+// so that tests can run the gateway in their own process.
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 import type { GatewayConfig } from "#api/workload/oaas/programs/gateway.ts";
@@ -47,11 +47,11 @@ import { startWatches } from "./watch/start.ts";
 /** A running gateway. */
 export interface Gateway {
   readonly port: number;
-  /** undefined without a public port. */
+  /** The public port, or undefined if the gateway has none. */
   readonly publicPort: number | undefined;
   /** The TLS port, or undefined if the gateway has none. */
   readonly tlsPort: number | undefined;
-  /** undefined without a health server. */
+  /** The port of the health server, or undefined if the gateway has none. */
   readonly healthPort: number | undefined;
   /** Becomes unready, lets requests finish for `graceMs`, and then closes everything. */
   close(graceMs: number): Promise<void>;
@@ -61,7 +61,7 @@ export interface Gateway {
 export interface Embedding {
   /** The routing table, which the embedding program fills. */
   readonly table: RouteTable;
-  /** These replace the certificates and the issuers. */
+  /** Ways to identify callers that replace the certificates and the issuers. */
   readonly callers: Required<Pick<DispatcherOptions, "authenticate" | "callerOf" | "credentialOf">>;
   /** See {@link RestOptions.hostProblem}. */
   readonly hostProblem?: RestOptions["hostProblem"];

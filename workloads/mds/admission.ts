@@ -1,4 +1,4 @@
-// Which ServiceAccount may use which volume. Callers name their account by its token.
+// Decides which ServiceAccount may use which volume. Callers identify their account with its token.
 import type { KubeConfig } from "@kubernetes/client-node";
 
 import { ANNOTATIONS } from "#api/meta/index.ts";
@@ -41,7 +41,10 @@ export function admitAccounts(
   };
 }
 
-/** Throws GrpcFailure unless the caller may use this map; without one, unless it may use all. */
+/**
+ * Throws GrpcFailure unless the caller may use this map. If no map is given, the caller must be
+ * allowed to use all maps.
+ */
 export function assertReaches(caller: Caller, map: RawstorMap | undefined): void {
   if (caller.reach === "all") return;
   if (caller.reach === "export") {

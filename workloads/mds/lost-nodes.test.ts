@@ -1,4 +1,4 @@
-// Leases of clients on nodes that are gone, away for long, or well.
+// Tests the leases of clients whose nodes are deleted, not ready for a long time, or healthy.
 import type { V1Node } from "@kubernetes/client-node";
 import { expect, it } from "@jest/globals";
 

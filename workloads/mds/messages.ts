@@ -1,4 +1,4 @@
-// Maps and targets as messages of rawstor.v1.
+// Converts maps and targets to messages of rawstor.v1.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 
 import type {

@@ -23,8 +23,8 @@ export interface TargetObjects {
 export interface Repairs {
   needs(spec: RawstorMapSpec, volumeId: string): boolean;
   /**
-   * Repairs a volume. `mustYield` is asked regularly, with whether the repair is blocked; if it
-   * answers true, the repair ends unfinished.
+   * Repairs a volume. `mustYield` is called regularly and told whether the repair is blocked. If it
+   * returns true, the repair ends unfinished.
    */
   run(volumeId: string, mustYield?: (isBlocked: boolean) => boolean): Promise<void>;
   /** Opens the volume in the background, which fences earlier clients, calls `then`, and closes. */
@@ -35,7 +35,10 @@ export interface Repairs {
 export interface Clones {
   /** How long to wait for the snapshot or for another instance of mds; 0 or less means no wait. */
   dueInMs(map: RawstorMap, nowMs: number): number;
-  /** Copies until the clone is complete, is deleted or is taken over. Throws why it is blocked. */
+  /**
+   * Copies until the clone is complete, is deleted or is taken over. If it is blocked, it throws an
+   * error with the reason.
+   */
   run(map: RawstorMap): Promise<void>;
   /** Drops the state of a volume that needs no filling. */
   forget(volumeId: string): void;

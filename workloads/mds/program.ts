@@ -1,4 +1,5 @@
-// mds put together: the store of maps, the service, and the worker on volumes without a client.
+// Assembles mds: the map store, the gRPC service, and the worker that maintains volumes without a
+// client.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -45,7 +46,7 @@ export interface MdsConfig {
   readonly tlsFolder?: string;
   /** Clients without a certificate are refused. */
   readonly requireTls?: boolean;
-  /** File with the key of the cluster's targets. */
+  /** The path of the file with the key of the cluster's targets. */
   readonly keyFile: string;
   /** The node on which this mds runs. */
   readonly node: string;
@@ -61,7 +62,10 @@ export interface RunningMds {
   close(graceMs: number): Promise<void>;
 }
 
-/** Reads all maps, then serves. Throws if the API server or an address is not to be had. */
+/**
+ * Reads all maps, then serves. Throws if the API server is unreachable or an address cannot be
+ * bound.
+ */
 export async function startMds(config: MdsConfig, log: Logger): Promise<RunningMds> {
   const { kubeconfig, node, admit: accounts, admitOwnNamespace: confined = [] } = config;
   const cluster = clusterOf(kubeconfig);

@@ -23,7 +23,7 @@ const TARGETS = ["lost", "a", "b", "c", "new"].map((name) => {
 });
 
 interface Volume {
-  /** Current copies on running targets. One more is on the lost target. */
+  /** The number of current copies on running targets. One more copy is on the lost target. */
   readonly left: number;
   readonly sizeBytes?: number;
   /** How long its repair takes; Infinity for one that is blocked. */
@@ -73,7 +73,7 @@ class World {
     this.#notify(id);
   }
 
-  /** Takes the volume from its node. */
+  /** Revokes the volume's attachment to its node. */
   revoke(id: string): void {
     const map = this.#maps.get(id) as RawstorMap;
     const revocation = { node: "gone", number: 1, epoch: 1 };
@@ -140,7 +140,7 @@ it("2,000 volumes are repaired a few at a time, fewest current copies first", as
     REPAIR_CAPACITY,
     0,
   ]);
-  // The first ones start as they become due, before the others have joined the queue.
+  // The first repairs start as they become due, before the others have joined the queue.
   const order = world.started.slice(REPAIR_CAPACITY, 1_900).map((id) => leftOf(Number(id)));
   expect(order).toEqual(order.toSorted());
 }, 120_000);

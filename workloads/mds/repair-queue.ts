@@ -51,7 +51,10 @@ export class RepairQueue {
   readonly lane = new Lane(REPAIR_CAPACITY);
   readonly #maps: MapStore;
   readonly #repairs: Repairs;
-  /** Delays all repairs of this instance alike, so that instances do not start the same one. */
+  /**
+   * A random delay for all repairs of this instance, so that instances do not start the same repair
+   * at once.
+   */
   readonly #offsetMs = Math.random() * OFFSET_MAX_MS;
   /**
    * For each volume that needs a repair, its map's resourceVersion and when that version was first

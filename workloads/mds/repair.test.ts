@@ -1,4 +1,4 @@
-// Which reports of damage make mds open a volume that has one copy.
+// Tests which damage reports make mds open a volume that has a single copy.
 import { expect, it } from "@jest/globals";
 
 import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";

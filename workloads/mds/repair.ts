@@ -26,7 +26,10 @@ const POLL_INTERVAL_MS = 200;
 /** A repair is blocked if it has reported a failure and has not advanced for this long since. */
 const BLOCKED_AFTER_MS = 3_000;
 const TIMEOUT_MS = 60_000;
-/** How long a target may take to tell its epoch before an open. A failover waits for that. */
+/**
+ * How long a target may take to report its epoch before a volume is opened. A failover is delayed
+ * by this wait.
+ */
 const WITNESS_PATIENCE_MS = 1_000;
 /** The default rate of a background rebuild, which leaves bandwidth for volumes that are in use. */
 const REBUILD_BYTES_PER_SECOND = 50_000_000;
@@ -135,7 +138,7 @@ export class Repair {
     await this.#close(volumeId, opened);
   }
 
-  /** A client that has fenced this one takes over its resync too. */
+  /** A client that has fenced this client also takes over its resync. */
   #close(volumeId: string, opened: RedundantVolume): Promise<void> {
     if (opened.isResynced || opened.isFenced) this.#unresynced.delete(volumeId);
     else this.#unresynced.add(volumeId);
@@ -264,6 +267,6 @@ class LocalMaps implements MapService {
   }
 
   close(): void {
-    // The store outlives the volume.
+    // There is nothing to close, because the store outlives the volume.
   }
 }

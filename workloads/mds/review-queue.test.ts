@@ -5,7 +5,7 @@ import { reviewLimits, ReviewQueue } from "./review-queue.ts";
 beforeEach(() => void jest.useFakeTimers());
 afterEach(() => void jest.useRealTimers());
 
-/** Queues reviews of one address, which log it when they start. */
+/** Queues reviews for one address. Each review writes to a log when it starts. */
 function flood(queue: ReviewQueue, count: number, review: () => Promise<void>) {
   const seen = { started: 0, refused: 0 };
   for (let n = 0; n < count; n++) {

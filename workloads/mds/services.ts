@@ -1,4 +1,4 @@
-// rawstor.v1.Mds over the store of maps.
+// Implements the gRPC service rawstor.v1.Mds on the map store.
 import { create } from "@bufbuild/protobuf";
 
 import type { VolumeMap } from "#api/gen/rawstor-mds_pb.ts";
@@ -41,7 +41,7 @@ export interface MdsParts {
   readonly maps: MapStore;
   /** Checks callers. If absent, every caller is admitted. */
   readonly admit?: Admission;
-  /** The key of a volume on its targets. */
+  /** Returns the key with which a volume is accessed on its targets. */
   readonly keyOf: (volumeId: string) => Uint8Array;
 }
 
@@ -153,12 +153,13 @@ class MdsHandlers {
     },
   };
 
-  /** A call without `volumeId` is open only to callers that reach all volumes. */
+  /** A call without `volumeId` is allowed only for callers that may use all volumes. */
   async #admit(context: ServerContext, volumeId?: string): Promise<void> {
     const caller = await this.#parts.admit?.(context);
     if (caller === undefined) return;
     const cached = volumeId === undefined ? undefined : this.#maps.get(volumeId);
-    // A change finds a map that the cache lacks, so such a map must not pass as a missing one.
+    // A change also reaches a map that is not in the cache yet, so such a map must not be admitted
+    // as if it did not exist.
     const mustRead = caller.reach === "namespace" && volumeId !== undefined && cached === undefined;
     assertReaches(caller, mustRead ? await this.#read(volumeId) : cached);
   }
@@ -202,7 +203,10 @@ class MdsHandlers {
     }
   }
 
-  /** The newest map each time: those that a slow reader has missed are of no use to it. */
+  /**
+   * Yields only the newest map each time, because the versions that a slow reader has missed are of
+   * no use to it.
+   */
   async *#watch(id: string, context: ServerContext): AsyncGenerator<VolumeMap> {
     await this.#admit(context, id);
     const { signal } = context;

@@ -22,15 +22,24 @@ import { waitsForRoom } from "#workloads/rawstor/volume/room-wait.ts";
 import { Lane } from "./lane.ts";
 import type { MapStore } from "./maps.ts";
 
-/** Ends the holder's id in this worker's leases, which other instances do not take away. */
+/**
+ * The suffix of the holder id in this worker's leases. Other instances do not take such leases
+ * away.
+ */
 const HOLDER_SUFFIX = "-snapshots";
 const VOLUMES_MAX = 32;
 const POLL_MS = 50;
-/** The longest that a volume stays open. After this time a peer's lease counts as abandoned. */
+/**
+ * The maximum time for which a volume stays open. After this time another instance's lease counts
+ * as abandoned.
+ */
 const OPEN_MS_MAX = 120_000;
 /** How long a volume stays open after its work, so that the space of its snapshots is reported. */
 const REVIEW_MS_MAX = 5_000;
-/** The time for a restarting driver to reopen an attached volume; only it can write back caches. */
+/**
+ * The time that a restarting driver gets to reopen an attached volume. Only the driver can write
+ * back caches.
+ */
 const ATTACHED_DELAY_MS = 15_000;
 /** The long delays leave time for repairs, which every attempt interrupts. */
 const BACKOFF = { baseMs: 2_000, maxMs: 300_000 };
@@ -138,7 +147,9 @@ export class SnapshotWorker {
     this.#reconcile(id);
   }
 
-  /** Whether all the work waits for room. Opening the volume would then only raise its epoch. */
+  /**
+   * Whether all the work waits for free space. Opening the volume would then only raise its epoch.
+   */
   async #lacksRoom(id: string): Promise<boolean> {
     const [spec, waiting] = [this.#parts.maps.get(id)?.spec, this.#waiting.get(id)];
     // A background lease may be that of a crashed instance, which only opening the volume ends.

@@ -8,7 +8,7 @@ import { isLaterStripe, stripeIdsOf } from "#api/workload/rawstor/volume/volume-
 
 import type { MapStore } from "./maps.ts";
 
-/** How often stripe 0 checks whether the other stripes have been made or released. */
+/** How often stripe 0 checks whether the other stripes have been created or released. */
 export const STRIPE_POLL_MS = 500;
 
 /** The ids of the later stripes if `map` is stripe 0, else none. */
@@ -18,8 +18,9 @@ export function laterIdsOf(map: RawstorMap | undefined): readonly string[] {
 }
 
 /**
- * Whether `map` is a stripe 0 that must wait. It is made after the others, so that its epoch tells
- * that the whole volume exists, and released after them, because the operator finds them by it.
+ * Whether `map` is a stripe 0 that must wait. It is created after the other stripes, so that its
+ * epoch shows that the whole volume exists, and released after them, because the operator finds
+ * them through it.
  */
 export function waitsForLaterStripes(maps: MapStore, map: RawstorMap): boolean {
   const later = laterIdsOf(map).map((id) => maps.get(id));

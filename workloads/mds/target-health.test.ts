@@ -4,7 +4,7 @@ import { isSkipped } from "./target-health.ts";
 
 type Maps = Parameters<typeof isSkipped>[0];
 
-/** The status of Ready by name. It has been so for a minute. */
+/** `ready` is the status of each target's Ready condition by name, unchanged for one minute. */
 function mapsWith(ready: Readonly<Record<string, string>>): Maps {
   const lastTransitionTime = new Date(Date.now() - 60_000).toISOString();
   const targets = Object.entries(ready).map(([name, status]) => ({

@@ -1,5 +1,5 @@
-// Finds the user of a ServiceAccount token. The Kubernetes API judges the token, and its answer for
-// a valid one holds for a minute.
+// Finds the user of a ServiceAccount token. The Kubernetes API reviews the token, and the answer
+// for a valid token is cached for a minute.
 import type { KubeConfig } from "@kubernetes/client-node";
 import { AuthenticationV1Api } from "@kubernetes/client-node";
 import { LRUCache } from "lru-cache";
@@ -13,9 +13,15 @@ import { ReviewQueue } from "./review-queue.ts";
 import { sharedApiOf } from "./shared-connections.ts";
 
 const KNOWN_MS = 60_000;
-/** More than the queue holds and reviews in that time, so that no flood displaces a valid token. */
+/**
+ * The cache has more entries than the queue can hold and review while an answer is cached, so that
+ * no flood evicts a valid token.
+ */
 const KNOWN_MAX = 16_384;
-/** A review that hangs gives up its place in the queue. Clients do not wait longer either. */
+/**
+ * The timeout of a review, after which it frees its slot in the queue. Clients do not wait longer
+ * either.
+ */
 const REVIEW_MS = 5_000;
 
 /** The refusal of a caller. */
@@ -23,7 +29,7 @@ export function notAdmitted(message: string): GrpcFailure {
   return new GrpcFailure(status.PERMISSION_DENIED, "NotAdmitted", message);
 }
 
-/** The reviews of one mds. */
+/** Reviews and caches the tokens of one mds instance. */
 export class TokenReviews {
   readonly #api: AuthenticationV1Api;
   readonly #queue = new ReviewQueue();

@@ -79,7 +79,10 @@ export function assertNotAhead(target: string, epoch: number, spec: RawstorMapSp
   throw new RawstorError("RAWSTOR_REFUSED", `${target} has ${newer}: run mds reconstruct`);
 }
 
-/** The last epoch that came from a map. A release installs one more on the target alone. */
+/**
+ * The last epoch that came from a map. Releasing a copy installs one more epoch, which only the
+ * target has.
+ */
 export function clientEpochOf({ epoch, map }: VolumeRecord): number {
   return map[RELEASED] === true ? epoch - 1 : epoch;
 }

@@ -22,7 +22,7 @@ import { assertNotAhead } from "./witnesses.ts";
  * The interval for polling the targets' epochs while another client takes over a revoked volume.
  */
 const FENCE_POLL_MS = 1_000;
-/** The clones that one instance fills at a time. */
+/** The maximum number of clones that one instance fills concurrently. */
 const FILLS_MAX = 4;
 const RETRY_MIN_MS = 500;
 const RETRY_MAX_MS = 30_000;

@@ -23,7 +23,7 @@ const PROVISIONED_NAME = /^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 /** A RawstorVolume that CreateVolume has made for a claim. */
 export type ProvisionedVolume = Stored<RawstorVolume>;
 
-/** A volume whose claim was unbound after its map had reached `epoch`. */
+/** A volume whose claim was still unbound after its map had reached `epoch`. */
 export interface UnboundVolume {
   readonly volume: ProvisionedVolume;
   readonly epoch: number;
@@ -31,14 +31,17 @@ export interface UnboundVolume {
 
 /** The inputs of one sweep. */
 export interface VolumeSweep {
-  /** Listed before `claims`, so that a claim that is missing has been deleted. */
+  /** The volumes are listed before `claims`, so a claim that is missing there has been deleted. */
   readonly volumes: readonly ProvisionedVolume[];
   readonly claims: readonly Claim[];
   /** The unbound volumes that the previous sweep saw; empty if it failed. */
   readonly unbound: readonly UnboundVolume[];
 }
 
-/** Leaves out the volumes that have adopted existing data. Rejects with GrpcFailure. */
+/**
+ * Lists the volumes that CreateVolume has made, except those that have adopted existing data.
+ * Rejects with GrpcFailure.
+ */
 export async function listProvisioned(kube: KubeClient): Promise<readonly ProvisionedVolume[]> {
   const selector = `${LABELS.managedBy}=${CSI_DRIVER_NAME}`;
   const all = await listAll<ProvisionedVolume>(kube, `${GROUP}/rawstorvolumes`, selector);

@@ -1,11 +1,12 @@
-// One set of volumes out of two: parameters and ids tell which one is meant.
+// Combines two implementations of `Volumes`. The parameters or the volume id of a call select the
+// one that handles it.
 import { csiParameters } from "#api/workload/rawstor/csi.ts";
 
 import { invalid } from "../refusals.ts";
 import { parseTargetObject } from "../source.ts";
 import type { Volumes } from "./volumes.ts";
 
-/** `cluster` is undefined outside of one. */
+/** `cluster` is undefined if the driver runs outside a Kubernetes cluster. */
 export function bothVolumes(published: Volumes, cluster: Volumes | undefined): Volumes {
   const byParameters = (parameters: Readonly<Record<string, string>>): Volumes => {
     if (csiParameters.location in parameters) return published;

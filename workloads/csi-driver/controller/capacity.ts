@@ -26,7 +26,7 @@ export interface VolumeRoom {
   readonly largestBytes: number;
 }
 
-/** The room for volumes of this policy: no two copies share a failure domain. */
+/** Computes the capacity for volumes of this policy. No two copies may share a failure domain. */
 export function roomFor(policy: ClassPolicy, targets: readonly OstTarget[]): VolumeRoom {
   const { copies = COPIES } = policy;
   const domains = freeIn(policy, targets);

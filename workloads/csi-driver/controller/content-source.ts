@@ -1,5 +1,5 @@
-// The content source of CreateVolume as `source` of a RawstorVolume. mds copies the data, and the
-// volume is not allocated until the copy is complete.
+// Converts the content source of CreateVolume to the `source` of a RawstorVolume. mds copies the
+// data, and the volume is not allocated until the copy is complete.
 import { ANNOTATIONS, conditions, REASONS } from "#api/meta/index.ts";
 import type {
   MapSnapshot,
@@ -92,7 +92,7 @@ async function fromSnapshot(
   const sizeBytes = sizeFor(wanted, entry.sizeBytes ?? 0);
   const { id, name } = entry;
   await changeEntry(kube, key, ({ spec }) => {
-    // A request for an entry that has gone would take a new snapshot.
+    // Requesting an entry that has been removed would take a new snapshot.
     const now = snapshotOf(spec, id);
     if (now === undefined || isDeleted(now)) throw gone;
     return { kind: "request-snapshot", snapshot: { id, name, namespaces: [namespace] } };

@@ -1,4 +1,5 @@
-// The controller's half on volumes in memory, and RawstorVolumes as the API server would have them.
+// Tests the Controller service with in-memory volumes, and with RawstorVolumes as the API server
+// would return them.
 import { describe, expect, it } from "@jest/globals";
 
 import type { VolumeCapability } from "#api/gen/csi_pb.ts";

@@ -1,4 +1,4 @@
-// Paths and lists of objects in the API server, and its failures as those of CSI.
+// Builds paths and lists objects of the API server, and converts its errors to CSI errors.
 import { errorMessage } from "#api/base/index.ts";
 import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
@@ -89,7 +89,7 @@ export async function listTargets(kube: KubeClient): Promise<readonly Stored<Ost
   return (list as { readonly items: readonly Stored<OstTarget>[] }).items;
 }
 
-/** The answer, or undefined for 404. Rejects with GrpcFailure. */
+/** Awaits a request to the API server; returns undefined for 404. Rejects with GrpcFailure. */
 export async function orMissing(answer: Promise<unknown>): Promise<unknown> {
   try {
     return await answer;
@@ -99,7 +99,7 @@ export async function orMissing(answer: Promise<unknown>): Promise<unknown> {
   }
 }
 
-/** The answer. Rejects with GrpcFailure. */
+/** Awaits a request to the API server, and converts its error to a GrpcFailure. */
 export async function answered(answer: Promise<unknown>): Promise<unknown> {
   try {
     return await answer;
@@ -109,8 +109,9 @@ export async function answered(answer: Promise<unknown>): Promise<unknown> {
 }
 
 /**
- * The error of a request as GrpcFailure. An unknown one, such as an unreadable token, must not be
- * final for the sidecars, because an earlier request may have begun a volume or snapshot.
+ * Converts the error of a request to a GrpcFailure. An unknown error, such as an unreadable token,
+ * must not be final for the sidecars, because an earlier request may have begun a volume or
+ * snapshot.
  */
 export function failureOf(cause: unknown): GrpcFailure {
   if (cause instanceof GrpcFailure) return cause;

@@ -13,7 +13,7 @@ import { removeOrphanedFinalizers } from "./orphaned-finalizers.ts";
 
 const SWEEP_MS = 20_000;
 
-/** The sweeps of one process. */
+/** Runs the periodic cleanup sweeps of one controller process. */
 export class LeftoverSweeper {
   readonly #kube: KubeClient;
   /** The volumes whose claims the previous sweep saw unbound; empty if that sweep has failed. */
@@ -23,7 +23,7 @@ export class LeftoverSweeper {
     this.#kube = kube;
   }
 
-  /** Sweeps until the returned function is called. */
+  /** Sweeps periodically until the returned function is called. */
   start(log: Logger, intervalMs = SWEEP_MS): () => void {
     let isSweeping = false;
     const sweep = async (): Promise<void> => {

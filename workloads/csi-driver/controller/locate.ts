@@ -24,9 +24,9 @@ export interface PersistentVolume {
   };
 }
 
-/** Volume and map are undefined if there is no such volume. */
+/** The result of a lookup. Volume and map are undefined if the volume does not exist. */
 export interface Located {
-  /** The RawstorVolume that the id names if it is of this map, else the map's owner. */
+  /** The RawstorVolume that the id names, if it belongs to this map; otherwise the map's owner. */
   readonly volume: Stored<RawstorVolume> | undefined;
   readonly map: Stored<RawstorMap> | undefined;
   /** The file system of its PersistentVolume; undefined for a raw block volume or without one. */

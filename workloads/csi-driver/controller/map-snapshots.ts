@@ -35,7 +35,7 @@ import {
 import type { KnownSnapshot, SnapshotFilter, Snapshots, WantedSnapshot } from "./volumes.ts";
 
 const POLL_MS = 250;
-/** The snapshotter asks again after its own timeout, which is longer. */
+/** The snapshotter retries after its own timeout, which is longer than this one. */
 const TAKEN_MS = 60_000;
 /** The names that a map entry can hold. CSI also allows other characters. */
 const ENTRY_NAME = /^[ -~]{1,128}$/;
@@ -47,7 +47,10 @@ interface Calls {
   readonly takenMs: number;
 }
 
-/** Snapshots of the cluster behind `kube`. A call waits `takenMs` for a snapshot to be taken. */
+/**
+ * Implements `Snapshots` on the cluster that `kube` connects to. A call waits up to `takenMs` for a
+ * snapshot to be taken.
+ */
 export function mapSnapshots(kube: KubeClient, takenMs = TAKEN_MS): Snapshots {
   const calls = { kube, refusals: new RoomRefusals(kube), takenMs };
   return {
@@ -61,7 +64,7 @@ export function mapSnapshots(kube: KubeClient, takenMs = TAKEN_MS): Snapshots {
   };
 }
 
-/** Lists the snapshot in the map of its volume, unless it is there. */
+/** Adds the snapshot to the map of its volume, unless the map already lists it. */
 async function request(
   { kube, refusals }: Calls,
   { name, volumeId }: WantedSnapshot,
@@ -169,7 +172,10 @@ async function list(kube: KubeClient, filter: SnapshotFilter): Promise<readonly 
     .sort((a, b) => (a.snapshotId < b.snapshotId ? -1 : 1));
 }
 
-/** The id of a deleted volume no longer leads to its map, so only a snapshot id saves the list. */
+/**
+ * The id of a deleted volume no longer leads to its map, so all maps must be listed unless the
+ * filter has a snapshot id.
+ */
 async function mapsFor(
   kube: KubeClient,
   { snapshotId }: SnapshotFilter,

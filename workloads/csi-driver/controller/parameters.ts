@@ -1,4 +1,4 @@
-// Parameters of a StorageClass as the policy of a RawstorVolume.
+// Converts the parameters of a StorageClass to the policy of a RawstorVolume.
 import type { LabelSelector } from "#api/meta/index.ts";
 import type { FailureDomain } from "#api/rawstor/v1alpha1/index.ts";
 import { csiParameters } from "#api/workload/rawstor/csi.ts";
@@ -24,7 +24,7 @@ export interface ClassPolicy extends ClassLayout {
   readonly selector?: LabelSelector;
 }
 
-/** The policy; throws INVALID_ARGUMENT that names the first bad parameter. */
+/** Parses the policy. Throws INVALID_ARGUMENT that names the first bad parameter. */
 export function parsePolicy(parameters: Readonly<Record<string, string>>): ClassPolicy {
   const known: readonly string[] = Object.values(csiParameters);
   const other = Object.keys(parameters).find(

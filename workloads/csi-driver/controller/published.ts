@@ -1,5 +1,5 @@
-// Volumes as plain objects of one target, through the published protocol: for a rawstor-ost that
-// stands alone. One copy, a fixed size, and no owner in the cluster.
+// Stores volumes as plain objects on one standalone rawstor-ost, through the published protocol.
+// Such a volume has one copy, a fixed size, and no owner in the cluster.
 import { csiParameters } from "#api/workload/rawstor/csi.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
@@ -15,7 +15,10 @@ import type { KnownVolume, Volumes, WantedVolume } from "./volumes.ts";
 /** Few retries, since the caller retries too and an absent target should be reported soon. */
 const RETRY = { attempts: 3, delayMinMs: 50, delayMaxMs: 500 };
 
-/** Volumes of the targets that parameters and volume ids name; lists those that it has seen. */
+/**
+ * Implements `Volumes` on the targets that parameters and volume ids name. A listing covers only
+ * those that this process has seen.
+ */
 export function publishedVolumes(): Volumes {
   const seen = new Set<string>();
   const volumes: Volumes = {

@@ -1,4 +1,4 @@
-// Sizes as Kubernetes writes them.
+// Parses sizes in the format of Kubernetes quantities.
 import { parseQuantity } from "#api/meta/index.ts";
 
 const MIB = 1 << 20;
@@ -9,7 +9,10 @@ export function quantityOf(sizeBytes: number): string {
   return `${String(sizeBytes / MIB)}Mi`;
 }
 
-/** Rounded up to whole bytes; 0 for text that is no quantity, which the API server refuses. */
+/**
+ * Converts a quantity to bytes, rounded up. Returns 0 for invalid text, which the API server
+ * refuses anyway.
+ */
 export function bytesOf(quantity: string): number {
   return Number(((parseQuantity(quantity)?.nano ?? 0n) + NANO - 1n) / NANO);
 }

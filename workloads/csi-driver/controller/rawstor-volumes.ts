@@ -1,5 +1,6 @@
-// Volumes as RawstorVolumes: one per claim, in the claim's namespace, where its owner sees how it
-// is. The operator places them; this side makes them, and waits.
+// Implements CSI volumes as RawstorVolumes: one per claim, in the claim's namespace, where the
+// claim's owner can see its status. The controller creates them and waits for the operator to place
+// them.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { conditions, LABELS, REASONS } from "#api/meta/index.ts";
@@ -29,9 +30,9 @@ import { readStripes, readVolumeBytes } from "./stripe-maps.ts";
 import type { KnownVolume, Volumes, WantedVolume } from "./volumes.ts";
 
 const POLL_MS = 500;
-/** The provisioner asks again after its own timeout, which is longer. */
+/** The provisioner retries after its own timeout, which is longer than this one. */
 const ALLOCATED_MS = 60_000;
-/** Volumes that no pod uses are left alone for up to a minute before mds grows them. */
+/** mds may wait for up to a minute before it grows a volume that no pod uses. */
 const GROWN_MS = 100_000;
 /** How long to wait for a discarded RawstorVolume to disappear. */
 const GONE_MS = 30_000;
@@ -43,7 +44,7 @@ interface Calls {
   readonly refusals: RoomRefusals;
 }
 
-/** Volumes of the cluster behind `kube`. */
+/** Implements `Volumes` on the cluster that `kube` connects to. */
 export function rawstorVolumes(kube: KubeClient): Volumes {
   const calls = { kube, refusals: new RoomRefusals(kube) };
   return {
@@ -71,7 +72,7 @@ export function rawstorVolumes(kube: KubeClient): Volumes {
   };
 }
 
-/** Makes the RawstorVolume unless it is there. */
+/** Creates the RawstorVolume unless it already exists. */
 async function make(
   { kube, refusals }: Calls,
   wanted: WantedVolume,
@@ -94,7 +95,7 @@ async function make(
     ...(selector === undefined ? {} : { selector }),
   };
   const volumeId = `${namespace}/${name}`;
-  // The source is not looked at again: it may have been deleted since the first call.
+  // A repeated call does not check the source, which may have been deleted since the first call.
   if (!(await isKept(kube, volumeId))) {
     await refusals.repeat(volumeId);
     const { sizeBytes, source } = await prepareContent(kube, wanted, namespace);
@@ -102,7 +103,8 @@ async function make(
       apiVersion: "rawstor.io/v1alpha1",
       kind: "RawstorVolume",
       metadata: { name, ...claimVolumeMetadata(claim) },
-      // The reclaim policy of the PersistentVolume decides, through DeleteVolume.
+      // The reclaim policy of the PersistentVolume decides whether the data is deleted, through
+      // DeleteVolume.
       spec: {
         size: quantityOf(sizeBytes),
         policy,
@@ -126,8 +128,8 @@ async function make(
 }
 
 /**
- * Whether an earlier call has made the RawstorVolume and kept it. One that it has given up must not
- * be handed out, so its deletion is finished first.
+ * Whether an earlier call has created the RawstorVolume and kept it. A volume that such a call has
+ * discarded must not be returned, so its deletion is finished first.
  */
 async function isKept(kube: KubeClient, volumeId: string): Promise<boolean> {
   const until = performance.now() + GONE_MS;
@@ -145,8 +147,9 @@ async function isKept(kube: KubeClient, volumeId: string): Promise<boolean> {
 }
 
 /**
- * Waits until its copies exist and hold the source's data. Without room or source it is discarded:
- * these failures are final for the provisioner, which never calls DeleteVolume for it.
+ * Waits until the volume's copies exist and hold the source's data. If capacity or the source is
+ * missing, the volume is discarded: these failures are final for the provisioner, which never calls
+ * DeleteVolume for it.
  */
 async function allocated(
   { kube, refusals }: Calls,
@@ -203,7 +206,7 @@ async function grow(kube: KubeClient, volumeId: string, sizeBytes: number): Prom
   return (await grown(known.volumeId, read, sizeBytes)).sizeBytes;
 }
 
-/** Waits until every copy has the size; until then nothing may count on it. */
+/** Waits until every copy has the new size. The added space must not be used before that. */
 async function grown(volumeId: string, read: Read, sizeBytes: number): Promise<KnownVolume> {
   return await waitFor(volumeId, read, GROWN_MS, (volume) => {
     const { status: seen } = volume;

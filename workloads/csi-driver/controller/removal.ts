@@ -1,5 +1,5 @@
 // DeleteVolume, the only way by which the data of a claim is removed. It deletes the map itself and
-// does not rely on the RawstorVolume, which may be gone or just be letting go of its map.
+// does not rely on the RawstorVolume, which may be gone or in the middle of releasing its map.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { ANNOTATIONS, conditions } from "#api/meta/index.ts";
@@ -26,9 +26,9 @@ const ATTEMPTS_MAX = 40;
 const AGAIN_MS = 100;
 
 /**
- * Deletes the volume with its data; one that is gone is fine. Rejects with FAILED_PRECONDITION
- * while a node has it or another RawstorVolume has adopted it, and with UNAVAILABLE while its map
- * is paused.
+ * Deletes the volume with its data; succeeds if it is already gone. Rejects with
+ * FAILED_PRECONDITION while a node has it or another RawstorVolume has adopted it, and with
+ * UNAVAILABLE while its map is paused.
  */
 export async function removeVolume(kube: KubeClient, volumeId: string): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
@@ -60,7 +60,8 @@ async function removeOnce(kube: KubeClient, volumeId: string): Promise<void> {
   }
   if (volume !== undefined) await mark(kube, volume);
   if (map !== undefined) {
-    // A node that attaches meanwhile makes this fail, and the next attempt sees its attachment.
+    // If a node attaches meanwhile, the precondition fails, and the next attempt sees the
+    // attachment.
     const body = { preconditions: { resourceVersion: map.metadata.resourceVersion } };
     await orMissing(kube({ method: "DELETE", path: mapPath(map.metadata.name), body }));
   }
@@ -78,9 +79,9 @@ export async function discard(kube: KubeClient, volume: Stored<RawstorVolume>): 
 }
 
 /**
- * Deletes a volume that no pod had up to `unusedEpoch`. It stays if it has a PersistentVolume, may
- * have been mounted since, or is paused. If its RawstorVolume has gone, as with its namespace, the
- * map that it has left is deleted.
+ * Deletes a volume that no pod had used up to `unusedEpoch`. The volume is kept if it has a
+ * PersistentVolume, may have been mounted since, or is paused. If its RawstorVolume is gone, for
+ * example with its namespace, the remaining map is deleted.
  */
 export async function discardUnbound(
   kube: KubeClient,
@@ -109,7 +110,7 @@ function handleOf(key: { readonly namespace?: string; readonly name: string }): 
   return `${key.namespace ?? ""}/${key.name}`;
 }
 
-/** A node cannot detach while no current copy serves; such a volume may go all the same. */
+/** A node cannot detach while no current copy is available. Such a volume may still be deleted. */
 async function assertDetached(
   kube: KubeClient,
   volumeId: string,

@@ -18,7 +18,10 @@ interface Refusal {
   freeBytes: ReadonlyMap<string, number>;
 }
 
-/** The refusals of one kind of call, by the name in the call. Methods reject with GrpcFailure. */
+/**
+ * Stores the refusals of one kind of call, keyed by the name in the request. Methods reject with
+ * GrpcFailure.
+ */
 export class RoomRefusals {
   readonly #kube: KubeClient;
   readonly #refusals = new LRUCache<string, Refusal>({ max: REFUSALS_MAX, ttl: REMEMBER_MS });

@@ -1,6 +1,6 @@
-// The Controller service of CSI: volumes are made, cloned, grown, listed and removed. Nothing is
-// attached to nodes here: a volume that is opened elsewhere is fenced off where it was, so that the
-// kubelet's calls are enough.
+// The Controller service of CSI, which creates, clones, grows, lists and deletes volumes. It does
+// not attach volumes to nodes: opening a volume on a new node fences the old node, so the kubelet's
+// calls are sufficient.
 import { create } from "@bufbuild/protobuf";
 
 import type { CapacityRange, Controller, CreateVolumeRequest } from "#api/gen/csi_pb.ts";
@@ -139,7 +139,7 @@ function sourceOf({ volumeContentSource }: CreateVolumeRequest): ContentSource |
   return { kind: type.case, id: required(id, `volume_content_source.${type.case}.${field}`) };
 }
 
-/** Whole MiB; `defaultBytes` if no least size is given. */
+/** Computes the size in whole MiB. Returns `defaultBytes` if the range gives no minimum size. */
 function sizeOf(range: CapacityRange | undefined, defaultBytes = GIB): number {
   const least = Number(range?.requiredBytes ?? 0n);
   const most = Number(range?.limitBytes ?? 0n);
@@ -160,7 +160,7 @@ function shown({ volumeId, sizeBytes, context }: KnownVolume) {
   };
 }
 
-/** The token is the id of the last volume before the page. */
+/** The page token is the id of the last volume of the previous page. */
 function page(all: readonly KnownVolume[], maxEntries: number, token: string) {
   if (maxEntries < 0) throw invalid("max_entries is negative");
   const at = token === "" ? 0 : all.findIndex(({ volumeId }) => volumeId === token) + 1;

@@ -1,4 +1,5 @@
-// Claims of pods that the scheduler has no node for, on an API server that is a table of paths.
+// Tests the Events for claims of unschedulable pods, with a fake API server that answers from a
+// table of paths.
 import { expect, it } from "@jest/globals";
 
 import type { KubeClient } from "#workloads/platform/kube/index.ts";

@@ -1,7 +1,7 @@
-// Tells the owner of a claim why there is no room for it. A pod whose claim waits for its first
-// consumer gets no node then, the driver is never asked for the volume, and the scheduler says only
-// that free storage is short. So the claims of pods that failed to be scheduled are looked at, and
-// each that is too large for its class, or whose class is invalid, gets an Event.
+// Tells the owner of a claim why there is no capacity for it. If such a claim waits for its first
+// consumer, its pod gets no node, the driver is never asked for the volume, and the scheduler only
+// reports too little free storage. This module therefore checks the claims of unschedulable pods,
+// and creates an Event for each claim that is too large for its class or whose class is invalid.
 import { createHash } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
@@ -19,7 +19,7 @@ import { parsePolicy } from "./parameters.ts";
 import { bytesOf } from "./quantity.ts";
 
 const LOOK_MS = 20_000;
-/** Pods that are looked at each time, those that failed last. */
+/** The maximum number of pods per check. Those that failed most recently are chosen. */
 const PODS_MAX = 50;
 const FAILED =
   "/api/v1/events?fieldSelector=reason%3DFailedScheduling%2CinvolvedObject.kind%3DPod&limit=500";
@@ -48,7 +48,7 @@ interface StorageClass {
   readonly parameters?: Readonly<Record<string, string>>;
 }
 
-/** Looks until the returned function is called. */
+/** Checks periodically until the returned function is called. */
 export function watchShortages(kube: KubeClient, log: Logger): () => void {
   let isLooking = false;
   const look = async (): Promise<void> => {
@@ -65,7 +65,10 @@ export function watchShortages(kube: KubeClient, log: Logger): () => void {
   return () => clearInterval(timer);
 }
 
-/** One look. Replicas may do so at once: the same shortage is the same Event. */
+/**
+ * Runs one check. Replicas may run it concurrently, because the same shortage yields the same
+ * Event.
+ */
 export async function tellShortages(kube: KubeClient, now: Date): Promise<void> {
   const { items } = (await kube({ method: "GET", path: FAILED })) as {
     readonly items: readonly Event[];

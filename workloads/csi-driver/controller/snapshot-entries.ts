@@ -39,14 +39,16 @@ export function parseSnapshotId(text: string): SnapshotKey | undefined {
 }
 
 /**
- * The label of the map that has this snapshot. CSI wants a name to be unique among the snapshots
- * of all volumes, and the label finds a namesake without reading every map.
+ * The label of the map that has this snapshot. CSI wants a name to be unique among the snapshots of
+ * all volumes, and the label finds a snapshot of the same name without reading every map.
  */
 export function snapshotLabelOf(id: string): string {
   return `snapshot.rawstor.io/${id}`;
 }
 
-/** Whether the snapshot has been deleted; its entry stays until its layer and its readers go. */
+/**
+ * Whether the snapshot has been deleted. Its entry stays until its layer and its readers are gone.
+ */
 export function isDeleted({ state, deleteWhenRead }: MapSnapshot): boolean {
   return state === "Deleting" || deleteWhenRead === true;
 }
@@ -76,9 +78,9 @@ export async function listMaps(
 }
 
 /**
- * Stores by compare-and-swap the change that `decide` wants for the map as it is. Answers whether
- * the map has changed; a map that is gone has not. `annotate` is stored with the change. Rejects
- * with GrpcFailure.
+ * Applies the change that `decide` computes from the current map, by compare-and-swap. Returns
+ * whether the map has changed, which is false if the map is gone. `annotate` is stored with the
+ * change. Rejects with GrpcFailure.
  */
 export async function changeEntry(
   kube: KubeClient,

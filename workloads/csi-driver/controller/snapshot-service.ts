@@ -56,7 +56,8 @@ export function snapshotService(
         snapshotId: snapshotId || undefined,
         volumeId: sourceVolumeId || undefined,
       });
-      // The token is the id of the last snapshot before the page, and outlasts that snapshot.
+      // The page token is the id of the last snapshot of the previous page. It stays valid after
+      // that snapshot is deleted.
       const rest = all.filter((one) => one.snapshotId > startingToken);
       const entries = rest.slice(0, maxEntries || undefined);
       return create(ListSnapshotsResponseSchema, {

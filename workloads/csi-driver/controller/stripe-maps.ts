@@ -6,7 +6,10 @@ import type { KubeClient } from "#workloads/platform/kube/index.ts";
 import type { Stored } from "./kube-objects.ts";
 import { mapPath, orMissing } from "./kube-objects.ts";
 
-/** The specs of the stripes that exist, in order; just that of `map` for a whole volume. */
+/**
+ * Reads the specs of the existing stripes, in order. For a volume without stripes, returns only the
+ * spec of `map`.
+ */
 export async function readStripes(
   kube: KubeClient,
   map: Stored<RawstorMap>,

@@ -6,13 +6,13 @@ import type { VolumeRoom } from "./capacity.ts";
 export interface KnownVolume {
   readonly volumeId: string;
   readonly sizeBytes: number;
-  /** Goes to the node with the volume: where its data is. */
+  /** The location of the volume's data, which CSI passes to the node. */
   readonly context: Readonly<Record<string, string>>;
 }
 
-/** A volume that is wanted. */
+/** A request to create a volume. */
 export interface WantedVolume {
-  /** Unique; the same name is the same volume. */
+  /** The unique name of the volume. Requests with the same name refer to the same volume. */
   readonly name: string;
   /** A volume with a larger source gets the size of its source, up to `limitBytes`. */
   readonly sizeBytes: number;
@@ -41,9 +41,9 @@ export interface KnownSnapshot {
   readonly isReady: boolean;
 }
 
-/** A snapshot that is wanted. */
+/** A request to create a snapshot. */
 export interface WantedSnapshot {
-  /** Unique among the snapshots of all volumes. */
+  /** The name is unique among the snapshots of all volumes. */
   readonly name: string;
   readonly volumeId: string;
   /** The name of its VolumeSnapshotContent, if the caller has passed it. */
@@ -53,31 +53,31 @@ export interface WantedSnapshot {
 /** Selects the snapshots that match every given field. */
 export type SnapshotFilter = { readonly [K in "snapshotId" | "volumeId"]?: string | undefined };
 
-/** Calls may be repeated. They reject with GrpcFailure. */
+/** The operations on snapshots. They are idempotent, and reject with GrpcFailure. */
 export interface Snapshots {
-  /** Takes the snapshot, or finds it; ready for use when it returns. */
+  /** Takes the snapshot, or finds the existing one. The returned snapshot is ready for use. */
   create(wanted: WantedSnapshot): Promise<KnownSnapshot>;
-  /** Records the deletion; the space returns later. Gone already is fine. */
+  /** Records the deletion; the space is freed later. Succeeds if the snapshot is already gone. */
   remove(snapshotId: string): Promise<void>;
   /** Lists the snapshots in the order of their ids. */
   list(filter: SnapshotFilter): Promise<readonly KnownSnapshot[]>;
 }
 
-/** Calls may be repeated. They reject with GrpcFailure. */
+/** The operations on volumes. They are idempotent, and reject with GrpcFailure. */
 export interface Volumes {
-  /** Whether some of them can. */
+  /** Whether at least some of these volumes can be expanded. */
   readonly canGrow: boolean;
   /** The snapshot operations; absent if the volumes support neither snapshots nor clones. */
   readonly snapshots?: Snapshots | undefined;
-  /** Makes the volume, or finds it; ready for use when it returns. */
+  /** Creates the volume, or finds the existing one. The returned volume is ready for use. */
   create(wanted: WantedVolume): Promise<KnownVolume>;
-  /** Removes it with its data; gone already is fine. */
+  /** Deletes the volume with its data. Succeeds if the volume is already gone. */
   remove(volumeId: string): Promise<void>;
   get(volumeId: string): Promise<KnownVolume | undefined>;
-  /** Makes it at least this large, and returns its size. */
+  /** Expands the volume to at least `sizeBytes`, and returns its size. */
   grow(volumeId: string, sizeBytes: number): Promise<number>;
   /** Lists all volumes that this driver has created, in a fixed order. */
   list(): Promise<readonly KnownVolume[]>;
-  /** The room for new volumes of these parameters. */
+  /** Returns the capacity that is available for new volumes with these parameters. */
   capacity(parameters: Readonly<Record<string, string>>): Promise<VolumeRoom>;
 }

@@ -1,6 +1,6 @@
-// A volume as a block device of this node: a FUSE server for the device, and a loop device on the
-// one file that it serves. The loop device keeps that file open, so that the pair lives on without
-// this process as long as another one holds the descriptor (keeper.ts).
+// Exposes a volume as a block device of this node: a FUSE server for the device, and a loop device
+// on the one file that it serves. The loop device keeps that file open, so both outlive this
+// process as long as another process holds the descriptor (keeper.ts).
 import { closeSync } from "node:fs";
 
 import type { Logger } from "#api/base/index.ts";
@@ -48,7 +48,7 @@ export class Attachment {
   readonly path: string;
   /** The kernel's name of the loop device. */
   readonly name: string;
-  /** The descriptor of /dev/fuse that carries it. */
+  /** The descriptor of /dev/fuse through which the volume is served. */
   readonly fuse: number;
   readonly #device: BlockDevice;
   readonly #server: FuseServer;
@@ -103,10 +103,10 @@ export class Attachment {
   }
 
   /**
-   * Serves a block device on that another process has served: `fuse` is the descriptor that was
-   * held for it, `path` and `name` are as they were, `isIdle` if nothing was left unanswered.
-   * Undefined if the block device has gone, or must end because requests would never be answered;
-   * `fuse` is the caller's then.
+   * Takes over a block device that another process has served. `fuse` is the descriptor that was
+   * kept open for it, and `path` and `name` are unchanged. `isIdle` is true if that process
+   * answered every request. Returns undefined if the block device is gone, or must be ended because
+   * some requests would never be answered; the caller then still owns `fuse`.
    */
   static async adopt(
     device: BlockDevice,
@@ -159,7 +159,7 @@ export class Attachment {
     return running;
   }
 
-  /** Takes over the size that the volume has now, and returns it. */
+  /** Resizes the block device to the volume's current size, and returns that size. */
   async grow(): Promise<number> {
     const sizeBytes = await this.#device.resized();
     if ((await deviceBytes(this.path)) === sizeBytes) return sizeBytes;

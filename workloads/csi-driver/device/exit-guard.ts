@@ -12,12 +12,15 @@ import type { Guarded, WatchdogClient } from "./watchdog.ts";
 const running = new Set<Guarded>();
 let watchdog: WatchdogClient | undefined;
 
-/** Reports the guarded operations of this process to `client` from now on. */
+/** From now on, reports the guarded operations of this process to `client`. */
 export function useWatchdog(client: WatchdogClient): void {
   watchdog = client;
 }
 
-/** Runs `use`, which waits for `volume`. */
+/**
+ * Runs `use`, an operation that waits for the I/O of `volume`, and registers it so that it can be
+ * aborted.
+ */
 export async function guarded<T>(volume: Guarded, use: () => Promise<T>): Promise<T> {
   running.add(volume);
   const end = await watchdog?.begin(volume);

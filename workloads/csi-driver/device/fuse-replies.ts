@@ -9,7 +9,7 @@ import {
   WRITTEN_BYTES,
 } from "#workloads/core/rawstor/fuse/index.ts";
 
-/** Up to this size, a copy behind the head costs less than a vectored write. */
+/** Up to this size, copying the data behind the reply header costs less than a vectored write. */
 const COPIED_BYTES_MAX = 16 << 10;
 const bytes = new Uint8Array(REPLY_HEAD_BYTES + COPIED_BYTES_MAX);
 const view = new DataView(bytes.buffer);
@@ -47,7 +47,8 @@ function send(fuse: number, first: Uint8Array, firstBytes: number, rest?: Uint8A
     if (rest === undefined) writeSync(fuse, first, 0, firstBytes);
     else writevSync(fuse, [first.subarray(0, firstBytes), rest]);
   } catch (cause: unknown) {
-    // ENOENT: the request was taken back; ENODEV: the file system has ended.
+    // ENOENT means that the kernel has withdrawn the request, ENODEV that the file system has
+    // ended.
     const code = (cause as NodeJS.ErrnoException).code ?? "";
     if (code !== "ENOENT" && code !== "ENODEV") throw cause;
   }

@@ -1,6 +1,6 @@
-// Serves a block device as the one file of a FUSE file system. Requests are handed to the device as
-// they come and answered as it answers, by default without a time limit. A failed write ends the
-// device: its fate is unknown, and it could still land on top of a newer one.
+// Serves a block device as the one file of a FUSE file system. Requests are passed to the device as
+// they arrive and answered as they complete, by default without a time limit. A failed write ends
+// the device: its outcome is unknown, and it could still overwrite a newer write.
 import { writevSync } from "node:fs";
 
 import type { Logger } from "#api/base/index.ts";
@@ -25,7 +25,7 @@ import { RequestMemory } from "./request-memory.ts";
 import type { OnResult, Slot } from "./request-slots.ts";
 import { OPERATION_NAMES, RequestSlots } from "./request-slots.ts";
 
-/** Requests that the device works on at a time; the kernel keeps the rest. */
+/** The maximum number of concurrent requests to the device. The kernel queues the rest. */
 const RUNNING_MAX = 64;
 const memoryOfProcess = new RequestMemory();
 
@@ -40,7 +40,7 @@ export interface FuseServerOptions {
   readonly requestMs?: number | undefined;
   /** Called once, when the device fails. */
   readonly onFailure?: ((reason: string) => void) | undefined;
-  /** Shared with other servers; by default with all of this process. */
+  /** The memory for requests. By default it is shared by all servers of this process. */
   readonly memory?: RequestMemory | undefined;
 }
 
@@ -58,7 +58,7 @@ export function resendRequests(fuse: number): boolean {
   }
 }
 
-/** Serves until the file system ends or it is stopped. */
+/** Serves FUSE requests until the file system ends or the server is stopped. */
 export class FuseServer {
   readonly #options: FuseServerOptions;
   readonly #memory: RequestMemory;
@@ -109,7 +109,7 @@ export class FuseServer {
     this.#slots.close();
   }
 
-  /** The requests of one call leave for each target in one system call. */
+  /** The requests that one call of this method reads are sent to each target in one system call. */
   #pump(): void {
     beginBatch();
     try {
@@ -120,7 +120,7 @@ export class FuseServer {
   }
 
   /**
-   * Reads all that there is, as far as the limits allow. An idle device gets only one request: a
+   * Reads all pending requests, as far as the limits allow. An idle device gets only one request: a
    * second read would usually find none, and otherwise the event loop calls again at once.
    */
   #readRequests(): void {
@@ -163,7 +163,7 @@ export class FuseServer {
     const { fuse, device } = this.#options;
     switch (request.kind) {
       case "read": {
-        // Past the end there is nothing, as in any file.
+        // As in any file, a read returns no bytes past the end.
         const lengthBytes = Math.min(request.lengthBytes, device.sizeBytes - request.offset);
         if (lengthBytes <= 0) return replyData(fuse, request.unique, NO_DATA);
         return this.#submit(request.unique, "read", request.offset, lengthBytes, NO_DATA);
@@ -256,7 +256,10 @@ function payloadBytes({ kind, lengthBytes }: Slot): number {
   return kind === "discard" ? 0 : lengthBytes;
 }
 
-/** A full disk can get room again, and one unreadable block says nothing about the others. */
+/**
+ * A full disk can get free space again, and one unreadable block does not mean that others are
+ * unreadable.
+ */
 function isFatal(request: Slot, cause: unknown): boolean {
   const code = cause instanceof RawstorError ? cause.code : undefined;
   if (request.kind === "read") return code === "RAWSTOR_FENCED" || code === "RAWSTOR_CLOSED";

@@ -22,7 +22,9 @@ export class Slot implements BlockRequest {
   data = NO_DATA;
   readonly isSync = false;
   unique = 0n;
-  /** Infinity while the slot is free or requests have no time limit. */
+  /**
+   * The request's deadline. It is Infinity while the slot is free or requests have no time limit.
+   */
   deadlineAtMs = Infinity;
   /**
    * Set when the request has timed out. The device still refers to the slot, so it is never reused,

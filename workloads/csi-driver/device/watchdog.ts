@@ -20,15 +20,21 @@ export interface Guarded {
 }
 
 const CHECK_MS = 500;
-/** Checks after which a driver is stuck whose main thread has ended while others have not. */
+/**
+ * A driver counts as stuck after this many checks in which its main thread has ended but other
+ * threads have not.
+ */
 const STUCK_CHECKS = 4;
-/** Checks after which a driver that has exited without a successor is held up by a child. */
+/**
+ * A driver that has exited and has no successor after this many checks counts as blocked by a child
+ * process.
+ */
 const ABSENT_CHECKS = 120;
 const ANSWER_MS = 5000;
 /** The first line of a new driver, which shows that the container of the old one has stopped. */
 const STARTED = "started";
 
-/** The watchdog's socket lies beside the keeper's. */
+/** The path of the watchdog's socket, which is beside the keeper's socket. */
 export function watchdogSocket(keeperSocket: string): string {
   return join(dirname(keeperSocket), "watchdog.sock");
 }
@@ -138,7 +144,10 @@ export class WatchdogClient {
     if (existsSync(this.#socket)) (await this.#send(STARTED))?.end();
   }
 
-  /** Resolves when the watchdog knows of an operation; the result reports its end. */
+  /**
+   * Registers an operation with the watchdog. Resolves with a function that reports the operation's
+   * end.
+   */
   async begin({ abort, name }: Guarded): Promise<() => void> {
     const connection = await this.#send(JSON.stringify({ pid: process.pid, abort, name }));
     return () => void connection?.end("done\n");

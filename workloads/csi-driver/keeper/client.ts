@@ -8,7 +8,10 @@ import { HELD_PATH } from "./held.ts";
 
 const ANSWER_MS = 5000;
 
-/** Calls reject if the keeper is away or refuses. Changes of one volume arrive in their order. */
+/**
+ * The keeper's client. Calls reject if the keeper is unreachable or refuses. Changes of one volume
+ * arrive in order.
+ */
 export class KeeperClient {
   readonly #socket: string;
   readonly #changes = new KeyedSerialQueue();
@@ -22,7 +25,7 @@ export class KeeperClient {
     return JSON.parse(await this.#ask("GET", HELD_PATH)) as readonly Held[];
   }
 
-  /** Gives it a copy of a descriptor of this process. */
+  /** Gives the keeper a copy of a descriptor of this process. */
   async hold(held: Held): Promise<void> {
     await this.#changes.run(held.name, () => this.#ask("PUT", HELD_PATH, JSON.stringify(held)));
   }

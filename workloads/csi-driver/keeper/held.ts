@@ -6,11 +6,11 @@
 // | PUT /held, a Held | 204 once the keeper has its own copy of the descriptor |
 // | DELETE /held?name=NAME | 204 once it has closed it, or had none |
 
-/** A descriptor of /dev/fuse that carries a volume. */
+/** A descriptor of /dev/fuse through which a volume is served. */
 export interface Held {
   /** The kernel's name of the loop device. */
   readonly name: string;
-  /** Process that has the descriptor, and its number there. */
+  /** The process that has the descriptor, and the descriptor's number in that process. */
   readonly pid: number;
   readonly fd: number;
   /** The block device, such as /dev/loop0. */
@@ -25,7 +25,7 @@ export interface Held {
    * releases hold it in memory like any other field. It must never reach a log or a disk.
    */
   readonly dataKey?: string | undefined;
-  /** The process had answered every request when it let the volume go. */
+  /** True if the process had answered every request when it released the volume. */
   readonly isIdle?: boolean;
   /** Why the volume has failed. It may lack acknowledged writes, so no driver may resume it. */
   readonly failure?: string | undefined;
@@ -36,7 +36,7 @@ export const HELD_PATH = "/held";
 /** Maximum size of a request body, far above that of any volume context. */
 export const HELD_BYTES_MAX = 64 * 1024;
 
-/** The value in `text`; throws if it is none. */
+/** Parses `text` as a {@link Held}. Throws if it is invalid. */
 export function parseHeld(text: string): Held {
   const value: unknown = JSON.parse(text);
   if (!isHeld(value)) throw new Error("want name, pid, fd, path, volumeId and context");

@@ -1,5 +1,6 @@
-// The keeper: holds a copy of every descriptor that carries a volume of this node, so that neither
-// a crash nor an upgrade of the driver ends it. It knows nothing about volumes and changes seldom.
+// The keeper holds a copy of the FUSE descriptor of every volume of this node, so that the volumes
+// survive a crash or an upgrade of the driver. It knows nothing else about volumes and seldom
+// changes.
 import { closeSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -12,9 +13,9 @@ import { takeDescriptor } from "#workloads/platform/kernel/index.ts";
 import type { Held } from "./held.ts";
 import { HELD_BYTES_MAX, HELD_PATH, parseHeld } from "./held.ts";
 
-/** Where to answer, and when to give up on the driver. */
+/** The keeper's socket, and how long it waits for an absent driver. */
 export interface KeeperOptions {
-  /** Path of the Unix socket; one that is left over is replaced. */
+  /** The path of the Unix socket. A stale socket file is replaced. */
   readonly socket: string;
   /** If the driver is silent for this long, the keeper releases every volume. */
   readonly absenceMs: number;
@@ -23,7 +24,7 @@ export interface KeeperOptions {
 
 /** A running keeper. */
 export interface RunningKeeper {
-  /** Lets go of everything: volumes whose driver is away as well end with it. */
+  /** Closes all held descriptors. A volume ends with this if no driver serves it. */
   close(): Promise<void>;
 }
 

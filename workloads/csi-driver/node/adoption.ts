@@ -1,6 +1,6 @@
 // Takes over one block device that the keeper holds. Reads and writes wait meanwhile, for as long
-// as mds or the copies are away; they fail only if the volume has been taken from this node, or
-// if every copy may have lost unflushed writes.
+// as mds or the copies are unreachable; they fail only if the volume has been taken from this node,
+// or if every copy may have lost unflushed writes.
 import { closeSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 
@@ -59,7 +59,7 @@ export async function adopt(held: Held, parts: AdoptionParts): Promise<Served | 
     }
     if (device !== undefined) {
       known = { ...held, pid: process.pid, fd: fuse, isIdle: false, ...numberOf(device) };
-      // A keeper that is being replaced gets it later.
+      // If the keeper is being replaced, the new keeper gets the descriptor later.
       await keeper.hold(known).catch(() => undefined);
       const attachment = await Attachment.adopt(device, { fuse, path, name, isIdle }, settings);
       if (attachment !== undefined) {
@@ -76,7 +76,8 @@ export async function adopt(held: Held, parts: AdoptionParts): Promise<Served | 
   if (fuse !== undefined) closeSync(fuse);
   try {
     await keeper.drop(name);
-    // Only after the drop: while the keeper holds the connection, this would wait for an answer.
+    // This must follow the drop: while the keeper holds the connection, detaching would wait for an
+    // answer.
     await detachLoop(path, name);
   } catch (cause: unknown) {
     settings.log.warn("cannot free the block device", { path, error: errorMessage(cause) });

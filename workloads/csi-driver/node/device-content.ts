@@ -10,7 +10,7 @@ import { blockingCall } from "#workloads/platform/kernel/index.ts";
 
 import { FileSystemError, run } from "./programs.ts";
 
-/** `foreign` describes data that is no file system of ours. */
+/** The content of a device. `foreign` describes data that is not a supported file system. */
 export type Content = "ext4" | "xfs" | "blank" | { readonly foreign: string };
 
 const HEAD_BYTES = 4096;

@@ -41,6 +41,6 @@ export async function format(device: string, sizeBytes: number, type: FileSystem
 
 /** Repairs the damage that a crash may leave. Rejects if manual repair is needed. */
 export async function checkFileSystem(device: string, type: FileSystem): Promise<void> {
-  // Mounting XFS replays its log, which is all that is done without a person.
+  // Mounting XFS replays its log. Any further repair of XFS is left to an administrator.
   if (type === "ext4") await run("e2fsck", ["-p", device], [0, 1]);
 }

@@ -8,14 +8,17 @@ import { firstBytes } from "./device-content.ts";
 import type { FileSystem } from "./file-system.ts";
 import { run } from "./programs.ts";
 
-/** Both leave a last group out that is too small for its own tables, which take less than this. */
+/**
+ * ext4 and XFS both omit a last group that is too small for its own tables. Those tables take less
+ * than this size.
+ */
 const REST_BYTES_MAX = 8 << 20;
 /** Sizes of claims are multiples of this. */
 const STEP_BYTES = 1 << 20;
 const SUPERBLOCK_AT = 1024;
 const HAS_64_BITS = 0x80;
 
-/** Bytes that a file system takes up, by the first bytes of its device. */
+/** Computes the size of a file system from the first bytes of its device. */
 export function fileSystemBytes(device: Buffer, type: FileSystem): number {
   if (type === "xfs") return device.readUInt32BE(4) * Number(device.readBigUInt64BE(8));
   const at = (offset: number): number => device.readUInt32LE(SUPERBLOCK_AT + offset);
@@ -23,7 +26,7 @@ export function fileSystemBytes(device: Buffer, type: FileSystem): number {
   return (high * 2 ** 32 + at(4)) * 2 ** (10 + at(24));
 }
 
-/** Whether a file system leaves out so much of its device that it can grow. */
+/** Whether a file system leaves enough of its device unused to be grown. */
 export async function canGrow(
   device: string,
   deviceBytes: number,
@@ -55,7 +58,7 @@ export function growsMounted(type: FileSystem): boolean {
 
 /** Grows an ext4 file system that is not mounted. */
 export async function growUnmounted(device: string): Promise<void> {
-  // resize2fs wants a full check just before.
+  // resize2fs requires a full check immediately before it runs.
   await run("e2fsck", ["-f", "-p", device], [0, 1]);
   await run("resize2fs", [device]);
 }

@@ -8,7 +8,7 @@ import type { Attachment } from "../device/attachment.ts";
 import type { MountPoint } from "./mount-table.ts";
 import type { VolumeDevice } from "./source-ports.ts";
 
-/** `failed` lasts until the volume is staged again. */
+/** The health of a mount. The state `failed` lasts until the volume is staged again. */
 export type MountHealth =
   | { readonly kind: "serving" }
   | { readonly kind: "waiting"; readonly reason: string }
@@ -25,7 +25,10 @@ export function deviceFailure(parts: {
   return health?.kind === "failed" ? health.reason : parts.attachment.failure;
 }
 
-/** Looks without waiting for the volume. Its mount is busy for a moment. */
+/**
+ * Checks the health without waiting for the volume's I/O. The check keeps the mount busy for a
+ * moment.
+ */
 export async function observeHealth(
   parts: {
     readonly device: VolumeDevice;

@@ -10,7 +10,10 @@ import type { Held } from "../keeper/held.ts";
 import { VOLUME_ID_KEY } from "../source.ts";
 import type { Attachments } from "./source-ports.ts";
 
-/** Finds attachments of a restored map, and those of requests that arrived late. */
+/**
+ * The interval of the sweep, which finds stale attachments in restored maps and those of requests
+ * that arrived late.
+ */
 const SWEEP_MS = 60_000;
 
 /** A volume of this node, as far as the map knows it. */

@@ -1,5 +1,5 @@
-// Mount options as a StorageClass lists them, sorted as mount(8) sorts them: flags of the system
-// call, options that only mount(8) and systemd read, and options of the file system.
+// Classifies the mount options of a StorageClass as mount(8) does: into flags of the system call,
+// options that only mount(8) and systemd read, and options of the file system.
 import type { MountOptions } from "#workloads/platform/kernel/index.ts";
 
 const READ_ONLY = 1;
@@ -32,7 +32,9 @@ const FLAGS: readonly (readonly [set: string, clear: string | undefined, flag: n
 /** Options that are dropped, because the kernel would refuse them. */
 const IGNORED = /^(|defaults|(no)?auto|nofail|_netdev|no(users?|owner|group)|comment=.*|[xX]-.*)$/;
 
-/** The options as the system call takes them. Of two opposite options the later one counts. */
+/**
+ * Converts the options to the arguments of mount(2). Of two opposite options, the later one wins.
+ */
 export function mountOptions(words: readonly string[]): MountOptions {
   let flags = 0;
   const data: string[] = [];

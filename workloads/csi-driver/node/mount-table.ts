@@ -27,7 +27,7 @@ export async function readMounts(): Promise<readonly MountPoint[]> {
   return parseMounts(await readFile("/proc/self/mountinfo", "utf8"));
 }
 
-/** The mounts of the file system on a block device, the first one first. */
+/** The mounts of the file system on a block device, in the order in which they were mounted. */
 export async function mountsOf(device: string): Promise<readonly MountPoint[]> {
   return (await readMounts()).filter(({ source }) => source === device);
 }
@@ -44,8 +44,9 @@ export async function otherMounts(
 }
 
 /**
- * Where a block device is mounted, or itself bound to. A node in a container has /dev on tmpfs, and
- * may get the device by a bind mount at its own path, which is no use of it.
+ * The paths at which a block device is mounted, or to which its device file is bind-mounted. A node
+ * in a container has /dev on tmpfs, and may get the device by a bind mount at its own path, which
+ * does not count as a use.
  */
 export function pathsOfDevice(mounts: readonly MountPoint[], device: string): readonly string[] {
   const node = device.slice("/dev".length);

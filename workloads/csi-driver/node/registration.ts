@@ -1,5 +1,5 @@
-// Tells the kubelet of the driver, as the sidecar node-driver-registrar does: two calls on a socket
-// in the folder that the kubelet watches.
+// Registers the driver with the kubelet, as the sidecar node-driver-registrar does. It serves two
+// calls on a socket in the folder that the kubelet watches.
 import { rm } from "node:fs/promises";
 
 import { create } from "@bufbuild/protobuf";
@@ -14,14 +14,17 @@ import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 import type { GrpcServer } from "#workloads/platform/grpc/index.ts";
 import { addService, startGrpcServer } from "#workloads/platform/grpc/index.ts";
 
-/** Where the kubelet looks, and where the driver answers as the kubelet sees it. */
+/** The location that the kubelet watches, and the driver's socket as the kubelet sees it. */
 export interface RegistrationOptions {
   readonly folder: string;
   readonly endpoint: string;
   readonly log: Logger;
 }
 
-/** Starts to answer; the kubelet asks soon after. Closing it takes the driver from the node. */
+/**
+ * Starts the registration server, which the kubelet calls soon after. Closing the server
+ * unregisters the driver from the node.
+ */
 export async function startRegistration(options: RegistrationOptions): Promise<GrpcServer> {
   const { folder, endpoint, log } = options;
   const path = `${folder}/${CSI_DRIVER_NAME}-reg.sock`;

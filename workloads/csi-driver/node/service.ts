@@ -183,7 +183,7 @@ async function stats(
   const volumeCondition = { abnormal, message: abnormal ? state.reason : "the mount works" };
   const total = BigInt(known?.kind === "served" ? known.attachment.sizeBytes : 0);
   const sizeOnly = { usage: [{ total, unit: Unit.BYTES }], volumeCondition };
-  // The kubelet drops the condition of an error, and of an answer without usage.
+  // The kubelet ignores the volume condition if the call fails or the answer has no usage.
   if (state.kind === "failed") return create(NodeGetVolumeStatsResponseSchema, sizeOnly);
   const found = await blockingCall(() => stat(path)).catch(ignoreMissing);
   if (found === undefined) throw notFound(`${id} is not at ${path}`);

@@ -16,7 +16,10 @@ export type VolumeDevice = BlockDevice &
     Pick<OpenedVolume, "health" | "attachmentNumber" | "sectorBytes" | "dataKey" | "suspendLimits">
   >;
 
-/** Opens the data of a volume; undefined if there is no such volume. Rejects with RawstorError. */
+/**
+ * Opens the data of a volume. Returns undefined if there is no such volume. Rejects with
+ * RawstorError.
+ */
 export type OpenVolume = (
   volumeId: string,
   context: VolumeContext,

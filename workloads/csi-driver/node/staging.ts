@@ -32,8 +32,8 @@ export interface Staging {
 }
 
 /**
- * The block device of a volume that is staged and works. A failed one is replaced; pods that have
- * it keep their errors. Throws FAILED_PRECONDITION while another node has the volume.
+ * Stages a volume and returns its working block device. A failed device is replaced; pods that
+ * still use it keep getting errors. Throws FAILED_PRECONDITION while another node has the volume.
  */
 export async function stage(volumes: NodeVolumes, staging: Staging): Promise<Attachment> {
   try {
@@ -139,7 +139,10 @@ async function attach(
   }
 }
 
-/** Ends a mount that has nothing to write back, also if it is busy. `failure` as for `detach`. */
+/**
+ * Removes a mount that has nothing to write back, even if it is busy. `failure` has the same
+ * meaning as for `detach`.
+ */
 function remove(
   volumes: NodeVolumes,
   volumeId: string,

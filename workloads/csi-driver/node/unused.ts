@@ -15,13 +15,19 @@ export interface UnusedOptions {
   /** The queue of the CSI calls. */
   readonly serial: KeyedSerialQueue;
   readonly log: Logger;
-  /** Counts from the last pod's mount, the last staging, or the start of the driver. */
+  /**
+   * How long a volume may stay unused. The time counts from the last pod's mount, the last staging,
+   * or the start of the driver.
+   */
   readonly unusedMs: number;
 }
 
 const LOOK_MS = 5000;
 
-/** Starts to watch. The result stops it, and resolves when its unstages have ended. */
+/**
+ * Starts to watch for unused volumes. The returned function stops the watch, and resolves when the
+ * running unstages have ended.
+ */
 export function watchUnused(options: UnusedOptions): () => Promise<void> {
   const { volumes, serial, log, unusedMs } = options;
   const running = new Map<string, Promise<void>>();

@@ -17,7 +17,7 @@ export interface DeadMount {
   readonly reason: string;
 }
 
-/** A volume from its attach to its unstage. */
+/** The record of a volume, which exists from its attach until its unstage. */
 export interface StoredVolume {
   readonly held: Held;
   /** The staging path; absent if an older driver staged the volume. */
@@ -35,7 +35,10 @@ interface Content {
   readonly volumes: readonly StoredVolume[];
 }
 
-/** No method rejects: the volumes must also work on a node whose own disk is full. */
+/**
+ * Stores the records of the volumes in a file. No method rejects, because the volumes must also
+ * work on a node whose own disk is full.
+ */
 export class VolumeStore {
   readonly #file: string | undefined;
   readonly #log: Logger;
@@ -49,7 +52,7 @@ export class VolumeStore {
     this.#log = log;
   }
 
-  /** Reads the file. Only failures outlast a reboot, so that they are still reported. */
+  /** Reads the file. After a reboot only the failures are kept, so that they are still reported. */
   async load(): Promise<readonly StoredVolume[]> {
     if (this.#file === undefined) return [];
     try {
@@ -114,7 +117,7 @@ export function stagingPathOf(volume: StoredVolume, mounts: readonly MountPoint[
   return volume.stagingPath ?? paths.find((path) => path.endsWith("/globalmount")) ?? "";
 }
 
-/** Where pods have the volume's current block device. */
+/** The paths at which pods have mounted the volume's current block device. */
 export function podPathsOf(volume: StoredVolume, mounts: readonly MountPoint[]): readonly string[] {
   if (volume.hasEnded === true) return [];
   const staged = stagingPathOf(volume, mounts);
@@ -132,7 +135,9 @@ export function deadMountsOf(
   );
 }
 
-/** The fields of a volume whose block device ends: the mounts of its pods are dead. */
+/**
+ * The fields to store when a volume's block device ends, which mark the mounts of its pods as dead.
+ */
 export function endedFields(
   volume: StoredVolume,
   mounts: readonly MountPoint[],

@@ -67,7 +67,10 @@ export interface NodeVolumesOptions {
 const KEEPER_MS = 20_000;
 const RETRY_MS = 1000;
 const KEEPER_START_MS = 120_000;
-/** Limit of each optional step of leaving, during which all volumes stall. */
+/**
+ * The time limit of each optional step of the handover to the next driver, during which all volumes
+ * stall.
+ */
 const LEAVE_STEP_MS = 2000;
 const UNSYNCED = "writes that were not synced may be lost";
 
@@ -87,7 +90,10 @@ export class NodeVolumes {
   readonly #opening = new Set<{ readonly context: VolumeContext }>();
   /** Volumes that are being detached: the end of their block device is no failure. */
   readonly #ending = new Set<string>();
-  /** A running look at a mount would make its unmount fail with EBUSY. */
+  /**
+   * Serializes health checks and unmounts: a running check of a mount would make its unmount fail
+   * with EBUSY.
+   */
   readonly #looks = new KeyedSerialQueue();
   readonly #records: MapRecords | undefined;
   readonly #store: VolumeStore;
@@ -104,7 +110,7 @@ export class NodeVolumes {
     this.#timers = [setInterval(() => void this.#remind(), options.keeperMs ?? KEEPER_MS).unref()];
   }
 
-  /** As {@link NodeVolumesOptions.patienceMs}. */
+  /** See {@link NodeVolumesOptions.patienceMs}. */
   get patienceMs(): number {
     return this.#options.patienceMs ?? 10_000;
   }
@@ -138,7 +144,10 @@ export class NodeVolumes {
     void this.#look();
   }
 
-  /** Attaches a volume that has no block device here. Undefined: there is no such volume. */
+  /**
+   * Attaches a volume that has no block device on this node. Returns undefined if the volume does
+   * not exist.
+   */
   async attach(
     volumeId: string,
     context: VolumeContext,
@@ -169,7 +178,8 @@ export class NodeVolumes {
       return served;
     } catch (cause: unknown) {
       const known = this.#volumes.get(volumeId);
-      // Pods have a dead mount, which the attachment goes on showing; it may be a new one by now.
+      // Pods still have a dead mount, so the attachment, which may be a new one by now, keeps
+      // showing the failure.
       if (known?.kind === "lost") await this.#lose({ ...known.held }, known.reason);
       else await this.#records?.release({ context, ...number });
       throw cause;
@@ -240,8 +250,9 @@ export class NodeVolumes {
   }
 
   /**
-   * Logs that the mount has failed, and shows it in the map long enough for an Event. False if mds
-   * has yet to take it. The volume stays failed, also for the next driver, until it is detached.
+   * Logs that the mount has failed, and shows it in the map long enough for an Event. Returns false
+   * if mds has not accepted the report yet. The volume stays failed, also for the next driver,
+   * until it is detached.
    */
   async announceFailure({ held }: Served | Lost, cause: string): Promise<boolean> {
     const { volumeId } = held;
@@ -270,7 +281,7 @@ export class NodeVolumes {
       await this.#looks.run(volumeId, () => Promise.resolve());
       await unmount(known?.kind === "served" ? known.attachment : undefined);
       if (known?.kind === "served") {
-        // Ours is the last descriptor then, so that its end is the end of the file system.
+        // After the drop this process has the last descriptor, so closing it ends the file system.
         await this.#options.keeper.drop(known.held.name);
         await known.attachment.detach();
       }
@@ -297,7 +308,7 @@ export class NodeVolumes {
     await isDoneWithin(limitMs, Promise.all(all));
   }
 
-  /** Detaches nothing from now on, and leaves the aborted devices to the next driver to report. */
+  /** Stops detaching volumes, and leaves the aborted devices for the next driver to report. */
   async abandon(abortedNames: readonly string[]): Promise<void> {
     this.#stopped = true;
     const failure = "the driver had to exit while it mounted or wrote back the volume";
@@ -306,8 +317,8 @@ export class NodeVolumes {
   }
 
   /**
-   * Ends the limits of all volumes, because the driver is about to exit. A volume fails if a sync,
-   * or before Linux 6.9 any request, outlasts the driver.
+   * Lifts the rate limits of all volumes, because the driver is about to exit. A volume fails if a
+   * sync, or before Linux 6.9 any request, outlasts the driver.
    */
   endLimits(): void {
     for (const one of this.#volumes.values()) {
@@ -437,7 +448,7 @@ export class NodeVolumes {
     }
   }
 
-  /** Gives the keeper new failures, and all volumes if it was replaced. */
+  /** Sends new failures to the keeper, and all volumes if the keeper was replaced. */
   async #remind(): Promise<void> {
     try {
       const kept = new Map((await this.#options.keeper.list()).map((one) => [one.name, one]));

@@ -1,4 +1,4 @@
-// A bounded wait for work that goes on regardless.
+// Waits a limited time for work, which continues after the timeout.
 
 /** True if `work` resolves within the time; rejects if it rejects within the time. */
 export async function isDoneWithin(limitMs: number, work: Promise<unknown>): Promise<boolean> {

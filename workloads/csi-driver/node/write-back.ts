@@ -18,7 +18,7 @@ const PROBE_MS = 1000;
 export async function isAnswering({ device }: Served, limitMs: number): Promise<boolean> {
   // An earlier probe may still wait.
   if (device.health?.kind === "waiting") return false;
-  // Behind the requests that wait for the volume's limits, the probe would measure those limits.
+  // If the probe queued behind rate-limited requests, it would only measure the rate limits.
   const resumeLimits = device.suspendLimits?.();
   const probe = Promise.allSettled([device.read(0, PROBE_BYTES), device.flush()]);
   return await isDoneWithin(limitMs, probe).finally(resumeLimits);

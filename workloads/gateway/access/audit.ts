@@ -68,7 +68,10 @@ export class Audit {
     this.#errors = new LimitedLines(log, "audit: system error hidden from the caller");
   }
 
-  /** A call was let through. `via` is the class that made an inside call. Never dropped. */
+  /**
+   * Logs an admitted call. `via` is the class that made an inside call. These lines are never
+   * dropped.
+   */
   allowed(call: AuditedCall, via: string | undefined): void {
     const fields = fieldsOf(call);
     this.#log.info("audit: call allowed", via === undefined ? fields : { ...fields, via });
@@ -83,7 +86,7 @@ export class Audit {
     }));
   }
 
-  /** The text of a system error, which its caller does not get. */
+  /** Logs the text of a system error that is hidden from the caller. */
   hidden(call: AuditedCall, reason: string, text: string): void {
     this.#errors.write(() => ({
       ...fieldsOf(call),

@@ -26,7 +26,7 @@ export interface Identity {
   readonly principal: Principal | undefined;
   /** The principal as the value of its header. */
   readonly header: string;
-  /** When the token expires, in the time of `Date.now()`. */
+  /** When the token expires, in milliseconds since the Unix epoch. */
   readonly expiresAtMs?: number;
 }
 
@@ -85,7 +85,8 @@ function classIdentity(
   const given = header(PRINCIPAL_HEADER);
   if (given === OBJECT_TRIGGER) {
     if (isInside) return { ...NOBODY, kind: "inside" };
-    // A class keeps the event's depth. Any client can store a trigger in an open class.
+    // A call from a class keeps the event's depth. That holds only for a class with rules, because
+    // any client can store a trigger in an open class.
     return caller.hasRules === true ? { ...NOBODY, kind: "class" } : NOBODY;
   }
   if (isInside && given !== undefined && PRINTABLE.test(given)) {

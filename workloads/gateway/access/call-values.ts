@@ -9,14 +9,16 @@ import type { OutsideCall } from "./pass.ts";
 
 type Viewer = Pick<OutsideCall, "maySeeCallValues">;
 
-/** An oaas.ListCallsResponse as this caller may see it. Throws if the bytes are none. */
+/**
+ * Filters an oaas.ListCallsResponse to what this caller may see. Throws if the bytes are malformed.
+ */
 export function shownCallPage(response: Uint8Array, viewer: Viewer): Uint8Array {
   const page = fromBinary(ListCallsResponseSchema, response);
   for (const call of page.calls) hideValues(call, viewer);
   return toBinary(ListCallsResponseSchema, page);
 }
 
-/** An oaas.StoredCall as this caller may see it. Throws if the bytes are none. */
+/** Filters an oaas.StoredCall to what this caller may see. Throws if the bytes are malformed. */
 export function shownCall(response: Uint8Array, viewer: Viewer): Uint8Array {
   const call = fromBinary(StoredCallSchema, response);
   hideValues(call, viewer);

@@ -15,7 +15,7 @@ export class TrustedProxiesError extends PlatformError {
 
 /** Maximum number of X-Forwarded-For entries that are read. */
 export const HOPS_MAX = 16;
-/** How a socket that listens on IPv6 reports an IPv4 peer. */
+/** The prefix with which a socket that listens on IPv6 reports an IPv4 peer. */
 const MAPPED = /^::ffff:(?=\d+\.)/;
 /** Some load balancers add the client's port: `192.0.2.1:443`, `[2001:db8::1]:443`. */
 const WITH_PORT = /^(?:\[(.+)\](?::\d+)?|([\d.]+):\d+)$/;

@@ -32,7 +32,10 @@ export interface Intent {
   readonly fn: string;
   /** The id of a stored call, for the audit log. */
   readonly storedCall?: string | undefined;
-  /** A running watch is checked again: it takes no token, and only a refusal is audited. */
+  /**
+   * True when a running watch is checked again. That uses no rate-limit token, and only a refusal
+   * is audited.
+   */
   readonly isRecheck?: boolean;
 }
 
@@ -69,7 +72,10 @@ export class Guard {
   readonly #options: GuardOptions;
   readonly #proxies: TrustedProxies;
   readonly #limitsByCaller = new RateLimits();
-  /** Separate, so that calls from many addresses cannot evict the buckets of identified callers. */
+  /**
+   * These buckets are separate, so that calls from many addresses cannot evict the buckets of
+   * identified callers.
+   */
   readonly #limitsByAddress = new RateLimits();
 
   constructor(options: GuardOptions) {
@@ -190,7 +196,7 @@ export class Guard {
     return {
       kind: "passed",
       policy,
-      // Raw state runs no function, so its frames need not carry the claims.
+      // Access to raw state runs no function, so its frames need not carry the claims.
       header: rule === "call" ? who.header : ANONYMOUS,
       outside: {
         callerId,

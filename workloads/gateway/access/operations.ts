@@ -1,5 +1,6 @@
-// The rule that each route and method of the gateway needs on a protected class. Both edges name
-// their operations by `Method`, so a REST route and its gRPC counterpart cannot differ.
+// The rule that each route and method of the gateway needs on a protected class. The REST and gRPC
+// front ends both name their operations by `Method`, so a REST route and its gRPC counterpart
+// cannot differ.
 import { Leaders } from "#api/gen/oaas-leaders_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { DataService } from "#api/gen/oprc-data_pb.ts";

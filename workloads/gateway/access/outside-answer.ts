@@ -34,7 +34,10 @@ const NOTHING = new Uint8Array(0);
 const HIDDEN = "the call has failed; the gateway's log has the details";
 /** System errors whose text names nothing but the class. */
 const SHOWN_REASONS: ReadonlySet<string> = new Set(["RULES_PENDING", "CLASS_DISABLED"]);
-/** The limits of a call, which its caller can avoid. These texts are the same for every call. */
+/**
+ * The errors about a call's limits, which the caller can avoid. Their texts are the same for every
+ * call.
+ */
 const LIMITS = [EFFECT_TOO_LARGE, `one write queues at most ${LATER_MAX} calls`];
 const OWN_STATUSES: ReadonlySet<number | undefined> = new Set([
   ResponseStatus.OKAY,
@@ -59,7 +62,7 @@ function replacementOf(message: string): string {
   return LIMITS.find((limit) => message.includes(limit)) ?? HIDDEN;
 }
 
-/** Filters the answers of one call on their way to the edge. */
+/** Filters the answers of one call on their way to the REST or gRPC front end. */
 export class OutsideSink implements CallSink {
   readonly #sink: CallSink;
   readonly #call: AnsweredCall;

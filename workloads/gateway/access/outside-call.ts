@@ -10,7 +10,7 @@ import { isStreaming, METHOD_RULES } from "./operations.ts";
 import { OutsideSink } from "./outside-answer.ts";
 import { confined } from "./outside-request.ts";
 
-/** Starts a call; returns how to cancel it. */
+/** Starts a call, and returns a function that cancels it. */
 type Start = (call: GatewayCall, sink: CallSink) => () => void;
 
 const AMBIGUOUS: CallFault = {
@@ -25,7 +25,7 @@ export const TOKEN_EXPIRED: CallFault = {
   message: "the token has expired",
 };
 
-/** Starts a call whose pass has `outside`; returns how to cancel it. */
+/** Starts a call whose pass has `outside`, and returns a function that cancels it. */
 export function startOutside(
   call: GatewayCall,
   sink: CallSink,

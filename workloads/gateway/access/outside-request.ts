@@ -20,7 +20,7 @@ import type { OutsideCall } from "./pass.ts";
 
 /** Fields of oprc.InvocationRequest and oprc.ObjectInvocationRequest. */
 const [PARTITION, CLASS, FUNCTION, OPTIONS, PAYLOAD, OBJECT] = [1, 3, 4, 5, 6, 7];
-/** Room for the tags and lengths of the fields above. */
+/** The bytes reserved for the tags and lengths of the fields above. */
 const FIELDS_BYTES = 64;
 /** Options by which members and the SDK mark alarms, sends and runs of macros. */
 const RESERVED_OPTION = /^(oaas|x-oprc)-/i;
@@ -60,7 +60,10 @@ function confinedHeaders(headers: CallHeaders, outside: OutsideCall): CallHeader
   };
 }
 
-/** Another class keeps depth and parent, so that loops and cycles through two packages end. */
+/**
+ * A call from another class keeps its depth and parent, so that loops and cycles through two
+ * packages end.
+ */
 function foreignTraceState(state: string, { isClass }: OutsideCall): string {
   const isKept = (member: string): boolean =>
     !OWN_TRACE_MEMBER.test(member) || (isClass && CLASS_TRACE_MEMBER.test(member));

@@ -13,7 +13,7 @@ export interface OutsideCall {
   readonly callerId: string;
   /** The client's IP address, for the audit log. */
   readonly address: string;
-  /** A class of another package or namespace calls. */
+  /** True if the caller is a class of another package or namespace. */
   readonly isClass: boolean;
   readonly rule: RuleName;
   /** The object id in its stored form; empty if the call has no object. */
@@ -22,9 +22,15 @@ export interface OutsideCall {
   readonly fn: string;
   /** False if the answer must not contain the object's state. */
   readonly maySeeState: boolean;
-  /** Set for stored calls: whether those of this object keep their values and error messages. */
+  /**
+   * Set for inspections of stored calls. Returns whether the caller may see the values and error
+   * messages of this object's calls.
+   */
   readonly maySeeCallValues?: ((object: string) => boolean) | undefined;
-  /** When the caller's token expires, in the time of `Date.now()`; Infinity for other callers. */
+  /**
+   * When the caller's token expires, in milliseconds since the Unix epoch. Infinity for callers
+   * without a token.
+   */
   readonly expiresAtMs: number;
 }
 
@@ -43,7 +49,10 @@ export function mayReach(pass: Pass | undefined, policy: ClassPolicy | undefined
   return pass?.policy.rules?.fingerprint === policy?.rules?.fingerprint;
 }
 
-/** The answer where {@link mayReach} is false. The client's retry meets the current rules. */
+/**
+ * The error for a call that fails {@link mayReach}. The client's retry is checked against the
+ * current rules.
+ */
 export const RULES_CHANGED: CallFault = {
   code: GrpcCode.unavailable,
   reason: "RULES_PENDING",

@@ -32,7 +32,10 @@ export interface ClassRules {
   readonly apiKeys: ReadonlyMap<string, KeyHolder>;
   /** The audit log records every call. */
   readonly auditAll: boolean;
-  /** Equal for two entries only if they are of one class and admit the same calls. */
+  /**
+   * Two entries have the same fingerprint only if they belong to the same class and admit the same
+   * calls.
+   */
   readonly fingerprint: string;
 }
 

@@ -14,7 +14,10 @@ export interface GatewayCall extends CallSubject {
   readonly timeoutMs: number | undefined;
   /** The metadata that the caller sent with the request, if any. */
   readonly headers?: CallHeaders | undefined;
-  /** A run of a watched method. It keeps its watch option, which an outside call would lose. */
+  /**
+   * True for a run of a watched method. Such a call keeps its watch option, which is removed from
+   * other outside calls.
+   */
   readonly isWatch?: boolean;
   /** Set if the sender retries, so the call need not wait for an election or a restart. */
   readonly isImpatient?: boolean;

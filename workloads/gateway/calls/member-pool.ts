@@ -21,7 +21,7 @@ interface Member {
   usedAtMs: number;
 }
 
-/** One link per member that is in use, made on demand and closed after a while without calls. */
+/** Keeps one link per member in use. A link is opened on demand and closed after an idle period. */
 export class MemberPool {
   readonly #security: LinkSecurity;
   readonly #log: Logger;

@@ -8,7 +8,7 @@ export interface RetryOptions {
   /** Maximum number of retries after a failure that is not transient. */
   readonly retryAttempts: number;
   readonly retryBackoffMs: number;
-  /** Uniform in [0, 1); spreads retries. */
+  /** Returns a uniform random number in [0, 1), for the jitter of retries. */
   readonly random?: () => number;
   /** Called for every retry. */
   readonly onRetry?: () => void;

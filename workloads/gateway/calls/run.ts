@@ -142,7 +142,8 @@ export class CallRun {
     const destination = this.#host.resolve(call);
     switch (destination.kind) {
       case "fault":
-        // The route can vanish between two attempts, and says nothing about the earlier one.
+        // The route can vanish between two attempts. That does not show whether the earlier attempt
+        // took effect.
         this.#fail(destination.fault, false);
         return;
       case "function":
@@ -183,9 +184,9 @@ export class CallRun {
   }
 
   /**
-   * The time left. A function's timeout replaces the default, and a caller's deadline limits both.
-   * The timeout of a call that may wait for its object starts with its turn, so the member enforces
-   * it, and the default is the time for waiting.
+   * Returns the time that is left for the call. A function's timeout replaces the default, and a
+   * caller's deadline limits both. The timeout of a call that may wait for its object starts with
+   * its turn, so the member enforces it, and the default is the time for waiting.
    */
   #remainingMs(fn: FunctionTarget | undefined): number {
     if (fn !== undefined && fn.timeoutMs > 0) {
@@ -233,8 +234,9 @@ export class CallRun {
   }
 
   /**
-   * The trace, the principal of a protected class's call, and a credential that names `cls`. The
-   * gateway signs that itself, because members do not know the members of other classes.
+   * Builds the headers: the trace, the principal of a protected class's call, and a credential that
+   * names `cls`. The gateway signs the credential itself, because members do not know the members
+   * of other classes.
    */
   #headersFor(cls: string | undefined, namespace: string): Readonly<Record<string, string>> {
     const { pass } = this.#call;
@@ -554,7 +556,10 @@ function identityAt({ siteMembers, identity }: MemberDestination, address: strin
   return siteMembers?.get(address)?.identity ?? identity;
 }
 
-/** Whether this address is asked only because the member there may know others. */
+/**
+ * Whether the destination is an arbitrary member, which is asked only because it may know the right
+ * one.
+ */
 function isAnyMember(destination: MemberDestination, address: string): boolean {
   const { hasLeader, replicas, anyAddress } = destination;
   return hasLeader && replicas.length > 1 && address === anyAddress;

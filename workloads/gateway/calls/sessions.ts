@@ -37,7 +37,7 @@ export interface Turn {
   expire(): void;
 }
 
-/** How far numbers may run ahead of the oldest write without an answer; partitions hold 1,024. */
+/** How far sequence numbers may run ahead of the oldest unanswered write. Partitions keep 1,024. */
 const WINDOW = 1000;
 /** Maximum number of sessions per partition. */
 const SESSIONS_MAX = 16;

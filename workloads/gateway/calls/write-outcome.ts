@@ -13,9 +13,9 @@ const BEFORE_PARTITION: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Whether a member's failure was decided by the partition itself, which knows the write by its
- * identity: then it is also the answer of an earlier attempt. A deadline error already implies an
- * unknown outcome.
+ * Whether a member's failure was decided by the partition itself, which recognizes a repeated write
+ * by its identity. Such a failure is also the result of any earlier attempt. A deadline error
+ * already implies an unknown outcome.
  */
 export function isVerdict({ code, reason }: CallFault): boolean {
   switch (code) {

@@ -3,7 +3,10 @@
 
 /** The maximum number of checks that run concurrently. */
 export const RUNNING_MAX = 2;
-/** Checks of unknown tokens that may wait. At 0.3 ms each, the last one waits about 0.3 s. */
+/**
+ * The maximum number of waiting checks of unknown tokens. At 0.3 ms each, the last one waits about
+ * 0.3 s.
+ */
 export const WAITING_MAX = 2048;
 
 /** A first-in, first-out queue with a second, preferred lane. */

@@ -79,7 +79,7 @@ export class Issuers {
     return expected.size === 0 ? UNKNOWN_ISSUER : wrongAudience(jwt, expected);
   }
 
-  /** The callers of an issuer with an invalid name could have the ids of other callers. */
+  /** If the name of an issuer were invalid, its callers could get the ids of other callers. */
   #hasValidName({ name }: IssuerSpec): boolean {
     const isReserved = name === BUILT_IN_ISSUERS.key || name === BUILT_IN_ISSUERS.class;
     if (name !== "" && !name.includes(":") && !isReserved) return true;

@@ -1,5 +1,5 @@
-// Everything about a JSON Web Token (RFC 7519) that can be decided without keys. These checks come
-// before the signature check, because they cost a small fraction of it. Pure.
+// The checks of a JSON Web Token (RFC 7519) that need no keys. These checks come before the
+// signature check, because they cost a small fraction of it. Pure.
 import { decodeJwt, decodeProtectedHeader } from "jose";
 
 import type { Principal } from "#api/workload/oaas/access/principal.ts";
@@ -19,7 +19,9 @@ export const ALGORITHMS: ReadonlySet<string> = new Set([
   "Ed25519",
 ]);
 
-/** Longest token. One of Entra ID with its maximum of 200 groups takes about 12 KiB. */
+/**
+ * The maximum size of a token. An Entra ID token with its maximum of 200 groups takes about 12 KiB.
+ */
 export const TOKEN_BYTES_MAX = 16 * 1024;
 
 /** How long a token is accepted after its `exp`, for a gateway whose clock is ahead. */

@@ -7,7 +7,10 @@ import { errorMessage } from "#api/base/index.ts";
 import { IssuerKeysError } from "./discovery.ts";
 import { ALGORITHMS } from "./jwt.ts";
 
-/** Most keys that are tried for a token without `kid`. Each costs a signature check. */
+/**
+ * The maximum number of keys that are tried for a token without `kid`. Each costs a signature
+ * check.
+ */
 const CANDIDATES_MAX = 8;
 
 const OPTIONS = { algorithms: [...ALGORITHMS] };

@@ -8,7 +8,7 @@ export interface VerifiedToken {
   readonly principal: Principal;
   /** The principal with the forwarded claims as the value of its header, encoded once. */
   readonly header: string;
-  /** The token's `exp`, in the time of `Date.now()`. */
+  /** The token's `exp`, in milliseconds since the Unix epoch. */
   readonly expiresAtMs: number;
 }
 

@@ -38,7 +38,10 @@ const OVERLOADED: RefusedToken = {
   message: "too many tokens are waiting for verification",
 };
 
-/** A verdict with everything that it depends on. It counts while none of that has changed. */
+/**
+ * A cached verdict with the inputs that it depends on. It is valid as long as none of them has
+ * changed.
+ */
 interface Cached {
   readonly verdict: VerifiedToken;
   readonly issuers: readonly Issuer[];

@@ -6,7 +6,7 @@ import { helloOf } from "./testing/hello.ts";
 const NAME = "p8081.cart-256.cart-peers.shop.svc";
 const NAMED = { kind: "named", serverName: NAME };
 
-/** The same message in records of this size. */
+/** Splits a ClientHello into TLS records of this size. */
 function inRecords(hello: Buffer, size: number): Buffer {
   const records: Buffer[] = [];
   for (let at = 5; at < hello.length; at += size) {

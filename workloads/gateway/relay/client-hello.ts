@@ -2,7 +2,10 @@
 // RFC 6066, section 3). A ClientHello with a post-quantum key share exceeds one TCP segment, and a
 // client may also spread it over several records, so both are put together again.
 
-/** The most that is read of a client before its server name is known. Ours send under 2 KiB. */
+/**
+ * The maximum number of bytes that are read from a client before its server name is known. Our own
+ * clients send under 2 KiB.
+ */
 export const HELLO_BYTES_MAX = 16 * 1024;
 
 /** Bounds the work for a client that sends records of one byte. */
@@ -11,7 +14,7 @@ const RECORD_HEADER_BYTES = 5;
 const HANDSHAKE_HEADER_BYTES = 4;
 const HANDSHAKE_RECORD = 22;
 const CLIENT_HELLO = 1;
-/** The legacy version and the random. */
+/** The size of the ClientHello's fields `legacy_version` and `random`. */
 const FIXED_BYTES = 2 + 32;
 const SERVER_NAME_EXTENSION = 0;
 const HOST_NAME = 0;
@@ -72,7 +75,7 @@ function parseServerName(extension: Buffer): Hello {
   return { kind: "named", serverName: name.content.toString("latin1").toLowerCase() };
 }
 
-/** The vector that `bytes` begin with, after its length; undefined if it is cut short. */
+/** Returns the length-prefixed vector at the start of `bytes`, or undefined if it is truncated. */
 function vectorOf(
   bytes: Buffer,
   lengthBytes: number,

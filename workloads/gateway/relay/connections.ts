@@ -23,7 +23,7 @@ export interface RelayLimits {
   readonly connectionsMax: number;
   /** The maximum number of connected clients that have not named a member yet. */
   readonly greetingsMax: number;
-  /** Time for the ClientHello, and again for the connection to the member. */
+  /** The timeout for the ClientHello, and separately for the connection to the member. */
   readonly helloMs: number;
 }
 
@@ -34,19 +34,22 @@ export interface RelayWatch {
   carried(direction: "in" | "out", bytes: number): void;
 }
 
-/** The kernel begins to ask a silent host after this time, and gives it up ten seconds later. */
+/**
+ * The kernel starts to send keepalive probes after this idle time, and drops a silent connection
+ * ten seconds later.
+ */
 const KEEP_ALIVE_MS = 15_000;
 /** Time for one side to take the last bytes after the other side has closed. */
 const LINGER_MS = 5_000;
 
-/** Passes connections on by their server name. */
+/** Forwards TLS connections to members according to their server name. */
 export class RelayConnections {
   readonly #limits: RelayLimits;
   readonly #watch: RelayWatch;
   readonly #log: Logger;
   /** Clients whose ClientHello is incomplete, oldest first. */
   readonly #greeting = new Set<Socket>();
-  /** The other clients, and the server name of each. */
+  /** The clients whose ClientHello is complete, with the server name of each. */
   readonly #named = new Map<Socket, string>();
   #addresses: ReadonlyMap<string, string> = new Map();
 
@@ -61,12 +64,15 @@ export class RelayConnections {
     return this.#greeting.size + this.#named.size;
   }
 
-  /** Members' ports that may be reached. */
+  /** The number of member ports to which connections may be forwarded. */
   get targetCount(): number {
     return this.#addresses.size;
   }
 
-  /** Replaces the list, and closes the connections to members that are no longer in it. */
+  /**
+   * Replaces the list of allowed members, and closes the connections to members that are no longer
+   * in it.
+   */
   allow(addresses: ReadonlyMap<string, string>): void {
     this.#addresses = addresses;
     for (const [client, name] of this.#named) {
@@ -74,7 +80,10 @@ export class RelayConnections {
     }
   }
 
-  /** Takes a new client. At a limit the oldest silent one goes, so those cannot lock peers out. */
+  /**
+   * Accepts a new client. At the limit, the oldest client without a complete ClientHello is closed,
+   * so that such clients cannot lock peers out.
+   */
   accept(client: Socket): void {
     client.on("error", () => client.destroy());
     const { connectionsMax, greetingsMax, helloMs } = this.#limits;
@@ -146,7 +155,8 @@ export class RelayConnections {
   }
 
   #refuse(client: Socket, reason: Refusal, serverName?: string): void {
-    // Not a warning: strangers could fill the log. The metric counts every refusal.
+    // This is not logged as a warning, because anonymous clients could fill the log. The metric
+    // counts every refusal.
     this.#log.debug("connection refused", { reason, serverName, client: client.remoteAddress });
     this.#watch.refused(reason);
     this.#forget(client);

@@ -26,7 +26,7 @@ export interface Relay {
   close(): Promise<void>;
 }
 
-/** Reads the list and listens. Rejects if a port cannot be had. */
+/** Reads the list of allowed members and starts to listen. Rejects if a port cannot be bound. */
 export async function startRelay(config: RelayConfig, log: Logger): Promise<Relay> {
   const metrics = new RelayMetrics();
   const connections = new RelayConnections(

@@ -1,5 +1,5 @@
-// The relay's list, read again when its text changes. The operator writes it into a ConfigMap that
-// is mounted as optional, so a missing file is an empty list.
+// Reads the relay's list of members, and rereads it when its text changes. The operator writes it
+// into a ConfigMap that is mounted as optional, so a missing file is an empty list.
 import { readFile } from "node:fs/promises";
 
 import type { Logger } from "#api/base/index.ts";
@@ -18,7 +18,10 @@ export class TargetsFile {
     this.#log = log;
   }
 
-  /** The addresses by server name, if they have changed. Trouble is logged once, never thrown. */
+  /**
+   * Returns the addresses by server name if they have changed. Errors are logged once and never
+   * thrown.
+   */
   async readChange(): Promise<ReadonlyMap<string, string> | undefined> {
     const text = await this.#read();
     if (text === undefined || text === this.#text) return undefined;

@@ -1,4 +1,5 @@
-// One class of the routing table, checked and indexed once, so that a call costs a few look-ups.
+// One class of the routing table, validated and indexed once, so that a call costs only a few
+// lookups.
 import { errorMessage } from "#api/base/index.ts";
 import type { ClsRouting, Confinement, FunctionRoute } from "#api/gen/oprc-route_pb.ts";
 import { AccessModifier, Partitioning } from "#api/gen/oprc-route_pb.ts";
@@ -16,7 +17,7 @@ import { nearestFirst, ownSiteOf } from "./sites.ts";
 /** Who may call a function. */
 export type FunctionAccess = "Public" | "Internal" | "Private";
 
-/** One binding of a class. */
+/** One function binding of a class. */
 export interface FunctionTarget {
   readonly name: string;
   /** The function's URL (http://host:port), or empty if the function has no workload. */
@@ -26,7 +27,10 @@ export interface FunctionTarget {
   readonly stateless: boolean;
   /** Set if the function is not a workload of the class, so that it receives no credential. */
   readonly external: boolean;
-  /** Where the gateway may connect to call it; undefined: anywhere. */
+  /**
+   * The addresses to which the gateway may connect to call the function. Undefined allows any
+   * address.
+   */
   readonly confinement?: Confinement | undefined;
   readonly access: FunctionAccess;
   readonly disabled: boolean;
@@ -34,11 +38,14 @@ export interface FunctionTarget {
   readonly timeoutMs: number;
   /** Set if the function changes no state, so that a call may be retried. */
   readonly immutable: boolean;
-  /** The data pods store and retry its calls. */
+  /** True if the data pods store and retry the function's calls. */
   readonly durable: boolean;
   /** Maximum concurrent calls from this gateway; 0 for no limit. */
   readonly maxConcurrency: number;
-  /** Time beyond `timeoutMs` for waiting for a first pod; 0 = calls do not wait. */
+  /**
+   * How long a call may wait for the function's first pod, in addition to `timeoutMs`. With 0,
+   * calls do not wait.
+   */
   readonly wakeTimeoutMs: number;
   /** The goal for the 95th percentile of call latency, or 0 if there is no goal. */
   readonly latencyGoalMs: number;
@@ -59,7 +66,7 @@ export interface ReplicaLink {
   readonly address: string;
 }
 
-/** One class as it is served. */
+/** The validated and indexed routing entry of one class. */
 export interface ClassRoute extends ClassPolicy {
   /** The name in the table, prefixed by the namespace unless the class has the short address. */
   readonly name: string;
@@ -67,9 +74,15 @@ export interface ClassRoute extends ClassPolicy {
   readonly otherNamespaces: ReadonlySet<string>;
   readonly generation: bigint;
   readonly partitionCount: number;
-  /** Owner of each of the 4096 slots; undefined = Explicit, the caller chooses. */
+  /**
+   * The owner of each of the 4096 slots. Undefined for an Explicit class, whose callers choose the
+   * partition.
+   */
   readonly slots: SlotTable | undefined;
-  /** host:port of the link of each partition's owner; of Mst sites, of its nearest replica. */
+  /**
+   * For each partition, the link address (host:port) of its owner, or of its nearest replica for an
+   * Mst class with sites.
+   */
   readonly links: readonly string[];
   /** Every member that holds a partition, by partition and nearest first; may be empty. */
   readonly replicas: readonly (readonly ReplicaLink[])[];
@@ -79,7 +92,7 @@ export interface ClassRoute extends ClassPolicy {
   readonly hasLeaders: boolean;
   /** The address (host:port) of a link that answers for every partition. */
   readonly anyLink: string;
-  /** URI SAN of the members of the gateway's own site. */
+  /** The URI SAN in the certificates of the members of the gateway's own site. */
   readonly linkIdentity: string;
   /** The members of all sites, by address. Empty for a class with one environment. */
   readonly siteMembers: ReadonlyMap<string, SiteMember>;
@@ -91,7 +104,10 @@ export interface ClassRoute extends ClassPolicy {
   readonly origins: readonly string[];
   /** The digest of the access rules, reported to the operator; undefined for an open class. */
   readonly rulesDigest?: string | undefined;
-  /** Share of the calls that begin a sampled trace; undefined: the gateway's own. */
+  /**
+   * The fraction of calls that begin a sampled trace. If undefined, the gateway's own ratio
+   * applies.
+   */
   readonly samplingRatio?: number | undefined;
 }
 
@@ -193,7 +209,10 @@ function indexFunction(fn: FunctionRoute, { codeRevision }: ClsRouting): Functio
   };
 }
 
-/** Unspecified is upstream's default, Public; a modifier that we do not know is the narrowest. */
+/**
+ * An unspecified modifier means Public, as upstream. An unknown modifier gets the most restrictive
+ * access.
+ */
 function accessOf(modifier: AccessModifier): FunctionAccess {
   switch (modifier) {
     case AccessModifier.UNSPECIFIED:

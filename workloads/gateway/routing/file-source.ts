@@ -1,6 +1,6 @@
-// routes.json: the table at start, and again whenever its text changes. A mounted ConfigMap is
-// replaced by a symbolic link, so the text is compared instead of watching an inode. A file that is
-// missing or malformed changes nothing, and a malformed class is left out.
+// Loads the routing table from routes.json at startup, and again whenever the file's text changes.
+// A mounted ConfigMap is replaced by a symbolic link, so the text is compared instead of watching
+// an inode. A file that is missing or malformed changes nothing, and a malformed class is left out.
 import { readFile } from "node:fs/promises";
 
 import type { JsonObject, JsonValue } from "@bufbuild/protobuf";
@@ -24,7 +24,10 @@ export function parseRoutes(text: string): readonly ClsRouting[] {
 
 const IGNORE_UNKNOWN = { ignoreUnknownFields: true };
 
-/** Decodes each class by itself. Throws if anything else is malformed. */
+/**
+ * Decodes each class separately, so that a malformed class is only left out. Throws if another part
+ * of the file is malformed.
+ */
 function parseTable(
   text: string,
   onMalformed: (name: string, cause: unknown) => void,
@@ -51,7 +54,7 @@ function isObject(value: JsonValue): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** Keeps a table in step with a file. */
+/** Keeps a routing table synchronized with a file. */
 export class FileSource {
   readonly #path: string;
   readonly #table: RouteTable;

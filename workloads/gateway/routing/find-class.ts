@@ -1,4 +1,5 @@
-// Which class a call means where several namespaces have one of the same name. Pure.
+// Determines which class a call refers to when several namespaces have a class of the same name.
+// Pure.
 import { classPath } from "#api/workload/oaas/classes/class-address.ts";
 import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
@@ -7,25 +8,28 @@ import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import type { ClassRoute } from "./class-route.ts";
 import type { Routes } from "./table.ts";
 
-/** The class of a function that calls. */
+/** The class of the calling function. */
 export interface Caller {
   readonly cls: string;
   /** Empty if the caller's namespace is unknown. */
   readonly namespace: string;
   /** Whether the class is vouched for, which Internal and Private functions require. */
   readonly isTrusted: boolean;
-  /** A gateway signed the credential without a namespace; `namespace` is that of the table. */
+  /**
+   * Set if a gateway signed the credential without a namespace. `namespace` then comes from the
+   * routing table.
+   */
   readonly isUnscoped?: true;
-  /** A member of the class signed the credential, and the class has rules. */
+  /** Set if a member of the class signed the credential and the class has rules. */
   readonly hasRules?: true;
 }
 
 /** A class as a call names it. */
 export interface ClassSubject {
   readonly cls: string;
-  /** undefined: the caller named none. */
+  /** Undefined if the caller named no namespace. */
   readonly namespace?: string | undefined;
-  /** undefined: the call is from outside. */
+  /** Undefined if the call comes from an outside client. */
   readonly caller?: Caller | undefined;
 }
 

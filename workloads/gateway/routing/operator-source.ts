@@ -38,7 +38,7 @@ const FIRST_WORD_MS = 3_000;
 /** A watch is restarted after this long, so that gateways spread over the operator's replicas. */
 const WATCH_MS = 3_600_000;
 
-/** The identity in a file, without white space around it. */
+/** Returns a function that reads the identity from a file and trims its white space. */
 export function identityFromFile(path: string): () => Promise<string> {
   return async () => {
     const text = (await readFile(path, "utf8")).trim();

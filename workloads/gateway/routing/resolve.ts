@@ -1,5 +1,6 @@
-// Where a call goes, decided from the table alone: validity, access, partition. Pure. The error for
-// an invalid call is the same on REST and gRPC; only "no partition given" is told by each edge.
+// Decides where a call goes from the routing table alone: it validates the call, checks access and
+// finds the partition. Pure. The error for an invalid call is the same on REST and gRPC, except for
+// "no partition given", which each front end reports itself.
 import type { Hasher } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
@@ -23,18 +24,24 @@ export interface CallSubject extends ClassSubject {
   readonly method: Method;
   /** Undefined if the caller named no partition. */
   readonly partition: number | undefined;
-  /** gRPC has no absent partition: there 0 means "not given" for a Hashed class. */
+  /**
+   * True for gRPC, which cannot express an absent partition. For a Hashed class, 0 then means "not
+   * given".
+   */
   readonly zeroIsNone: boolean;
-  /** The partition that a member has named as the object's, in place of the table. */
+  /** The object's partition according to a member. It overrides the routing table. */
   readonly moved?: number;
   /** The object's id. It is empty for methods without an object. */
   readonly object: string;
   readonly fn: string;
   /** The invocation id. It identifies the stored result, and places a call without an object. */
   readonly invocation?: string | undefined;
-  /** A class seals the key `invocation`, so no function will run. */
+  /** True if a class only seals the key `invocation`, in which case no function runs. */
   readonly isSeal?: boolean;
-  /** `isPublicOnly`: a class delivers a trigger that was written from outside its package. */
+  /**
+   * `isPublicOnly` is set when a class delivers a trigger that was written from outside its
+   * package.
+   */
   readonly headers?: Pick<CallHeaders, "isPublicOnly"> | undefined;
   /** The guard's permission; without one the call reaches no protected class. */
   readonly pass?: Pass | undefined;
@@ -49,12 +56,15 @@ export interface MemberDestination {
   readonly namespace: string;
   readonly partition: number;
   readonly address: string;
-  /** URI SAN of every member that `siteMembers` does not list. */
+  /** The URI SAN in the certificate of every member that `siteMembers` does not list. */
   readonly identity: string;
   /** The members of all sites, by address; absent or empty for a class with one environment. */
   readonly siteMembers?: ReadonlyMap<string, SiteMember>;
   readonly generation: bigint;
-  /** A link that answers for every partition, or hands on to another replica; may be empty. */
+  /**
+   * The address of a member that answers for every partition or forwards to another replica. It may
+   * be empty.
+   */
   readonly anyAddress: string;
   /** Every member that holds the partition, as far as the table says; the nearest first. */
   readonly replicas: readonly ReplicaLink[];
@@ -64,7 +74,7 @@ export interface MemberDestination {
   readonly exactIds: boolean;
   /** The address to ask if the slot has moved; undefined if the caller chose the partition. */
   readonly reroute: string | undefined;
-  /** The function that will run, for its limits. */
+  /** The function that will run. Its limits apply to the call. */
   readonly fn: FunctionTarget | undefined;
 }
 
@@ -84,7 +94,10 @@ function refuse(code: number, reason: string, message: string): Destination {
   return { kind: "fault", fault: { code, reason, message } };
 }
 
-/** Where calls go when there is one odgm for all classes and no table. Callers name partitions. */
+/**
+ * Resolves a call for a gateway that has no routing table and one odgm for all classes. Callers
+ * must name the partition.
+ */
 export function resolveStandalone(
   { address }: { readonly address: string },
   subject: CallSubject,
@@ -116,7 +129,10 @@ export function resolveStandalone(
   };
 }
 
-/** These need no pass: the gateway makes them for itself, or for the members of a class. */
+/**
+ * These methods need no pass, because the gateway calls them for itself or for the members of a
+ * class.
+ */
 const OWN_METHODS: ReadonlySet<number> = new Set([
   Method.OPEN_SESSION,
   Method.AWAIT_VERSION,
@@ -210,7 +226,7 @@ export function callerWithin(caller: Caller | undefined, namespace: string): str
   return caller.cls;
 }
 
-/** Whether a function of another namespace calls. */
+/** Whether the caller is a function of another namespace. */
 export function isFromElsewhere(caller: Caller | undefined, namespace: string): boolean {
   const from = caller?.namespace ?? "";
   return from !== "" && namespace !== "" && from !== namespace;
@@ -224,7 +240,7 @@ function resolveOwner(
 ): Destination {
   const none = subject.zeroIsNone && subject.partition === 0 && route.slots !== undefined;
   const isQuestion = subject.method === Method.ASK_LEADER;
-  // Classes and their members store references, whose partition is outdated after a move.
+  // Classes and their members store references, whose partition is outdated after a slot move.
   const isStored = isQuestion || subject.caller?.isTrusted === true;
   const followsObject = isStored && subject.object !== "" && route.slots !== undefined;
   const given = none || followsObject ? undefined : subject.partition;
@@ -242,7 +258,7 @@ function resolveOwner(
   }
   if (subject.method === Method.LIST_OBJECTS) {
     if (given !== undefined) return destination(route, given, given, undefined);
-    // Any member merges the partitions, in one order that no move of slots disturbs.
+    // Any member can merge the partitions, in an order that does not change when slots move.
     if (route.slots !== undefined) return destination(route, 0, undefined, undefined);
     return partitionRequired(route);
   }
@@ -259,7 +275,10 @@ function resolveOwner(
   return resolvePlace(route, subject, hash, { given, place: object.id, fn });
 }
 
-/** Any member answers for the stored calls of all partitions. That of the object is asked first. */
+/**
+ * Any member answers for the stored calls of all partitions. The member of the object's partition
+ * is asked first.
+ */
 function resolveInspection(route: ClassRoute, subject: CallSubject, hash: Hasher): Destination {
   if (route.shardType === "" && route.links.every((link) => link === "")) {
     const message = `class "${route.name}" has no data pods, so it stores no calls`;
@@ -314,7 +333,8 @@ function destination(
   fn: FunctionTarget | undefined,
 ): Destination {
   const { name, namespace } = route;
-  // Members call the URLs that the gateway must not, under the network policies of their namespace.
+  // Members call the URLs that the gateway itself must not call, under the network policies of
+  // their namespace.
   const isForMembers = (fn?.confinement?.refusal ?? "") !== "" && hasMembers(route);
   if (fn?.stateless === true && !isForMembers)
     return { kind: "function", namespace, partition, fn };

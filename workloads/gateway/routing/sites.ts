@@ -1,5 +1,5 @@
-// The sites of a class as one gateway sees them: which is its own, which members are near, and
-// whose certificate each must show. Pure.
+// The sites of a class from the viewpoint of one gateway: its own site, the distance of each
+// member, and the identity that each member's certificate must have. Pure.
 import { create } from "@bufbuild/protobuf";
 
 import type { ClsRouting, FunctionRoute } from "#api/gen/oprc-route_pb.ts";
@@ -8,7 +8,7 @@ import { clusterOfIdentity } from "#api/workload/oaas/programs/peers.ts";
 
 /** A member of a class with several sites. */
 export interface SiteMember {
-  /** URI SAN of its certificate. */
+  /** The URI SAN in the member's certificate. */
   readonly identity: string;
   /** 0: in the gateway's own site; 1: in its cluster; 2: in another cluster. */
   readonly distance: 0 | 1 | 2;

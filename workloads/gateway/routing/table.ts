@@ -32,7 +32,10 @@ export class RouteTable implements Routes {
   readonly #environment: string | undefined;
   #file: Map<string, ClassRoute> = new Map();
   #operator: Map<string, ClassRoute> = new Map();
-  /** Classes named since the watch began; undefined after its snapshot was complete. */
+  /**
+   * The classes that the operator has sent since the watch began. Undefined once its snapshot is
+   * complete.
+   */
   #naming: Set<string> | undefined;
   #snapshotComplete = false;
   #operatorPresent = false;
@@ -52,7 +55,10 @@ export class RouteTable implements Routes {
     return this.#loaded;
   }
 
-  /** The issuers whose tokens count: the operator's list, or the file's until that arrives. */
+  /**
+   * The issuers whose tokens are accepted: the operator's list, or the file's list until the
+   * operator's arrives.
+   */
   get issuers(): readonly IssuerRoute[] {
     return this.#issuers;
   }
@@ -117,7 +123,10 @@ export class RouteTable implements Routes {
     if (!this.#snapshotComplete) this.#setIssuers(issuers);
   }
 
-  /** A watch began: the operator will name every class, then close the snapshot. */
+  /**
+   * Records the start of a watch. The operator will send every class and then mark the snapshot as
+   * complete.
+   */
   watchStarted(): void {
     this.#naming = new Set();
   }
@@ -139,7 +148,8 @@ export class RouteTable implements Routes {
     this.#naming?.add(entry.name);
     const before = this.#operator.get(entry.name);
     const route = entry.removed ? undefined : this.#index(entry, "operator", before);
-    // A lower generation counts too, because the class may have been deleted and created again.
+    // A lower generation is also accepted, because the class may have been deleted and created
+    // again.
     if (route === undefined) this.#operator.delete(entry.name);
     else this.#operator.set(entry.name, route);
   }
@@ -165,7 +175,9 @@ export class RouteTable implements Routes {
     return !(this.#snapshotComplete && this.#operatorPresent);
   }
 
-  /** An invalid entry keeps the route before it, unless that has other rules or keys. */
+  /**
+   * If an entry is invalid, the previous route stays in use, unless it has different rules or keys.
+   */
   #index(
     entry: ClsRouting,
     source: string,

@@ -5,7 +5,10 @@ import { processIncoming } from "#workloads/platform/incoming/index.ts";
 
 import type { Admission } from "../access/guard.ts";
 
-/** The answer to a request whose memory was needed for others. It has not been carried out. */
+/**
+ * The error for a request that was shed to free memory for others. The request has not been
+ * executed.
+ */
 export const SHED: CallFault = {
   code: GrpcCode.resourceExhausted,
   reason: "OVERLOADED",

@@ -19,7 +19,7 @@ import type {
   CallValue,
 } from "#api/workload/oaas/calls/call-inspection.ts";
 
-/** The last time that RFC 3339 can express. An alarm may be set for a later one. */
+/** The latest time that RFC 3339 can express. An alarm may be set for a later one. */
 const TIME_MS_MAX = Date.parse("9999-12-31T23:59:59.999Z");
 
 /** Decodes an oaas.ListCallsResponse. Throws if the bytes are malformed. */
@@ -86,7 +86,7 @@ function errorOf({ code, message, atMs, step }: StoredCallError): CallError {
 
 function valueOf({ start, bytes }: StoredCallValue): CallValue {
   const truncated = start.length < bytes;
-  // In streaming mode, the decoder drops a character that the cut has split.
+  // In streaming mode, the decoder drops a character that the truncation has split.
   return { text: new TextDecoder().decode(start, { stream: truncated }), bytes, truncated };
 }
 

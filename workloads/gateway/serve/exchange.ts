@@ -31,7 +31,10 @@ export interface Exchange {
     headers: Readonly<Record<string, string>>,
     onDrained: () => void,
   ): ResponseStream | undefined;
-  /** Called if the client goes away before it was answered, or before its stream was ended. */
+  /**
+   * Registers a listener that is called if the client disconnects before it was answered, or before
+   * its stream was ended.
+   */
   onGone(listener: () => void): void;
 }
 
@@ -47,7 +50,7 @@ export interface ResponseStream {
   abort(): void;
 }
 
-/** Path and query of a request's target, which may be a whole URL. */
+/** Splits a request's target, which may be an absolute URL, into path and query. */
 export function splitTarget(target: string): { readonly path: string; readonly query: string } {
   const local = target.startsWith("/") ? target : target.replace(/^https?:\/\/[^/?]*/, "");
   const mark = local.indexOf("?");

@@ -8,7 +8,10 @@ import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 
 import type { CallSink } from "../calls/call.ts";
 
-/** A longer response is a function's own: a member's has only a name and ids of 255 bytes. */
+/**
+ * A longer response must come from a function. A member's response has only a name and ids of at
+ * most 255 bytes.
+ */
 const RESPONSE_BYTES_MAX = 2_048;
 const HEADER_BYTES = Buffer.from(STILL_RUNNING_HEADER);
 

@@ -115,7 +115,10 @@ function startWhenDecided(
   };
 }
 
-/** The last reply of a streaming method may be empty: then it is only the end. */
+/**
+ * The last reply of a streaming method may be empty, in which case it only marks the end of the
+ * stream.
+ */
 class StreamSink {
   readonly #call: EdgeCall;
 
@@ -152,8 +155,8 @@ function faultOf(reply: WireReply): CallFault {
 }
 
 /**
- * The shards of every open class, or of those in the namespace that the caller names, sorted; one
- * member that does not answer fails the call. Protected classes are left out.
+ * Lists the shards of every open class, or of those in the namespace that the caller names, in
+ * sorted order. The call fails if any member does not answer. Protected classes are left out.
  */
 function statsOf(options: GrpcServicesOptions): Serve {
   return (_request, call) => {

@@ -36,7 +36,7 @@ export class EdgeCall implements CallSink {
     if (!more) this.finish(about);
   }
 
-  /** Ends with OK after the messages so far. */
+  /** Ends the call with status OK after the messages that were already sent. */
   finish(about?: ReplyAbout): void {
     const { sessionToken, repeated } = about ?? {};
     this.#call.finish([

@@ -7,8 +7,9 @@ export interface BodyReader {
 }
 
 /**
- * A request of node:http whose body goes straight to its reader. As a stream each body takes some
- * turns of the event loop, though most come with their headers and all are read whole.
+ * A request of node:http whose body goes straight to its reader. Reading a body as a stream would
+ * take several turns of the event loop, although most bodies arrive with their headers and all are
+ * read whole.
  */
 export class Http1Message extends IncomingMessage {
   #reader: BodyReader | undefined;
@@ -32,7 +33,7 @@ export class Http1Message extends IncomingMessage {
     return true;
   }
 
-  /** Node's server calls it when the answer is out, to read what is left of the body. */
+  /** Node's server calls this after the response was sent, to read the rest of the body. */
   override resume(): this {
     return this.#reader === undefined ? super.resume() : this;
   }

@@ -17,7 +17,7 @@ import { Http1Message } from "./http1-message.ts";
 const HEAD_MS_MAX = 60_000;
 /** The time limit for receiving a whole request, including its body. */
 const REQUEST_MS_MAX = 300_000;
-/** The largest token, and 8 KiB for the request line and all other headers. */
+/** Allows for the largest token, plus 8 KiB for the request line and all other headers. */
 const HEAD_BYTES_MAX = TOKEN_BYTES_MAX + 8 * 1024;
 /** The interval at which connections are checked for timeouts. */
 const SWEEP_MS = 1_000;
@@ -90,7 +90,7 @@ export class Http1Server extends Server<typeof Http1Message> {
       },
       onFault: options.onFault,
     };
-    // Node's own listener takes every connection for HTTP/1.1.
+    // Node's own listener treats every connection as HTTP/1.1.
     this.#accept = this.listeners("connection") as Accept[];
     this.removeAllListeners("connection");
     this.on("request", (request, response) => this.#take(request, response, false));
@@ -108,7 +108,7 @@ export class Http1Server extends Server<typeof Http1Message> {
     }));
   }
 
-  /** Serves a connection from which no bytes are missing. The `ignored` headers are removed. */
+  /** Serves a connection whose bytes are all still unread. The `ignored` headers are removed. */
   serve(socket: Socket, ignored: readonly string[] = [], inbound?: Inbound): void {
     const { exchanges } = this.#open(socket, ignored, inbound);
     for (const accept of this.#accept) accept.call(this, socket);
@@ -118,7 +118,10 @@ export class Http1Server extends Server<typeof Http1Message> {
     });
   }
 
-  /** Called by `close`. Node's own would also cut answers that are on their way. */
+  /**
+   * Called by `close`. Node's own implementation would also abort responses that are still being
+   * sent.
+   */
   override closeIdleConnections(): void {
     this.#isClosing = true;
     setTimeout(() => {

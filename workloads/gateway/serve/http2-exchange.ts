@@ -122,7 +122,9 @@ export class Http2Exchange implements Exchange, StreamListener {
   }
 }
 
-/** Fields by name, the values of a repeated one joined as over HTTP/1.1. */
+/**
+ * Returns the header fields by name. The values of a repeated field are joined, as over HTTP/1.1.
+ */
 function headersOf(fields: FieldList): HeaderSource {
   const headers: Record<string, string> = {};
   for (let at = 0; at < fields.length; at += 2) {

@@ -1,5 +1,6 @@
 // Stored calls over REST: list, show, cancel and retry. One member answers for all partitions, and
-// checks that a call belongs to the object that the path names and the rule has seen.
+// checks that a call belongs to the object that the path names and that the access rule was
+// evaluated for.
 import { CallRequestSchema, ListCallsRequestSchema } from "#api/gen/oaas-calls_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { NO_CALL_HEADERS } from "#workloads/core/grid/call-metadata/index.ts";
@@ -14,7 +15,7 @@ type Listing = Extract<ApiRoute, { readonly kind: "calls" }>;
 type OneCall = Extract<ApiRoute, { readonly call: string }>;
 
 const UNCACHED = { "cache-control": "no-store" };
-/** How a member of any release refuses a method that it does not know. */
+/** Matches the error with which a member of any release refuses an unknown method. */
 const UNKNOWN_METHOD = /\bmethod \d+ is not served/;
 const OLD_MEMBER: CallFault = {
   code: GrpcCode.unavailable,
@@ -50,7 +51,8 @@ function ownerOf({ scope, object }: Listing | OneCall) {
 
 /** Answers with the result of `read` as JSON, or with 204 if that is undefined. */
 function ask(call: RestCall, what: RestWhat<object | undefined>): void {
-  // Members do not remember these requests, so a key must not make the gateway repeat one.
+  // Members do not deduplicate these requests, so an idempotency key must not make the gateway
+  // retry one.
   const headers = { ...(call.headers ?? NO_CALL_HEADERS), idempotencyKey: undefined };
   const failed = (fault: CallFault): boolean => {
     call.fault(restFromCall(explained(fault)));

@@ -14,7 +14,7 @@ import { encoded, reader } from "./rest.ts";
 
 type FileRoute = Extract<ApiRoute, { readonly kind: "file" }>;
 
-/** A URL is a credential, and it expires. */
+/** A signed URL is a credential and expires, so it must not be cached. */
 const UNCACHED = { "cache-control": "no-store" };
 const read = reader(SignedRequestSchema);
 

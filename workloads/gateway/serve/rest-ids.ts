@@ -5,7 +5,7 @@ import { matchRoute, restFault, withEscapedBytes } from "#workloads/core/net/res
 
 import type { ApiRoute, RestCall } from "./rest.ts";
 
-/** The rule of the class that the request names. */
+/** Returns the rule for object ids of the class that the request names. */
 export function objectIdsAt(call: RestCall, { scope }: ApiRoute): ObjectIds {
   return call.options.caller.objectIdsOf(scope, call.headers?.caller);
 }

@@ -177,7 +177,7 @@ function placeOf({
   return `/${parts.map((part) => encodeURIComponent(part)).join("/")}`;
 }
 
-/** A function's answer: its payload under the status that its ResponseStatus stands for. */
+/** Sends a function's payload with the HTTP status that corresponds to its ResponseStatus. */
 export function answerInvocation(call: RestCall, response: Response | undefined): void {
   if (response === undefined) {
     call.fault(restFault(502, "DECODE_ERROR", "the function gave no answer"));

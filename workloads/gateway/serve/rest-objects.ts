@@ -60,7 +60,10 @@ import { serveChanges, serveWatch } from "./rest-watches.ts";
 import type { ApiRoute, RestCall } from "./rest.ts";
 import { encoded, headerOf, reader } from "./rest.ts";
 
-/** For caches: one entity tag stands for several forms, and not every caller sees every entry. */
+/**
+ * Caches need this header, because one entity tag covers several representations, and not every
+ * caller sees every entry.
+ */
 const VARY = { vary: `accept, ${CALLER_HEADER}, ${NAMESPACE_HEADER}` };
 
 type ObjectRoute<Kind extends ApiRoute["kind"]> = Extract<ApiRoute, { readonly kind: Kind }>;
@@ -400,7 +403,7 @@ function getEntry(call: RestCall, route: ObjectRoute<"entry">): void {
   );
 }
 
-/** A value: ValData as JSON or protobuf, or else the body's own bytes. */
+/** Reads a value from the body: a ValData in JSON or protobuf, or otherwise the raw bytes. */
 function readValue(call: RestCall, body: Buffer): ValData | undefined {
   const type = (headerOf(call.exchange, "content-type") ?? "")
     .split(";", 1)[0]

@@ -73,7 +73,10 @@ function faultText({ status, code, retryAfterSeconds }: Omit<RestFault, "message
   return `${status} ${code}${retryAfterSeconds === undefined ? "" : " with Retry-After"}`;
 }
 
-/** Faults that the sources of a folder spell out. The helpers `fault` and `invalid` answer 400. */
+/**
+ * Finds the faults that are written literally in the sources of a folder. The helpers `fault` and
+ * `invalid` answer 400.
+ */
 function faultsInSources(folder: string): readonly string[] {
   const call = /\b(?:restFault\(\s*(\d+),|fault\(|invalid\(\s*\w+,)\s*"([A-Z_]+)"/g;
   return readdirSync(join(ROOT, folder))

@@ -1,6 +1,6 @@
-// The REST edge: a request becomes one call of the data service or of a function, its answer
-// becomes a response. workloads/core/net/rest interprets paths, headers, queries and bodies; this
-// file only connects the parts.
+// The REST front end. It turns a request into one call of the data service or of a function, and
+// the answer into a response. workloads/core/net/rest interprets paths, headers, queries and
+// bodies; this file only connects the parts.
 import type { DescMessage, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
@@ -47,11 +47,14 @@ export interface RestOptions {
   readonly maxPayloadBytes: number;
   /** Returns why the gateway is not ready; undefined if it is ready. */
   readonly ready: () => string | undefined;
-  /** Web pages of other origins that may call. */
+  /** The other origins whose web pages may call the gateway. */
   readonly cors: CorsPolicy;
-  /** Pages of all other origins are refused, also where a browser sends no preflight request. */
+  /**
+   * If true, pages of all other origins are refused, even where a browser sends no preflight
+   * request.
+   */
   readonly checksOrigins?: boolean;
-  /** Every response forbids browsers to run scripts in it. */
+  /** If true, every response forbids browsers to run scripts in it. */
   readonly isSandboxed?: boolean;
   /** Why a request with this Host header is refused; undefined if it is served. */
   readonly hostProblem?: ((host: string) => string | undefined) | undefined;
@@ -88,7 +91,7 @@ const SANDBOXED = {
 };
 const BODY_STALLED = restFault(408, "REQUEST_TIMEOUT", "the body has stopped arriving");
 
-/** An encoded message. */
+/** Encodes a protobuf message. */
 export function encoded<In extends DescMessage>(
   schema: In,
   fields: MessageInitShape<In>,
@@ -96,7 +99,7 @@ export function encoded<In extends DescMessage>(
   return toBinary(schema, create(schema, fields));
 }
 
-/** Reads responses of this message. */
+/** Returns a decoder for responses of this message type. */
 export function reader<Out extends DescMessage>(
   schema: Out,
 ): (response: Uint8Array) => MessageShape<Out> {
@@ -125,7 +128,10 @@ export interface RestWhat<Out> {
 
 const CONTENT_CODINGS = "gzip, deflate";
 
-/** How a body was compressed, as its header says; undefined = not at all. */
+/**
+ * Parses the compression of a body from its header. Undefined means that the body is not
+ * compressed.
+ */
 function contentCoding(header: string | undefined): "gzip" | "deflate" | "unknown" | undefined {
   switch (header?.toLowerCase()) {
     case undefined:
@@ -266,7 +272,7 @@ export class RestCall {
     };
   }
 
-  /** Asks the guard. Answers a refusal itself, else calls `serve`. */
+  /** Asks the guard to admit the request. Answers a refusal itself, and otherwise calls `serve`. */
   admit(route: ApiRoute, serve: () => void): void {
     const admission = this.options.caller.admit(this.headOf(route));
     if (!("then" in admission)) {
@@ -450,7 +456,10 @@ export function serveRest(
   call.run(() => serveApi(call, { ...route, scope: { ...scope, namespace } }));
 }
 
-/** Answers a preflight request, and refuses foreign hosts and origins. False for all others. */
+/**
+ * Answers a preflight request, and refuses foreign hosts and origins. Returns false for all other
+ * requests.
+ */
 function answeredForBrowser(call: RestCall): boolean {
   const { method, headers } = call.exchange;
   const { cors, checksOrigins, hostProblem } = call.options;
@@ -467,14 +476,14 @@ function refuseOrigin(call: RestCall): void {
   call.fault(restFault(403, "ORIGIN_NOT_ALLOWED", message));
 }
 
-/** Whether the path exists is found out by the request itself. */
+/** A preflight does not check whether the path exists. The actual request finds that out. */
 function answerPreflight(call: RestCall): void {
   const headers = preflightHeaders(call.options.cors, call.exchange.headers);
   if (headers !== undefined) call.respond(204, headers);
   else refuseOrigin(call);
 }
 
-/** RFC 6750, section 3: an error code only if the request had a credential. */
+/** The challenge has an error code only if the request had a credential (RFC 6750, section 3). */
 function challengeOf(exchange: Exchange): string {
   const hasToken = exchange.headers["authorization"] !== undefined;
   return hasToken ? 'Bearer realm="oaas", error="invalid_token"' : 'Bearer realm="oaas"';

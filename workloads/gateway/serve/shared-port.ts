@@ -31,7 +31,9 @@ export interface FrontOptions {
   readonly log: Logger;
   /** The maximum number of concurrent connections; see {@link ConnectionLimit}. */
   readonly connectionsMax: number;
-  /** Bytes of answers that wait for all clients together; see {@link UnreadAnswers}. */
+  /**
+   * The limit on the bytes of unsent answers, for all clients together. See {@link UnreadAnswers}.
+   */
   readonly unreadBytesMax: number;
   /** The limits on incoming data. They default to the limits of the process. */
   readonly incoming?: IncomingLimits;
@@ -39,27 +41,32 @@ export interface FrontOptions {
   readonly onCut: (reason: "too-many" | "unread" | "memory") => void;
   /** How long an HTTP/1.1 connection without a request is kept; 75 seconds by default. */
   readonly idleTimeoutMs?: number;
-  /** The plain port that removes the identity headers. Absent: no such port. */
+  /**
+   * The address of the plaintext port that removes the identity headers. If absent, there is no
+   * such port.
+   */
   readonly publicListen?: HostPort | undefined;
   /** The options of the TLS port. Without them, no TLS port is opened. */
   readonly tls?: TlsPortOptions | undefined;
 }
 
-/** A port that listens. */
+/** The gateway's listening ports. */
 export interface Front {
   readonly port: number;
-  /** undefined without a public port. */
+  /** The public port, or undefined if the gateway has none. */
   readonly publicPort: number | undefined;
   /** The TLS port, or undefined if there is none. */
   readonly tlsPort: number | undefined;
   /** The number of open connections, over all protocols and ports. */
   readonly connectionCount: number;
-  /** Takes no new connections and lets requests end for `graceMs`, then cuts them. */
+  /**
+   * Stops accepting connections, gives running requests `graceMs` to finish, and then aborts them.
+   */
   close(graceMs: number): Promise<void>;
 }
 
 const H2_PREFACE = Buffer.from(PREFACE);
-/** A connection that has not shown its protocol by then is closed. */
+/** A connection that has not shown its protocol within this time is closed. */
 const FIRST_BYTES_TIMEOUT_MS = 10_000;
 const STREAMS_PER_CONNECTION_MAX = 250;
 /** The socket options of node:http, so that both plain ports behave alike. */
@@ -72,7 +79,7 @@ export function protocolOf(bytes: Buffer): "http1" | "http2" | undefined {
   return length === H2_PREFACE.length ? "http2" : undefined;
 }
 
-/** Reads as much as is needed to tell the protocol, and puts it back. */
+/** Reads enough bytes to detect the protocol, and puts them back into the socket. */
 function peek(socket: Socket, decide: (protocol: "http1" | "http2") => void): void {
   let seen: Buffer = Buffer.alloc(0);
   const ignore = (): void => undefined;

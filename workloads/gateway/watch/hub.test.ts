@@ -12,11 +12,11 @@ import { CLASS_RUNS_MAX } from "./run-places.ts";
 import { KEY, READONLY, resultOf, RUN_MS, SIGNED_IN, WatchBed } from "./testing/bed.ts";
 import { HEARTBEAT_MS, RECHECK_MS, UNREAD_MS_MAX } from "./watcher.ts";
 
-/** Enough for a poll, a tick and a run. */
+/** Enough time for a poll, a tick and a run. */
 const SOON_MS = TICK_MS + 2 * RUN_SPACING_MS;
 const PROTECTED = { protection: SIGNED_IN };
 
-/** A bed with one open stream, which has its first result. */
+/** Creates a test bed with one open stream, which has received its first result. */
 async function opened(route: ConstructorParameters<typeof WatchBed>[0] = {}, as?: string) {
   const bed = new WatchBed(route);
   const client = bed.watch(as === undefined ? {} : { as });
@@ -221,7 +221,7 @@ describe("sharing", () => {
     );
     await bed.time.pass(RUN_MS / 2);
     expect(bed.runs).toHaveLength(CLASS_RUNS_MAX);
-    // Watchers that leave during their runs, or while they wait, free their places.
+    // Watchers that leave during their runs, or while they wait, free their run slots.
     for (const client of clients.splice(0, CLASS_RUNS_MAX + 1)) client.leave();
     await bed.time.pass(SOON_MS);
     const before = bed.runs.length;

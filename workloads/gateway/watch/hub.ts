@@ -20,9 +20,12 @@ import { Watcher } from "./watcher.ts";
 
 /** Timeouts and changes of the routing table are noticed within this time. */
 export const TICK_MS = 250;
-/** The part of all streams that one identified caller may hold. */
+/** The fraction of all streams that one identified caller may hold. */
 const CALLER_SHARE = 0.1;
-/** The part that the anonymous callers of a namespace, who cannot be told apart, hold together. */
+/**
+ * The fraction of all streams that the anonymous callers of a namespace, who cannot be told apart,
+ * may hold together.
+ */
 const ANONYMOUS_SHARE = 0.8;
 const SOON = { retryAfterSeconds: 1 };
 
@@ -163,7 +166,10 @@ export class WatchHub {
     this.#objects.delete(objectKey);
   }
 
-  /** A class that gains or loses its rules sees other callers than before. */
+  /**
+   * When a class gains or loses its rules, its callers get other identities, so the watcher is
+   * regrouped.
+   */
   #reseat(watcher: Watcher): void {
     const seat = this.#seats.get(watcher);
     if (seat === undefined || seat.identity === identityOf(watcher.call)) return;
@@ -194,7 +200,8 @@ export class WatchHub {
 
 function feedKeyOf(call: GatewayCall): string {
   if (isOfVersions(call)) return "versions";
-  // An outside caller's request loses reserved options, so it is not the same request.
+  // Reserved options are removed from an outside caller's request, so it differs from the same
+  // request of an inside caller.
   return `${call.pass?.outside === undefined} ${hash("sha256", call.request)}`;
 }
 

@@ -29,11 +29,11 @@ export interface RunOutcome {
   /** The version of the object that the run has read; undefined if it reported none. */
   readonly version: number | undefined;
   readonly isShareable: boolean;
-  /** The failure may end by itself, so open streams stay open. */
+  /** True if the failure may be transient, in which case open streams stay open. */
   readonly isPassing: boolean;
 }
 
-/** A comment, which keeps proxies from closing an idle stream. */
+/** A comment of the event stream, which keeps proxies from closing an idle stream. */
 export const HEARTBEAT: Uint8Array = Buffer.from(":\n\n");
 
 /** The last event of a stream that fails. */
@@ -55,7 +55,8 @@ export function mayPass(fault: CallFault): boolean {
 
 /** The outcome of a run that failed before the method answered. */
 export function outcomeOfFailedRun(fault: CallFault): RunOutcome {
-  // The routing table lags behind a slot move. A wrong partition in the path fails the next check.
+  // The routing table lags behind a slot move, so this fault is transient. A wrong partition in the
+  // path fails the next check.
   const isPassing = mayPass(fault) || fault.reason === "WRONG_PARTITION";
   return { ...failedRun(restFromCall(fault)), isPassing };
 }

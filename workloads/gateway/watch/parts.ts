@@ -7,7 +7,7 @@ import type { CallHead, GatewayCall } from "../calls/call.ts";
 import type { Dispatcher } from "../calls/dispatcher.ts";
 import type { ResponseStream } from "../serve/exchange.ts";
 
-/** Why a watch does not begin, or ends. */
+/** The reason why a watch is refused or ends. */
 export interface Failure {
   readonly kind: "failure";
   readonly fault: RestFault;
@@ -21,7 +21,9 @@ export interface WatchRequest {
   readonly head: CallHead;
   /** The call of the method or the read of the object, with the guard's pass. */
   readonly call: GatewayCall;
-  /** How long the client waits for the first result; undefined: as long as a call may take. */
+  /**
+   * How long the client waits for the first result. If undefined, the timeout of a call applies.
+   */
   readonly timeoutMs: number | undefined;
 }
 

@@ -52,11 +52,11 @@ export class Query implements Feed {
   readonly #runs = new Set<Run>();
   #runCount = 0;
   #startedAtMs = -Infinity;
-  /** Whether the last run that did not end in a passing fault was shareable. */
+  /** Whether the last run that did not end in a transient fault was shareable. */
   #expectsSharing = true;
   #timer: { readonly atMs: number; readonly cancel: CancelTimer } | undefined;
 
-  /** `object.version` is the leader's. No run starts before it is known. */
+  /** `object.version` is the version at the leader. No run starts before it is known. */
   constructor(
     host: WatchHost,
     object: { readonly version: number | undefined },
@@ -156,7 +156,7 @@ export class Query implements Feed {
     this.#wakeAt(nextAtMs);
   }
 
-  /** The place that was taken for the run is released with it. */
+  /** The run slot that was taken for this run is released when the run ends. */
   #start(audience: Audience, leaderVersion: number, nowMs: number): void {
     this.#due.delete(audience);
     const caller = firstReady(audience);

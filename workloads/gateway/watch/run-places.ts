@@ -5,21 +5,25 @@ import type { Scheduler } from "#api/base/index.ts";
 /** The maximum number of concurrent runs of one class from one gateway. */
 export const CLASS_RUNS_MAX = 128;
 
-/** Gives the places of a class to its queries, in the order in which they have asked. */
+/**
+ * Gives the run slots ("places") of a class to its queries, in the order in which they have asked.
+ */
 export class RunPlaces {
   readonly #timers: Scheduler;
   /** The waiters. There are some only while all places are taken or `#serve` is due or running. */
   readonly #waiting = new Set<() => void>();
   #taken = 0;
   #isScheduled = false;
-  /** The waiter that `#serve` is calling, which may pass the others. */
+  /** The waiter that `#serve` is calling. It may take a slot ahead of the other waiters. */
   #served: (() => void) | undefined;
 
   constructor(timers: Scheduler) {
     this.#timers = timers;
   }
 
-  /** Takes a place. If there is none, returns false and calls `again` when it is its turn. */
+  /**
+   * Takes a slot. If none is free, returns false and calls `again` when it is the caller's turn.
+   */
   take(again: () => void): boolean {
     const hasTurn = this.#waiting.size === 0 || this.#served === again;
     if (hasTurn && this.#taken < CLASS_RUNS_MAX) {
@@ -30,7 +34,7 @@ export class RunPlaces {
     return false;
   }
 
-  /** Returns a place. Waiters are called from a timer. */
+  /** Releases a slot. Waiters are called from a timer. */
   release(): void {
     this.#taken -= 1;
     if (this.#isScheduled || this.#waiting.size === 0) return;

@@ -1,4 +1,4 @@
-// The hub of a running gateway: on real time, and with its metrics.
+// Creates the watch hub of a running gateway, with real timers and with metrics.
 import type { Registry } from "prom-client";
 import { Counter } from "prom-client";
 

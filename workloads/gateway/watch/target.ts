@@ -15,7 +15,10 @@ export interface WatchTarget {
   readonly fn: FunctionTarget | undefined;
 }
 
-/** Whether the watch streams versions. It is checked and routed as a read, which is never sent. */
+/**
+ * Whether the watch streams versions. Such a watch is checked and routed like a read, but the read
+ * is never sent.
+ */
 export function isOfVersions({ method }: GatewayCall): boolean {
   return method === Method.GET;
 }

@@ -37,7 +37,7 @@ export interface Feed {
   add(watcher: Watcher, identity: string): void;
   /** A feed that becomes empty stops its work and is not used again. */
   remove(watcher: Watcher, identity: string): void;
-  /** The watcher has missed an event. */
+  /** Asks for a new event, because the watcher has missed one. */
   want(watcher: Watcher, identity: string): void;
   /** Signals that the object has changed. */
   wantAll(): void;
@@ -116,7 +116,7 @@ export class WatchedObject {
     if (hasChanged) for (const feed of this.feeds.values()) feed.wantAll();
   }
 
-  /** Open streams outlast a failed poll, unless the member cannot answer polls at all. */
+  /** Open streams survive a failed poll, unless the member cannot answer polls at all. */
   #failed(fault: CallFault): void {
     this.#host.observer.polled("failed");
     const next = this.#host.calls.options.random ?? Math.random;

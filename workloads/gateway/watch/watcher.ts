@@ -1,5 +1,5 @@
-// One client's watch: its permission, and its stream. It never holds a result back. If the client
-// cannot take one, the watcher notes the miss and asks for a new run once the client can.
+// One client's watch: its permission, and its stream. The watcher never buffers a result. If the
+// client cannot take one, the watcher notes the miss and asks for a new run once the client can.
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { restFault, restFromCall } from "#workloads/core/net/rest/index.ts";
 
@@ -13,13 +13,13 @@ import type { EndReason, Failure, WatchClient, WatchHost, WatchRequest } from ".
 import type { WatchTarget } from "./target.ts";
 import { findTarget } from "./target.ts";
 
-/** A stream that was silent for this long gets a comment. */
+/** A stream that was silent for this long gets a heartbeat comment. */
 export const HEARTBEAT_MS = 15_000;
-/** A stream whose last event has not left after this time is closed. */
+/** A stream whose last event is still unsent after this time is closed. */
 export const UNREAD_MS_MAX = 60_000;
 /** The credential is verified again this often, because its issuer or signing key may be gone. */
 export const RECHECK_MS = 15_000;
-/** The pause after a check that a passing fault has left undecided. */
+/** The delay before a check is repeated that ended in a transient fault. */
 const RECHECK_AGAIN_MS = 1_000;
 
 const LATE = failureOf(restFault(504, "TIMEOUT", "no first result in time"));
@@ -92,7 +92,10 @@ export class Watcher {
     return this.#stream !== undefined;
   }
 
-  /** Whether it can take a result now. If not, it asks for a run as soon as it can. */
+  /**
+   * Whether the client can take a result now. If not, the watcher asks for a run as soon as the
+   * client can.
+   */
   checkReady(): boolean {
     const isReady = this.#stream?.isBusy !== true && this.#isPermitted();
     if (!isReady) this.#hasMissed = true;

@@ -1,4 +1,4 @@
-// Copies a snapshot into a volume of zeros, in ascending order and without its holes.
+// Copies a snapshot into a zero-filled volume, in ascending order and without its holes.
 import type { BlockDevice } from "#workloads/rawstor/index.ts";
 
 import type { SnapshotReader } from "./snapshot-reader.ts";

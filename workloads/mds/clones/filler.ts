@@ -23,12 +23,14 @@ import { copySnapshot } from "./copy-snapshot.ts";
 import type { ReadySnapshot } from "./snapshot-reader.ts";
 import { SnapshotReader } from "./snapshot-reader.ts";
 
-/** How often mds looks at a snapshot that is still being taken, or at the lease of a peer. */
+/** How often mds polls a snapshot that is still being taken, or the lease of another instance. */
 const POLL_MS = 250;
-/** A write that no copy takes for this long ends the attempt, and frees its place for another. */
+/**
+ * If no copy accepts a write for this long, the attempt ends and frees its slot for another clone.
+ */
 const WRITE_TIMEOUT_MS = 60_000;
 
-/** The clone cannot be filled as its map or that of its source is now. */
+/** The clone cannot be filled in the current state of its map or of its source's map. */
 class CloneError extends PlatformError {
   override readonly name = "CloneError";
   override readonly code = "CLONE_BLOCKED";
@@ -56,7 +58,7 @@ export class CloneFiller implements Clones {
    * `dueInMs` sets an entry, and `forget` deletes it.
    */
   readonly #peers = new Map<string, { readonly state: string; readonly sinceMs: number }>();
-  /** Ends each running attempt at once. */
+  /** One function for each running attempt, which aborts it at once. */
   readonly #aborts = new Set<() => void>();
   readonly #attempts = new Set<Promise<void>>();
   #isStopped = false;
@@ -238,7 +240,8 @@ export class CloneFiller implements Clones {
     await device.flush();
     await this.#maps.change(id, { kind: "filled", holder });
     this.#parts.log.info("a clone is filled", { volume: id });
-    // The targets learn it with the next epoch, which is also that of a client that comes first.
+    // The targets learn of the completion with the next epoch, even if a client opens the volume
+    // first and begins that epoch.
     await first.renew();
   }
 

@@ -17,7 +17,9 @@ import { LayerReader } from "./layer-reader.ts";
 /** The largest range that is read at once. It divides every chunk size. */
 const PIECE_BYTES = 1 << 20;
 
-/** The unit in which zeros are skipped. A smaller one would cost more requests than it saves. */
+/**
+ * The granularity at which zeros are skipped. A smaller one would cost more requests than it saves.
+ */
 const HOLE_BYTES = 64 << 10;
 
 const ZERO_CHECKSUM = xxh3(new Uint8Array(CHECKSUM_BLOCK_BYTES));
@@ -59,8 +61,8 @@ export class SnapshotReader {
   }
 
   /**
-   * A range without its holes, as ascending ranges that cross no multiple of 1 MiB. `offset` is a
-   * multiple of 64 KiB.
+   * Returns the parts of a range that are not holes, as ascending ranges that cross no multiple of
+   * 1 MiB. `offset` is a multiple of 64 KiB.
    */
   async dataRanges(offset: number, lengthBytes: number): Promise<readonly ByteRange[]> {
     const lists = await Promise.all(

@@ -80,7 +80,8 @@ export class KeyChange {
     }
     const outdated = stored.filter((one) => isOutdated(one, wanted));
     if (outdated.length === 0) return unanswered;
-    // A client passes the key on by itself, and the rebuild of a copy that is out does so too.
+    // A client sends the key to the targets by itself, and so does the rebuild of a copy that is
+    // out of service.
     if (!isInUse && source === undefined && outdated.some((one) => current.includes(one))) {
       await (await openRedundantVolume(this.#parts.optionsOf(id))).close();
     }

@@ -40,9 +40,10 @@ export function secretPlaceOf({ metadata, spec }: RawstorMap): SecretPlace | und
 }
 
 /**
- * Whether the map may use the Secret although {@link secretPlaceOf} does not say so. The namespace
- * of a Secret is a guess until the operator has recorded it from a PersistentVolume. An incomplete
- * clone has none yet, and a map from `reconstruct` or an earlier release may lack the record.
+ * Whether the map might be using the Secret although {@link secretPlaceOf} does not say so. The
+ * namespace of a Secret is a guess until the operator has recorded it from a PersistentVolume. An
+ * incomplete clone has none yet, and a map from `reconstruct` or an earlier release may lack the
+ * record.
  */
 export function mayUseSecret({ spec }: RawstorMap, { name, entry }: SecretPlace): boolean {
   const { encryption, source } = spec;
@@ -68,7 +69,7 @@ export function secretsOf(cluster: KubeConfig): ReadSecret {
     const values = Object.entries(data).map(
       ([key, text]) => [key, Buffer.from(text, "base64")] as const,
     );
-    // The kubelet can pass only text to a node, which decodes it as a string of protobuf.
+    // The kubelet can pass only text to a node's driver, which decodes it as a protobuf string.
     if (values.some(([key, bytes]) => key === entry && !isUtf8(bytes))) {
       throw keyError(`entry "${entry}" of ${secret} is not UTF-8 text`);
     }

@@ -29,7 +29,10 @@ export interface PassphraseParts extends KeyChangeParts {
   readonly log: Logger;
 }
 
-/** A request that is not done. `#look` adds it, and deletes it with its passphrases. */
+/**
+ * An unfinished request. `#look` adds the entry, and later deletes it together with its
+ * passphrases.
+ */
 interface Pending {
   attempts: number;
   /** The time at which the next attempt is due; Infinity while an attempt runs. */
@@ -60,7 +63,7 @@ export class PassphraseWorker {
     this.#timer = undefined;
   }
 
-  /** Starts the attempts that are due, the longest due first. */
+  /** Starts the attempts that are due, the most overdue first. */
   #look(): void {
     const requests = this.#parts.maps.list().flatMap((map) => {
       const request = map.spec.passphraseChange;
@@ -96,7 +99,10 @@ export class PassphraseWorker {
     this.#running -= 1;
   }
 
-  /** Takes a step for each volume of the Secret. The request is done once none needs any. */
+  /**
+   * Runs one step for each volume that uses the Secret. The request is done when no volume needs
+   * another step.
+   */
   async #advance(requester: RawstorMap, pending: Pending): Promise<Report> {
     const place = secretPlaceOf(requester);
     const { encryption } = requester.spec;
@@ -105,7 +111,7 @@ export class PassphraseWorker {
     const waits: string[] = [];
     for (const map of users) {
       if (this.#timer === undefined) throw keyError("mds is stopping, and another one continues");
-      // A pass may take minutes, so each step uses the Secret as it is then.
+      // A pass may take minutes, so each step reads the Secret's current content.
       const change = await this.#changeOf(place, encryption, pending);
       const wait = await change.advance(map).catch((cause: unknown) => errorMessage(cause));
       if (wait !== undefined) waits.push(`volume ${nameOf(map)}: ${wait}`);

@@ -16,7 +16,7 @@ export interface ReconstructFlags {
   readonly volume: readonly string[];
 }
 
-/** Answers the exit code: 0 if every map is there, or would be after --write. */
+/** Returns the exit code: 0 if every map exists, or would exist after --write. */
 export async function reconstruct(
   flags: ReconstructFlags,
   print: (text: string) => void = (text) => process.stdout.write(`${text}\n`),

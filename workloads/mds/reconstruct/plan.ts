@@ -26,8 +26,8 @@ export interface TargetRecords {
 }
 
 /**
- * Targets do not learn of a detach, so the attachment may be over. Its node's driver then releases
- * it; without it, a second node could open a volume that is still mounted.
+ * Targets do not learn of a detach, so the recovered attachment may have ended. Its node's driver
+ * then releases it; without it, a second node could open a volume that is still mounted.
  */
 export type FoundMap = NewerMap & StoredFields & { readonly attachment?: MapAttachment };
 
@@ -59,8 +59,8 @@ interface Stored {
 }
 
 /**
- * `known` are the maps that exist; copies on targets in `without` are given up. The result is
- * sorted by volume and stripe.
+ * Plans the maps to store. `known` are the existing maps, and copies on the targets in `without`
+ * are abandoned. The result is sorted by volume and stripe.
  */
 export function planMaps(
   found: readonly TargetRecords[],
@@ -103,7 +103,7 @@ export function planMaps(
   });
 }
 
-/** The id of the volume that a map is, or is a stripe of. */
+/** Returns the id of the whole volume, also for a map that is only one of its stripes. */
 export function wholeIdOf({ id, newer }: FoundVolume): string {
   return newer.stripe?.volumeId ?? id;
 }
@@ -141,7 +141,7 @@ function skipEmpty(
 
 /**
  * Raises the epoch of a new stripe 0 to the attachment numbers of the later stripes, which refuse
- * lower ones. It is below them if its newest copy was given up.
+ * lower ones. The epoch is below those numbers if the stripe's newest copy was abandoned.
  */
 function aboveAttachments(found: readonly FoundVolume[]): readonly FoundVolume[] {
   const stripes = Map.groupBy(found, wholeIdOf);

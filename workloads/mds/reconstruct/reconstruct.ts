@@ -1,5 +1,5 @@
-// Makes RawstorMaps again from the targets alone, after the loss of the cluster's store or its
-// restoration from an old backup.
+// Rebuilds RawstorMaps from the targets alone, after the cluster's store was lost or restored from
+// an old backup.
 import { readFile } from "node:fs/promises";
 
 import type { KubeConfig } from "@kubernetes/client-node";
@@ -29,11 +29,11 @@ export class ReconstructError extends PlatformError {
 export interface ReconstructOptions {
   readonly cluster: KubeConfig;
   readonly keyFile: string;
-  /** Targets that are lost for good: their copies are given up. */
+  /** The targets that are permanently lost. Their copies are abandoned. */
   readonly without: readonly string[];
 }
 
-/** Asks every target, and compares with the maps that there are. Changes nothing. */
+/** Queries every target, and compares the answers with the existing maps. Changes nothing. */
 export async function findVolumes(options: ReconstructOptions): Promise<readonly FoundVolume[]> {
   const { cluster, keyFile } = options;
   const api = cluster.makeApiClient(CustomObjectsApi);

@@ -40,14 +40,17 @@ function stripeOf({ stripe }: VolumeMapDocument): StoredFields["stripe"] {
   return { volumeId, index, count, chunkBytes };
 }
 
-/** The recorded progress is dropped, because a copy that was given up may have been part of it. */
+/** The recorded progress is dropped, because it may have depended on an abandoned copy. */
 function sourceOf({ source }: VolumeMapDocument): StoredFields["source"] {
   const { volumeId, snapshotId } = isRecord(source) ? source : {};
   if (typeof volumeId !== "string" || typeof snapshotId !== "string") return undefined;
   return { volumeId, snapshotId };
 }
 
-/** A deletion begins no epoch, so only the layers tell whether a Ready snapshot still exists. */
+/**
+ * Deleting a snapshot does not begin a new epoch, so only the layers show whether a Ready snapshot
+ * still exists.
+ */
 function checked(snapshot: MapSnapshot, current: readonly VolumeRecord[]): MapSnapshot {
   if (snapshot.state !== "Ready") return snapshot;
   const states = current

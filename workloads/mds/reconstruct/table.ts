@@ -3,7 +3,7 @@ import type { FoundMap, FoundVolume } from "./plan.ts";
 
 const HEAD = ["VOLUME", "WAS", "BYTES", "EPOCH", "HAS", "COPIES", "MAP"];
 
-/** One aligned line per volume under a heading. */
+/** Formats a table with a heading and one aligned line per volume. */
 export function volumeTable(volumes: readonly FoundVolume[]): string {
   const rows = volumes.map(({ id, owner, newer, step }) => {
     const copies = newer.copies.map(({ target, state }) => `${target} ${state}`).join(", ");

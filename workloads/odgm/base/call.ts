@@ -4,7 +4,7 @@ import type { PlacedMark, ReadDemand } from "#workloads/core/grid/call-metadata/
 import { NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallExtras } from "#workloads/platform/index.ts";
 
-/** A call as every transport hands it in. */
+/** A call in the form in which every transport passes it to the member. */
 export interface DataCall extends CallExtras {
   readonly method: Method;
   readonly request: Uint8Array;
@@ -17,11 +17,17 @@ export interface DataCall extends CallExtras {
   readonly headers: Readonly<Record<string, string>>;
   /** True if this member makes the call on its own behalf. */
   readonly isOwn?: boolean;
-  /** A call of a durable function is answered once it is stored; others are not affected. */
+  /**
+   * If true, a call of a durable function is answered as soon as it is stored. Other calls are not
+   * affected.
+   */
   readonly isAsyncIfDurable?: boolean | undefined;
   /** Checked before each retry. False if a move or a restore has removed the call's cause. */
   readonly isWanted?: (() => boolean) | undefined;
-  /** Marks of the caller's session, of any partition; counts beside the demand's own. */
+  /**
+   * The marks of the caller's session, for any partition. They apply in addition to the marks in
+   * the call's read demand.
+   */
   readonly session?: readonly PlacedMark[] | undefined;
 }
 

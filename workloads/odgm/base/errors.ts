@@ -9,12 +9,15 @@ import { StoreError } from "#workloads/core/grid/store/index.ts";
 
 export type { Reason };
 
-/** A failure with that reason and its status. */
+/** Creates a failure with this reason and the corresponding gRPC status. */
 export function refuse(reason: Reason, message: string, fields?: FailureFields): GrpcFailure {
   return new GrpcFailure(REASON_ROWS[reason].code, reason, message, fields);
 }
 
-/** Anything thrown while a call was answered, as its failure; a bug stays a bug and is INTERNAL. */
+/**
+ * Converts an error that was thrown while a call was handled to the call's failure. A bug becomes
+ * INTERNAL.
+ */
 export function toFailure(cause: unknown): GrpcFailure {
   if (cause instanceof GrpcFailure) return cause;
   if (cause instanceof StoreError) return refuse(cause.code, cause.message, { cause });

@@ -15,7 +15,9 @@ const HOLD_MS_MAX = 86_400_000;
 const SLEW_RATE = 0.1;
 /** A peer's reading is discarded at this age. */
 const SAMPLE_AGE_MS = 10_000;
-/** The error of a sample. A smaller difference from the peers' time is not corrected. */
+/**
+ * The measurement error of a sample. A smaller difference from the peers' time is not corrected.
+ */
 export const SAMPLE_ERROR_MS = 1_000;
 /** How long a new member waits for more readings before it breaks a tie. */
 const TIE_WAIT_MS = 3_000;
@@ -51,7 +53,9 @@ export class MemberClock implements Clock {
   #systemOffsetMs = 0;
   /** The offset of the boot clock at `guard` or at the last step of the system clock. */
   #bootOffsetMs = 0;
-  /** Readings before this monotonic time are from before a suspension. */
+  /**
+   * The monotonic time at which the machine last resumed. Earlier readings predate the suspension.
+   */
   #wokeAtMs = Number.NEGATIVE_INFINITY;
   /** The monotonic time of the last `nowMs`. */
   #readAtMs = 0;
@@ -99,7 +103,10 @@ export class MemberClock implements Clock {
     return wallMs;
   };
 
-  /** The part of a step that the boot clock has made too is a suspension, and is followed. */
+  /**
+   * Records a step of the system clock. The part of the step that the boot clock has also made is a
+   * suspension of the machine, and this clock follows it.
+   */
   #noteStep(systemOffsetMs: number, atMs: number): void {
     const stepMs = systemOffsetMs - this.#systemOffsetMs;
     const bootOffsetMs = this.#readBootOffsetMs();
@@ -149,7 +156,10 @@ export class MemberClock implements Clock {
     return !this.#isConfirmed && this.#tiedSinceMs !== undefined && this.#freshSamples().length > 0;
   }
 
-  /** Undefined after a step, so that members whose clocks step together do not confirm it. */
+  /**
+   * Returns the reading for peers. It is undefined after a step, so that members whose clocks step
+   * together do not confirm the wrong time.
+   */
   reading(): ClockReading | undefined {
     this.nowMs();
     if (!this.#isGuarded || this.#hasStepped) return undefined;
@@ -189,7 +199,7 @@ export class MemberClock implements Clock {
     }
     this.#isUndecided = atMs - (this.#tiedSinceMs ?? atMs) < TIE_WAIT_MS;
     if (this.#isUndecided) return undefined;
-    // The earliest time expires the least.
+    // The earliest time is the safest choice, because it expires the least data.
     return samples.reduce((ms, { offsetMs }) => Math.min(ms, offsetMs), this.#systemOffsetMs);
   }
 
@@ -213,7 +223,10 @@ function agree(aMs: number, bMs: number): boolean {
   return Math.abs(aMs - bMs) <= CLOCK_BOUND_MS;
 }
 
-/** The first offset with which more than half agree. A single offset is no majority. */
+/**
+ * Returns the first offset with which more than half of the offsets agree. A single offset is not a
+ * majority.
+ */
 function majorityOf(offsets: readonly number[]): number | undefined {
   if (offsets.length < 2) return undefined;
   return offsets.find((a) => 2 * offsets.filter((b) => agree(a, b)).length > offsets.length);

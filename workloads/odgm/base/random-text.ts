@@ -1,9 +1,9 @@
-// Random names for every call. The system's generator is asked for many at a time, because one
-// request costs about as much for 4 KiB as for 12 bytes.
+// Generates the random names that every call needs. The system's generator is asked for many at a
+// time, because one request costs about as much for 4 KiB as for 12 bytes.
 import { randomFillSync } from "node:crypto";
 
 const pool = Buffer.alloc(4096);
-/** The bytes of the pool that were given out. No byte is given out twice. */
+/** The number of bytes of the pool that have been used. No byte is used twice. */
 let used = pool.byteLength;
 
 /** Unguessable base64url text of this many bytes, at most 4,096. */

@@ -12,7 +12,7 @@ export interface NameSettings {
   readonly isPrivate?: boolean;
 }
 
-/** The value, unless the bytes were no such message. */
+/** Returns a decoded request. Throws if decoding has failed. */
 export function wellFormed<T>(request: T | undefined): T {
   if (request === undefined) throw refuse("INVALID_REQUEST", "the request is malformed");
   return request;

@@ -34,7 +34,8 @@ export function identityOf(call: DataCall, write: ObjectWrite): RequestIdentity 
   if (!isIdempotencyKey(key)) {
     throw refuse("INVALID_IDEMPOTENCY_KEY", "an idempotency key is 1 to 255 visible characters");
   }
-  // Another method answers another message, so it is another request.
+  // The method is part of the digest, because a different method has a different response and so is
+  // a different request.
   const digest = xxh128Text(utf8Encode(`${method} ${requestFingerprintInput(write)}`));
   const fingerprint = Buffer.from(digest, "latin1").toString("hex");
   return { kind: "key", key, fingerprint, slot: slotOf(xxh3, write.id) };
@@ -52,7 +53,7 @@ export function invocationIdOf({ identity }: DataCall): string | undefined {
   throw refuse("INVALID_IDEMPOTENCY_KEY", "an idempotency key is 1 to 255 visible characters");
 }
 
-/** The token of the exclusive call, if it is of the object that is written. */
+/** Returns the token of the exclusive call, if the token belongs to the object that is written. */
 export function tokenOf(call: DataCall, cls: string, id: string): ExclusiveToken | undefined {
   const { token } = call;
   return token?.cls === cls && token.object === id ? token : undefined;

@@ -1,12 +1,12 @@
-// Time as everything here sees it, so that a simulation can have its own; and the time of this
-// process, whose timers do not keep it alive.
+// The clock and timer interfaces of odgm, which a simulation can replace, and their implementation
+// on real time, whose timers do not keep the process alive.
 import type { CancelTimer, Clock, Scheduler } from "#api/base/index.ts";
 import type { Now } from "#workloads/core/grid/mst/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 
 import { memberClock } from "./member-clock.ts";
 
-/** Time that passes. Callbacks never run inside the call that asked for them. */
+/** The source of timers. A callback never runs inside the call that scheduled it. */
 export interface Timers extends Scheduler {
   /** Calls `run` about every `ms` milliseconds. */
   every(ms: number, run: () => void): CancelTimer;
@@ -20,7 +20,7 @@ export interface Time {
   readonly timers: Timers;
 }
 
-/** Real time; the end of a turn is after everything that has arrived was read. */
+/** Real timers. The end of a turn comes after all input that has arrived was read. */
 export const nodeTimers: Timers = {
   every: (ms, run) => {
     const timer = setInterval(run, ms).unref();
@@ -36,7 +36,9 @@ export const nodeTimers: Timers = {
 /** The clock and timers of this member. */
 export const nodeTime: Time = { clock: memberClock, timers: nodeTimers };
 
-/** The time of the machine, for requests to a bucket, which checks it against its own. */
+/**
+ * The machine's own time, for requests to a bucket, whose server compares it with its own clock.
+ */
 export const systemTime: Time = { clock: systemClock, timers: nodeTimers };
 
 /** Reads the wall clock and the monotonic clock. */

@@ -167,7 +167,7 @@ it("serves writes until the digest is computed, and reads only those in the paus
   const repeats: Promise<WriteOutcome>[] = [];
   for (let turn = 0; !shard.gate.isClosed; turn += 1) {
     const old = `key-${(turn * 577) % KEYS}`;
-    // Objects before and behind the scan are changed, again and again, created and deleted.
+    // Objects on both sides of the scan's position are changed repeatedly, created and deleted.
     for (const id of [old, "key-0", "key-999", `a-${turn}`, `z-${turn}`]) {
       writes.push(write(partition, `new-${writes.length}`, id));
     }

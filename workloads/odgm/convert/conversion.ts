@@ -14,7 +14,7 @@ import { LiveDigest } from "./live-digest.ts";
 import type { PartitionRecords } from "./records.ts";
 import { countKeys, findRewrittenKey, foundGroup, rewriteKeys, verifyRecords } from "./records.ts";
 
-/** Delay before a conversion that waits for a restore looks again. */
+/** The delay before a conversion that waits for a restore checks again. */
 const RESTORE_RETRY_MS = 1_000;
 /** Delay before any other blocked conversion is retried, which may read the whole partition. */
 const RETRY_MS = 60_000;

@@ -8,7 +8,7 @@ import { isIdempotencyRecord } from "../shards/basic/idempotency-records.ts";
 import type { PartitionRecords } from "./records.ts";
 import { SLICE_RECORDS, slices } from "./records.ts";
 
-/** This many written keys make the scan catch up with them before it goes on. */
+/** When this many keys have been written, the scan catches up with them before it continues. */
 const WRITTEN_MAX = 10_000;
 
 /** The dependencies of a {@link LiveDigest} other than the records. */
@@ -77,7 +77,10 @@ export class LiveDigest {
     if (this.#failure !== undefined) throw this.#failure.cause;
   }
 
-  /** Scans at least one slice, and then on until the range ends or too many keys are written. */
+  /**
+   * Scans at least one slice, and continues until the range ends or too many keys have been
+   * written.
+   */
   async #scanSome({ start: first, end }: StoreRange): Promise<void> {
     const start = this.#scannedTo > keyText(first) ? keyBytes(this.#scannedTo) : first;
     let isFirst = true;
@@ -128,7 +131,7 @@ export class LiveDigest {
       if (count % SLICE_RECORDS === 0) await nextTurn();
       if ((this.#written.get(text) ?? 0) > round) continue;
       const key = keyBytes(text);
-      // A key that the scan has not reached is left to it.
+      // A key that the scan has not reached yet is left for the scan to add.
       const stored = text < this.#scannedTo ? store.get(key) : undefined;
       if (stored !== undefined) this.#sum.add(key, stored.value);
       this.#written.delete(text);

@@ -127,7 +127,7 @@ export async function rewriteKeys(
   for await (const items of slices(records, basicKeys(records))) {
     const writes = items.flatMap((item) => rewrittenKey(records.number, item));
     digest?.noteWrites(writes);
-    // Unsynced commits survive a crash as a prefix, and the founding commit syncs them all.
+    // A crash loses only a suffix of the unsynced commits, and the founding commit syncs them all.
     await records.store.commit(writes, { sync: false });
     await digest?.catchUpIfBehind();
   }

@@ -8,9 +8,10 @@ import type { ClassEvents } from "../shards/class-events.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";
 
 /**
- * The timers of one class. The replica that hands out the events of the first partition looks
- * whether one is due, and puts an event into the outbox in the same record as the time. So each
- * time calls once, whichever member dies; times that no replica saw are made up for by one call.
+ * The timers of one class. The replica that delivers the events of the first partition checks
+ * whether a timer is due, and stores its event in the outbox together with the time. Each due time
+ * therefore causes one call, even if a member dies. All times that no replica saw are caught up by
+ * a single call.
  */
 export class ClassTimers {
   readonly #events: ShardEvents;
@@ -29,12 +30,12 @@ export class ClassTimers {
     for (const timer of timers) {
       const { name } = timer;
       const last = known.get(name);
-      // A time that a wrong clock has stored is deleted below, and the timer begins to count again.
+      // A future time, which a wrong clock has stored, is deleted below, and the timer restarts.
       if (last !== undefined && last > nowMs + AHEAD_MS_MAX) continue;
       known.delete(name);
       const dueMs = last === undefined ? nowMs : timerDue(timer, last, nowMs);
       if (dueMs === undefined) continue;
-      // A timer that was never seen only begins to count.
+      // A timer without a stored time does not fire, and only starts counting.
       const target = last === undefined ? undefined : eventTarget(spec.collection, timer.target);
       this.#run({ kind: "timer", name, dueMs, target });
     }

@@ -1,4 +1,4 @@
-// Events that were given up, for callers at any member.
+// Lists dead letters, the events whose delivery was given up, for callers at any member.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
@@ -23,7 +23,7 @@ import { eventSource } from "../shards/class-events.ts";
 
 const PAGE_MAX = 100;
 
-/** Answers oaas.Events/ListDeadLetters. Throws the refusal. */
+/** Answers oaas.Events/ListDeadLetters. Refuses a request by throwing. */
 export function answerDeadLetters(member: Member, call: DataCall, respond: Responder): Cancel {
   const { clsId, partitionId, limit, cursor } = decode(call.request);
   const collection = member.collection(clsId);

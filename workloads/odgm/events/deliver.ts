@@ -48,12 +48,18 @@ export interface DeliveryRoutes {
   readonly namespace: string | undefined;
 }
 
-/** An attempt with the settings of its class. `principal` is the value of that header. */
+/**
+ * A delivery attempt with the settings of its class. `principal` is the value of the principal
+ * header.
+ */
 interface Delivery extends Attempt {
   readonly policy: EffectiveEvents;
   readonly principal: string | undefined;
   readonly spec: Pick<CollectionSpec, "sites">;
-  /** The binding of the event's own class with this name; for an empty one, its default. */
+  /**
+   * Finds the binding with this name in the event's own class. An empty name finds the default
+   * function.
+   */
   readonly findFunction: (name: string) => CollectionFunction | undefined;
 }
 
@@ -133,7 +139,7 @@ export function deliver(
     ...(!isLocal && writerOf(target) === "outside" ? { [PUBLIC_ONLY_HEADER]: "true" } : {}),
   };
   const { timeoutMs } = policy;
-  // A durable target has taken the event once it has stored the call, and retries it by itself.
+  // A durable target has accepted the event once it has stored the call, and retries it by itself.
   const call = { ...target, ...payload, id, timeoutMs, headers, isWanted, isAsyncIfDurable: true };
   invoker.invoke({ ...call, spanName: `trigger ${kind} ${source.cls}` }, (outcome) => {
     const { verdict, why } = verdictOf(outcome);

@@ -1,4 +1,5 @@
-// Events of a partition with one replica, when its records are damaged or a restore replaces them.
+// Tests the events of a partition with one replica when its records are damaged or a restore
+// replaces them.
 import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
@@ -83,7 +84,7 @@ class Lone {
     }
   }
 
-  /** Goes out of service, has its events replaced, and serves again from 50 ms on. */
+  /** Takes the replica out of service, replaces its events, and lets it serve again after 50 ms. */
   restore(replace: (waiting: readonly StoredEvent[]) => readonly StoredEvent[]): void {
     const { events } = this;
     this.time.at(10, () => {
@@ -101,7 +102,7 @@ class Lone {
     });
   }
 
-  /** The n-th record of this kind rots. */
+  /** Damages the n-th record of this kind. */
   damage(kind: number, n: number): void {
     const keys = [...this.disk.values.keys()].sort().map(keyBytes);
     const key = keys.filter((one) => one[4] === 0 && one[5] === kind)[n];
@@ -109,7 +110,7 @@ class Lone {
     this.disk.damage(key);
   }
 
-  /** Hands out from now on, as after a start of the program. */
+  /** Starts to deliver events, as after a start of the program. */
   async handOut(meanwhile?: (dispatcher: Dispatcher) => void): Promise<void> {
     const { time } = this;
     const clock = { nowMs: () => time.nowMs, monotonicMs: () => time.nowMs };

@@ -56,7 +56,7 @@ export interface EventObserver {
 
 /** How the delivery of an event has gone since this replica became the deliverer. */
 export interface Delivering extends Omit<EventProgress, "notBeforeMs"> {
-  /** When the next attempt is due, in epoch milliseconds; 0 if it waits for no pause. */
+  /** When the next attempt is due, in epoch milliseconds. It is 0 if no backoff is running. */
   readonly dueAtMs: number;
   readonly failure: LastFailure | undefined;
 }
@@ -168,13 +168,13 @@ export class Dispatcher {
     );
   }
 
-  /** The state of an event's delivery; undefined if it has not had its turn. */
+  /** Returns the state of an event's delivery, or undefined if its delivery has not started. */
   deliveryOf(stored: StoredEvent): Delivering | undefined {
     const progress = this.#session?.queue.progressOf(stored);
     return progress && this.#delivering(progress);
   }
 
-  /** The state of every event that has its turn. */
+  /** Returns the state of every event whose delivery has started. */
   deliveries(): readonly Delivering[] {
     return this.#session?.queue.progress().map((one) => this.#delivering(one)) ?? [];
   }

@@ -1,6 +1,6 @@
-// Calls of functions that this member makes by itself, for an event, a timer or an asynchronous
-// invocation. They take the way of every other call: to the owner of the object, with its limits,
-// and recognised by their id when they are made again.
+// Function calls that this member makes by itself, for an event, a timer or an asynchronous
+// invocation. They follow the same path as every other call: they go to the object's owner, are
+// subject to its limits, and are deduplicated by their id.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
@@ -28,7 +28,10 @@ export interface OwnInvocation {
   readonly fn: string;
   readonly options: Readonly<Record<string, string>>;
   readonly payload: Uint8Array;
-  /** Visible characters, at most 255: a second call with it is answered as the first. */
+  /**
+   * The idempotency key, of at most 255 visible characters. A second call with the same id gets the
+   * answer of the first.
+   */
   readonly id: string;
   readonly timeoutMs: number;
   /** The trace context, and the credential and principal of the caller. */
@@ -43,7 +46,7 @@ export interface OwnInvocation {
 
 /** The outcome of a call that the member has made itself. */
 export type OwnOutcome =
-  /** The function has answered; whether it liked the request is in the status of its answer. */
+  /** The function has answered. The status in its answer shows whether it succeeded. */
   | { readonly kind: "answered"; readonly response: InvocationResponse }
   /** `isTransient`: a retry may succeed, and is safe under the same id. */
   | { readonly kind: "failed"; readonly failure: GrpcFailure; readonly isTransient: boolean };

@@ -1,4 +1,4 @@
-// Listings from a server on loopback that breaks them off.
+// Tests listings against a loopback server that interrupts them.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";

@@ -1,14 +1,18 @@
-// The requests with which unused blobs are cleared away. They are sent to presigned URLs, so
-// a data pod needs no S3 client for them.
+// The S3 requests with which unused blobs are deleted. They are sent to presigned URLs, so a data
+// pod needs no S3 client for them.
 import type { FileStore } from "#api/oaas/v1alpha1/index.ts";
 
 import type { AccessKeys } from "./secrets.ts";
 import type { BucketRequest } from "./urls.ts";
 import { signedUrlOf } from "./urls.ts";
 
-/** The keys of a bucket below one prefix, which they are named without. All methods may throw. */
+/**
+ * The keys of a bucket below one prefix. Keys are given without that prefix. All methods may throw.
+ */
 export interface BlobFolder {
-  /** The keys that begin with `start`, in byte order. It throws unless it finds all. */
+  /**
+   * Yields the keys that begin with `start`, in byte order. Throws if the listing is incomplete.
+   */
   list(start: string): AsyncIterable<string>;
   /** Creates an empty object. */
   touch(key: string): Promise<void>;
@@ -73,7 +77,10 @@ async function* listed(
   throw new Error(`the bucket's listing has more than ${PAGES_MAX} pages`);
 }
 
-/** Entities stay as they are: neither the keys that matter here nor tokens contain any. */
+/**
+ * XML entities are not decoded, because neither the relevant keys nor the continuation tokens
+ * contain any.
+ */
 function textsOf(xml: string, element: string): readonly string[] {
   const pattern = new RegExp(`<${element}>([^<]*)</${element}>`, "g");
   return [...xml.matchAll(pattern)].map(([, text = ""]) => text);

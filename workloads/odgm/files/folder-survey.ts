@@ -15,9 +15,11 @@ export interface Series {
 
 /** The folder as one owner sees it. */
 export interface Survey {
-  /** The other owners of blobs that the collection names. */
+  /** The other owners whose blobs this collection references. */
   readonly lenders: ReadonlySet<string>;
-  /** Another collection that may name this owner's blobs, and the key that shows it. */
+  /**
+   * Another collection that may reference this owner's blobs, and the key that is evidence of that.
+   */
   readonly sharer: { readonly owner: string; readonly key: string } | undefined;
   /** This owner's records, latest first. There are several if a pass was interrupted. */
   readonly series: readonly Series[];
@@ -27,12 +29,15 @@ const BLOBS = /^f1-([0-9a-f]{12})-$/;
 const SHARED = /^f1-([0-9a-f]{12})\.shared1-([0-9a-f]{12})$/;
 const SCANS = /^f1-([0-9a-f]{12})\.scans1-(\d{1,12})-(\d{1,12})$/;
 
-/** The key with which `borrower` keeps `lender` from deleting. */
+/** The key with which `borrower` prevents `lender` from deleting blobs. */
 export function sharedKeyOf(lender: string, borrower: string): string {
   return `f1-${lender}.shared1-${borrower}`;
 }
 
-/** Keeps every other owner of blobs in the folder from deleting. It costs one short listing. */
+/**
+ * Prevents every other owner of blobs in the folder from deleting them. This costs one short
+ * listing.
+ */
 export async function announceSharer(folder: GroupedFolder, owner: string): Promise<void> {
   for await (const group of folder.groups("f1-")) {
     const [, other = owner] = BLOBS.exec(group) ?? [];

@@ -1,6 +1,6 @@
-// Finds the blobs that the entries of a collection name, by ordinary strong reads. Any failure ends
-// the scan, so an entry that cannot be read never counts as absent. It searches all entries,
-// because a key that was renamed or got another type still holds its names.
+// Finds the blobs that the entries of a collection reference, by ordinary strong reads. Any failure
+// ends the scan, so an entry that cannot be read never counts as absent. It searches all entries,
+// because a key that was renamed or got another type still holds its blob names.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import type { Clock } from "#api/base/index.ts";
@@ -31,7 +31,10 @@ export interface ScannedClass {
 export const SCANNED_FILES_MAX = 2_000_000;
 const PAGE = 500;
 
-/** 52 of a name's random bits. Two names that share them keep each other's blob, which is safe. */
+/**
+ * Returns 52 of the random bits of a blob's name. A collision only keeps an unused blob, which is
+ * safe.
+ */
 function fingerprintOf(name: string): number {
   return Number.parseInt(name.slice(-13), 16);
 }

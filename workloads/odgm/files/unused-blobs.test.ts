@@ -15,7 +15,7 @@ function nameOf(digit: string, issuedDay = 0, owner = OWNER): string {
 
 class MemoryFolder implements BlobFolder {
   readonly keys: Set<string>;
-  /** Changes that succeed before one fails. */
+  /** The number of changes that succeed before one fails. */
   changesLeft = Infinity;
 
   constructor(keys: readonly string[]) {
@@ -39,7 +39,7 @@ class MemoryFolder implements BlobFolder {
     return [...this.keys].filter((key) => !key.includes(".scans1-"));
   }
 
-  /** A pass on each of these days and of those between them. */
+  /** Runs one pass on each day from `first` to `last`. */
   async passes(first: number, last: number, used: readonly string[]): Promise<void> {
     for (let day = first; day <= last; day += 1) await this.pass(day, used);
   }

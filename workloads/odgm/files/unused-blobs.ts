@@ -20,13 +20,16 @@ export interface Scan {
   readonly endedAtMs: number;
   /** The number of objects that the scan has seen. */
   readonly objects: number;
-  /** Whether an entry names the blob. It may be true for a blob that none names. */
+  /** Whether an entry references the blob. False positives are possible. */
   readonly isUsed: (name: string) => boolean;
 }
 
 /** The owner of the blobs to remove, and how long after their mark they are removed. */
 export interface Retention {
-  /** The owner part of their names. The blobs of other collections are never touched. */
+  /**
+   * The owner part in the names of this collection's blobs. The blobs of other collections are
+   * never touched.
+   */
   readonly owner: string;
   readonly keptMs: number;
 }
@@ -37,7 +40,10 @@ export interface Cleared {
   deleted: number;
 }
 
-/** Far more than the hour in which a name can be written, and than clocks differ. */
+/**
+ * Blobs younger than this are never deleted. It far exceeds both the hour in which a name can be
+ * written and any clock skew.
+ */
 const YOUNG_MS = 86_400_000;
 /** After a longer pause between two scans, all marks count from the later scan. */
 const PAUSE_MS_MAX = 3 * 86_400_000;
@@ -114,7 +120,10 @@ interface Blob {
   readonly marks: { readonly key: string; readonly atMs: number }[];
 }
 
-/** The owner's blobs with their marks; also marks whose blob is gone. Other keys are skipped. */
+/**
+ * Yields the owner's blobs with their marks, and also the marks whose blob is gone. Other keys are
+ * skipped.
+ */
 async function* blobsOf(folder: BlobFolder, owner: string): AsyncGenerator<Blob> {
   let blob: Blob | undefined;
   for await (const key of folder.list(`f1-${owner}-`)) {

@@ -23,15 +23,19 @@ export interface Inquiry {
 
 interface Destination {
   readonly partition: number;
-  /** The name whose slot the partition must serve, if any. */
+  /**
+   * The name whose slot the partition must serve; undefined if the request needs no particular
+   * slot.
+   */
   readonly place: string | undefined;
 }
 
 type Work = (at: LedPartition) => Uint8Array | Promise<Uint8Array>;
 
 /**
- * Runs `work` if this member leads the partition, and otherwise forwards the request. Follows a
- * slot that has moved once. The caller gets no hints: it has not routed by this partition.
+ * Runs `work` if this member leads the partition, and otherwise forwards the request. If the slot
+ * has moved, the request follows it once. The caller gets no leader hints, because it did not route
+ * by this partition.
  */
 export async function atLeader(inquiry: Inquiry, to: Destination, work: Work): Promise<Uint8Array> {
   if (inquiry.call.forwarded) return await ask(inquiry, to, work);

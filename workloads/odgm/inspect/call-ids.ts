@@ -28,7 +28,7 @@ import {
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { xxh128Text } from "#workloads/platform/hash/index.ts";
 
-/** A pending call, the letter of a dead call, a pending event, or a dead letter of the outbox. */
+/** A pending call, the dead letter of a call, a pending event, or a dead letter of the outbox. */
 export type Found =
   | { readonly kind: "pending"; readonly id: string; readonly call: Invocation }
   | {
@@ -83,7 +83,10 @@ export function parseCallId(id: string, object: string): CallAddress | undefined
   };
 }
 
-/** The name with whose slot the call moves; undefined if it stays in its partition. */
+/**
+ * Returns the name that determines the call's slot, or undefined if the call never leaves its
+ * partition.
+ */
 export function placeOfAddress({ source, key, object }: CallAddress): string | undefined {
   if (source === SOURCES["dead-event"]) return undefined;
   if (object !== "") return object;
@@ -120,14 +123,20 @@ export function foundPending(reader: RecordReader, id: string): Found | undefine
   return call && { kind: "pending", id, call };
 }
 
-/** The letter with this id, unless it has expired. `call` is the record of the letter itself. */
+/**
+ * Finds the dead letter with this id, unless it has expired. `call` is the record of the dead
+ * letter itself.
+ */
 export function foundLetter(reader: RecordReader, id: string, nowMs: number): Found | undefined {
   const call = findInvocation(reader, id, nowMs);
   const dead = deadCallOf(call);
   return call && dead && { kind: "letter", id, call, dead };
 }
 
-/** A dead letter of the outbox, unless it is the summary of a letter, which is shown instead. */
+/**
+ * Decodes a dead letter of the outbox. The summary of a call's dead letter is skipped, because that
+ * dead letter is shown instead.
+ */
 export function foundDeadEvent(key: Uint8Array, value: Uint8Array): Found | undefined {
   const stored = decodeDeadLetter(key, value);
   return "letter" in stored.event.context ? undefined : { kind: "dead-event", stored };

@@ -134,7 +134,10 @@ function checkChanged({ kind }: InvocationOutcome): void {
   if (kind !== "done") throw refuse("SHARD_NOT_READY", "the call has just changed: ask again");
 }
 
-/** With a place, the command travels with a `sweep`, for which the partition checks the slot. */
+/**
+ * If a place is given, the command is sent together with a `sweep`, for which the partition checks
+ * that it serves the slot.
+ */
 async function changeOutbox(
   at: LedPartition,
   command: OutboxCommand,

@@ -22,14 +22,20 @@ import { FIRST_POSITION, PAGE_WORK_MAX, readPage, workOfBytes } from "./page.ts"
 import type { InspectionHost, LedPartition } from "./partition.ts";
 import { ledPartitionOf } from "./partition.ts";
 
-/** A call keeps failing from this many failed attempts on. */
+/** A call counts as persistently failing after this many failed attempts. */
 const FAILED_ATTEMPTS_MIN = 5;
-/** Code chooses the function of a send, and the status of all shards must fit one message. */
+/**
+ * The example is truncated, because application code chooses the function name of a send, and the
+ * status of all shards must fit into one message.
+ */
 const EXAMPLE_LENGTH_MAX = 100;
 const TICK_MS = 250;
 /** A partition is counted again after a pause that grows with the work of its last count. */
 const PAUSE = { minMs: 2_000, perWorkMs: 4, maxMs: 15_000 };
-/** The kinds of each index. Each gets a page of its own, so that one backlog hides no other. */
+/**
+ * The call kinds of each index. Each index gets a page of its own, so that one backlog does not
+ * hide another.
+ */
 const INDEXES: readonly (readonly CallKind[])[] = [["durable"], ["queued", "send", "alarm"]];
 
 type Example = Pick<CallHealth, "exampleFunction" | "exampleCode">;
@@ -101,7 +107,7 @@ export class CallCensus {
   }
 }
 
-/** Counts one partition, and trims its letters. */
+/** Counts the calls of one partition, and trims its dead letters. */
 export function countPartition(at: LedPartition): Count {
   const { reader } = at.invocations;
   const pages = INDEXES.map((kinds) => {
@@ -128,7 +134,10 @@ export function countPartition(at: LedPartition): Count {
   };
 }
 
-/** The outbox limits only the number of its dead letters, so this stops at the limit of bytes. */
+/**
+ * The outbox limits only the number of its dead letters and not their size, so this count stops at
+ * a byte limit.
+ */
 function countDeadEvents({ invocations: { reader } }: LedPartition) {
   let [count, work] = [0, 0];
   let last: Found | undefined;

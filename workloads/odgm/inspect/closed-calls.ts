@@ -1,6 +1,6 @@
 // Stored calls of Internal and Private functions in a class without rules. A caller that may not
 // call the function can list and cancel them and retry failed ones, so that an operator can clear
-// them. It cannot read their values or run them early. In a class with rules, those decide.
+// them. It cannot read their values or run them early. In a class with rules, the rules decide.
 import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { mayCall } from "#workloads/core/grid/call-metadata/index.ts";
 
@@ -13,7 +13,10 @@ import type { Listed } from "./call-ids.ts";
 /** Checks one caller's access. It knows only the functions of the classes that are served here. */
 export class ClosedCalls {
   readonly #inquiry: Inquiry;
-  /** False with rules, and without certificates, where callers cannot be identified. */
+  /**
+   * Whether these restrictions apply. False for a class with rules, and without certificates, where
+   * callers cannot be identified.
+   */
   readonly #applies: boolean;
   readonly #caller: string | undefined;
 
@@ -36,7 +39,9 @@ export class ClosedCalls {
     if (call.lastError !== undefined) call.lastError.message = `hidden, because ${why}`;
   }
 
-  /** Throws ACCESS_DENIED if a retry would run a closed call before its time. */
+  /**
+   * Throws ACCESS_DENIED if a retry would run the call of an Internal or Private function early.
+   */
   checkRetry({ state, targetClsId, fnId }: StoredCall): void {
     const why = state === "waiting" ? this.#whyClosed(targetClsId, fnId) : undefined;
     if (why !== undefined) throw refuse("ACCESS_DENIED", `the call cannot be run early: ${why}`);

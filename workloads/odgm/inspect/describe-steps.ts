@@ -15,7 +15,7 @@ import { parseStepRecord, stepTitleOf } from "#api/workload/oaas/calls/step-reco
 
 import type { LastFailure } from "../base/last-failure.ts";
 
-/** Bytes that are shown of the result of each step, and of its name. */
+/** The maximum number of bytes that are shown of each step's result, and of its name. */
 const RESULT_BYTES_MAX = 1_024;
 const NAME_BYTES_MAX = 512;
 
@@ -44,8 +44,8 @@ export function errorOf({ why, atMs, report }: ReportedFailure): StoredCallError
 /** The steps in the order of their completion. Records without a number come first. */
 export function stepsOf(kept: readonly KeptStep[]): StoredCallStep[] {
   const parsed = kept.map((one) => ({ ...one, record: one.result && parseStepRecord(one.result) }));
-  // A nested call that the method has caught has two records: of its used key, and of its error.
-  // The record of a sealed key has no completion number.
+  // A nested call whose error the method has caught has two records: one for its used key, and one
+  // for its error. The record of a sealed key has no completion number.
   const callOf = ({ target, method }: StepRecord, number?: number): string =>
     JSON.stringify([target, method, number]);
   const caught = new Set(
@@ -66,7 +66,7 @@ export function stepsOf(kept: readonly KeptStep[]): StoredCallStep[] {
     });
 }
 
-/** The start of a value, with its whole size. */
+/** Returns the first bytes of a value, together with its full size. */
 export function valueOf(value: Uint8Array, bytesMax: number): StoredCallValue {
   return create(StoredCallValueSchema, {
     start: value.subarray(0, bytesMax),

@@ -30,7 +30,10 @@ import type { Listed } from "./call-ids.ts";
 import { callIdOf, isCallSummary, objectOf } from "./call-ids.ts";
 import type { LedPartition } from "./partition.ts";
 
-/** Bytes that are shown of an argument or result, and of an error's message in a listing. */
+/**
+ * The maximum number of bytes that are shown of an argument or result, and of an error's message in
+ * a listing.
+ */
 const ARGUMENT_BYTES_MAX = 16_384;
 const LISTED_MESSAGE_BYTES_MAX = 1_024;
 
@@ -232,7 +235,7 @@ function outcomeOf({ result }: Invocation): {
   return status === ResponseStatus.OKAY ? { payload } : { why: failureText(result.response) };
 }
 
-/** The error that has ended a call. The stored report counts only if it is of that error. */
+/** The error that has ended a call. The stored report is used only if it belongs to that error. */
 function finalFailure({ lastError }: Invocation, why: string, atMs: number): ReportedFailure {
   const isSame =
     lastError !== undefined && (why.startsWith(lastError.why) || lastError.why.startsWith(why));

@@ -12,7 +12,10 @@ const CURSOR = /^(\d{1,5})-(\d)-([\w-]{0,2700})$/;
 /** Finished calls are listed only on request, so an empty listing means that all work is done. */
 const DEFAULT_STATES = CALL_STATES.filter((state) => state !== "finished");
 
-/** Returns the query and the partition in which it begins. Throws the refusal. */
+/**
+ * Returns the query and the partition in which it begins. Throws a refusal if the request is
+ * invalid.
+ */
 export function parseListRequest(
   request: ListCallsRequest,
   object: string,

@@ -11,7 +11,7 @@ import type { LedPartition } from "./partition.ts";
 import type { CallFilter, Section } from "./sections.ts";
 import { sectionsOf } from "./sections.ts";
 
-/** The work after which a page ends. A record costs one, and one more for each WORK_BYTES. */
+/** The work budget of a page. A record costs one unit, plus one for each WORK_BYTES. */
 export const PAGE_WORK_MAX = 2_000;
 const WORK_BYTES = 1_024;
 /** Bytes of a key before its name: the shard, a zero and the kind. */

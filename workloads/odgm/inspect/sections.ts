@@ -1,5 +1,5 @@
-// The ranges of a partition's records that a listing reads, in its order. A filter narrows them, so
-// that alarms which are not due are read only by a listing that may show them.
+// The ranges of a partition's records that a listing reads, in listing order. A filter narrows
+// them, so that alarms which are not due are read only by a listing that may show them.
 import { joined } from "#api/base/index.ts";
 import type { CallKind, CallState } from "#api/workload/oaas/calls/call-inspection.ts";
 import { decodeEvent, EVENT_RECORD, eventIdOf } from "#workloads/core/grid/events/index.ts";
@@ -37,15 +37,24 @@ export interface Section {
   readonly range: StoreRange;
   /** False if the filter excludes every call of this section. */
   readonly isWanted: boolean;
-  /** If its keys name calls of other objects: a position near this name that reveals no call. */
+  /**
+   * Set if the section's keys name calls of other objects. Returns a position near this name that
+   * reveals no call.
+   */
   readonly cursorNear?: ((name: Uint8Array) => Uint8Array) | undefined;
   read(item: StoreItem): Listed | undefined;
 }
 
-/** A call that an earlier leader took for due may lie this far in the future of this clock. */
+/**
+ * A call that an earlier leader considered due may lie this far in the future of this member's
+ * clock.
+ */
 const SKEW_MS = 5_000;
 
-/** Always the same sections in the same order, because a cursor names one by its position. */
+/**
+ * Always returns the same sections in the same order, because a cursor identifies a section by its
+ * position.
+ */
 export function sectionsOf(
   reader: RecordReader,
   filter: CallFilter,
@@ -116,8 +125,9 @@ export function prefixRange(shard: number, prefix: string): StoreRange {
 }
 
 /**
- * The time of an index entry. For an alarm or send it is the position after all those of that time,
- * of which there can be millions, and which the listing of an object reads from another section.
+ * Returns a cursor with only the time of an index entry. For an alarm or a send, the cursor is
+ * after all entries of that time: there can be millions of them, and the listing of an object reads
+ * them from another section.
  */
 function timeCursorNear(name: Uint8Array): Uint8Array {
   const time = name.subarray(0, TIME_DIGITS);

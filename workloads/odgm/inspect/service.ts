@@ -43,7 +43,10 @@ interface Scope extends Inquiry {
 export class CallInspection {
   readonly #host: InspectionHost;
   readonly #settings: NameSettings;
-  /** The calls for which `#steer` awaits a command. A Basic outbox reads only durable records. */
+  /**
+   * The calls for which `#steer` awaits a command. This set is needed because a Basic outbox reads
+   * only durable records.
+   */
   readonly #changing = new Set<string>();
 
   constructor(host: InspectionHost, settings: NameSettings) {

@@ -17,8 +17,8 @@ export function holderAt({ shard: { invocations }, object }: TurnPlace): Holder 
 }
 
 /**
- * Whether an ordinary call must return its turn. A new leader can give out a turn before it has
- * applied the holder's record, so a call asks again when it has its token.
+ * Whether an ordinary call must give up its turn. A new leader can give out a turn before it has
+ * applied the holder's record, so a call checks again when it has its token.
  */
 export function isKeptOut(at: TurnPlace, { admittedBy }: Turn): boolean {
   const holder = holderAt(at);

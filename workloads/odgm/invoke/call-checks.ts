@@ -80,16 +80,17 @@ export function checkCallable(
 
 /** Throws INVALID_REQUEST if the request could do more than the gateway has authorized. */
 export function checkProtectedRequest(fn: CollectionFunction, call: DataCall, object = ""): void {
-  // Built-in functions, macros and HTTP functions would act on an object that no rule has seen.
+  // Built-in functions, macros and HTTP functions would act on an object for which no access rule
+  // was evaluated.
   if (call.method === Method.INVOKE_FN && object !== "") {
     throw refuse("INVALID_REQUEST", "a call on the class must not name an object");
   }
-  // A stored request may run when its function has become a macro.
+  // A stored request may run after its function has been changed to a macro.
   const isStored = call.respondAsync === true || fn.durable;
   if (isStored && fn.macro === "") refuseOwnFlow(call.request);
 }
 
-/** Whether anything serves the function: a workload or the member itself. */
+/** Whether the function is served, by a workload or by the member itself. */
 export function hasWorkload(fn: CollectionFunction): boolean {
   return fn.url !== "" || isInner(fn);
 }

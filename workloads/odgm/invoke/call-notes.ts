@@ -46,7 +46,10 @@ export class CallNotes {
     return this.#notes;
   }
 
-  /** Calls `done` when a note of this name is durable. The first one stays. */
+  /**
+   * Adds a note, and calls `done` when a note of this name is durable. The first note of a name is
+   * kept.
+   */
   add(note: RecordedStep, done: (failure?: GrpcFailure) => void): void {
     const notes = this.list();
     const bytes = [...notes, note].reduce((sum, { result }) => sum + result.byteLength, 0);

@@ -1,5 +1,5 @@
-// One call of a function, counted, and made again where that is safe: if it surely did not arrive,
-// or changes nothing.
+// Makes one call of a function, counts it, and retries it where that is safe: if it certainly did
+// not arrive, or if the function changes no state.
 import { backoffMs } from "#api/base/index.ts";
 import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -42,7 +42,7 @@ export interface CallingHost {
   readonly member: Member;
   readonly functions: FunctionPool;
   readonly data: RunnerHost["data"];
-  /** Runs those that no workload serves, and stores the answers that become objects. */
+  /** Runs the functions that no workload serves, and stores the answers that become objects. */
   readonly inner: {
     readonly call: (job: Job, done: CallEnded) => () => void;
     readonly withOutput: (
@@ -51,7 +51,7 @@ export interface CallingHost {
       done: CallEnded,
     ) => () => void;
   };
-  /** Hears of every call that has ended, before its caller does. */
+  /** Is told of every call that has ended, before the caller gets the answer. */
   readonly events: Pick<Events, "recordEnd" | "endCommand" | "deadCallStored" | "dispatcherOf">;
   /** Identifies callers. Undefined without certificates, because callers cannot be told apart. */
   readonly callers: Callers | undefined;
@@ -63,19 +63,28 @@ export interface Callers {
   readonly namespace: string;
   /** Issues the credential that the functions of this class receive. */
   issue(cls: string): string;
-  /** The class that a credential vouches for; undefined: it is worth nothing here. */
+  /**
+   * Returns the class that a credential identifies, or undefined if the credential is not valid
+   * here.
+   */
   callerOf(credential: string): string | undefined;
-  /** The class has sites, and this cluster has not signed the credential. Absent: never. */
+  /**
+   * Whether the class has sites and this cluster has not signed the credential. If the method is
+   * absent, the answer is false.
+   */
   mayBeForeign?(credential: string): boolean;
 }
 
-/** The class whose function calls, as the headers of a call say; undefined: an outside client. */
+/**
+ * Returns the class of the calling function according to the call's headers, or undefined for an
+ * outside client.
+ */
 export function callerIn(callers: Callers, headers: DataCall["headers"]): string | undefined {
   const credential = headers[CALLER_HEADER];
   return credential === undefined ? undefined : callers.callerOf(credential);
 }
 
-/** A call of a function that may run. */
+/** A function call that has been permitted to run. */
 export interface Job {
   readonly call: Pick<DataCall, "method" | "request" | "headers" | "timeoutMs" | "isWanted">;
   readonly fn: CollectionFunction;
@@ -96,18 +105,18 @@ export interface Job {
   readonly pipeline?: Pipeline | undefined;
 }
 
-/** Whether a runner serves the function, as its route or an earlier answer has said. */
+/** Whether a runner serves the function, according to its route or an earlier answer. */
 export function isMethod({ functions }: CallingHost, fn: CollectionFunction): boolean {
   return !isInner(fn) && !fn.external && (fn.method || functions.isRunner(fn));
 }
 
-/** Whether the object travels with the call. An external function never gets it. */
+/** Whether the object's state is sent with the call. An external function never gets it. */
 function carriesState(host: CallingHost, { call, fn, spec }: Job): boolean {
   const isStateful = call.method === Method.INVOKE_OBJ && !fn.stateless;
   return isStateful && spec.shardType !== "Mst" && isMethod(host, fn);
 }
 
-/** Whether members carry the function out by themselves. */
+/** Whether members execute the function themselves, without a workload. */
 export function isInner({
   macro,
   builtin,
@@ -115,12 +124,15 @@ export function isInner({
   return macro !== "" || builtin !== "";
 }
 
-/** Whether calls of the function have their object to themselves. */
+/** Whether calls of the function need exclusive access to their object. */
 export function needsObjectLock({ concurrency, durable }: CollectionFunction): boolean {
   return durable || concurrency === "Exclusive" || concurrency === "Reentrant";
 }
 
-/** The function has decided; its outcome is unknown; or it surely was not called. */
+/**
+ * The fate of a call: the function has decided the result, the outcome is unknown, or the function
+ * was certainly not called.
+ */
 export type CallFate = "decided" | "unknown" | "undone";
 
 /** The callback that receives the outcome of a function call. */
@@ -208,7 +220,9 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
   return () => cancel();
 }
 
-/** A pipelined call stays one, since only that kind waits for the writes before it. */
+/**
+ * A pipelined call stays pipelined, because only that kind of call waits for the writes before it.
+ */
 function send(host: CallingHost, job: Job, sent: FunctionCall, done: FunctionDone): () => void {
   const { pipeline } = job;
   if (pipeline === undefined && !carriesState(host, job)) return host.functions.call(sent, done);
@@ -224,8 +238,9 @@ function isRefusedUnrun(failure: GrpcFailure | undefined): boolean {
 }
 
 /**
- * A function may hand on the failure of a call that it made itself. That nothing was done there
- * is not true of the function, which would be called again for it.
+ * A function may pass on the failure of a nested call. Such a failure may say that the nested call
+ * had no effect, but that is not true of the function, which must not be called again because of
+ * it.
  */
 function ofFunction(failure: GrpcFailure, maybeSent: boolean): GrpcFailure {
   const { status: code, code: reason, message } = failure;
@@ -243,8 +258,8 @@ const UNKNOWN: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * Throws INVALID_REQUEST if the call lacks a required variable, and CONDITION_FALSE if the binding
- * of the function does not let it pass.
+ * Throws INVALID_REQUEST if the call lacks a required variable, and CONDITION_FALSE if the
+ * condition of the function's binding is false.
  */
 export function refuseUnmet(fn: CollectionFunction, call: Pick<DataCall, "request">): void {
   if (fn.condition === "" && fn.requiredVariables.length === 0) return;
@@ -275,7 +290,10 @@ function defaultArgsOf(fn: CollectionFunction): Uint8Array {
   return made;
 }
 
-/** Upstream's names: connections to one URL, and milliseconds. */
+/**
+ * Upstream's names for the options that limit the connections to one URL and the time in
+ * milliseconds.
+ */
 const LIMIT_OPTIONS = {
   offload_max_pool_size: "connectionsMax",
   pool_max_idle_lifetime: "idleMaxMs",
@@ -287,7 +305,7 @@ const known = new WeakMap<CollectionSpec["options"], Partial<FunctionPoolLimits>
 function limitsOf(options: CollectionSpec["options"]): Partial<FunctionPoolLimits> | undefined {
   if (known.has(options)) return known.get(options);
   const limits = Object.entries(LIMIT_OPTIONS).flatMap(([name, limit]) => {
-    // The operator warns of a value that is no number.
+    // A value that is not a number needs no error here, because the operator warns of it.
     const value = Number(options[name]);
     return Number.isNaN(value) ? [] : [[limit, value] as const];
   });

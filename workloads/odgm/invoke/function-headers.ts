@@ -27,7 +27,10 @@ interface HeaderSource {
   readonly terms?: AttemptTerms | undefined;
 }
 
-/** These describe one call to its member, or one attempt to its function. */
+/**
+ * These headers describe one call to its member, or one attempt to its function, so they are not
+ * passed on.
+ */
 const NOT_PASSED_ON: ReadonlySet<string> = new Set([
   DURABLE_HEADER,
   TERMS_HEADER,

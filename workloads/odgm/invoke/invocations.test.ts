@@ -1,4 +1,5 @@
-// Where a call goes while its object is out of service at the replica that it has reached.
+// Tests where a call goes while its object is out of service at the replica that the call has
+// reached.
 import { create, toBinary } from "@bufbuild/protobuf";
 import { expect, it, jest } from "@jest/globals";
 

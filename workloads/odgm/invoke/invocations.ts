@@ -249,10 +249,12 @@ export class Invocations {
     // An asynchronous call never shares its caller's turn: it runs later and takes one itself.
     const needsTurn = needsObjectLock(fn) && call.respondAsync !== true;
     const turn = needsTurn ? inheritedTurn(host.turns, call, at) : undefined;
-    // A call that has committed in an earlier run of its caller gets its result, not CALL_CYCLE.
+    // A call that has committed in an earlier run of its caller gets its stored result instead of
+    // CALL_CYCLE.
     if (turn !== undefined && !hasResult(given, at))
       return runReentrant(host, given, turn, respond);
-    // The target of a move cannot tell by itself that it lacks the object, its holder and receipts.
+    // The destination of a slot move cannot detect by itself that it lacks the object, its holder
+    // and its receipts.
     const elsewhere = at.collection.refusalAt(at.shard, at.object ?? at.key);
     if (elsewhere !== undefined) {
       // A thrown refusal would reach a direct caller at once, without waiting for the slot.
@@ -302,7 +304,7 @@ export class Invocations {
     }
     const durable = newDurableCall(job, { ...at, invocations });
     const isFull = collection.spec.shardType === "Basic" && !this.#host.member.mayGrow;
-    // A caller may compensate for this refusal, so a call that has begun does not get it.
+    // A caller may compensate after this refusal, so a call that has already begun must not get it.
     if (isFull && (findStored(durable) ?? this.durable.runningFingerprint(durable)) === undefined) {
       throw refuse("STORAGE_FULL", "the disk of this partition is full: only deletes are accepted");
     }
@@ -311,7 +313,7 @@ export class Invocations {
       this.#accept(durable, respond);
       return undefined;
     }
-    // A pending durable call stays one, also if its function is not declared durable any more.
+    // A pending durable call stays durable, even if its function is no longer declared durable.
     const stored = fn.durable ? undefined : findStored(durable);
     if (fn.durable || stored?.durable !== undefined) return this.#methods.answer(durable, respond);
     return fn.macro === ""

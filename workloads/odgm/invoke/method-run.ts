@@ -30,7 +30,10 @@ import { stateAway } from "./runner-call.ts";
 import { isLockConflict } from "./turns/chain.ts";
 import type { Turn } from "./turns/turn.ts";
 
-/** Runs of one call. A direct write fails the commits of all calls that are pipelined behind it. */
+/**
+ * The maximum number of runs of one call. A direct write fails the commits of all calls that are
+ * pipelined behind it.
+ */
 const RUNS_MAX = 16;
 const CALLER_LEFT = new GrpcFailure(status.CANCELLED, "CANCELLED", "the caller has left");
 
@@ -93,7 +96,7 @@ export class MethodRun implements Run {
   #turn: Turn | undefined;
   #lease: ObjectLease | undefined;
   #runs = 0;
-  /** Set when a run gives way, after which another chain would repeat its nested calls. */
+  /** Set when a run gives way. A new chain would then repeat the run's nested calls. */
   #hasGivenWay = false;
 
   /** `head` is undefined for a call without a key. */
@@ -145,7 +148,10 @@ export class MethodRun implements Run {
     hasWaited = true;
   }
 
-  /** A full partition refuses the call here, because at its commit it may have had effects. */
+  /**
+   * A full partition refuses the call before it runs, because by its commit the call may have had
+   * effects.
+   */
   #admitKeyed(run: () => void): void {
     if (this.#call.shard.hasRoom === false) throw storageFull();
     const onChecked = (failure?: GrpcFailure): void => (failure ? this.#finish(failure) : run());
@@ -199,7 +205,7 @@ export class MethodRun implements Run {
     const call = this.#call;
     const head = this.#head;
     const hasFailed = answer instanceof GrpcFailure;
-    // No one reads the result of a send, so its sender must be able to repeat it.
+    // The result of a send has no reader, so its sender must be able to repeat it.
     const isOutrun =
       stage.staged.isOutdated && isFault(answer) && (head?.origin ?? "client") !== "client";
     const isDecided = !isOutrun && (!hasFailed || fate === "decided");

@@ -7,8 +7,9 @@ import type { ObjectLease, WhenCertain } from "../shards/invocations.ts";
 const unisolated = new WeakSet<CollectionFunction>();
 
 /**
- * The barrier of a run on proposed state. Nothing leaves the run until its predecessors are
- * committed and a quorum has confirmed the leader. A run that has not passed it has had no effects.
+ * The barrier of a run on proposed state. No request or answer leaves the run until its
+ * predecessors are committed and a quorum has confirmed the leader. A run that has not passed the
+ * barrier has had no effects.
  */
 export class Pipeline {
   readonly #lease: ObjectLease;

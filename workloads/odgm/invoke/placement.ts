@@ -9,7 +9,7 @@ import { replicasOf } from "../meta/replicas.ts";
 
 type RemoteOwner = Extract<Owner, { kind: "remote" }>;
 
-/** A function call that needs a member. */
+/** A function call for which a member has yet to be chosen. */
 interface Unplaced {
   readonly call: Pick<DataCall, "forwarded">;
   readonly collection: ServedCollection;

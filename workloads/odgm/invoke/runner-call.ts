@@ -55,7 +55,7 @@ export class RunnerCallAttempt {
   readonly #token: DataCall["token"];
   /** The request of the read and of the call, with the object's id as text. */
   readonly #request: Uint8Array;
-  /** Cancels the step that runs. Each step that does not end at once sets it. */
+  /** Cancels the running step. Each step that does not end at once sets this field. */
   #cancelStep: Cancel;
   #isCancelled = false;
 
@@ -133,7 +133,7 @@ export class RunnerCallAttempt {
     };
     this.#cancelStep = this.#host.functions.call(call, (result, maybeSent) => {
       if (!(result instanceof GrpcFailure)) this.#commit(decodeRunnerAnswer(result));
-      // An older runner has run nothing.
+      // An older runner does not know this request, so it has not run the method.
       else if (result.status === status.UNIMPLEMENTED) this.#callPlainly();
       else this.#done(result, maybeSent);
     });
@@ -160,7 +160,7 @@ export class RunnerCallAttempt {
     });
   }
 
-  /** Ends the call as the runner ends one whose own write has failed. */
+  /** Ends the call with the same error as a runner whose own write has failed. */
   #refused({ isRepeatable }: RunnerAnswer, failure: GrpcFailure): void {
     if (failure.code === "TOKEN_STALE" && this.#token?.staged === true)
       this.#done(stateAway(failure), true);
@@ -174,7 +174,10 @@ export class RunnerCallAttempt {
     }
   }
 
-  /** Authors look for the cause in the log of their class. The call does not depend on this. */
+  /**
+   * Reports the refusal to the runner, because authors look for the cause in the log of their
+   * class. The call does not depend on this report.
+   */
   #report(refusal: string): void {
     const call = { request: this.#request, state: NOTHING, isUnsynced: false, refusal };
     const request = encodeRunnerCall(call);
@@ -212,7 +215,7 @@ export class RunnerCallAttempt {
   }
 }
 
-/** The failure of a call whose method has run, and whose partition has not taken its commit. */
+/** The failure of a call whose method has run, and whose partition has not accepted its commit. */
 export function stateAway(cause: GrpcFailure): GrpcFailure {
   return refuse("FUNCTION_UNAVAILABLE", `${STATE_AWAY_MESSAGE}: ${cause.message}`, { cause });
 }

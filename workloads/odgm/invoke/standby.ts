@@ -20,8 +20,9 @@ interface StandingBy {
 }
 
 /**
- * Calls back once, in this turn or later, with the member that does it for this partition;
- * undefined: it is this one, or no preferred member is available.
+ * Finds the member that runs the standby function for this partition, and calls back once, in this
+ * turn or later. The result is undefined if that is this member, or if no preferred member is
+ * available.
  */
 export function findActive(
   peers: Peers,

@@ -1,11 +1,11 @@
-// The collection that a call with an object id is for.
+// Finds the collection for a call that has an object id.
 import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { ServedCollection } from "./collection.ts";
 import type { Member } from "./member.ts";
 
 /**
- * As {@link Member.collection}. Also refuses a gateway that may have folded an id of an Exact
+ * Like {@link Member.collection}, but also refuses a gateway that may have folded an id of an Exact
  * class: one of an older release, or one whose routing table comes from an older operator.
  */
 export function calledCollection(member: Member, call: DataCall, cls: string): ServedCollection {

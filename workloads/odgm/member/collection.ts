@@ -1,4 +1,4 @@
-// One collection as this member serves it: the generation in force, which member owns which
+// One collection as this member serves it: the current generation, which member owns which
 // partition, and the shards that are here.
 import type { Hasher, Logger } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
@@ -62,7 +62,7 @@ export interface CollectionHost {
   readonly store: Store;
   readonly committer: Committer;
   readonly hasher: Hasher;
-  /** Ordinal of this member; undefined = standalone, every partition is here. */
+  /** The ordinal of this member. Undefined for a standalone member, which holds every partition. */
   readonly ordinal: number | undefined;
   /** Incarnation of the store. */
   readonly incarnation: string;
@@ -86,7 +86,7 @@ const WANTED_IDS_MS = 60_000;
 /** One collection as this member serves it. Its generation only increases. */
 export class ServedCollection {
   readonly #host: CollectionHost;
-  /** Position among the collections of the store; part of shard numbers. */
+  /** The collection's position among those of the store. It is part of the shard numbers. */
   readonly #position: number;
   readonly #shards = new Map<number, Shard>();
   readonly #raftShards = new Map<number, RaftShard>();
@@ -118,7 +118,7 @@ export class ServedCollection {
     return this.#spec;
   }
 
-  /** Digest of the content in force. */
+  /** The digest of the current generation's content. */
   get digest(): string {
     return this.#digest;
   }
@@ -136,7 +136,10 @@ export class ServedCollection {
     return objectIdsOf(this.#spec.objectIds);
   }
 
-  /** The other rule for ids, while a restore is waiting for it. */
+  /**
+   * The rule for object ids that a waiting restore has requested, if it differs from the current
+   * one.
+   */
   get wantedObjectIds(): ObjectIds | undefined {
     const { rule, untilMs = 0 } = this.#wantedIds ?? {};
     return rule !== this.objectIds && performance.now() < untilMs ? rule : undefined;
@@ -191,7 +194,7 @@ export class ServedCollection {
     for (const shard of this.#shards.values()) shard.close();
   }
 
-  /** Serves this generation from now on; it has been checked and is newer. */
+  /** Serves this generation from now on. The caller has checked that it is valid and newer. */
   apply(spec: CollectionSpec): void {
     const slots = slotTableOf(spec);
     if (spec.objectIds !== this.#spec.objectIds) this.#wantedIds = undefined;
@@ -258,8 +261,9 @@ export class ServedCollection {
   }
 
   /**
-   * The partition of this (checked) object id. Hashed: by slot; a given partition other than 0 must
-   * agree, or be the one that the slot is on its way to. Throws WRONG_PARTITION.
+   * Returns the partition of this validated object id. For a Hashed class the slot decides, and a
+   * given partition other than 0 must match it or be the partition to which the slot is moving.
+   * Throws WRONG_PARTITION.
    */
   partitionOf(id: string, given: number): number {
     const isOnly = given === 0 && this.#owners.length === 1;
@@ -277,7 +281,7 @@ export class ServedCollection {
     return this.#moving.size > 0 && this.#spec.shardType !== "Mst";
   }
 
-  /** Whether the slot of the object is one of them. */
+  /** Whether the object's slot is one of the slots that are moving. */
   isMoving(id: string): boolean {
     return this.isRebalancing && this.#moving.has(slotOf(this.#host.hasher, id));
   }
@@ -328,7 +332,7 @@ export class ServedCollection {
     return (id) => isIn(slotOf(this.#host.hasher, id));
   }
 
-  /** The slots of each partition, as this generation says; undefined: callers choose partitions. */
+  /** The slots of each partition in this generation. Undefined if callers choose the partitions. */
   get slotSpans(): readonly (readonly SlotSpan[])[] | undefined {
     if (this.#slots === undefined) return undefined;
     const spans: SlotSpan[][] = this.#owners.map(() => []);
@@ -369,7 +373,8 @@ export class ServedCollection {
   #convertingShardFor(partition: number): Shard | undefined {
     const { groups, incarnation, events } = this.#host;
     const isFounder = assignmentOf(this.#spec, partition)?.founders.join() === incarnation;
-    // A damaged store may have lost the log of a group, whose state must not be taken for Basic's.
+    // A damaged store may have lost the log of a group, whose state must not be mistaken for that
+    // of a Basic shard.
     if (!isFounder || groups.damage !== undefined) return undefined;
     return this.#conversions.basicShardOf({
       name: `${this.name}/${partition}`,

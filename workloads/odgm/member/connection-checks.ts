@@ -37,7 +37,10 @@ interface Check {
   /** Infinity while an attempt runs. */
   dueAtMs: number;
   hasConnected: boolean;
-  /** Set by the first failed attempt in a row, updated by each further one, cleared by success. */
+  /**
+   * The first of consecutive failed attempts sets this, each further one updates it, and a success
+   * clears it.
+   */
   failure: { readonly sinceMs: number; readonly error: string; readonly isLasting: boolean } | null;
 }
 
@@ -86,7 +89,7 @@ export class ConnectionChecks {
       while (this.#running < ATTEMPTS_AT_ONCE) {
         const next = due.pop();
         if (next === undefined) return;
-        // A later tick may have started it meanwhile.
+        // A later tick may have started this check meanwhile.
         if (next.check.dueAtMs <= nowMs) this.#attempt(next.target, next.check, startNext);
       }
     };

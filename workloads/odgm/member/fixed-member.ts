@@ -81,7 +81,9 @@ export class FixedMember {
   #reported: readonly string[] = [];
   #running: Promise<void> = Promise.resolve();
 
-  /** The member's store is open. Throws {@link DataDirError} if it has another layout. */
+  /**
+   * The member's store must be open. Throws {@link DataDirError} if the store has another layout.
+   */
   constructor(member: Member, options: FixedMemberOptions) {
     this.#member = member;
     this.#options = options;
@@ -119,7 +121,7 @@ export class FixedMember {
     addService(services, FixedMembers, { greet: (request) => this.#greet(request) });
   }
 
-  /** Begins the rounds; the link listens already. */
+  /** Begins the rounds of greetings. The link must already be listening. */
   start(): void {
     this.#running = this.#run();
   }
@@ -195,7 +197,7 @@ export class FixedMember {
     return { kind: "none", node, why: "two stores use this id" };
   }
 
-  /** Resolves with false if the member has stopped serving for good. */
+  /** Resolves with false if the member has permanently stopped serving. */
   async #decide(answers: readonly Answer[]): Promise<boolean> {
     const current = answers.map((answer) => this.#unlessSuperseded(answer));
     const step = planRoster(this.#view, current);

@@ -1,5 +1,5 @@
-// Hands a call to the member that owns the partition, over the link. A call that came from a
-// member is not handed on again: its sender is told the right member.
+// Forwards a call over the link to the member that owns the partition. A call that came from a
+// member is not forwarded again: its sender is told the right member instead.
 import { assert } from "#api/base/index.ts";
 import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -23,7 +23,7 @@ export interface Forwarding {
   readonly owner: Extract<Owner, { kind: "remote" }>;
 }
 
-/** Hands the call on and the answer back as it is. Throws WRONG_PARTITION. */
+/** Forwards the call, and returns the answer unchanged. Throws WRONG_PARTITION. */
 export function forward(member: Member, forwarding: Forwarding, respond: Responder): Cancel {
   const { call, owner, collection } = forwarding;
   if (call.forwarded) {
@@ -55,8 +55,8 @@ export interface CallForLeader {
 }
 
 /**
- * Hands the call to the replica that leads. A call that asked for hints, or was already forwarded,
- * is refused instead: NOT_LEADER with the leader if one is known, else NO_LEADER.
+ * Forwards the call to the leader. A call that asked for hints, or was already forwarded, is
+ * refused instead: NOT_LEADER with the leader if one is known, else NO_LEADER.
  */
 export function toLeader(member: Member, wanted: CallForLeader, respond: Responder): Cancel {
   const { call, collection, partition, lead } = wanted;
@@ -107,7 +107,7 @@ const READS: ReadonlySet<Method> = new Set([
   Method.GET_CALL,
 ]);
 
-/** One call on its way through the replicas of a partition, one after the other. */
+/** One forwarded call, which tries the replicas of a partition one after the other. */
 class ForwardedCall {
   readonly #member: Member;
   readonly #forwarding: Forwarding;
@@ -184,7 +184,8 @@ class ForwardedCall {
 
 /**
  * Names the member that could not be reached, so that the text makes sense to the caller. A write
- * that may have been carried out is not called UNAVAILABLE unless a repetition is recognised.
+ * that may have been carried out is not reported as UNAVAILABLE unless a retry would be
+ * deduplicated.
  */
 function explain(failure: GrpcFailure, ordinal: number, call: DataCall): GrpcFailure {
   if (failure.code !== "LINK_DOWN" && failure.code !== "LINK_LOST") return failure;

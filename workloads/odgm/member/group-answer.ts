@@ -11,7 +11,7 @@ import { EVERY_GROUP } from "./group-links.ts";
 import type { Member } from "./member.ts";
 import { CONTACT, encodeContact } from "./site-contacts.ts";
 
-/** Hands a message of another replica to its shard. Throws the refusal. */
+/** Passes a message from another replica to its shard. Refuses it by throwing. */
 export function answerGroup(member: Member, call: DataCall, respond: Responder): void {
   if (!call.isFromMember)
     throw refuse("UNSUPPORTED", "replica messages are accepted over the link only");

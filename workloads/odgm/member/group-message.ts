@@ -1,5 +1,5 @@
-// oaas.GroupMessage as bytes, written field by field: replicas send thousands a second, and large
-// values in the payload are not copied.
+// Encodes oaas.GroupMessage field by field, because replicas send thousands per second and large
+// values in the payload must not be copied.
 import type { Rope } from "#api/base/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 

@@ -56,7 +56,7 @@ export type StoreView =
   | { readonly kind: "empty" | "foreign" | "refused"; readonly message: string }
   | { readonly kind: "ready"; readonly format: FormatRecord };
 
-/** Name of the owner of a store that may keep several collections. */
+/** The owner name of a store that may hold several collections. */
 export const STANDALONE_OWNER: Owner = { collection: "*", ordinal: 0 };
 
 /** How long a member that shuts down refuses leadership. */
@@ -113,7 +113,7 @@ export class Member {
     }
   }
 
-  /** Collections in force, by name. Resting classes of a grid are left out. */
+  /** The served collections, by name. Resting classes of a grid are left out. */
   get collections(): readonly ServedCollection[] {
     return [...this.#collections.values()].filter(({ spec }) => !spec.resting);
   }
@@ -133,12 +133,18 @@ export class Member {
     return this.#grid?.spec ?? this.collections[0]?.spec;
   }
 
-  /** The newest generation in the meta group; 0 = none, or this member has no part in it. */
+  /**
+   * The newest generation in the meta group. It is 0 if there is none, or if this member is not in
+   * that group.
+   */
   get metaGeneration(): bigint {
     return this.#open?.meta?.generation ?? 0n;
   }
 
-  /** The newest committed generation; undefined = none, or this member has no part in it. */
+  /**
+   * The newest committed generation. Undefined if there is none, or if this member is not in the
+   * meta group.
+   */
   get committed(): CollectionSpec | undefined {
     return this.#open?.meta?.committed;
   }
@@ -153,7 +159,7 @@ export class Member {
     return this.#open?.guard.level ?? { capacityBytes: 0, usedBytes: 0 };
   }
 
-  /** May a write make the store larger? */
+  /** Whether a write may make the store larger. */
   get mayGrow(): boolean {
     return this.#open !== undefined && !this.#open.guard.isFull;
   }
@@ -183,7 +189,10 @@ export class Member {
     throw refuse("NO_CLASS", `class "${name}" is not here`);
   }
 
-  /** As {@link Member.collection}, for messages between replicas: a resting class has them, too. */
+  /**
+   * Like {@link Member.collection}, but for messages between replicas, which a resting class also
+   * exchanges.
+   */
   replicated(name: string): ServedCollection {
     const found = this.#closing ? undefined : this.#collections.get(name);
     return found?.spec.resting === true ? found : this.collection(name);
@@ -322,8 +331,8 @@ export class Member {
   }
 
   /**
-   * Standalone: these collections, all or none, in a store that holds none yet. Their order is
-   * kept, it is part of the shards' numbers.
+   * For a standalone member: adopts these collections atomically into a store that holds none yet.
+   * Their order is kept, because it is part of the shard numbers.
    */
   adopt(specs: readonly CollectionSpec[]): Promise<void> {
     return this.#changes.run(async () => {
@@ -350,7 +359,9 @@ export class Member {
     });
   }
 
-  /** A fixed member: serves these generations. They are not stored, and their order is fixed. */
+  /**
+   * For a fixed member: serves these generations. They are not stored, and their order is fixed.
+   */
   serveFixed(specs: readonly CollectionSpec[]): Promise<void> {
     return this.#changes.run(async () => {
       const { host } = this.#requireStore();
@@ -364,7 +375,9 @@ export class Member {
     });
   }
 
-  /** A fixed member: closes its collections, if it has any, and refuses calls with this failure. */
+  /**
+   * For a fixed member: closes its collections, if it has any, and refuses calls with this failure.
+   */
   withhold(refusal: GrpcFailure): void {
     this.#withheld = refusal;
     for (const collection of this.#collections.values()) collection.close();
@@ -372,7 +385,7 @@ export class Member {
     this.#changed();
   }
 
-  /** The store, for system records. Throws the refusal if it is not open. */
+  /** The store, for system records. Throws a refusal if the store is not open. */
   get store(): Pick<Store, "get" | "commit"> {
     return this.#requireStore().host.store;
   }

@@ -2,7 +2,10 @@
 // them by ODGM_NODE_ID.
 import type { LogFields, Logger } from "#api/base/index.ts";
 
-/** Digits of an incarnation that tell a store from the one that it has replaced. */
+/**
+ * The number of digits of an incarnation that are enough to distinguish a store from the one that
+ * it has replaced.
+ */
 const STORE_DIGITS = 8;
 
 /**

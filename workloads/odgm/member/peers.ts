@@ -52,7 +52,7 @@ export class Peers {
   readonly #identities = new Map<string, string>();
   /** Set by `learn`; empty until a generation names its founder. */
   #founder = "";
-  /** Which of the other sites answer. */
+  /** Tracks which of the other sites answer. */
   readonly contacts = new SiteContacts(nodeTime, (member, answered) =>
     askOverLink(this.linkTo(member), member, answered),
   );

@@ -35,7 +35,10 @@ export class PositionEraser {
     this.#host = host;
   }
 
-  /** Erases the positions that `grid` has given out and no class has. Never rejects. */
+  /**
+   * Erases the data at the positions that `grid` has assigned and that no class uses any more.
+   * Never rejects.
+   */
   erase({ classes, nextPosition }: Grid): Promise<void> {
     const used = new Set(classes.map(({ position }) => position));
     const unused = Array.from({ length: nextPosition }, (_, at) => at).filter(

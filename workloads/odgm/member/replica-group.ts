@@ -1,4 +1,5 @@
-// The replicas of a partition as one of them sees the others, and messages to them over the link.
+// One replica's view of the other replicas of its partition, and its messages to them over the
+// link.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -37,7 +38,7 @@ export function replicaGroup(
   };
 }
 
-/** A way from this member to the replicas of a partition. */
+/** The route from this member to the replicas of a partition. */
 interface Path {
   readonly peers: Peers;
   readonly spec: CollectionSpec;

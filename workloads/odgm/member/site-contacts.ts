@@ -18,7 +18,9 @@ const ASK_EVERY_MS = 1_000;
 const SILENT_AFTER_MS = 3_000;
 const ANSWER_BYTES = 8;
 
-/** Asks a member for its generation, and calls back once; with undefined if no answer came. */
+/**
+ * Asks a member for its generation, and calls back once. The result is undefined if no answer came.
+ */
 export type AskMember = (
   member: CollectionMember,
   answered: (generation: bigint | undefined) => void,

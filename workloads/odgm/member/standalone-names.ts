@@ -1,5 +1,5 @@
 // The collections of a store without an operator, by name. Their order is part of the shards'
-// numbers: a new one comes last, and none is taken out.
+// numbers: a new collection is appended, and none is ever removed.
 import type { Store } from "#workloads/core/grid/store/index.ts";
 import { systemKey } from "#workloads/core/grid/store/index.ts";
 

@@ -36,7 +36,10 @@ export function spreadReplicas(counts: {
   );
 }
 
-/** Everything that decides where data lies. The lines are stored: their wording must not change. */
+/**
+ * Describes all settings that determine where data is placed. The lines are stored, so their
+ * wording must not change.
+ */
 export function layoutOf(
   nodes: readonly FixedNode[],
   collections: readonly PlacedCollection[],
@@ -59,7 +62,10 @@ export function settingsDigestOf(collections: readonly PlacedCollection[]): stri
   return digestOf(digests.join());
 }
 
-/** The generation of a collection under this roster: 1, and one more for each replaced store. */
+/**
+ * Computes the generation of a collection under this roster. Its number is 1, plus one for each
+ * replaced store.
+ */
 export function fixedSpecOf(
   { content, holders }: PlacedCollection,
   nodes: readonly FixedNode[],
@@ -87,7 +93,9 @@ export function fixedSpecOf(
   return { ...content, generation: BigInt(1 + replacements), members, partitions };
 }
 
-/** Messages name members by ordinal, so it is the node id if all ids are small numbers. */
+/**
+ * Messages name members by ordinal, so the ordinal equals the node id if all ids are small numbers.
+ */
 export function ordinalOf(nodes: readonly FixedNode[], position: number): number {
   const areNumbers = nodes.every(({ id }) => /^(0|[1-9]\d{0,8})$/.test(id));
   return areNumbers ? Number(nodes[position]?.id) : position;

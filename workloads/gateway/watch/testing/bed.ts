@@ -1,5 +1,5 @@
-// The hub over the real guard, routing table and dispatcher, in virtual time. One scripted member
-// holds the polls and runs the method.
+// A test bed that runs the hub with the real guard, routing table and dispatcher, in virtual time.
+// One scripted member holds the polls and runs the method.
 import { hash } from "node:crypto";
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
@@ -84,7 +84,7 @@ export class WatchBed {
   /** Replaces the verdict on every token. A token is the name of its user. */
   verdict: TokenVerdict | undefined;
   tokensExpireAtMs = Infinity;
-  /** The most runs that the member had at one time. */
+  /** The maximum number of concurrent runs that the member has seen. */
   runningMost = 0;
   readonly #table = new RouteTable(silentLogger);
   readonly #calls: Dispatcher;

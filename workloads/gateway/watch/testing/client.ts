@@ -55,7 +55,7 @@ export class TestClient implements Exchange {
     return this.#data("error")[0];
   }
 
-  /** The next write stays in the gateway. */
+  /** Stops reading, so that the next write stays buffered in the gateway. */
   pause(): void {
     this.#isPaused = true;
   }

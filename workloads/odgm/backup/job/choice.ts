@@ -25,7 +25,7 @@ export class RefusedError extends Error {
   }
 }
 
-/** A collection that is restored. */
+/** A collection that is to be restored. */
 export type Wanted = Pick<Members, "name" | "collection" | "environment">;
 
 /** The backup and collections that a restore requests. */
@@ -38,7 +38,7 @@ export interface Wish {
   readonly history: string | undefined;
 }
 
-/** The backup to restore. Throws {@link RefusedError}. */
+/** Chooses the backup to restore. Throws {@link RefusedError}. */
 export function chooseManifest(folders: Folders, wish: Wish): BackupManifest {
   const { backups, unreadable } = finishedIn(folders, wish);
   const { place, at } = wish;
@@ -68,7 +68,10 @@ export function chooseManifest(folders: Folders, wish: Wish): BackupManifest {
   throw new RefusedError("NotFound", `${place} has no finished backup${by}: ${has}`);
 }
 
-/** The collection of the backup that goes into this one. Throws {@link RefusedError}. */
+/**
+ * Chooses the collection of the backup that is restored into the wanted one. Throws {@link
+ * RefusedError}.
+ */
 export function chooseCollection(manifest: BackupManifest, wanted: Wanted): BackupCollection {
   const [found, ...others] = matchesOf(manifest, wanted);
   if (found !== undefined && others.length === 0) return found;

@@ -1,4 +1,4 @@
-// Backups in a folder: a PersistentVolumeClaim, as a pod sees it.
+// Stores backups in a folder, such as the mount of a PersistentVolumeClaim.
 import type { Dirent } from "node:fs";
 import { createReadStream } from "node:fs";
 import { mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
@@ -51,7 +51,7 @@ export class FolderStore implements BackupStore {
       await handle.close();
     }
     await rename(unfinished, file);
-    // The names of the file and of the folders above it.
+    // Syncs the directory entries of the file and of the folders above it.
     for (let folder = dirname(file); ; folder = dirname(folder)) {
       await syncFolder(folder);
       if (folder === this.place || folder === dirname(folder)) return;

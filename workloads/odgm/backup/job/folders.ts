@@ -60,8 +60,8 @@ export async function readFolders(store: BackupStore): Promise<Folders> {
 
 /**
  * Reserves the folder of the current second and returns that time. Equal schedules start runs in
- * the same second. Each writes its marker and then lists the folder, so at most one finds itself
- * alone; the others try a later second.
+ * the same second. Each writes its marker and then lists the folder, so at most one sees only its
+ * own marker; the others try a later second.
  */
 export async function reserveFolder({ store, owner, nowMs, log }: FolderUser): Promise<number> {
   const marker = markerPrefix(owner) + randomBytes(4).toString("hex");
@@ -93,7 +93,7 @@ export async function prune(
   const { history } = newest;
   if (history === undefined) return undefined;
   const own = folders.backups.filter((backup) => backup.history?.name === history.name);
-  // Backups that a wrong clock has dated in the future must not take the places of recent ones.
+  // Backups that a wrong clock has dated in the future must not displace recent ones.
   const outdated = outdatedIn([...own.filter(({ id }) => id < newest.id), newest], keep);
   const failures: string[] = [];
   for (const id of [...outdated, ...folders.unfinished].filter((one) => one !== newest.id)) {

@@ -17,10 +17,12 @@ export interface Holder {
 
 /** The hold of a restore that failed ends after this time. */
 const HOLD_MS = 7 * 24 * 3_600_000;
-/** The number of the restore, and the end of the hold. */
+/**
+ * The name of a hold's file has the number of the restore and the time at which the hold expires.
+ */
 const HOLD_NAME = /^restore-(\d+)-until-(\w+)$/;
 
-/** Holds the backup. A source that is read-only can still be restored from, without a hold. */
+/** Puts a hold on the backup. A read-only source can still be restored from, without a hold. */
 export async function hold({ store, restore, nowMs, log }: Holder, backup: string): Promise<void> {
   const path = `${backup}/restore-${restore}-until-${idOf(nowMs() + HOLD_MS)}`;
   try {

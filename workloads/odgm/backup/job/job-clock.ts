@@ -30,13 +30,19 @@ export async function backupClock(run: TimedRun): Promise<() => number> {
   return () => run.nowMs() + offsetMs;
 }
 
-/** The clock of a restore's hold: the later of the two times, which holds longer. */
+/**
+ * Returns the clock for a restore's hold. It uses the later of the Job's and the data pod's times,
+ * so that the hold lasts longer.
+ */
 export async function holdClock(run: TimedRun): Promise<() => number> {
   const offsetMs = Math.max(0, await podAheadMs(run));
   return () => run.nowMs() + offsetMs;
 }
 
-/** 0 if the two clocks agree, or if the data pod does not tell its time. */
+/**
+ * How far the data pod's clock is ahead. Returns 0 if the two clocks agree, or if the data pod does
+ * not report its time.
+ */
 async function podAheadMs({ collections, nowMs, log }: TimedRun): Promise<number> {
   const podMs = await collections[0]?.nowMs();
   const aheadMs = podMs === undefined ? 0 : podMs - nowMs();

@@ -29,7 +29,7 @@ export interface JobOptions {
   readonly job: BackupJob;
   readonly version: string;
   readonly log: Logger;
-  /** Variables of the process: credentials for S3. */
+  /** The environment variables of the process, which hold the credentials for S3. */
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
@@ -70,7 +70,7 @@ export async function runJob(options: JobOptions): Promise<JobReport> {
   }
 }
 
-/** Leaves the report for the kubelet; outside of a pod there is no such file. */
+/** Writes the report to the file that the kubelet reads. Outside a pod there is no such file. */
 export function leaveReport(report: JobReport, log: Logger): void {
   try {
     writeFileSync(BACKUP_REPORT_PATH, renderReport(report), { flag: "r+" });

@@ -31,7 +31,7 @@ export class Members {
   readonly #clients = new Map<string, BackupClient>();
   /** Address of the member that answered last for a partition. */
   readonly #leaders = new Map<number, string>();
-  /** URI SAN by address, for the members of other sites. Filled by `lead`. */
+  /** The URI SAN of each member of another site, by address. `lead` fills this map. */
   readonly #otherSites = new Map<string, string>();
   /** The members whose last call got no answer. */
   readonly #silent = new Set<string>();
@@ -46,8 +46,8 @@ export class Members {
   }
 
   /**
-   * The newest generation that a member serves whose slots lie still. With `wanted`, also asks for
-   * this rule for object ids.
+   * Returns the newest generation that a member serves and in which no slots are moving. With
+   * `wanted`, also requests this rule for object ids.
    */
   async settled(wanted?: ObjectIds): Promise<CollectionSpec> {
     return (await this.settledInGrid(wanted)).spec;
@@ -70,7 +70,7 @@ export class Members {
     );
   }
 
-  /** The time of a member; undefined if its release does not tell it. */
+  /** Returns a member's current time, or undefined if its release does not report it. */
   async nowMs(): Promise<number | undefined> {
     const { nowMs } = await this.#ask(
       () => this.#job.members,
@@ -93,7 +93,8 @@ export class Members {
       const isOther = identity !== undefined && identity !== this.#job.tls?.identity;
       if (isOther) this.#otherSites.set(linkAddress, identity);
     }
-    // Our own site first, and last a site that is cut off: each attempt there waits for a timeout.
+    // Our own site is tried first. An unreachable site is tried last, because each attempt there
+    // waits for a timeout.
     const rank = (address: string): number =>
       Number(this.#otherSites.has(address)) + Number(this.#silent.has(address));
     const order = (): readonly string[] => {
@@ -124,7 +125,8 @@ export class Members {
         const askedMs = performance.now();
         const answer = await this.#tryAt(address, run);
         if (!(answer instanceof GrpcFailure)) return answer;
-        // Emptying a large partition takes longer than all retries may, and counts as a short call.
+        // Emptying a large partition can take longer than the whole retry period, so it is counted
+        // as a short call.
         endMs += Math.max(0, performance.now() - askedMs - CALL.timeoutMs);
         last = moreTelling(last, answer);
       }
@@ -136,7 +138,10 @@ export class Members {
     }
   }
 
-  /** The answer, or a failure after which another member may give one. Throws any other. */
+  /**
+   * Returns the answer, or a failure after which another member may still answer. Throws any other
+   * failure.
+   */
   async #tryAt<T>(
     address: string,
     run: (client: BackupClient, address: string) => Promise<T>,

@@ -1,5 +1,5 @@
-// The file of one partition: parts as the member sent them, each with its length before it, in
-// gzip.
+// The backup file of one partition: a gzip stream of the parts that the member sent, each preceded
+// by its length.
 import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
@@ -70,7 +70,7 @@ export async function writePartition(
   return file;
 }
 
-/** Reads the file and throws {@link DamagedBackupError} unless it is as it was written. */
+/** Reads the file, and throws {@link DamagedBackupError} if it has changed since it was written. */
 export async function checkFile(
   store: BackupStore,
   path: string,
@@ -84,7 +84,7 @@ export async function checkFile(
   throw new DamagedBackupError(`${store.place}: ${path} is damaged: it has ${found}`);
 }
 
-/** The parts of a file, in their order; the last one has `end`. */
+/** Yields the parts of a file in order. The last part has `end` set. */
 export async function* readPartition(store: BackupStore, path: string): AsyncGenerator<ExportPart> {
   const source = Readable.from(store.read(path), { objectMode: false });
   const gunzip = createGunzip();

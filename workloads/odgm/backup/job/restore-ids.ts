@@ -1,6 +1,6 @@
 // The rule for object ids in a restore. Under another rule the restored objects would not be found,
-// so an empty class that sets no rule takes that of the backup; any other mismatch is refused.
-// The program tells the members which rule it needs, and the operator then changes the rule.
+// so an empty class that sets no rule adopts the backup's rule; any other mismatch is refused. The
+// program tells the members which rule it needs, and the operator then changes the rule.
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
@@ -16,7 +16,7 @@ const CHANGE_MS = 120_000;
 const LOOK_MS = 250;
 
 /**
- * Throws {@link RefusedError} unless the collection has this rule or may take it. `checkEmpty`
+ * Throws {@link RefusedError} unless the collection has this rule or may adopt it. `checkEmpty`
  * throws NOT_EMPTY if the collection has objects.
  */
 export async function checkObjectIds(

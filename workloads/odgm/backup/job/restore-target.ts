@@ -1,5 +1,5 @@
-// The partitions of a collection that is being restored: records are gathered for the partition
-// that owns their object, and sent in counted parts.
+// Writes into the partitions of a collection that is being restored. Records are batched for the
+// partition that owns their object, and sent in numbered parts.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { BackupRecord } from "#api/gen/oaas-backup_pb.ts";
 import { utf8Decode } from "#api/base/index.ts";
@@ -12,19 +12,22 @@ import { GrpcFailure, status } from "#workloads/platform/index.ts";
 import type { Members } from "./members.ts";
 import { CALL } from "./members.ts";
 
-/** A part is one command in the log of a partition, which takes 1 MiB. */
+/** A part becomes one command in the log of a partition, and a command holds at most 1 MiB. */
 const PART_BYTES = 256 * 1024;
 /** A replica applies a part in one turn of its event loop, however small the records are. */
 const PART_RECORDS = 1_000;
 const PIECE_BYTES = 512 * 1024;
-/** Longest time to empty one partition. */
+/** The timeout for emptying one partition. */
 const BEGIN_MS = 3_600_000;
 
 type Piece = Pick<BackupRecord, "key" | "value" | "more">;
 
 interface Partition {
   readonly number: number;
-  /** The import has begun and is not finished. False too if an earlier attempt finished it. */
+  /**
+   * True if the import has begun and is not finished. It is also false if an earlier attempt
+   * finished the import.
+   */
   isOpen: boolean;
   parts: number;
   gathered: Piece[];
@@ -47,7 +50,7 @@ export interface RestoreTargetOptions {
   readonly versionFloor: number;
 }
 
-/** One collection during one attempt of a restore. */
+/** The destination collection of one restore attempt. */
 export class RestoreTarget {
   readonly #options: RestoreTargetOptions;
   readonly #slots: SlotTable | undefined;
@@ -86,7 +89,8 @@ export class RestoreTarget {
         if (withCallFormat && !answer.knowsCallFormat) throw new Error(outdated);
       } catch (cause: unknown) {
         if (!(cause instanceof GrpcFailure) || cause.status !== status.UNIMPLEMENTED) throw cause;
-        // A member of an older release restores objects into an empty partition, and no more.
+        // A member of an older release can only restore objects, without calls, into an empty
+        // partition.
         if (!replace && !withCalls) continue;
         throw new Error(outdated, { cause });
       }
@@ -107,7 +111,7 @@ export class RestoreTarget {
     }
   }
 
-  /** `from`: the partition in which the backup has the records. */
+  /** Adds records to the restore. `from` is their partition in the backup. */
   async add(records: readonly BackupRecord[], from: number): Promise<void> {
     for (const record of records) {
       const partition = this.#partitions[this.#slots?.[slotOfRecord(record)] ?? from];
@@ -116,7 +120,7 @@ export class RestoreTarget {
     }
   }
 
-  /** Resolves when the partitions have everything that was added. */
+  /** Resolves when the partitions have stored all records that were added. */
   async flush(): Promise<void> {
     for (const partition of this.#partitions) await this.#flush(partition);
     for (const partition of this.#partitions) await partition.sending;

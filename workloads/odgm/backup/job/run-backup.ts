@@ -1,5 +1,6 @@
-// One backup: a file for each partition, as it was at one moment while it served, and at the end
-// the manifest that makes a backup of them. Then the oldest backups of its history are removed.
+// Makes one backup. It writes a point-in-time file for each partition while the partition keeps
+// serving, and finally the manifest that completes the backup. Then the oldest backups of the same
+// history are removed.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { JobReport } from "#api/workload/oaas/programs/backup.ts";
 import { historyAt } from "#api/workload/oaas/programs/grid.ts";
@@ -37,7 +38,10 @@ export interface BackupRun extends FolderUser {
 const EXPORT_MS = 24 * 3_600_000;
 /** The number of files that are written concurrently. */
 const AT_ONCE = 2;
-/** Slots that moved meanwhile: the collection is copied anew so often. */
+/**
+ * The maximum number of attempts to copy a collection. The copy is repeated if slots have moved
+ * during it.
+ */
 const ATTEMPTS_MAX = 3;
 const WITHOUT_CALLS = "pending calls are missing: a data pod of an older release served the backup";
 

@@ -1,5 +1,5 @@
 // One restore. Every file and every partition is checked before anything is changed. Then all
-// collections go out of service, are filled, and serve again, so that a restored call never meets
+// collections go out of service, are filled, and serve again, so that a restored call never reaches
 // a collection that is still to be restored. The number of partitions may differ from the backup's.
 import { createHash } from "node:crypto";
 
@@ -40,7 +40,7 @@ export interface RestoreRun {
   readonly log: Logger;
 }
 
-/** One collection of the backup, and where it goes. */
+/** One collection of the backup, and the collection into which it is restored. */
 interface Step {
   readonly found: BackupCollection;
   readonly members: Members;
@@ -128,7 +128,7 @@ async function targetOf(
     withCalls,
     withDurableCalls: hasDurableCalls(found),
     withCallFormat: found.files.some(hasCallFormat),
-    // A partition can get the slots of any file.
+    // A restored partition can receive slots from any file, so the floor covers all files.
     versionFloor: found.files.reduce((most, file) => Math.max(most, file.versionFloor ?? 0), 0),
   };
   await checkObjectIds(members, spec, objectIdsOf(found.objectIds), () =>

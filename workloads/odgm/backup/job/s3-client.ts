@@ -1,4 +1,4 @@
-// The client of an S3 server: address style, trust, credentials and checksums.
+// Creates the S3 client, with its addressing style, trusted authorities, credentials and checksums.
 import { createHash, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { Agent } from "node:https";

@@ -1,4 +1,4 @@
-// Backups in a bucket of S3, or of a server that speaks its protocol.
+// Stores backups in a bucket of S3 or of an S3-compatible server.
 import { Readable } from "node:stream";
 
 import type { S3Client } from "@aws-sdk/client-s3";
@@ -17,7 +17,9 @@ import type { S3Credentials, S3Place } from "./s3-client.ts";
 import { createS3Client } from "./s3-client.ts";
 import type { BackupStore } from "./store.ts";
 
-/** Parts of an upload; S3 takes 10,000 of one file, which makes 160 GB. */
+/**
+ * The size of each part of a multipart upload. S3 allows 10,000 parts per file, which makes 160 GB.
+ */
 const PART_BYTES = 16 * 1024 * 1024;
 
 /** A {@link BackupStore} in an S3 bucket. */
@@ -100,7 +102,8 @@ export class S3Store implements BackupStore {
       for await (const { Contents: files = [] } of this.#pages(`${this.#prefix}${folder}/`)) {
         keys.push(...files.flatMap(({ Key }) => Key ?? []));
       }
-      // The run's marker goes last: it lets a later run finish an interrupted removal.
+      // The run's marker is deleted last, because it lets a later run finish an interrupted
+      // removal.
       const depth = (key: string): number => key.split("/").length;
       for (const Key of keys.toSorted((a, b) => depth(b) - depth(a))) {
         await this.#client.send(new DeleteObjectCommand({ Bucket: this.#bucket, Key }));

@@ -1,17 +1,18 @@
-// Where backups lie, as the programs use it: files in folders, one folder a backup.
+// The storage interface of the backup and restore programs. It holds files in folders, with one
+// folder per backup.
 
 /** The storage of one backup target. The parts of a path are separated by `/`. */
 export interface BackupStore {
   /** The target's location, for messages. */
   readonly place: string;
-  /** Names of the folders. */
+  /** Lists the names of the folders. */
   folders(): Promise<readonly string[]>;
-  /** Names of the files directly in a folder. */
+  /** Lists the names of the files directly in a folder. */
   files(folder: string): Promise<readonly string[]>;
-  /** The text of a small file; undefined if there is none. */
+  /** Reads a small text file. Returns undefined if the file does not exist. */
   readText(path: string): Promise<string | undefined>;
   read(path: string): AsyncIterable<Uint8Array>;
-  /** Durable when it resolves. The file is there whole or not at all. */
+  /** Writes a file atomically. The file is durable when the promise resolves. */
   write(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /** Removes one file, if it exists. */
   removeFile(path: string): Promise<void>;
@@ -19,7 +20,7 @@ export interface BackupStore {
   remove(folder: string): Promise<void>;
 }
 
-/** A text as the content of a file. */
+/** Yields a text as the chunks of a file. */
 export async function* textChunks(text: string): AsyncGenerator<Uint8Array> {
   yield await Promise.resolve(Buffer.from(text, "utf8"));
 }

@@ -4,7 +4,10 @@ import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
 import type { PartChange } from "#workloads/core/grid/moves/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-/** Calls that one command removes. A replica applies it in one turn. */
+/**
+ * The maximum number of calls that one command removes. A replica applies a command in one turn of
+ * its event loop.
+ */
 const REMOVED_MAX = 1_000;
 /** The maximum number of events without an object that one step skips. */
 const PASSED_MAX = 2_000;

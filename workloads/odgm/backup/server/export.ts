@@ -26,12 +26,12 @@ import type { Member } from "../../member/member.ts";
 import { MstShard } from "../../shards/mst/mst-shard.ts";
 import type { Shard } from "../../shards/shard.ts";
 
-/** How long the partition may take until everything that was answered before can be read. */
+/** The timeout for all previously acknowledged writes of the partition to become readable. */
 const READABLE_MS = 10_000;
 const PULL_LOOK_MS = 50;
 /** The approximate size of one part. A larger value is a part of its own. */
 const PART_BYTES = 256 * 1024;
-/** The shard's number before every key. */
+/** The size of the shard number that prefixes every key. */
 const NUMBER_BYTES = 4;
 
 /** Implements `oaas.Backup/Export`. Throws if the request is refused. */
@@ -44,12 +44,13 @@ export async function* exportPartition(
   const shard = leadingShard(collection, asked.partition);
   const isMst = shard instanceof MstShard;
   await (isMst ? pulledFromAll(shard) : everythingAnswered(shard));
-  // Each Mst replica has its own events, and Mst partitions have no invocations.
+  // Calls are not copied from Mst: each Mst replica has its own events, and Mst partitions have no
+  // invocations.
   const snapshot = await copyOf(member, { collection, shard, withCalls: withCalls && !isMst });
   try {
     const counts = { records: 0n, objects: 0n, callRecords: 0n, pendingCalls: 0n };
     const end = { withCalls, ...counts, versionFloor: 0n };
-    // Older releases cannot restore the floor as a record, so it goes into the last part.
+    // Older releases cannot restore the version floor as a record, so it goes into the last part.
     const isWanted = (item: StoreWrite): boolean => {
       if (!isVersionFloorKey(item.key.subarray(NUMBER_BYTES))) return belongsTo(shard, item);
       end.versionFloor = BigInt(decodeVersionFloor(valueOf(item)));
@@ -81,7 +82,10 @@ export async function pulledFromAll(shard: Shard): Promise<void> {
   }
 }
 
-/** The partition's replica here, if it speaks for the partition. Throws the refusal. */
+/**
+ * Returns this member's replica of the partition if it is the leading one, and otherwise throws a
+ * refusal.
+ */
 export function leadingShard(collection: ServedCollection, partition: number): Shard {
   const owner = collection.ownerOf(partition);
   const where = `partition ${partition} of ${collection.name}`;
@@ -94,7 +98,7 @@ export function leadingShard(collection: ServedCollection, partition: number): S
   return shard;
 }
 
-/** Resolves once every write that was answered before the call can be read here. */
+/** Resolves once every write that was acknowledged before this call can be read on this replica. */
 function everythingAnswered(shard: Shard): Promise<void> {
   const wish = { strong: true, boundMs: undefined, marks: [], waitMs: READABLE_MS };
   return new Promise<void>((resolve, reject) => {
@@ -152,7 +156,10 @@ async function* partsOf(
   if (part.length > 0) yield part;
 }
 
-/** Objects and calls of the partition's slots. A move leaves records of other slots behind. */
+/**
+ * Whether a record is an object or a call of the partition's slots. A move leaves records of other
+ * slots behind.
+ */
 function belongsTo(shard: Shard, item: StoreWrite): boolean {
   const places = shard.slots ?? shard.places;
   if (!isOwnRecord(item)) {

@@ -1,8 +1,8 @@
 // Restores into an Mst partition. Objects are written as new local writes of one replica, from
 // which the others pull them. Their old stamps cannot be kept: those would lose against the
-// deletions of the discarded state, and could lie below the cut up to which tombstones are purged.
-// Mst partitions have no order of writes in which to stop serving, so readers see the restore
-// progress.
+// deletions of the discarded state, and could be older than the point up to which tombstones are
+// purged. Mst partitions have no total order of writes in which they could stop serving, so readers
+// see a partial restore.
 import type { BackupRecord, BeginImportRequest, ImportRequest } from "#api/gen/oaas-backup_pb.ts";
 import { storeKeyOf } from "#workloads/core/grid/backup/index.ts";
 import { decodeObject, endTimes, objectAsOf } from "#workloads/core/grid/merge/index.ts";
@@ -31,12 +31,15 @@ interface Progress {
   pieces: readonly BackupRecord[];
   /** The objects of this attempt's completed parts. */
   sent: Sent;
-  /** Without `replace` it is shared by all attempts, because clients may have changed objects. */
+  /**
+   * The objects that were restored. Without `replace` all attempts share this record, because
+   * clients may have changed objects.
+   */
   readonly restored: RestoredObjects;
   isDone: boolean;
 }
 
-/** The restores into the Mst replicas of one member. They are remembered in memory only. */
+/** Tracks the restores into the Mst replicas of one member, in memory only. */
 export class MstImports {
   readonly #progress = new WeakMap<Shard, Progress>();
 

@@ -44,20 +44,26 @@ import { leadingShard } from "./export.ts";
 import { MstImports } from "./import-mst.ts";
 import { refuseAt, requireEmpty } from "./refusals.ts";
 
-/** Restores are moves with numbers that the operator never comes to. */
+/**
+ * A restore is recorded as a slot move. Its ids begin at this number, which the operator's move ids
+ * never reach.
+ */
 const FIRST_ID = 2 ** 52;
 const RESTORE_MAX = 2n ** 48n;
 /** The highest version floor. Versions above a floor must remain exact numbers. */
 const FLOOR_MAX = 2n ** 52n;
 const ALL_SLOTS: readonly SlotSpan[] = [{ first: 0, last: ODGM_SLOTS.count - 1 }];
-/** Objects or entries that one command removes. A replica applies it in one turn. */
+/**
+ * The maximum number of objects or entries that one command removes. A replica applies a command in
+ * one turn of its event loop.
+ */
 const WIPE_MAX = 1_000;
-/** Such a command also ends with the object that brings it to this many records. */
+/** A removal command also ends after the object with which it reaches this many records. */
 const WIPE_RECORDS_MAX = 10_000;
 /** Bytes of the keys that one command removes from a larger object; a command holds 1 MiB. */
 const REMOVE_BYTES_MAX = 512 * 1024;
 
-/** The imports of one member. Every method throws the refusal. */
+/** Handles the imports of one member. Every method refuses a request by throwing. */
 export class Imports {
   readonly #member: Member;
   readonly #mst = new MstImports();
@@ -175,7 +181,8 @@ class Target {
     const move = { id: this.#id, chain: this.#chain, spans: this.#spans() };
     const parts = await this.#clear(move);
     const floor = Number(request.versionFloor);
-    // A floor would end the rollback that a class keeps by deferring new formats.
+    // Storing a version floor would prevent the rollback that a class keeps possible by deferring
+    // new formats.
     if (floor === 0 || this.#shard.invocations?.hasCallFormat() !== true) {
       return { done: false, parts };
     }
@@ -296,7 +303,10 @@ function changesOf({ key, value, more }: BackupRecord): readonly PartChange[] {
   return id === undefined ? [put] : [{ kind: "wipe", id }, put];
 }
 
-/** The object whose first record this is; undefined: another one. Throws the refusal. */
+/**
+ * Returns the object's id if this key is the first record of an object, and undefined for any other
+ * record. Throws a refusal for an invalid key.
+ */
 function objectOf(key: Uint8Array): string | undefined {
   // An empty id names records of the partition itself.
   const end = key.indexOf(0);

@@ -22,8 +22,8 @@ export class RestoredObjects {
   readonly #further = new Set<string>();
 
   /**
-   * For a part that follows `before`: the ids that are still to be written, and the point after the
-   * part. Undefined if this attempt sends other objects than an earlier one did.
+   * For a part that follows `before`, returns the ids that are still to be written, and the point
+   * after the part. Returns undefined if this attempt sends other objects than an earlier one did.
    */
   plan(
     before: Sent,

@@ -6,21 +6,30 @@ import { parseAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import type { DurableOrigin, Invocation } from "#workloads/core/grid/invocations/index.ts";
 import { planRetry } from "#workloads/core/grid/invocations/index.ts";
 
-/** The pause after a failure that does not count is at most the call's age, or this. */
+/**
+ * After a failure that does not count as an attempt, the backoff is at most the call's age, or this
+ * value for a younger call.
+ */
 const YOUNG_MS = 200;
 
 /** The cause of an attempt's failure. */
 export type Blame =
-  /** The function ran. Counts towards `attempts` and the day of retries. */
+  /**
+   * The function ran. The failure counts towards `attempts` and towards the one-day limit on
+   * retries.
+   */
   | "function"
-  /** The function was not reached. Counts only towards the day. */
+  /** The function was not reached. The failure counts only towards the one-day limit. */
   | "workload"
-  /** The partition has failed, or the function is disabled. Counts towards neither. */
+  /**
+   * The partition has failed, or the function is disabled. The failure counts towards neither
+   * limit.
+   */
   | "platform";
 
 /** A failed attempt. */
 export interface FailedRun {
-  /** The record as the attempt began. */
+  /** The call's record at the start of the attempt. */
   readonly stored: Pick<Invocation, "attempt" | "lastError" | "origin">;
   readonly durable: DurableOrigin;
   /** The function's limit of attempts; 0 if it has none. */
@@ -29,7 +38,10 @@ export interface FailedRun {
   readonly report: AttemptReport | undefined;
 }
 
-/** Plans the next attempt. Giving way raises the number of the attempt, but not the pause. */
+/**
+ * Plans the next attempt. Giving way in a lock conflict raises the attempt number, but not the
+ * backoff.
+ */
 export function planNextAttempt(
   { stored, durable, attempts, blame, report }: FailedRun,
   nowMs: number,

@@ -35,11 +35,17 @@ import { splitReport, withInvocationId } from "./results.ts";
 import type { RunningAttempt, Stage } from "./stages.ts";
 
 const JITTER = { next: () => Math.random() };
-/** A call that has given way for its caller waits this long for it to come back or to seal it. */
+/**
+ * A call that has given way to its caller in a lock conflict waits this long for the caller to
+ * repeat or seal it.
+ */
 export const GIVEN_WAY_MS = 1_000;
 /** After giving way this often in a row, an attempt fails, so that the call backs off. */
 const RESTARTS_MAX = 100;
-/** A call that has failed for good asks this often for room among the dead letters. */
+/**
+ * A call that has failed permanently checks at this interval whether there is room for its dead
+ * letter.
+ */
 const LETTERS_FULL_MS = 300_000;
 
 type Result = Uint8Array | GrpcFailure;
@@ -154,7 +160,10 @@ export class DurableAttempt implements RunningAttempt {
     else this.#fail(answer, fate === "undone" || isPlatformFault(answer) ? "workload" : "function");
   }
 
-  /** The call stays the holder, or a second payment that waits behind it could start. */
+  /**
+   * The call remains the holder of its object. Otherwise a call that waits behind it, such as a
+   * second payment, could start.
+   */
   #giveWay(conflict: GrpcFailure): void {
     const passed = this.#begun.giveWay(conflict);
     if (passed !== undefined) this.#retry({ dueMs: memberClock.nowMs() + GIVEN_WAY_MS }, passed);
@@ -237,7 +246,7 @@ export class DurableAttempt implements RunningAttempt {
     giveUp(host, call, last, (outcome) => this.#finishWith(result, outcome));
   }
 
-  /** Keeps the call pending if there is no room for its letter. */
+  /** Keeps the call pending if there is no room for its dead letter. */
   #waitsForRoom(why: string): boolean {
     const { host, call, stored } = this.#begun;
     if (!mustStayPending(call, stored)) return false;

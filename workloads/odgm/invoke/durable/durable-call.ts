@@ -30,7 +30,10 @@ export interface LedCall {
   readonly shard: Shard;
   readonly invocations: ShardInvocations;
   readonly fn: CollectionFunction;
-  /** The id of its record, if it has a key. Callers and functions know only `keyOfId(id)`. */
+  /**
+   * The id of the call's record, if the call has a key. Callers and functions know only
+   * `keyOfId(id)`.
+   */
   readonly id?: string | undefined;
   /** The object that the function is called on; undefined for a call on the class. */
   readonly object: string | undefined;
@@ -46,7 +49,10 @@ export interface LedCall {
 /** The input for one attempt of a recorded invocation. */
 export interface DurableCall extends LedCall {
   readonly id: string;
-  /** A method waits for this attempt of a stored call, whose own headers do not show that. */
+  /**
+   * True if a method waits for this attempt of a stored call. The call's own headers do not show
+   * that.
+   */
   readonly hasNestedCaller?: boolean;
   /** If set, the function is not called, and this failure is stored as the invocation's result. */
   readonly refusal?: GrpcFailure | undefined;
@@ -115,7 +121,10 @@ export function newDurableCall(
   };
 }
 
-/** A call without a record continues the same request under its former key, if that has one. */
+/**
+ * Returns the id of the call's record. If the call has no record but its former key has one, the
+ * call continues the same request under that key.
+ */
 function recordIdOf(
   { method, request, headers }: Job["call"],
   invocations: ShardInvocations,
@@ -145,7 +154,7 @@ export function findStored({
   return findInvocation(invocations.reader, id, memberClock.nowMs());
 }
 
-/** The call of the function, with these headers and the key. */
+/** Builds the call of the function, with these headers and the idempotency key. */
 export function jobOf(
   { collection, fn, id, object, request, timeLimitMs, sending }: LedCall,
   given: DataCall["headers"],

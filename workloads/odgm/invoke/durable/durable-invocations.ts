@@ -101,7 +101,7 @@ export class DurableInvocations {
       fail(keyReused(id));
       return;
     }
-    // A method that runs has no record yet, and a queued one would refuse its commit.
+    // A running method has no record yet, and a queued record would make its commit fail.
     if (
       !call.fn.durable &&
       known === undefined &&
@@ -146,7 +146,7 @@ export class DurableInvocations {
 
   /**
    * Stores `refusal` as the result of a key, and responds with the key's result. Throws
-   * LOCK_CONFLICT if the call runs or has recorded steps, because it then goes on.
+   * LOCK_CONFLICT if the call runs or has recorded steps, because it then continues.
    */
   seal(call: NewDurableCall, refusal: GrpcFailure, respond: Responder): Cancel {
     const { id } = call;
@@ -178,7 +178,9 @@ export class DurableInvocations {
     return undefined;
   }
 
-  /** Cancels a pending call; see {@link cancelCall}. Then the calls behind it go on. */
+  /**
+   * Cancels a pending call; see {@link cancelCall}. The calls that wait behind it then continue.
+   */
   async cancel(at: CancelledCall): Promise<InvocationOutcome> {
     const outcome = await cancelCall(this.#host, at);
     if (outcome.kind !== "done") return outcome;

@@ -26,7 +26,9 @@ import { replayResult } from "./results.ts";
 
 /** Interval at which waiting callers are checked for a lost leadership or a moved slot. */
 const CHECK_MS = 250;
-/** A caller is answered this share of its timeout before its deadline, within these bounds. */
+/**
+ * A caller is answered before its deadline by this fraction of its timeout, within these bounds.
+ */
 const MARGIN = { share: 0.1, minMs: 50, maxMs: 1_000 };
 /** The stored failures that a calling method takes as final. */
 const FINAL_REASONS: ReadonlySet<string> = new Set([
@@ -55,7 +57,7 @@ interface Waiter {
   readonly respond: Responder;
   /** True if an earlier request has started the call. */
   readonly repeated: boolean;
-  /** True if the caller has a turn itself. */
+  /** True if the caller is a method that holds an object's turn itself. */
   readonly isNested: boolean;
   readonly stopTimer: CancelTimer;
   readonly detach: () => void;
@@ -80,7 +82,7 @@ export class DurableMethods {
     });
   }
 
-  /** Sends the waiting callers away, so that they ask the next leader. */
+  /** Fails the waiting callers, so that they retry at the next leader. */
   close(): void {
     this.#stopChecking();
     for (const waiters of this.#waiters.values()) {
@@ -137,7 +139,7 @@ export class DurableMethods {
     });
   }
 
-  /** Stores a call that must wait. It has no place until the queue starts it. */
+  /** Stores a call that must wait. It takes no run slot until the queue starts it. */
   #store(waiter: Waiter, command: InvocationCommand): void {
     const { call } = waiter;
     const onStored = (outcome: InvocationOutcome | GrpcFailure): void => {
@@ -152,9 +154,9 @@ export class DurableMethods {
   }
 
   /**
-   * Queues a due call for its turn, even if its object is held or no place is free. Its caller has
-   * a turn itself, and a call that gives way can admit only those that are queued. `earlyMs` ends
-   * the pause of a call that has given way for this caller.
+   * Queues a due call for its turn, even if its object is held or no run slot is free. Its caller
+   * holds a turn itself, and a call that gives way can admit only those that are queued. `earlyMs`
+   * ends the pause of a call that has given way for this caller.
    */
   #startForNested({ collection, shard, invocations, id }: DurableCall, earlyMs = 0): void {
     const { durable, time, prepare } = this.#host;
@@ -183,7 +185,7 @@ export class DurableMethods {
     return waiter;
   }
 
-  /** Answers those callers of a call that have nothing more to wait for here. */
+  /** Answers those callers of a call that no longer need to wait on this member. */
   #check(name: string, ended?: EndedAttempt): void {
     for (const waiter of this.#waiters.get(name) ?? []) {
       const result = this.#resultFor(waiter, ended?.result);
@@ -253,7 +255,10 @@ interface EndedAttempt {
   readonly repeated: boolean;
 }
 
-/** A call that is given up keeps its last failure, such as a timeout, which invites retries. */
+/**
+ * A call that is given up keeps its last failure, such as a timeout. Callers would retry such a
+ * failure unless it is marked as final.
+ */
 function finalResult(waiter: Waiter, result: Uint8Array | GrpcFailure): Uint8Array | GrpcFailure {
   if (!waiter.isNested || result instanceof Uint8Array || FINAL_REASONS.has(result.code))
     return result;

@@ -1,4 +1,4 @@
-// Attempts of an alarm on records in memory, with commands that race or are refused.
+// Tests the attempts of an alarm on in-memory records, with commands that race or are refused.
 import { afterEach, expect, it, jest } from "@jest/globals";
 import { create, toBinary } from "@bufbuild/protobuf";
 
@@ -36,7 +36,7 @@ const ID = laterId("cart", NAME);
 class Partition {
   readonly records = new RecordLayer({ number: 0, get: () => undefined, scan: () => [] });
   readonly sent: Uint8Array[] = [];
-  /** The idempotency key in each letter that was stored. */
+  /** The idempotency key in each dead letter that was stored. */
   readonly letterKeys: (string | undefined)[] = [];
   refused: InvocationCommand["kind"] | undefined;
 

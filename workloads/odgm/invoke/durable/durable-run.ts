@@ -34,7 +34,7 @@ import { replayResult } from "./results.ts";
 export class DurableRun implements Run {
   readonly #host: DurableHost;
   readonly #call: DurableCall;
-  /** Begins the next attempt. `#onBegun` replaces an `accept` with a `start`. */
+  /** The command that begins the next attempt. `#onBegun` replaces an `accept` with a `start`. */
   #first: InvocationCommand;
   /** Reset by `#finish`, which calls it. */
   #onEnd: DurableEnd | undefined;
@@ -193,7 +193,7 @@ export class DurableRun implements Run {
     return passed;
   }
 
-  /** Returns a callback that goes on with its value, and ends the run on a failure. */
+  /** Returns a callback that passes its value to `next`, or ends the run on a failure. */
   #then<Value>(next: (value: Value) => void): (value: Value | GrpcFailure) => void {
     return guarded(
       (value) => (value instanceof GrpcFailure ? this.#finish(value) : next(value)),

@@ -11,12 +11,18 @@ import { POLL_MS } from "../schedule/scheduler.ts";
 
 /** The least time between two extra sweeps of a member, for any number of partitions. */
 const PAUSE_MS = 5;
-/** The names that are tried as the place of a sweep: several for each slot. */
+/**
+ * The maximum number of names that are tried to find one in a served slot, which a sweep needs as
+ * its place. This allows several names per slot.
+ */
 const PLACES_MAX = 32_768;
 
 type SweptShard = Pick<Shard, "invocations" | "slots">;
 
-/** One sweep deletes a few results, so further ones follow while a partition is a poll behind. */
+/**
+ * One sweep deletes only a few results, so further sweeps follow while a partition lags by a poll
+ * interval.
+ */
 export class ExpiredResults {
   readonly #time: Time;
   readonly #guard: DamageGuard;

@@ -34,7 +34,10 @@ export class FailedAttempts {
     this.#last.delete(oldest);
   }
 
-  /** Can be that of an earlier call with the same id, unless this call has a failed attempt. */
+  /**
+   * Returns the call's last failure. Unless this call has a failed attempt, the failure can belong
+   * to an earlier call with the same id.
+   */
   lastOf(call: FailedCall): LastFailure | undefined {
     return this.#last.get(keyOf(call));
   }

@@ -46,7 +46,10 @@ export function queueCommand(call: NewDurableCall) {
   };
 }
 
-/** The command that stores a call of a durable function likewise, and begins nothing. */
+/**
+ * The command that stores a call of a durable function with its trace and its principal, without
+ * starting an attempt.
+ */
 export function acceptCommand(call: NewDurableCall) {
   const depth = eventDepth(call.headers);
   const hold = call.fn.hold && call.invocations.hasCallFormat() ? true : undefined;

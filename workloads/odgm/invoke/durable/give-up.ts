@@ -1,4 +1,4 @@
-// Ends a stored call that has failed for good, and keeps it as a dead letter.
+// Ends a stored call that has failed permanently, and keeps it as a dead letter.
 import { hash, randomUUID } from "node:crypto";
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
@@ -35,7 +35,7 @@ import type { FailedAttempts } from "./failed-attempts.ts";
 import { isSuccessReason } from "./letter-rules.ts";
 import { storedRequestOf } from "./stored-request.ts";
 
-/** A letter that a full log has refused is proposed again for this long. */
+/** The retry policy for a dead letter that a full log has refused. */
 const LETTER_RETRY = { pauseMs: 500, triesMax: 60 };
 
 interface GivingUpHost extends Pick<CallingHost, "events"> {
@@ -54,15 +54,15 @@ interface DyingCall {
 interface LastAttempt extends Omit<InvocationProposal, "place"> {
   readonly command: Extract<InvocationCommand, { kind: "end" | "cancel" | "hasten" }>;
   readonly failure: Uint8Array | GrpcFailure;
-  /** The letter's last error, if `failure` does not say it all. */
+  /** The dead letter's last error, if `failure` does not describe it completely. */
   readonly why?: string | undefined;
-  /** Steps that the letter leaves out, so that a retry runs them again. */
+  /** The steps that the dead letter omits, so that a retry runs them again. */
   readonly forget?: readonly string[] | undefined;
 }
 
 type Done = (outcome: InvocationOutcome | GrpcFailure) => void;
 
-/** Ends the call and stores its letter in one command. `done` gets the outcome. */
+/** Ends the call and stores its dead letter in one command. `done` gets the outcome. */
 export function giveUp(
   { log, events, failures }: GivingUpHost,
   call: DyingCall,
@@ -131,7 +131,8 @@ function endBesideLetter(
 ): void {
   const { place } = end;
   const logLoss = warn("a dead letter may not be stored");
-  // A nearly full Raft log can refuse the letter and accept the smaller end.
+  // A nearly full Raft log can refuse the dead letter and still accept the smaller command that
+  // ends the call.
   let isLetterRefused = false;
   invocations.run({ command: letter, place }, (outcome) => {
     isLetterRefused = isOverloaded(outcome);
@@ -167,7 +168,10 @@ function isOverloaded(outcome: InvocationOutcome | GrpcFailure): boolean {
   return outcome instanceof GrpcFailure && outcome.code === "OVERLOADED";
 }
 
-/** Undefined if the call was cancelled or replaced; a failure if its records are damaged. */
+/**
+ * Plans the dead letter. Returns undefined if the call was cancelled or replaced, and a failure if
+ * its records are damaged.
+ */
 function planLetter(
   { collection, shard, invocations, id }: DyingCall,
   { command, failure, why = failureText(failure), forget = [] }: LastAttempt,
@@ -217,7 +221,10 @@ function keyForRetry(call: Invocation, failure: Uint8Array | GrpcFailure): Uint8
   return encodeRequest({ options: { [KEY_OPTION]: hash("sha256", used, "base64url") } });
 }
 
-/** The last entry of a protobuf map wins, and the stored principal stays in front. */
+/**
+ * Appending suffices, because the last entry of a protobuf map wins. The stored principal stays at
+ * the front.
+ */
 function withSuffix(call: Invocation, suffix: Uint8Array | undefined): Invocation {
   const { work } = call;
   return work && suffix

@@ -1,6 +1,6 @@
 // Keeps the dead letters of a partition's calls within their limits. A letter that is the only
 // trace of a failure is never deleted to make room: further calls stay pending instead. The letters
-// that clients can cause have the same limits to themselves, and displace only each other.
+// that clients can cause have a separate quota of the same size, and displace only each other.
 import { assert } from "#api/base/index.ts";
 import { ANONYMOUS } from "#api/workload/oaas/access/principal.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
@@ -43,20 +43,27 @@ interface Tally {
   bytes: number;
 }
 
-/** The letters that are never displaced. Each pass sets it, and `mustStayPending` adds to it. */
+/**
+ * The counts of the dead letters that are never displaced. Each pass sets them, and
+ * `mustStayPending` adds to them.
+ */
 const tallies = new WeakMap<Letters["shard"], Tally>();
 /** Cached per letter from the last pass. Decoding 16 MiB in every pass would stall the member. */
 const displaceability = new WeakMap<Letters["shard"], ReadonlyMap<string, boolean>>();
 
-/** Whether the partition has no room for another letter. Room that is freed counts after a pass. */
+/**
+ * Whether the partition has no room for another dead letter. Freed room is noticed only after the
+ * next pass.
+ */
 export function areLettersFull(at: Letters): boolean {
   const { count, bytes } = tallyOf(at);
   return count >= DEAD_LETTERS_MAX || bytes >= LETTERS_BYTES_MAX;
 }
 
 /**
- * Whether a call that has failed for good must stay pending for lack of room. Otherwise its letter
- * is counted. Only sends, alarms and durable calls stay, because another attempt repeats no effect.
+ * Whether a call that has failed permanently must stay pending for lack of room. Otherwise its dead
+ * letter is counted. Only sends, alarms and durable calls stay, because another attempt repeats no
+ * effect.
  */
 export function mustStayPending(at: Letters, call: Invocation): boolean {
   if (isDisplaceable(call)) return false;
@@ -97,8 +104,9 @@ export function sweepLetters(at: Letters): TrimmedLetters {
 }
 
 /**
- * Letters that clients can cause at will: a queued call of an ordinary function, whose failure is
- * also its result, and an anonymous event, whose trigger any client may have stored in an object.
+ * Whether clients can cause this dead letter at will. That holds for a queued call of an ordinary
+ * function, whose failure is also its result, and for an anonymous event, whose trigger any client
+ * may have stored in an object.
  */
 function isDisplaceable(call: Invocation): boolean {
   const { fn, durable, origin = "client" } = call;

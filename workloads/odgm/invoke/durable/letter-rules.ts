@@ -16,12 +16,12 @@ import { storedRequestOf } from "./stored-request.ts";
 
 const SUCCEEDED = `${SUCCEEDED_CODE}: the call has succeeded, and its changes are stored`;
 
-/** Whether a letter with this reason is that of a call that has committed. */
+/** Whether a dead letter with this reason belongs to a call that has committed. */
 export function isSuccessReason(why: string): boolean {
   return why.startsWith(`${SUCCEEDED_CODE}: `);
 }
 
-/** The last error of a call that cannot end, because there is no room for this letter. */
+/** The last error of a call that cannot end, because there is no room for its dead letter. */
 export function pendingReasonOf(why: string): string {
   if (!isSuccessReason(why)) return why;
   return why.replace(
@@ -61,12 +61,15 @@ export function letterReasonOf(
     return `${end}; it did not reach the recorded steps ${steps}`;
   }
   if (status === ResponseStatus.OKAY) return undefined;
-  // An argument is refused before the steps are loaded, so no report names them.
+  // An invalid argument is refused before the steps are loaded, so no report lists the steps.
   const isLost = !hasReader(call) || (status === ResponseStatus.INVALID_REQUEST && hasSteps());
   return isLost ? failureText(response) : undefined;
 }
 
-/** A record of call format 1 has no origin. Its depth, lifetime and options stand in for that. */
+/**
+ * Whether a caller can read the call's result. A record of call format 1 has no origin, so its
+ * depth, lifetime and options are used instead.
+ */
 function hasReader(call: Invocation): boolean {
   if (call.origin !== undefined) return call.origin === "client";
   const { payload, options } = storedRequestOf(call);

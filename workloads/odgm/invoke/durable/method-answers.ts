@@ -13,7 +13,7 @@ import type { DataCall } from "../../base/call.ts";
 import { refuse } from "../../base/errors.ts";
 import { stillRunningResponse } from "./results.ts";
 
-/** The headers of its caller that the call of a durable function keeps. */
+/** The caller's headers that are kept with the call of a durable function. */
 export const METHOD_HEADERS: ReadonlySet<string> = new Set([
   "traceparent",
   "tracestate",

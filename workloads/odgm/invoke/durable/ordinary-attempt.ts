@@ -40,11 +40,11 @@ import type { Stage } from "./stages.ts";
 export interface BegunAttempt {
   readonly host: DurableHost;
   readonly call: DurableCall;
-  /** The record as the attempt began, with its number. */
+  /** The call's record at the start of the attempt, which has the attempt's number. */
   readonly stored: Invocation;
   readonly exclusive:
     { readonly turn: Turn; readonly token: ExclusiveToken; readonly isLeased: boolean } | undefined;
-  /** The attempt begins from the stored call, and not for a waiting caller. */
+  /** True if the attempt starts from the stored call, and not for a waiting caller. */
   readonly isFromQueue: boolean;
   /** How often the run has given way. */
   readonly restarts: number;
@@ -69,7 +69,7 @@ export function runOrdinaryAttempt(begun: BegunAttempt): void {
       if (passed !== undefined) finish(passed);
       return;
     }
-    // No one reads the result of a send, so its sender must be able to repeat it.
+    // The result of a send has no reader, so its sender must be able to repeat it.
     if (
       stage?.staged.isOutdated === true &&
       isFault(answer) &&
@@ -181,7 +181,9 @@ export function dropAttempt({ call, stored }: BegunAttempt, cause?: GrpcFailure)
   invocations.run({ command, place: object ?? id }, () => undefined);
 }
 
-/** Whether the function has failed in a way that its author has not chosen. */
+/**
+ * Whether the function has failed unexpectedly, and not with an error that its author has chosen.
+ */
 export function isFault(answer: Uint8Array | GrpcFailure): boolean {
   return answer instanceof GrpcFailure || responseStatus(answer) === ResponseStatus.SYSTEM_ERROR;
 }

@@ -1,4 +1,4 @@
-// The queue over the real state machine. The test ends the attempts.
+// Tests the queue on the real state machine. Each test ends the attempts itself.
 import { create, toBinary } from "@bufbuild/protobuf";
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
@@ -113,7 +113,10 @@ interface Started {
   readonly sending?: Sending | undefined;
 }
 
-/** A member with one class. A call is known by its label, which it carries as its function. */
+/**
+ * A member with one class. A call is identified by its label, which it carries as its function
+ * name.
+ */
 class Bed {
   readonly shards = [new Partition(), new Partition()] as const;
   readonly started: string[] = [];

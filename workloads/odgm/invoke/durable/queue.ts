@@ -85,21 +85,25 @@ export class InvocationQueue {
     this.#scheduler.wake();
   }
 
-  /** Called after a person has retried or cancelled a call, so that nothing waits for its pause. */
+  /**
+   * Ends a call's backoff. Called after an operator has retried or cancelled the call, so that no
+   * other call waits for that backoff.
+   */
   endPause(at: QueuedAt): void {
     this.#scheduler.backlogOf(at.shard)?.endPause(at.id);
     this.#acknowledgements.notify(runKey(at));
     this.wake();
   }
 
-  /** Milliseconds until the pause after a failed attempt ends; 0 if there is none. */
+  /** The milliseconds until the backoff after a failed attempt ends; 0 if there is none. */
   pauseMsOf(at: QueuedAt): number {
     return this.#scheduler.backlogOf(at.shard)?.pauseMsOf(at.id) ?? 0;
   }
 
   /**
-   * Takes a place for a durable attempt that starts for its caller; undefined if the call must be
-   * stored and wait. A nested call always gets one, because its callers may have all the others.
+   * Takes a run slot for a durable attempt that starts for its caller. Returns undefined if the
+   * call must be stored and wait. A nested call always gets a slot, because its callers may hold
+   * all the others.
    */
   take(
     call: Pick<DurableCall, "collection" | "object" | "request" | "headers">,

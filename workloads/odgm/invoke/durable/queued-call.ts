@@ -39,7 +39,8 @@ export function prepareQueued(
 ) {
   const { fn: name, object, atMs, durable } = invocation;
   const queued = queuedRequestOf(invocation);
-  // Only the class can set an alarm, so this holds also for one that was set while it was open.
+  // Only the class can set an alarm, so an alarm runs as the class even if it was set while the
+  // class was open.
   const principal = isAlarm(id, invocation)
     ? ownPrincipal(collection.spec, host.callers?.namespace)
     : queued?.principal;

@@ -12,9 +12,11 @@ import type { DataCall } from "../../base/call.ts";
 const DAY_MS = 24 * 3_600_000;
 /** How long a result is kept by default. This is also the minimum for a durable function. */
 const DEFAULT_MS = 3_600_000;
-/** The retries of a durable caller, and two days in which it is down or disabled. */
+/**
+ * Covers the retries of a durable caller, plus two days in which the caller is down or disabled.
+ */
 const NESTED_MS = DURABLE_RETRY_MS + 2 * DAY_MS;
-/** The week for which a send is retried, and a day. */
+/** Covers the week for which a send is retried, plus a day. */
 export const SENT_MS = 8 * DAY_MS;
 
 /**

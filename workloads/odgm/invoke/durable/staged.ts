@@ -27,7 +27,8 @@ const WALL_TIME = {
 };
 
 /**
- * No object has this version. A runner expects it in the write with which it awaits the barrier.
+ * A version that no object has. A runner waits for the barrier with a write that expects this
+ * version.
  */
 const BARRIER_VERSION = Number.MAX_SAFE_INTEGER;
 
@@ -48,7 +49,10 @@ export class StagedCall implements ObjectView {
   /** The staged changes over the stored object. A deletion replaces it with an empty one. */
   #layer: RecordLayer;
   readonly #limits: StagingLimits;
-  /** The object's version under the first accepted write, which sets it; 0 without an object. */
+  /**
+   * The version of the object on which the first accepted write was staged, or 0 if there was no
+   * object. That write sets it.
+   */
   #baseVersion: number | undefined;
   /** True while the only writes have failed because another writer has changed the object. */
   isOutdated = false;

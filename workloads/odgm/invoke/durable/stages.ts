@@ -78,7 +78,7 @@ export class Stages {
   ): Stage {
     const cls = collection.name;
     const name = `${cls}/${object}`;
-    // A full disk refuses a call with a key before it starts, and lets one that has started end.
+    // A full disk refuses a keyed call before it starts, but lets a call that has started finish.
     const limits =
       id === undefined
         ? { bytesMax: UNKEYED_BYTES_MAX, mayGrow: this.#mayGrow }
@@ -105,7 +105,7 @@ export class Stages {
     return this.#open.get(`${cls}/${object}`)?.attempt;
   }
 
-  /** Stops the durable attempts that can record nothing any more. */
+  /** Stops the durable attempts that can no longer record their steps or result. */
   abandonStale(): void {
     for (const { attempt } of this.#open.values()) attempt?.abandonIfStale();
   }

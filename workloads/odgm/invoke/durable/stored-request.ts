@@ -6,7 +6,7 @@ import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import { queuedRequestOf } from "#workloads/core/grid/invocations/index.ts";
 
-/** The request of a stored call, for display. That of a send names the target. */
+/** Decodes the request of a stored call, for display. The request of a send names the target. */
 export function storedRequestOf(call: Invocation): ObjectInvocationRequest {
   return decodedRequestOf(queuedRequestOf(call)?.request ?? new Uint8Array(0));
 }
@@ -16,7 +16,8 @@ export function decodedRequestOf(bytes: Uint8Array): ObjectInvocationRequest {
   try {
     return fromBinary(ObjectInvocationRequestSchema, bytes);
   } catch {
-    // A function can queue any bytes. The attempt reports them, and the call must still be listed.
+    // A function can queue any bytes. The attempt reports a malformed request, and the call must
+    // still be listed.
     return create(ObjectInvocationRequestSchema);
   }
 }

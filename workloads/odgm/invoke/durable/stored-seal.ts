@@ -15,7 +15,10 @@ interface Sealing {
   readonly refusal: GrpcFailure;
 }
 
-/** Whether the key is unused, or is that of a durable call which has recorded no step. */
+/**
+ * Whether the key may be sealed: it is unused, or belongs to a durable call that has recorded no
+ * step.
+ */
 export function maySeal(
   { invocations, id }: NewDurableCall,
   stored: Invocation | undefined,

@@ -1,4 +1,5 @@
-// Requests and answers of functions as JSON, where members carry them out.
+// Converts requests and answers to and from JSON, for the functions that members execute
+// themselves.
 import { create, toBinary } from "@bufbuild/protobuf";
 
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
@@ -35,7 +36,7 @@ function errorResponse(status: ResponseStatus, message: string): Uint8Array {
   return toBinary(InvocationResponseSchema, create(InvocationResponseSchema, fields));
 }
 
-/** A payload as JSON; nothing is undefined. Throws INVALID_REQUEST. */
+/** Parses a payload as JSON. An empty payload is undefined. Throws INVALID_REQUEST. */
 export function parsePayload(payload: Uint8Array, parse: Parse = JSON.parse): unknown {
   if (payload.byteLength === 0) return undefined;
   const value = jsonOrText(payload, parse);

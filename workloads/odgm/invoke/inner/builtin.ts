@@ -1,5 +1,6 @@
-// The functions new, get, update and delete, and add, remove and list of a Collection: JSON in
-// place of the messages of the data service, for callers and macros that know functions only.
+// The built-in functions new, get, update and delete, and a Collection's add, remove and list. They
+// use JSON instead of the messages of the data service, for callers and macros that can only call
+// functions.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import type { DescMessage, MessageInitShape } from "@bufbuild/protobuf";
 

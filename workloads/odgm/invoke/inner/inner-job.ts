@@ -43,7 +43,8 @@ export interface InnerJob extends Job {
 export function callerHeaders(host: InnerHost, job: Job): DataCall["headers"] {
   const spec = host.specOf(job.spec.collection) ?? job.spec;
   const credential = host.routes.credentialOf?.(spec.collection);
-  // A function's library would drop tracestate, with the depth and locks, beside a malformed one.
+  // If the traceparent is malformed, a function's tracing library would also drop tracestate, which
+  // carries the depth and the locks.
   const span = parseTraceParent(job.call.headers["traceparent"]);
   const headers = {
     ...(credential === undefined ? {} : { [CALLER_HEADER]: credential }),

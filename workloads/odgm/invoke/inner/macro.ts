@@ -1,7 +1,7 @@
-// Carries out the flow of a macro: its calls go through this member if it serves their class, else
-// through the gateway. A run is remembered by the partition with the flow as it was when the run
-// was accepted; the next leader begins it again from its start, and calls that have ended are
-// answered from memory.
+// Executes the flow of a macro. Its calls go through this member if the member serves their class,
+// and otherwise through the gateway. The partition stores each run with the flow as it was when the
+// run was accepted. A new leader restarts the run from the beginning, and calls that have already
+// ended are answered from their stored results.
 import { fromBinary } from "@bufbuild/protobuf";
 
 import { backoffMs, utf8Encode } from "#api/base/index.ts";
@@ -50,13 +50,13 @@ const BACKOFF = { baseMs: 100, maxMs: 2_000 };
 /** The state that a durable run stores with its request. */
 interface DurableRun {
   readonly macro: Macro;
-  /** Entries of the object when the run was accepted, if the flow looks at them. */
+  /** The object's entries at the time when the run was accepted, if the flow reads them. */
   readonly state?: unknown;
 }
 
 /**
- * The request with the flow as it is now, and with the object if the flow looks at it. The last
- * option of a name counts, so that callers cannot bring a flow of their own. Throws if it is too
+ * Adds the current flow to the request, and also the object if the flow reads it. The last option
+ * of a name wins, so callers cannot supply a flow of their own. Throws if the request becomes too
  * large.
  */
 export function withRun(
@@ -106,7 +106,7 @@ function stateOf({ spec }: ServedCollection, object: StoredObject | undefined): 
   return Object.fromEntries(entries);
 }
 
-/** Runs a macro. Throws the refusal. */
+/** Runs a macro. Refuses the call by throwing. */
 export function runMacro(host: InnerHost, job: InnerJob, done: CallEnded): () => void {
   const { request, fn, call } = job;
   const durable = request.options[RUN_OPTION];
@@ -287,7 +287,7 @@ class MacroRun {
   }
 }
 
-/** One call of a step, made under one key until its end is known or its time is over. */
+/** One call of a step, retried under one key until its outcome is known or its time has run out. */
 interface StepAttempt {
   readonly call: FlowCall;
   readonly untilMs: number;

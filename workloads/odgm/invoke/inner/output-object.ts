@@ -20,7 +20,7 @@ const ID_BYTES = 16;
 /** The entries of an object, as oprc.ObjData has them. */
 export type OutputEntries = Record<string, { data: Uint8Array; typeNote: string }>;
 
-/** `unchanged`: the answer is null, or already the name of an object of the class. */
+/** `unchanged` means that the answer is null, or is already the name of an object of the class. */
 export type Output =
   | { readonly kind: "object"; readonly entries: OutputEntries }
   | { readonly kind: "unchanged" }

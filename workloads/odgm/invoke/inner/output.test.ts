@@ -21,7 +21,10 @@ import { OutputCall } from "./output.ts";
 
 const CLS = "shop.Cart";
 
-/** The object that is written if the Builtin `new` gets this JSON, or a function answers it. */
+/**
+ * Returns the object that is written if the Builtin `new` gets this JSON, or if a function returns
+ * it.
+ */
 function written(by: "new" | "output", json: string, partitioning = "Hashed", partitionId = 0) {
   const payload = utf8Encode(json);
   const resolvedClassJson = JSON.stringify({ keys: [{ name: "n", type: "Integer" }] });

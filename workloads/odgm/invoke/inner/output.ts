@@ -43,7 +43,10 @@ export function gatewayDataOf({ gateway }: OdgmConfig): GrpcClient<typeof DataSe
   return gateway && createGrpcClient(DataService, { address: `${gateway.host}:${gateway.port}` });
 }
 
-/** One call of such a function. `done` is called once, unless the call is cancelled. */
+/**
+ * One call of a function with an `outputClass`. `done` is called once, unless the call is
+ * cancelled.
+ */
 export class OutputCall {
   readonly #host: InnerHost;
   readonly #job: Job;
@@ -112,7 +115,8 @@ export class OutputCall {
       if (failure === undefined || failure.code === "VERSION_MISMATCH") {
         this.#done(jsonResponse(name), "decided");
       } else if (failure.code === "CAS_NOT_LOCAL") {
-        // Mst replicas take no conditional writes. Attempts then merge into the one object.
+        // Mst replicas do not accept conditional writes, so the writes of several attempts merge
+        // into the same object.
         const { expectedObjectVersion: _, ...unconditional } = request;
         this.#attempt(unconditional, retries);
       } else if (!TRANSIENT.has(failure.status)) {
@@ -120,7 +124,8 @@ export class OutputCall {
       } else if (this.#nowMs + pauseMs < this.#endsAtMs) {
         this.#host.time.timers.schedule(pauseMs, () => this.#attempt(request, retries + 1));
       } else {
-        // The reason of the write would tell the gateway that the function has not run.
+        // The write's own failure reason would make the gateway believe that the function has not
+        // run.
         const text = `the function has answered, but ${name} may not be stored: ${failure.message}`;
         this.#done(refuse("FUNCTION_UNAVAILABLE", text, { cause: failure }), "unknown");
       }

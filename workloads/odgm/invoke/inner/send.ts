@@ -1,5 +1,5 @@
-// Hands a call to its target that was queued with a write. Its key was chosen with the write, so
-// that it happens once, however often it is handed over.
+// Delivers a call that was queued with a write to its target. The call's idempotency key was chosen
+// with the write, so the call takes effect once, however often it is delivered.
 import { toBinary } from "@bufbuild/protobuf";
 
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
@@ -18,7 +18,7 @@ import { UNFINISHED_HEADER } from "../sends/call-origin.ts";
 import type { InnerHost, InnerJob } from "./inner-job.ts";
 import { callerHeaders } from "./inner-job.ts";
 
-/** Option of the request that has its idempotency key. */
+/** The request option that holds the idempotency key. */
 export const KEY_OPTION = "oaas-key";
 /**
  * Attempts for which a missing class, or a missing method of the sender's package, is awaited:
@@ -26,7 +26,10 @@ export const KEY_OPTION = "oaas-key";
  */
 export const ROLLOUT_ATTEMPTS = 27;
 
-/** The target has committed nothing, for a reason that lies outside the call. */
+/**
+ * The transient reasons for failure, with which the target has committed nothing and which the call
+ * itself did not cause.
+ */
 const PASSING_REASONS: ReadonlySet<string> = new Set([
   "STORAGE_FULL",
   "VERSION_MISMATCH",
@@ -64,7 +67,7 @@ export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => voi
       return;
     }
     const { response } = outcome;
-    // The answer of a function has an invocation id, so a function cannot imitate this one.
+    // A function's answer always has an invocation id, so a function cannot imitate this answer.
     if (UNFINISHED_HEADER in response.headers && response.invocationId === "") {
       if (job.sending?.mayAwait() === true) invoker.invoke(call, onOutcome);
       else done(refuse("FUNCTION_BUSY", `the durable call of "${fn}" has not ended yet`), "undone");
@@ -96,7 +99,7 @@ function invocationOf(host: InnerHost, job: InnerJob): OwnInvocation {
   return { ...what, isWanted: call.isWanted, isAsyncIfDurable: true };
 }
 
-/** Whether the refusal ends by itself, or when a person or the operator acts. */
+/** Whether the refusal is temporary: it ends by itself, or when a person or the operator acts. */
 function mayPass(host: InnerHost, job: InnerJob, failure: GrpcFailure): boolean {
   const { code } = failure;
   if (reasonRow(code)?.later === true || PASSING_REASONS.has(code)) return true;

@@ -142,7 +142,7 @@ function sendingOf({ callers }: AttemptHost, { at, stored, mayAwait }: Attempt):
   return { delivery: isAlarm(at.id, stored) ? "alarm" : send, owner, attempts, mayAwait };
 }
 
-/** Returns the pause before the next attempt. */
+/** Records the failure, and returns the backoff before the next attempt. */
 function noteFailure(
   host: AttemptHost,
   { at, stored, guard }: Attempt,

@@ -19,13 +19,13 @@ import { WaitingLine } from "./waiting-line.ts";
 
 /** The maximum number of calls that wait in memory in one lane. */
 const LANE_MAX = 512;
-/** Calls in memory of one partition and kind that wait only for a place. */
+/** The maximum number of calls in memory, per partition and kind, that wait only for a run slot. */
 const READY_MAX = 2_048;
 
-/** A due call. A queue of sends has only one: its first send. */
+/** A due call. In a queue of sends, only the first send is due. */
 export interface DueCall extends ListedInvocation, Standing {
   readonly backlog: Backlog;
-  /** The queue of a send, or else the id. */
+  /** The queue's name for a send, and the id for any other call. */
   readonly name: string;
   /** Set when its attempt starts. Only the end of that attempt, or `close`, removes it then. */
   isRunning: boolean;
@@ -80,7 +80,7 @@ export class Backlog {
     };
   }
 
-  /** The calls of a kind that need only a place. */
+  /** The calls of a kind that wait only for a run slot. */
   ready(kind: AttemptKind): WaitingLine<DueCall> {
     const line = this.#ready.get(kind) ?? new WaitingLine<DueCall>(READY_MAX);
     this.#ready.set(kind, line);
@@ -92,7 +92,7 @@ export class Backlog {
     return this.#calls.get(call.name) === call;
   }
 
-  /** Takes in the call with this id, or the first send of its queue, if that is due and idle. */
+  /** Adds the call with this id, or the first send of its queue, if that call is due and idle. */
   offer(listed: ListedInvocation): void {
     const name = sendQueueOf(listed) ?? listed.id;
     this.#dropNewHolder(name);
@@ -144,7 +144,10 @@ export class Backlog {
     else if (wasFirst) next.backlog.ready(next.kind).add(next);
   }
 
-  /** Removes the call and offers it again after `delayMs`. The sends behind it wait too. */
+  /**
+   * Removes the call and offers it again after `delayMs`. The sends behind it in its queue wait
+   * too.
+   */
   pause(call: DueCall, delayMs: number): void {
     const { clock, timers } = this.#host.time;
     this.remove(call);
@@ -172,7 +175,7 @@ export class Backlog {
     return Math.max(0, Math.ceil(pause.untilMs - this.#host.time.clock.monotonicMs()));
   }
 
-  /** Gives up the lanes and timers. Running attempts continue. */
+  /** Drops the lanes and cancels the timers. Running attempts continue. */
   close(): void {
     this.#isClosed = true;
     this.at.invocations.onQueued = undefined;

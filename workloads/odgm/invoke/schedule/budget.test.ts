@@ -3,7 +3,7 @@ import { expect, it } from "@jest/globals";
 import type { AttemptKind, Release } from "./budget.ts";
 import { Budget, BUDGET_BYTES } from "./budget.ts";
 
-/** Takes every place that the class may have. */
+/** Takes every run slot that the class may have. */
 function fill(budget: Budget, kind: AttemptKind, cls: string, bytes = 0): Release[] {
   const taken = [];
   while (budget.hasRoom(kind, cls)) taken.push(budget.take(kind, cls, bytes));

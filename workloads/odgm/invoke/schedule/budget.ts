@@ -1,19 +1,25 @@
-// How many attempts of stored calls one member runs at once. One number sets the budget. It is
-// divided, because calls of one kind wait for those of another and must leave room for them.
+// Limits how many attempts of stored calls one member runs at once. One number sets the budget. The
+// budget is divided by kind of attempt, because calls of one kind wait for those of another and
+// must leave room for them.
 import type { Clock } from "#api/base/index.ts";
 
 /** The budget of a member whose classes configure none. */
 export const BUDGET_DEFAULT = 6_400;
-/** Bytes of the requests of all attempts. They are divided like the places. */
+/**
+ * The byte budget for the requests of all attempts. It is divided in the same way as the run slots.
+ */
 export const BUDGET_BYTES = 256 * 1024 * 1024;
 
 /** The part of the budget for each kind of attempt. */
 const SHARES = {
   /** The share for alarms that are being delivered to their objects. */
   alarm: 1 / 16,
-  /** A durable call that an alarm has stored. It takes a place of `durable` while one is free. */
+  /** A durable call that an alarm has stored. It uses a run slot of `durable` while one is free. */
   timed: 1 / 32,
-  /** The retry of a call that holds its object. It takes a place of `durable` likewise. */
+  /**
+   * The retry of a call that holds its object. It also uses a run slot of `durable` while one is
+   * free.
+   */
   resumed: 1 / 32,
   /** A send, or a queued call of a function that is not durable. */
   ordinary: 1 / 8,
@@ -23,7 +29,7 @@ const SHARES = {
 } as const;
 /** The smallest congestion window of a class. */
 const WINDOW_MIN = 64;
-/** An attempt that lasts longer narrows the window. */
+/** An attempt that lasts longer than this narrows the congestion window. */
 const QUICK_MS = 2_000;
 
 /** The share of the budget that an attempt is charged to. */
@@ -59,7 +65,10 @@ export class Budget {
     this.#clock = clock;
   }
 
-  /** Takes the setting of each served class, NaN if it has none. The largest counts. */
+  /**
+   * Sets the budget from the settings of the served classes, which are NaN if absent. The largest
+   * setting wins.
+   */
   configure(settings: readonly number[]): void {
     const given = settings.filter((one) => one > 0);
     this.#limit = given.length === 0 ? BUDGET_DEFAULT : Math.max(...given);
@@ -80,7 +89,7 @@ export class Budget {
     return kind === "durable" || kind === "resumed" ? count / 2 : count;
   }
 
-  /** Counts an attempt, also beyond the budget. */
+  /** Counts an attempt, even if it exceeds the budget. */
   take(kind: AttemptKind, cls: string, bytes: number): Release {
     const pool = this.#pool(this.#charged(kind, cls));
     const own = pool.classes.get(cls) ?? { count: 0, bytes: 0, window: WINDOW_MIN };

@@ -53,14 +53,14 @@ export function standingOf(
   }
   const isHolder = holderOf(invocations.reader, object)?.id === listed.id;
   if (isHolder) return { kind: "resumed", ...WITHOUT_TURN };
-  // It has admitted the present holder. The calls in the object's lane wait for both.
+  // This call has given way to the current holder. The calls in the object's lane wait for both.
   if (call.heldSince !== undefined) return { kind: "resumed", lane: undefined, target };
   return { kind: call.origin === "alarm" ? "timed" : "durable", ...inTurn };
 }
 
 const WITHOUT_TURN = { lane: undefined, target: undefined };
 
-/** A send has another lane than the call that it stores, because it waits for that call. */
+/** A send uses a different lane from the call that it stores, because it waits for that call. */
 function standingOfSend(
   listed: ListedInvocation,
   call: Invocation,

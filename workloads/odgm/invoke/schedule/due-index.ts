@@ -12,7 +12,10 @@ import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 export const PAGE_MAX = 256;
 const START: ListedInvocation = { id: "", atMs: 0 };
 
-/** Reads entries again that found no room, until `stopsAt` says that the room has run out again. */
+/**
+ * A request to reread the entries that found no room, until `stopsAt` reports that the room has run
+ * out again.
+ */
 interface Refill {
   readonly from: ListedInvocation;
   readonly stopsAt: (next: ListedInvocation) => boolean;
@@ -21,7 +24,8 @@ interface Refill {
 /**
  * Finds the due entries in one index of a partition's pending calls. Calls stay in their index
  * while they run or wait, so it is never read from its start for a new one. An entry is offered
- * when it is written or becomes due, and again whenever the slow patrol passes it.
+ * when it is written or becomes due, and again whenever the slow periodic scan (the patrol) reaches
+ * it.
  */
 export class DueIndex {
   readonly #reader: RecordReader;
@@ -31,9 +35,15 @@ export class DueIndex {
   readonly #written: ListedInvocation[] = [];
   /** The cursor that follows the clock. The entries before it have been offered. */
   #front = START;
-  /** Circles over the due entries, for calls whose attempt ended without writing anything. */
+  /**
+   * The position of a cyclic scan of the due entries, which finds calls whose attempt ended without
+   * a write.
+   */
   #patrol = START;
-  /** Circles over the entries in the future, for calls that a wrong clock has stored there. */
+  /**
+   * The position of a cyclic scan of the future entries, which finds calls that a wrong clock has
+   * stored there.
+   */
   #ahead = START;
   readonly #refills = new Set<Refill>();
   #nextDueMs = 0;
@@ -90,14 +100,17 @@ export class DueIndex {
     ({ next: this.#front, nextDueMs: this.#nextDueMs } = this.#page(this.#front, nowMs));
   }
 
-  /** Offers one page again, a later one each time. */
+  /** Offers one page of due entries again, and advances to the next page. */
   patrol(nowMs: number): void {
     this.#nextDueMs = 0;
     const { next, nextDueMs } = this.#page(this.#patrol, nowMs);
     this.#patrol = nextDueMs <= nowMs ? next : START;
   }
 
-  /** Looks at up to `limit` entries in the future, later ones each time. Returns their number. */
+  /**
+   * Checks up to `limit` future entries, continuing where the last call stopped. Returns their
+   * number.
+   */
   patrolAhead(nowMs: number, limit: number): number {
     const first = { id: "", atMs: Math.floor(nowMs) + AHEAD_MS_MAX };
     const page: ListedInvocation[] = [];

@@ -11,17 +11,17 @@ import { Backlog } from "./backlog.ts";
 import type { AttemptKind, Budget } from "./budget.ts";
 import type { LedPartition } from "./due-call.ts";
 
-/** Interval of the patrol, and the pause of a call that cannot start. */
+/** The interval of the periodic scan, which is also the delay of a call that cannot start. */
 export const POLL_MS = 1_000;
 /** The kinds of attempts, in the order in which they are started. */
 const KINDS = ["alarm", "timed", "resumed", "ordinary", "durable"] as const;
-/** Calls of one kind that are looked at in one event-loop turn. */
+/** The maximum number of calls of one kind that are checked in one event-loop turn. */
 const TURN_MAX = 64;
 /** An attempt counts towards `Budget.startingMax` for this long. */
 const RAMP_MS = 250;
-/** Held objects that are looked at in one poll, in rotation. */
+/** The maximum number of held objects that one poll checks, in rotation. */
 const HELD_MAX = 1_024;
-/** Index entries in the future that are looked at in one poll, for all partitions together. */
+/** The maximum number of future index entries that one poll checks, for all partitions together. */
 const AHEAD_MAX = 1_024;
 
 /** The events that an attempt reports to the scheduler. */
@@ -45,13 +45,13 @@ export interface SchedulerHost extends Omit<BacklogHost, "lanes" | "wake"> {
 }
 
 /**
- * Decides which stored calls start next. Partitions take turns, an object takes one place at a
- * time, and the calls of a held object wait without a place.
+ * Decides which stored calls start next. Partitions are served round-robin, an object uses one run
+ * slot at a time, and the calls of a held object wait without a slot.
  */
 export class Scheduler {
   readonly #host: SchedulerHost;
   readonly #shared: BacklogHost;
-  /** A backlog goes to the end when it starts a call. */
+  /** The backlogs in round-robin order. A backlog moves to the end when it starts a call. */
   readonly #backlogs = new Map<LedPartition["invocations"], Backlog>();
   /** The first calls of the lanes of held objects, by `heldName`. */
   readonly #held = new Map<string, Set<DueCall>>();
@@ -59,7 +59,9 @@ export class Scheduler {
   readonly #young = new Map<AttemptKind, Map<DueCall, number>>(
     KINDS.map((kind) => [kind, new Map()]),
   );
-  /** Counts the polls, so that each begins its look at the future with another index. */
+  /**
+   * Counts the polls, so that each poll begins its scan of future entries with a different index.
+   */
   #polls = 0;
   #stopTimer: CancelTimer | undefined;
   /** True from `wake` until its turn starts, so that wake-ups are coalesced. */
@@ -148,7 +150,7 @@ export class Scheduler {
       if (call === undefined || !budget.hasRoom(kind, collection.name)) continue;
       const rampMs = this.#rampMs(kind);
       if (rampMs > 0 || count++ === TURN_MAX) return rampMs;
-      // This loop reaches it again, after all the others.
+      // Moves the backlog to the end, so that this loop reaches it again after all the others.
       this.#backlogs.delete(invocations);
       this.#backlogs.set(invocations, backlog);
       backlog.ready(kind).delete(call);
@@ -170,7 +172,10 @@ export class Scheduler {
     return 0;
   }
 
-  /** Starts the call, or puts it where it belongs now. Returns false if its slot is moving. */
+  /**
+   * Starts the call, or moves it to the list in which it must wait now. Returns false if its hash
+   * slot is moving.
+   */
   #start(due: DueCall): boolean {
     const { backlog, id } = due;
     const found = backlog.find(due);
@@ -202,7 +207,8 @@ export class Scheduler {
       if (backlog.at.shard.lead.kind !== "here" || !backlog.has(due)) return false;
       if (!budget.hasRoom("awaiting", cls)) return false;
       release = budget.take("awaiting", cls, bytes);
-      // Its target may retry for a day without holding the object, which other senders then reach.
+      // The send's target may retry for a day without holding the object, so other senders may
+      // reach the object meanwhile.
       if (hasAwaited) backlog.leaveLane(due);
       hasAwaited = true;
       return true;
@@ -256,7 +262,9 @@ function ledShardOf(collection: LedPartition["collection"], object: string, give
   }
 }
 
-/** A slot that is arriving may have only a part of a queue. One that has left is cleared away. */
+/**
+ * An arriving slot may have only a part of a queue. The calls of a slot that has left are deleted.
+ */
 function isMoving({ collection, shard }: LedPartition, place: string): boolean {
   if (shard.slots?.ledger.isOnItsWay(slotOf(xxh3, place)) === true) return true;
   return (

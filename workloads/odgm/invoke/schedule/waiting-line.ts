@@ -10,7 +10,10 @@ import type { DueIndex } from "./due-index.ts";
 export class WaitingLine<Call> {
   readonly #calls = new Set<Call>();
   readonly #limit: number;
-  /** The earliest due time that was turned away, by index. It is cleared with the last call. */
+  /**
+   * The earliest due time of a call that found the list full, by index. It is cleared when the last
+   * call leaves.
+   */
   readonly #missed = new Map<DueIndex, number>();
 
   constructor(limit: number) {
@@ -35,7 +38,7 @@ export class WaitingLine<Call> {
     this.#calls.add(call);
   }
 
-  /** `current` finds the line that takes the place of this one, if its owner drops empty lines. */
+  /** `current` finds the line that has replaced this one, if the owner drops empty lines. */
   delete(call: Call, current: () => WaitingLine<Call> | undefined = () => this): void {
     this.#calls.delete(call);
     if (this.#calls.size > 0) return;

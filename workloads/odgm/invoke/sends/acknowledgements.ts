@@ -16,7 +16,10 @@ import { needsObjectLock } from "../function-call.ts";
 import { isSend, UNFINISHED_HEADER } from "./call-origin.ts";
 import type { Receipts } from "./receipts.ts";
 
-/** How long a request waits for the end. The first is short, since it has a place at its sender. */
+/**
+ * How long a request waits for the end of the call. The first wait is short, because it occupies a
+ * run slot at the sender.
+ */
 const WAIT_MS = { first: 250, repeated: 10_000 };
 const ACKNOWLEDGED = new Uint8Array(0);
 const UNFINISHED = toBinary(
@@ -32,7 +35,7 @@ export interface AcknowledgingHost {
 }
 
 /**
- * Takes the sends that their target stores, and tells the sender when its next send may follow. A
+ * Accepts the sends that their target stores, and tells the sender when its next send may follow. A
  * function without turns acknowledges once the call is stored. A durable function does when the
  * call has ended or, if it does not hold its object, after its first attempt. A failure then makes
  * a dead letter at the target, so the acknowledgement does not carry the result.
@@ -94,7 +97,8 @@ export class Acknowledgements {
   #answerFor(call: NewDurableCall) {
     try {
       const stored = this.#find(call);
-      // A record that is missing has moved with its slot, where the sender's next request finds it.
+      // A missing record has moved with its slot. The sender's next request finds it at the new
+      // partition.
       return stored !== undefined && mayBeFollowed(stored) ? ACKNOWLEDGED : UNFINISHED;
     } catch (cause: unknown) {
       return toFailure(cause);
@@ -106,7 +110,9 @@ export class Acknowledgements {
   }
 }
 
-/** The record needs its origin, and room for a letter. Otherwise the sender awaits the result. */
+/**
+ * The record needs its origin, and room for a dead letter. Otherwise the sender awaits the result.
+ */
 function isStoredWithoutTurn(call: NewDurableCall, stored: Invocation | undefined): boolean {
   if (stored !== undefined || needsObjectLock(call.fn)) return false;
   return call.invocations.hasCallFormat() && !areLettersFull(call);

@@ -67,8 +67,9 @@ export function sendOwner(at: OwnerPlace, send: Invocation, namespace = ""): str
 }
 
 /**
- * The owner of the calls that an ordinary function makes. They can outlast a durable call above
- * it, so they are owned as by a send: the owner keeps their receipts, and its end refuses none.
+ * The owner of the calls that an ordinary function makes. They can outlast a durable call further
+ * up the chain, so they are owned like the calls of a send: the owner keeps their receipts, and
+ * they are not refused when it ends.
  */
 export function inheritedOwner(headers: DataCall["headers"]): string | undefined {
   const owner = parseOwner(headers[OWNER_HEADER]);

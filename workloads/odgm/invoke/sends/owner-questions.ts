@@ -12,7 +12,7 @@ import type { Time } from "../../base/timers.ts";
 import type { AskedLeader, Leaders } from "../turns/leaders.ts";
 import { stampOf } from "./call-origin.ts";
 
-/** Owners in one question. Their headers fit into its 256 KiB. */
+/** The maximum number of owners in one question, so that their headers fit into its 256 KiB. */
 export const OWNERS_MAX = 60;
 const TIMEOUT_MS = 5_000;
 const ANSWERS = ["pending", "dead", "finished"] as const;
@@ -23,7 +23,10 @@ const ANSWERS = ["pending", "dead", "finished"] as const;
  */
 export type OwnerState = (typeof ANSWERS)[number] | "unreachable" | "unknown";
 
-/** Asks on behalf of the class `from` about owners of one object. The states have their order. */
+/**
+ * Asks about the owners of one object on behalf of the class `from`. The states come back in the
+ * order of the owners.
+ */
 export type AskOwners = (
   from: string,
   owners: readonly [CallOwner, ...CallOwner[]],

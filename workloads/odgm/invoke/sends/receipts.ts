@@ -13,9 +13,12 @@ import { isSend } from "./call-origin.ts";
 import type { AskOwners, OwnerState } from "./owner-questions.ts";
 import { OWNERS_MAX } from "./owner-questions.ts";
 
-/** A receipt whose owner may still exist is looked at again after this time. */
+/** A receipt whose owner may still exist is checked again after this time. */
 const KEPT_MS = 3_600_000;
-/** Age at which an `unknown` owner counts as finished: its retries and its letter have run out. */
+/**
+ * The age at which an `unknown` owner counts as finished, because its retries and its dead letter
+ * have expired.
+ */
 const ORPHAN_MS = 45 * 24 * 3_600_000;
 
 type Receipt = ReturnType<typeof dueReceipts>[number];
@@ -29,9 +32,12 @@ export class Receipts {
   readonly #ask: AskOwners;
   readonly #time: Time;
   readonly #guard: DamageGuard;
-  /** The partitions with a batch between its questions and its commit. */
+  /** The partitions that have asked about a batch of receipts and not yet committed the result. */
   readonly #sweeping = new WeakSet<Shard>();
-  /** Unanswered checks by owner. Such an answer may be older than that of a sweep. */
+  /**
+   * The number of unanswered checks by owner. The answer to such a check may be older than the
+   * answer to a sweep.
+   */
   readonly #checks = new Map<string, number>();
 
   constructor(ask: AskOwners, time: Time, guard: DamageGuard) {
@@ -40,7 +46,10 @@ export class Receipts {
     this.#guard = guard;
   }
 
-  /** Decides whether a call without a stored result may run. The failure is not its result. */
+  /**
+   * Decides whether a call without a stored result may run. A refusal is not stored as the call's
+   * result.
+   */
   check(
     {
       collection,

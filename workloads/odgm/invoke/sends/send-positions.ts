@@ -19,10 +19,13 @@ const SEND_NAME = /^send ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})$/;
  * their names, under which they can be replaced.
  */
 export class SendPositions {
-  /** The last position given out. It covers the writes that the store does not show yet. */
+  /** The last assigned position. It also covers the writes that the store does not show yet. */
   #last = 0;
 
-  /** Returns the write with its sends behind all that this leader has stored or proposed. */
+  /**
+   * Returns the write with its sends positioned after all sends that this leader has stored or
+   * proposed.
+   */
   assign(write: ObjectWrite, reader: RecordReader, nowMs: number): ObjectWrite {
     if (write.kind !== "mutate" || write.terms?.later === undefined) return write;
     const later = write.terms.later.map((call): LaterCall => {

@@ -1,4 +1,5 @@
-// The chain of a call, which gives it its age in a cycle and stays the same when the call restarts.
+// The chain of a call, which determines its age when a deadlock is resolved and stays the same when
+// the call restarts.
 import {
   chainOf,
   newChain,
@@ -17,9 +18,9 @@ export function isLockConflict(result: Uint8Array | GrpcFailure): result is Grpc
   return result instanceof GrpcFailure && result.code === "LOCK_CONFLICT";
 }
 
-/** Headers with a chain: that of the call, or one that begins at this time. */
+/** Returns the headers with a chain: the call's own, or a new one that begins at this time. */
 export function chained(headers: DataCall["headers"], atMs = Date.now()): DataCall["headers"] {
   if (chainOf(headers) !== undefined) return headers;
-  // Names without a chain are made up: the call holds no lock.
+  // Lock names without a chain are forged, so the call holds no lock.
   return withChain(withoutLockNames(headers), newChain(atMs, randomText(RANDOM_BYTES)));
 }

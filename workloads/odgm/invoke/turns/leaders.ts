@@ -1,5 +1,5 @@
 // Questions to the leader of a partition of any class (api/proto/oaas-leaders.proto). Those for a
-// class of this member take the way of every call; all others go through the gateway.
+// class of this member follow the same path as every call; all others go through the gateway.
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
@@ -30,7 +30,10 @@ type Topic = "waiters" | "victims" | "owners";
 export interface Question {
   /** The class that asks. */
   readonly from: string;
-  /** With an object, in its stored form, the question follows it to another partition. */
+  /**
+   * The destination. If it has an object id, in stored form, the question follows that object to
+   * another partition.
+   */
   readonly to: {
     readonly namespace: string;
     readonly cls: string;
@@ -42,7 +45,10 @@ export interface Question {
   readonly timeoutMs: number;
 }
 
-/** `unsupported`: the leader or the gateway is of an older release, or no gateway is known. */
+/**
+ * `unsupported` means that the leader or the gateway is of an older release, or that no gateway is
+ * known.
+ */
 export type Answer =
   | { readonly kind: "answered"; readonly body: Uint8Array }
   | { readonly kind: "unsupported" }
@@ -115,7 +121,7 @@ export class Leaders {
     );
   }
 
-  /** Answers a question, or forwards it to the leader. Throws the refusal. */
+  /** Answers a question, or forwards it to the leader. Refuses it by throwing. */
   answer(call: DataCall, respond: Responder): Cancel {
     const { member } = this.#host;
     if (!call.isFromMember && call.isOwn !== true) {

@@ -29,7 +29,7 @@ interface NestedCaller {
   readonly call: CallName;
   readonly parent: Parent | undefined;
   readonly age: string;
-  /** Without a victim, wait-die refuses the caller. */
+  /** Refuses the caller. If no victim is given, the wait-die rule has caused the refusal. */
   readonly refuse: (victim: CycleVictim | undefined) => void;
 }
 
@@ -155,7 +155,10 @@ export class NestedCallers {
     probe.start(callers.flatMap(({ parent }) => parent ?? []));
   }
 
-  /** The rule where a cycle could hide: a call waits only for a turn that is not older. */
+  /**
+   * Applies wait-die where a cycle could go undetected: a call may wait only for a turn that is not
+   * older than itself.
+   */
   #waitOrDie(watch: Watch, caller: NestedCaller): void {
     const isQueued =
       watch === this.#watch && this.#byId.has(caller.id) && caller.call !== watch.call;

@@ -25,8 +25,9 @@ import type { Holder, TurnPlace, TurnRequest } from "./request.ts";
 import { Turn } from "./turn.ts";
 
 /**
- * The calls that may wait for one object, apart from stored ones. Nested calls have their own room,
- * because a probe cannot see a call that was refused and is about to come again.
+ * The maximum number of calls that may wait for one object, apart from stored ones. Nested calls
+ * have a separate limit, because a probe cannot see a call that was refused and is about to be
+ * retried.
  */
 export const WAITING_MAX = { plain: 256, nested: 4_096 } as const;
 const ID_BYTES = 9;
@@ -47,18 +48,18 @@ interface Claim {
   readonly name: CallName;
   readonly at: TurnPlace;
   readonly request: TurnRequest;
-  /** The room that it takes while it waits; undefined for a stored call. */
+  /** The limit that the call counts against while it waits; undefined for a stored call. */
   readonly room: keyof typeof WAITING_MAX | undefined;
   /** The claim's deadline on the monotonic clock; infinite if it has none. */
   readonly leavesAtMs: number;
-  /** How often it has given way and was queued again. */
+  /** How often the call has given way and was queued again. */
   restarts: number;
   /** Set when a run gives way after effects, and never reset. */
   hasEffects: boolean;
   /** Removes the caller of a nested call without an id. */
   detach?: () => void;
   stopDeadline?: CancelTimer;
-  /** Set while it pauses before a restart. */
+  /** Set while the call pauses before a restart. */
   stopPause?: CancelTimer | undefined;
 }
 
@@ -78,7 +79,10 @@ export class ObjectTurns {
   /** Set while `advance` runs, so that turns which end at once do not deepen the stack. */
   #isAdvancing = false;
 
-  /** The callers are in `byTurn` while a turn runs. `onIdle`: nothing runs or waits any more. */
+  /**
+   * The callers are listed in `byTurn` while a turn runs. `onIdle` is called when no call runs or
+   * waits any more.
+   */
   constructor(
     host: TurnsHost,
     object: string,
@@ -163,7 +167,7 @@ export class ObjectTurns {
   }
 
   /**
-   * Sends away the calls that wait at a former leader, where no probe sees them, and notices a hold
+   * Refuses the calls that wait at a former leader, where no probe sees them, and notices a hold
    * that has ended without a turn.
    */
   check(): void {
@@ -210,8 +214,9 @@ export class ObjectTurns {
     }
     const { headers, fn } = claim.request;
     const parent = parentOf(headers);
-    // A stored call has lost its caller's headers. With two ages in one chain, another chain
-    // between them would win and lose in turn, and no call would end.
+    // A stored call has lost its caller's headers, so it takes its age from its callers. If one
+    // chain had two ages, another chain between them would win and lose in turn, and no call would
+    // end.
     const ages = this.callers.parentsOf(claim.name).flatMap((one) => one?.age ?? []);
     const self = {
       namespace: this.#host.leaders.namespace,
@@ -261,7 +266,8 @@ export class ObjectTurns {
 
   #restart(claim: Claim, { releases }: Conflict): void {
     const holder = this.#holder(claim)?.id;
-    // Wait-die does not know the cycle, so the call lets all pass that a hold does not keep out.
+    // Wait-die does not know the cycle, so the call goes behind all waiting calls that a hold does
+    // not exclude.
     const goesLast = releases.length === 0 && holder === undefined;
     const pauseMs = backoffMs(RESTART_BACKOFF, claim.restarts);
     claim.restarts += 1;

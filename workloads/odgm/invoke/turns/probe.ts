@@ -17,7 +17,7 @@ import type { Answer, Leaders } from "./leaders.ts";
 import { decodeBody } from "./leaders.ts";
 
 const ASK_MS = 2_000;
-/** The turns that one probe visits. Beyond, wait-die decides. */
+/** The maximum number of turns that one probe visits. Beyond that, wait-die decides. */
 const TURNS_MAX = 16_384;
 
 /** The turn that is probed. */
@@ -44,7 +44,10 @@ export class Probe {
   /** Set when an answer has a call of the probed turn, and reset by `#breakCycles`. */
   #hasCycle = false;
 
-  /** `done` gets the turns behind which a cycle could hide, unless the probed turn has ended. */
+  /**
+   * `done` gets the turns behind which a cycle could be undetected, unless the probed turn has
+   * ended.
+   */
   constructor(
     leaders: Pick<Leaders, "ask">,
     probed: Probed,
@@ -76,7 +79,7 @@ export class Probe {
     if (this.#open === 0 && !turn.isOver) this.#done(turnsAwaitedBy(this.#unknown, this.#graph));
   }
 
-  /** Returns whether the turn must be asked for. */
+  /** Returns whether the probe must still ask about this turn. */
   #note(parent: Parent): boolean {
     if (this.#visited.has(parent.turn)) return false;
     if (parent.turn === this.#probed.turn.self.turn) this.#hasCycle = true;

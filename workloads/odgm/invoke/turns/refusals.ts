@@ -6,7 +6,7 @@ import { GrpcFailure, status } from "#workloads/platform/index.ts";
 import { refuse } from "../../base/errors.ts";
 import type { Holder, TurnPlace } from "./request.ts";
 
-/** The classes of a cycle that its message names. */
+/** The maximum number of classes that the error message of a cycle names. */
 const CLASSES_MAX = 8;
 
 /** Refuses the victim of a cycle. */

@@ -20,22 +20,28 @@ export interface Holder {
   readonly fn: string;
 }
 
-/** A call that needs its object to itself. */
+/** A call that needs exclusive access to its object. */
 export interface TurnRequest {
   /** The call's headers, including its chain; see `chained`. */
   readonly headers: DataCall["headers"];
   readonly fn: Pick<CollectionFunction, "name" | "concurrency" | "durable">;
   /** The id of a remembered call. Each of its callers must be registered with `Turns.attach`. */
   readonly id?: string | undefined;
-  /** A stored call needs no room, and a cycle refuses its callers instead of the call. */
+  /**
+   * A stored call does not count against the queue's limit, and a cycle refuses its callers instead
+   * of the call itself.
+   */
   readonly isStored?: boolean | undefined;
-  /** The time until the caller's deadline. Absent: the call waits as long as it takes. */
+  /** The time until the caller's deadline. If absent, the call waits without a limit. */
   readonly waitMs?: number | undefined;
   /** Reads the newest holder of the object. */
   readonly holder: () => Holder | undefined;
   /** Starts a run, possibly before `take` returns. Called again after the run has given way. */
   readonly begin: (turn: Turn) => void;
-  /** The call has left the queue without a turn. The failure must not be stored as its result. */
+  /**
+   * Called when the call has left the queue without a turn. The failure must not be stored as the
+   * call's result.
+   */
   readonly refuse: (failure: GrpcFailure) => void;
 }
 

@@ -12,7 +12,10 @@ import { randomText } from "../../base/random-text.ts";
 
 type Headers = DataCall["headers"];
 
-/** Calls that share a turn at the same time: one that calls itself without end stops here. */
+/**
+ * The maximum number of calls that share a turn at the same time. It stops a call that calls itself
+ * endlessly.
+ */
 export const TOGETHER_MAX = 32;
 const NAME_BYTES = 12;
 
@@ -25,7 +28,7 @@ interface TurnOptions {
   readonly onOver: () => void;
 }
 
-/** One run of a call that has its object to itself, with the calls that come back to it. */
+/** One run of a call with exclusive access to its object, together with its reentrant calls. */
 export class Turn {
   /** The turn as its nested calls name it. */
   readonly self: Parent;
@@ -70,7 +73,7 @@ export class Turn {
     return lockNames(headers).includes(this.#name);
   }
 
-  /** The token for calls that come back; undefined if none may. */
+  /** The token for reentrant calls; undefined if none are allowed. */
   get token(): string | undefined {
     return this.#token;
   }

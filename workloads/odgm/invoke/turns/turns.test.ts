@@ -111,14 +111,16 @@ class Bed {
     for (const call of calls) this.run(call).turn.end();
   }
 
-  /** Ends a run as a runner does whose nested call was refused. */
+  /** Ends a run in the way that a runner does after its nested call was refused. */
   giveWay(call: string, refused: string, hasEffects = false): void {
     const message = givingWayMessage([this.failure(refused).message], hasEffects);
     const passed = this.run(call).turn.giveWay(refuse("LOCK_CONFLICT", message));
     if (passed !== undefined) this.#refused(call, passed);
   }
 
-  /** The calls that have begun or were refused since the last look, after this much more time. */
+  /**
+   * Advances the time, and returns the calls that have begun or were refused since the last check.
+   */
   after(ms = 10): string[] {
     jest.advanceTimersByTime(ms);
     return this.#events.splice(0);
