@@ -4,7 +4,7 @@ import { PlatformError } from "#api/base/index.ts";
 import { errno } from "#workloads/core/rawstor/ost/index.ts";
 import { FilesError } from "#workloads/platform/files/index.ts";
 
-/** The disk is not ours to serve; the process ends with the exit code of `reason`. */
+/** The program must not serve this disk. The process ends with the exit code of `reason`. */
 export class DiskRefusedError extends PlatformError {
   override readonly name = "DiskRefusedError";
   override readonly code = "OST_DISK_REFUSED";
@@ -68,7 +68,7 @@ const errnoOf = {
   FILES_UNSUPPORTED: errno.ENOSYS,
 } satisfies Record<OstErrorCode | FilesError["code"], number>;
 
-/** Negated errno of a known failure; anything else is a bug and thrown again. */
+/** Returns the negated errno of a known failure. Any other error is a bug and is rethrown. */
 export function resultOf(cause: unknown): number {
   if (cause instanceof OstError || cause instanceof FilesError) return -errnoOf[cause.code];
   throw cause;

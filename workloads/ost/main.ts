@@ -1,5 +1,5 @@
-// The ost program: reads its settings, serves until a signal, and says with its exit code why a
-// disk is not served. `--help` tells the rest.
+// The ost program. It reads its settings and serves until it gets a signal. If it refuses the disk,
+// its exit code gives the reason. `--help` lists the options.
 import { writeFileSync } from "node:fs";
 
 import { errorReasons } from "#api/base/index.ts";
@@ -24,7 +24,7 @@ const inPod = process.env["KUBERNETES_SERVICE_HOST"] !== undefined;
 const args = process.argv.slice(2);
 const command = args[0] === NBD_COMMAND ? undefined : parseCommandLine(args, process.env);
 if (command === undefined) {
-  // Loaded only here, so that a target does not pay for the client of volumes.
+  // This is imported only here, so that a target does not load the volume client.
   const { runExport } = await import("./nbd/command.ts");
   await runExport(args.slice(1), inPod);
 } else if (command.kind === "exit") {
@@ -36,7 +36,10 @@ if (command === undefined) {
   await run(command.config);
 }
 
-/** Node has started its pool by now, so a new size takes effect only if it is executed again. */
+/**
+ * Node has already started its thread pool, so a new size takes effect only if the program executes
+ * itself again.
+ */
 function enlargePool(): void {
   if (process.env["UV_THREADPOOL_SIZE"] !== undefined) return;
   process.env["UV_THREADPOOL_SIZE"] = String(ostPoolThreads);

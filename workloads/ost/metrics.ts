@@ -28,12 +28,17 @@ const REQUESTS: readonly string[] = [
   ...Object.keys(commandNumbers).flatMap((name) => [`${name} ok`, `${name} error`, `${name} busy`]),
   ...Object.keys(volumeCommands).flatMap((name) => [`volume-${name} ok`, `volume-${name} error`]),
 ];
-/** Made once, because a new string for each request would have to be hashed each time. */
+/**
+ * The keys are built once, because a new string for each request would have to be hashed each time.
+ */
 const VOLUME_OK_KEYS = new Map(
   Object.keys(volumeCommands).map((name) => [name, `volume-${name} ok`]),
 );
 
-/** Counts cheaply on the path of a request; names begin with `rawstor_ost_`. */
+/**
+ * The metrics of a target, which are cheap to count on the request path. Their names begin with
+ * `rawstor_ost_`.
+ */
 export class OstMetrics {
   readonly registry = new Registry();
   connections = 0;
@@ -153,7 +158,7 @@ export class OstMetrics {
     if (result > 0 && command === "write") this.#writeBytes += result;
   }
 
-  /** An answer of the volume protocol, with the data bytes that were moved. */
+  /** Counts an answer of the volume protocol and the data bytes that it has transferred. */
   answeredVolume(
     command: VolumeCommand,
     result: number,

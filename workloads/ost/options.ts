@@ -14,7 +14,10 @@ export type CommandLine =
   | { readonly kind: "run"; readonly config: OstConfig }
   | { readonly kind: "exit"; readonly code: number; readonly out: string; readonly error: string };
 
-/** Flags win over the environment. Never exits and never prints by itself. */
+/**
+ * Parses the command line. Flags override the environment. The function never exits or prints by
+ * itself.
+ */
 export function parseCommandLine(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
@@ -52,7 +55,10 @@ function buildCommand(): Command {
   return command.addHelpText("after", `\nExit codes: ${codes.join(", ")}`);
 }
 
-/** Commander names `--health-listen` `healthListen`; our keys are those of the config. */
+/**
+ * Commander turns `--health-listen` into `healthListen`, but the settings use the keys of the
+ * config.
+ */
 function settingsOfFlags(flags: Readonly<Record<string, unknown>>): OstSettings {
   const entries = ostOptions.flatMap(({ key, flag, kind }) => {
     const name = flag.slice(2).replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());

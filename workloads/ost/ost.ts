@@ -1,5 +1,5 @@
-// The target put together: disk, store, recovery, server, in this order; the other way round at the
-// end.
+// Assembles the target. It starts the disk, the store, the recovery and the server in this order,
+// and stops them in reverse.
 import type { Logger } from "#api/base/index.ts";
 import type { OstConfig } from "#api/workload/rawstor/ost.ts";
 import { BufferPool } from "#workloads/platform/bytes/index.ts";
@@ -15,9 +15,9 @@ import type { OpenDisk } from "./disk/superblock.ts";
 import { openDisk } from "./disk/superblock.ts";
 import { KeyRing } from "./volumes/keys.ts";
 
-/** How long a peer may take to read its last answers at the end. */
+/** How long a peer may take to read its last answers during shutdown. */
 const END_GRACE_MS = 5000;
-/** READ bytes in flight per connection: a few of the largest. */
+/** The maximum READ bytes in flight per connection, which allows a few of the largest requests. */
 const READ_BACKLOG_BYTES_MAX = 128 << 20;
 
 /** A running storage target. */

@@ -1,8 +1,9 @@
 // The runs of one method with one payload on one object.
 //
-// Watchers that the method cannot tell apart form an audience. A run is made as one audience, and
-// its outcome goes to the others only if that run says that it is shareable. The last run decides
-// only the scheduling: after a shareable one, one run at a time is expected to serve everyone.
+// Watchers that the method cannot tell apart form an audience. A run uses the identity of one
+// audience, and its outcome goes to other audiences only if the run reports it as shareable. The
+// previous run affects only the scheduling: after a shareable run, one run at a time is expected to
+// serve all audiences.
 import type { CancelTimer } from "#api/base/index.ts";
 import { backoffMs } from "#api/base/index.ts";
 

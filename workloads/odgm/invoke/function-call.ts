@@ -291,8 +291,8 @@ function defaultArgsOf(fn: CollectionFunction): Uint8Array {
 }
 
 /**
- * Upstream's names for the options that limit the connections to one URL and the time in
- * milliseconds.
+ * Upstream's names for the options that limit the connections to one URL: their number, and their
+ * lifetimes in milliseconds.
  */
 const LIMIT_OPTIONS = {
   offload_max_pool_size: "connectionsMax",

@@ -1,4 +1,5 @@
-// Meta groups of several members under one virtual clock: founding, joining, leaving, losing members.
+// Tests meta groups of several members under one virtual clock: founding, joining, leaving, and the
+// loss of members.
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 
@@ -18,7 +19,10 @@ import { encodeSpec } from "./spec.ts";
 const COLLECTION = "shop.Cart";
 const [A, B, C, D] = ["a", "b", "c", "d"] as MemberId[] as [MemberId, MemberId, MemberId, MemberId];
 
-/** Members by ordinal; `voters` are incarnations too. `note` tells one content from another. */
+/**
+ * Builds a generation. Members are given by ordinal, and `voters` also serve as incarnations.
+ * `note` makes the content distinct.
+ */
 function spec(
   members: readonly MemberId[],
   voters: readonly MemberId[],
@@ -111,7 +115,7 @@ class Village {
     return leader;
   }
 
-  /** Commits and hands out a generation, as the operator does. */
+  /** Commits and distributes a generation, as the operator does. */
   async bring(at: MemberId, expected: bigint, wanted: CollectionSpec): Promise<void> {
     expect(await this.propose(at, expected, wanted)).toEqual({
       kind: "committed",

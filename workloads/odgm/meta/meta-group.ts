@@ -37,7 +37,7 @@ export interface MetaGroupOptions {
 
 /** Ordinal of the member that founds the group of a collection without sites. */
 const FOUNDER = 0;
-/** A founder leads within two elections. */
+/** The time for a founder to become leader, which takes at most two elections. */
 const LEADING_MS = 5_000;
 
 /**
@@ -155,7 +155,10 @@ export class MetaGroup implements MetaLog {
     return systemKey(`meta-group/${this.#options.collection}`);
   }
 
-  /** The record of a log with one voter, from before there was a group. */
+  /**
+   * The key of the record that stores a log with a single voter, in the format that predates meta
+   * groups.
+   */
   get #recordKey(): Uint8Array {
     return systemKey(`meta/${this.#options.collection}`);
   }

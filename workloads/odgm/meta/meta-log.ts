@@ -1,4 +1,4 @@
-// The port that the admin service asks for the next generation.
+// The interface through which the admin service proposes the next generation.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { SpecProblem } from "#workloads/core/grid/meta/index.ts";
 
@@ -17,8 +17,9 @@ export interface MetaLog {
   /** The newest committed generation; undefined = none. */
   readonly committed: CollectionSpec | undefined;
   /**
-   * Makes `wanted` the next generation if `expected` is the current one. The same content as the
-   * current one answers its number without a new one. Resolves when durable on a majority.
+   * Makes `wanted` the next generation if `expected` is the current one. If the content equals the
+   * current generation's, returns that number and creates no new generation. Resolves when the
+   * generation is durable on a majority.
    */
   propose(expected: bigint, wanted: CollectionSpec): Promise<ProposeOutcome>;
   /**

@@ -1,4 +1,4 @@
-// Which members hold a partition, by the generation in force.
+// Determines which members hold a partition in the current generation.
 import type {
   CollectionMember,
   CollectionSpec,
@@ -9,7 +9,10 @@ import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import type { WantedGroup } from "../raft/group.ts";
 
-/** Links between sites flap, and every change of leader pauses writes. */
+/**
+ * Leadership returns to a site only after this long, because links between sites flap and every
+ * change of leader pauses writes.
+ */
 const SITE_PROBATION_MS = 30_000;
 
 /** The desired configuration of a Raft group with these voters, the preferred leader first. */

@@ -26,7 +26,7 @@ export interface OwnView extends MemberView {
   readonly position: number;
   readonly isConfirmed: boolean;
   readonly isServing: boolean;
-  /** The incarnation that the administrator has given up, if any. */
+  /** The incarnation that the administrator has declared lost, if any. */
   readonly replaces: string | undefined;
 }
 
@@ -86,7 +86,7 @@ function planJoined(own: OwnView, peers: readonly MemberView[]): RosterStep {
     const message = `this store (${own.incarnation}) was replaced by ${current}: use that folder`;
     return { kind: "foreign", message };
   }
-  // In a tie, a member that serves goes on and one that starts does not begin.
+  // In a tie, a serving member keeps serving, and a starting member does not begin to serve.
   if (strangers.length > allies.length + (own.isServing ? 1 : 0)) {
     const nodes = strangers.map(({ node }) => node).join(", ");
     const message = `this store and that of node ${nodes} belong to different clusters`;

@@ -14,17 +14,17 @@ export function contentDigest(spec: CollectionSpec): string {
   return createHash("sha256").update(text).digest("hex");
 }
 
-/** The same content under this number. */
+/** Returns a copy of the spec with this generation number. */
 export function withGeneration(spec: CollectionSpec, generation: bigint): CollectionSpec {
   return create(CollectionSpecSchema, { ...spec, generation });
 }
 
-/** The stored form of a generation. */
+/** Encodes a generation for storage. */
 export function encodeSpec(spec: CollectionSpec): Uint8Array {
   return toBinary(CollectionSpecSchema, spec);
 }
 
-/** The inverse of {@link encodeSpec}. */
+/** Decodes a generation that {@link encodeSpec} has encoded. */
 export function decodeSpec(bytes: Uint8Array): CollectionSpec {
   return fromBinary(CollectionSpecSchema, bytes);
 }

@@ -173,7 +173,9 @@ export function answerMove(member: Member, call: DataCall, respond: Responder): 
   return undefined;
 }
 
-/** An empty part passes on a full disk, because the source cannot reopen its slots without it. */
+/**
+ * An empty part is accepted on a full disk, because the source cannot reopen its slots without it.
+ */
 export function needsRoom(command: MoveCommand): boolean {
   return command.kind === "take" && command.changes.length > 0;
 }

@@ -79,10 +79,13 @@ const RULES = rulesText("things", {
   ],
 });
 
-/** A function that events call. */
+/** A target function of events, which records its calls. */
 class Listener {
   isAway = false;
-  /** By object: the orders of its events as they came, each once, and which partitions called. */
+  /**
+   * For each object: the sequence numbers of its events in order of arrival, without duplicates,
+   * and the partitions that delivered them.
+   */
   readonly heard = new Map<string, { readonly orders: number[]; readonly from: Set<number> }>();
 
   /** Delivers the shard's events for as long as its process lives. */
@@ -201,7 +204,7 @@ class Town {
     this.running.set(id, { shards, mover, changed });
   }
 
-  /** As calls.ts answers it; a member that ends says nothing more. */
+  /** Delivers a call as calls.ts does. A member that has stopped sends no answer. */
   private carry(from: MemberId, to: CollectionMember, call: StreamCall, done: OnReply): () => void {
     const { time } = this.grid;
     const none = { response: new Uint8Array(0), more: false, rightPartition: 0, generation: 0n };
@@ -234,7 +237,7 @@ class Town {
     return () => undefined;
   }
 
-  /** Ends as a crash does, and is back after a while. */
+  /** Crashes a member, and restarts it after a while. */
   async crash(id: MemberId): Promise<void> {
     this.grid.members.get(id)?.kill();
     this.running.delete(id);
@@ -265,7 +268,7 @@ class Town {
     return Math.max(0, ...all.map(({ progress }) => progress));
   }
 
-  /** Steps of the operator, each when the source says that it is there. */
+  /** Waits until the source reports this progress, as the operator does before each step. */
   async reach(progress: SlotMoveProgress): Promise<void> {
     await this.grid.time.until(() => this.progress >= progress, `progress ${progress}`, 60_000);
   }
@@ -294,7 +297,7 @@ class Writer {
     this.ask(id, { kind: "key", key: `k${this.turn}`, fingerprint: "f", slot: slotOf(xxh3, id) });
   }
 
-  /** One attempt; the same request again until it is acknowledged. */
+  /** Makes one attempt. The same request is repeated until it is acknowledged. */
   private ask(id: string, identity: Parameters<RaftShard["write"]>[1]["identity"], at = 0): void {
     const { time } = this.town.grid;
     let isDone = false;
@@ -341,7 +344,10 @@ function check(town: Town, writer: Writer): void {
   }
 }
 
-/** Each change called once, in order, and none of an object that has moved from where it was. */
+/**
+ * Checks that each change was delivered once and in order, and that no event of a moved object came
+ * from its old partition.
+ */
 function checkEvents({ listener }: Town, writer: Writer): void {
   for (const [id, version] of writer.acknowledged) {
     const { orders, from } = listener.heard.get(id) ?? { orders: [], from: new Set() };
@@ -423,7 +429,7 @@ describe("a queued call of a moving object", () => {
   const request = utf8Encode("call");
   const ignore = (): void => undefined;
 
-  /** A town whose source accepts queued calls. */
+  /** Creates a cluster whose source partition accepts queued calls. */
   async function prepared() {
     const town = new Town(3);
     await led(town);
@@ -437,7 +443,7 @@ describe("a queued call of a moving object", () => {
     return { town, source, queue };
   }
 
-  /** The names of the calls that a partition will start at the time that their record has. */
+  /** The names of the calls that a partition will start at the due time in their record. */
   function queuedAt(town: Town, partition: number): readonly string[] {
     const reader = town.shard(partition)?.invocations.reader;
     assert(reader !== undefined, "a leader");
@@ -516,7 +522,7 @@ describe("a move that mirrors calls", () => {
     return answer;
   }
 
-  /** A town whose copy of `ALARMS` alarms has caught up. */
+  /** Creates a cluster whose copy of `ALARMS` alarms has caught up. */
   async function copied(): Promise<Town> {
     const town = new Town(3, undefined, true);
     await led(town);

@@ -44,7 +44,10 @@ const CUT_OVER_BACKLOG = 2_000;
 const ROUNDS_MAX = 100;
 /** The pause between catch-up rounds while cut-over is not allowed yet. */
 const ROUND_PAUSE_MS = 50;
-/** The slots are reopened if the target accepts no part for this long. It exceeds an election. */
+/**
+ * The slots are reopened if the target accepts no part for this long. This is longer than an
+ * election takes.
+ */
 const STALL_MS = 5_000;
 /** The page size for deleting the source's pending events of the moved slots. */
 const EVENTS_MAX = 1_000;
@@ -248,7 +251,7 @@ class MoveAttempt {
     if (begun.state === "copying" || begun.state === "cut-over") {
       log.info("slots are copied", { chain: begun.chain, state: begun.state });
       await this.#handOver(begun.state === "cut-over");
-      // A leader of an older release would deliver them after the activation.
+      // A leader of an older release would deliver the moved events after the activation.
       if (slots.mirroring() !== "on") await this.#deleteMovedEvents();
       await this.#runOnSource({ kind: "activated", id: this.#id });
     }
@@ -336,7 +339,7 @@ class MoveAttempt {
   }
 
   /**
-   * As `#sendLast`, but gives the slots back to the source if the target is down or full. That is
+   * Like `#sendLast`, but gives the slots back to the source if the target is down or full. That is
    * safe because no attempt can activate the target before this one has sent `arrive`.
    */
   async #sendLastOrReopen(copy: SlotCopy): Promise<void> {

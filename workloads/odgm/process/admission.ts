@@ -23,9 +23,10 @@ interface Trust extends Pick<MemberTls, "adminIdentity" | "linkIdentities"> {
 type Generations = Pick<Member, "served" | "committed">;
 
 /**
- * Port 8082: the cluster's own operator may do everything, see `mayAdminister` for the others. A
- * generation holds rules and digests of API keys, so once it lists sites, only the hub and their
- * clusters may read it. Until then a member cannot tell which clusters are about to join.
+ * Admits clients to port 8082. The cluster's own operator may call every method; see
+ * `mayAdminister` for other clients. A generation holds rules and digests of API keys, so once it
+ * lists sites, only the hub and their clusters may read it. Until then a member cannot tell which
+ * clusters are about to join.
  */
 export function adminAdmission({ folder, adminIdentity }: Trust, member: Generations): Admission {
   return (identity, path) => {
@@ -39,7 +40,7 @@ export function adminAdmission({ folder, adminIdentity }: Trust, member: Generat
   };
 }
 
-/** Port 8081: the members of all sites, and the gateways of their clusters. */
+/** Admits to port 8081 the members of all sites, and the gateways of their clusters. */
 export function linkAdmission(
   { folder, linkIdentities }: Trust,
   member: Pick<Member, "served">,

@@ -1,5 +1,5 @@
-// The certificates of a member: its own towards others, and the credentials of the functions that
-// call.
+// The certificates of a member: those that identify it to others, and the credentials of the
+// functions that call it.
 import type { Logger } from "#api/base/index.ts";
 import type { CollectionSite } from "#api/gen/oaas-admin_pb.ts";
 import { namespaceOfMember } from "#api/workload/oaas/classes/class-address.ts";
@@ -36,14 +36,15 @@ export async function openTls(
   const tls = role.kind === "member" ? role.tls : fixed;
   if (tls === undefined) return undefined;
   const folder = await openTlsFolder(tls.folder, { log });
-  // The first identity is the collection's own: that of every member.
+  // The first identity is that of the collection, which all its members share.
   const identity = tls.linkIdentities[0] ?? "";
   return { ...tls, folder, peers: { folder, identity } };
 }
 
 /**
- * Members vouch for their own classes, gateways for those whose functions they call. For a class
- * with sites so do those of its other sites, whose calls arrive over the link.
+ * Members issue credentials for their own classes, and gateways for the classes whose functions
+ * they call. For a class with sites, so do the programs of its other sites, whose calls arrive over
+ * the link.
  */
 export function callersOf({ folder, linkIdentities }: MemberTls, member: Member): Callers {
   const credentials = new CallerCredentials(folder, systemClock);

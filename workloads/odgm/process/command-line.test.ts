@@ -1,4 +1,4 @@
-// The command line and ODGM_COLLECTION, without a process.
+// Tests the parsing of the command line and of ODGM_COLLECTION, without starting a process.
 import { describe, expect, it } from "@jest/globals";
 
 import { silentLogger } from "#workloads/platform/log/index.ts";

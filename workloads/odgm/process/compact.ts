@@ -10,7 +10,7 @@ import { DataDir, DataDirError } from "../storage/data-dir.ts";
 
 /**
  * Compacts the store in this folder. Throws {@link DataDirError} if a program uses it, or if it is
- * empty, suspect, damaged or of a newer format; then it is as it was.
+ * empty, suspect, damaged or of a newer format; the store then stays unchanged.
  */
 export async function compact(folder: string, log: Logger): Promise<CompactReport> {
   if (!existsSync(folder)) throw new DataDirError(`there is no folder ${folder}`);

@@ -1,4 +1,4 @@
-// Which connections a data pod checks, and the attempt itself.
+// Decides which connections a data pod checks, and makes the connection attempts.
 import { connect } from "node:net";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";

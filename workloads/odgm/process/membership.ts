@@ -31,7 +31,7 @@ export interface Membership {
   /** The TLS settings. Without them, plaintext is used, which is allowed only on loopback. */
   readonly tls: { readonly folder: string; readonly identity: string } | undefined;
   readonly replaces: string | undefined;
-  /** The text of ODGM_COLLECTION; undefined: the stored one counts. */
+  /** The text of ODGM_COLLECTION. If undefined, the stored text applies. */
   readonly collections: string | undefined;
 }
 
@@ -43,9 +43,10 @@ const NODE_ID = /^[\w.-]{1,64}$/;
 const PORT_MAX = 65_535;
 
 /**
- * Undefined if the program runs alone. It does so with members that have no addresses unless a
- * collection asks for replicas or the store is a member's: upstream sets both variables for single
- * nodes, too. `storedOwner` is undefined for an empty folder. Throws {@link MembersError}.
+ * Returns undefined if the program runs standalone. Upstream sets both variables for single nodes
+ * too, so a list of members without addresses also means standalone, unless a collection asks for
+ * replicas or the store belongs to a member. `storedOwner` is undefined for an empty folder. Throws
+ * {@link MembersError}.
  */
 export function membershipOf(
   { members, collections }: Standalone,
@@ -75,7 +76,7 @@ export function membershipOf(
     );
   }
   const nodes = listed.map(({ id, at }) => ({ id, address: formatHostPort(at) }));
-  // Checked before the folder is formatted.
+  // The placement is validated before the folder is formatted.
   if (collections !== undefined) placeCollections(collections, nodes);
   const owner = { collection: `${OWNER_PREFIX}${own.id}`, ordinal: 0 };
   const tls = tlsDir === undefined ? undefined : { folder: tlsDir, identity };
@@ -88,7 +89,7 @@ export async function openFixedMember(
   { nodes, position, owner, replaces, collections: given }: Membership,
   log: Logger,
 ): Promise<FixedMember> {
-  // A new store holds nothing until the roster names it.
+  // A new store holds no data until the roster names it.
   if (member.storeView.kind === "empty") await member.format(owner, randomUUID());
   const view = member.storeView;
   if (view.kind !== "ready") throw new DataDirError(view.message);
@@ -107,7 +108,10 @@ export async function openFixedMember(
   return new FixedMember(member, { nodes, position, text, collections, replaces, log });
 }
 
-/** Sorted by id, numbers by their value, so that the order in the variable does not matter. */
+/**
+ * Parses the members and sorts them by id, numeric ids by their value, so that the order in the
+ * variable does not matter.
+ */
 function parseMembers({ list, basePort }: GivenMembers) {
   const fail = (problem: string): never => {
     throw new MembersError(`${ODGM_ENV.members}: ${problem}`);

@@ -13,7 +13,10 @@ import type { HostStats } from "../raft/stats.ts";
 import type { CommitObserver } from "../storage/committer.ts";
 import { CallMetrics } from "./call-metrics.ts";
 
-/** How far replicas of a partition are apart; neither for a partition without other replicas. */
+/**
+ * The replication lag of a partition. Both fields are absent if the partition has no other
+ * replicas.
+ */
 export interface ShardLag {
   /** On the leader of a Raft group: the entries that the most lagging replica lacks. */
   readonly lagEntries?: number;

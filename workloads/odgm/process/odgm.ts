@@ -1,4 +1,4 @@
-// The program without its command line: the order in which its parts start and end.
+// Starts and stops the parts of the odgm program in order. The command line is handled elsewhere.
 import { randomUUID } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
@@ -56,19 +56,22 @@ export interface OdgmOptions {
   readonly version: string;
   /** Issues and verifies credentials instead of the certificates, as in `oaas dev`. */
   readonly callers?: Callers;
-  /** Standalone: also serves the link, without TLS on a free port of loopback. */
+  /** If true, a standalone program also serves the link, without TLS on a free loopback port. */
   readonly hasLoopbackLink?: boolean;
   /** Whether the stored calls of a class must wait, as in `oaas dev` until it has loaded. */
   readonly isHeld?: (cls: string) => boolean;
-  /** Replaces the time by which unused files are deleted, which takes days. */
+  /** Replaces the clock for the deletion of unused files, which takes days in real time. */
   readonly cleanupTime?: Time;
-  /** A commit or sync failed: end the process at once, nothing more may be answered. */
+  /**
+   * Called when a commit or sync has failed. It must end the process at once, because no further
+   * call may be answered.
+   */
   readonly onStoreFailure: (cause: unknown) => void;
 }
 
 /** A running ODGM process. */
 export interface RunningOdgm {
-  /** Ports that it listens on; 0 in the configuration picks free ones. */
+  /** The ports that the program listens on. A 0 in the configuration selects a free port. */
   readonly ports: {
     readonly grpc: number;
     readonly link: number | undefined;
@@ -178,7 +181,7 @@ async function startMember(options: OdgmOptions) {
   const tls: MemberTls | undefined = await openTls(role, membership, log);
   const metrics = new OdgmMetrics("gridOf" in role || membership !== undefined);
   if (tls !== undefined) exposeExpiry(metrics.registry, tls.folder);
-  // Set once the store is open, because the roster is in it.
+  // This is set once the store is open, because the store holds the roster.
   let fixedMember: FixedMember | undefined = undefined;
   const member = await Member.start({
     dataDir,
@@ -313,7 +316,10 @@ function startEvents(
   });
 }
 
-/** How far other replicas of a partition are behind, or this one behind them, if it has others. */
+/**
+ * How far the other replicas of a partition lag behind this one, or this one behind them, if there
+ * are other replicas.
+ */
 function lagOf(shard: Shard): ShardLag {
   if (shard instanceof MstShard) return { lagSeconds: shard.lagMs / 1000 };
   const others = shard instanceof RaftShard ? shard.view().members : [];

@@ -154,8 +154,8 @@ function buildCommand(run: {
       `JSON list of collections, as upstream writes it (${ODGM_ENV.collection}: the text)`,
     );
   for (const { flags, help, env } of FLAGS) command.option(flags, `${help} (${env})`);
-  // Without a subcommand the program runs; Commander would print its help. Options after one are
-  // its.
+  // Without a subcommand the program runs, whereas Commander would print its help. Options after a
+  // subcommand belong to that subcommand.
   command.enablePositionalOptions().action(() => undefined);
   command
     .command("compact")

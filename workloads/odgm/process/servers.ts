@@ -32,7 +32,10 @@ import { adminAdmission, linkAdmission, readmitOnNewGenerations } from "./admiss
 import type { MemberTls } from "./certificates.ts";
 import type { OdgmMetrics } from "./metrics.ts";
 
-/** Answers that clients do not read: no more memory than that, for they share it with the data. */
+/**
+ * The memory limit for answers that clients have not read. They share the process's memory with the
+ * data.
+ */
 const UNREAD_BYTES_MAX = 128 * 1024 * 1024;
 
 /** The parts of the program that the servers need. */
@@ -100,7 +103,10 @@ export function addLinkPort(server: GrpcServices, member: Member, context: Servi
   addBackup(server, member);
 }
 
-/** Registers every service of port 8080. It has no TLS, so a private collection serves nothing. */
+/**
+ * Registers every service of port 8080. The port has no TLS, so a private collection serves no data
+ * on it.
+ */
 export function addDataPort(
   server: GrpcServices,
   member: Member,

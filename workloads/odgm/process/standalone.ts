@@ -41,7 +41,7 @@ const FIELDS = {
   route: ["url", "protocol", "stateless", "standby", "active_group", "wasm_module_url"],
 } as const;
 
-/** One element of the list. */
+/** One element of the list in ODGM_COLLECTION. */
 interface CollectionRequest {
   readonly path: string;
   /** The spec without members and partitions. Its active groups name node ids. */
@@ -230,7 +230,7 @@ function parseFunctions(value: unknown, path: string) {
     const protocol = asProtocol(item["protocol"] ?? "Grpc", `${at}.protocol`);
     return {
       name,
-      // The path of a gRPC call is that of its method.
+      // A gRPC call uses the path of its method, so the URL's own path is removed.
       url: protocol === "" ? url.replace(/^(\w+:\/\/[^/]+)\/.+$/, "$1") : url,
       protocol,
       stateless: asFlag(item["stateless"] ?? false, `${at}.stateless`),

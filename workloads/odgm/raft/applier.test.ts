@@ -1,4 +1,4 @@
-// Entries are applied some at a time, whole ones, in order.
+// Tests that entries are applied in batches, each entry whole and in order.
 import { describe, expect, it } from "@jest/globals";
 
 import { utf8Encode } from "#api/base/index.ts";

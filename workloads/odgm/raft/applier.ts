@@ -53,7 +53,9 @@ export class Applier {
     this.next = 0;
   }
 
-  /** Committed entries, behind those that wait. How many there are, the core bounds in bytes. */
+  /**
+   * Appends committed entries to those that wait. The Raft core limits their total size in bytes.
+   */
   add(entries: readonly Entry[]): void {
     const left = this.waiting.slice(this.next);
     this.waiting = left.length === 0 ? entries : [...left, ...entries];

@@ -8,11 +8,14 @@ import { decodeClockAnswer, encodeAnswer, encodeClockAnswer, encodeMessage } fro
 import type { GroupWorld } from "./ports.ts";
 
 const ROUND_MS = 2_000;
-/** The interval until the member's time has been checked. */
+/** The interval between rounds until the member's time has been checked. */
 const FIRST_ROUND_MS = 250;
-/** How long a member that has begun to serve defers timed work for want of an answer. */
+/** How long a member that has begun to serve defers timed work while no peer has answered. */
 const START_WAIT_MS = 10_000;
-/** A peer reads its clock at most half a round trip from the middle of that round trip. */
+/**
+ * The longest usable round trip. A peer reads its clock at most half a round trip away from the
+ * middle of that round trip.
+ */
 const ROUND_TRIP_MS_MAX = 2 * SAMPLE_ERROR_MS;
 
 /** The state of a member's clock check, which removals, calls and events wait for. */

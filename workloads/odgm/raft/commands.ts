@@ -10,7 +10,7 @@ import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 export const COMMAND_BYTES_MAX = 1 << 20;
 
 const VERSION = 1;
-/** Room for version, time and count, and for a command as most are. */
+/** Estimated bytes for the version, time and count, and for a typical command. */
 const HEAD_BYTES = 20;
 const COMMAND_BYTES = 192;
 
@@ -20,7 +20,10 @@ export interface CommandBatch {
   readonly commands: readonly Uint8Array[];
 }
 
-/** Bytes of such an entry, in one array: it stays in memory and goes to others from there. */
+/**
+ * Encodes such an entry into a single array, because the entry stays in memory and is sent to other
+ * members from there.
+ */
 export function encodeCommands(batch: {
   readonly timeMs: number;
   readonly commands: readonly (Uint8Array | Rope)[];

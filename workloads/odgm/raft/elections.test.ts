@@ -1,5 +1,5 @@
-// How long a group is without a leader when one vanishes and no connection ends: hosts under one
-// virtual clock, on links and disks that are slow, as those of a machine under load are.
+// Measures how long a group has no leader when its leader vanishes without closing a connection.
+// The hosts run under one virtual clock, with links and disks as slow as those of a loaded machine.
 import { describe, expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
@@ -48,7 +48,8 @@ describe("a leader that vanishes", () => {
     { linkMs: 60, diskMs: 100 },
   ])("is replaced by the first election, links $linkMs ms, disks $diskMs ms", async (delays) => {
     const { linkMs, diskMs } = delays;
-    // Two questions with their answers, the opening entry; the term, the vote, the entry on disk.
+    // The work is two requests with their replies and the first entry on the links, and the term,
+    // the vote and the entry on disk.
     const workMs = 6 * linkMs + 3 * diskMs;
     for (let seed = 1; seed <= RUNS; seed += 1) {
       const ms = await vacancy(seed, delays);
@@ -74,7 +75,7 @@ describe("the preferred leader at its start", () => {
     await grid.time.until(() => before?.isLeading === true, "led by the preferred leader");
     await grid.time.pass(ELECTION_MS);
     for (const member of grid.members.values()) member.kill();
-    // The others grant their votes at once, as replicas whose promises have run out would.
+    // The others grant their votes at once, as replicas whose lease promises have expired would.
     const [after] = ABC.map((id) => open(grid, id, given.leaseReads && id === A));
     await grid.time.pass(ELECTION_MS / 2);
     expect(after?.isLeading).toBe(given.isElected);

@@ -8,7 +8,7 @@ import { baseKey, copyOf, hardKey, logRange, stateNumbers } from "./keys.ts";
 
 /**
  * Durably deletes all that the store has of a group that is not open. Safe only if the group has
- * ended for good, because the member forgets whom it has voted for.
+ * ended permanently, because the member forgets whom it has voted for.
  */
 export async function eraseGroup(host: GroupHost, group: GroupId): Promise<void> {
   assert(host.group(group) === undefined, "an open replica is not erased");

@@ -18,8 +18,8 @@ import type { ClockReading } from "../base/member-clock.ts";
 import type { DiskRoom } from "../storage/disk-guard.ts";
 
 /**
- * Bytes of one message, but for one that holds a single larger thing. A link takes so much as one
- * piece.
+ * The maximum size of a message, unless it holds a single larger item. A link sends this many bytes
+ * as one piece.
  */
 export const FRAME_BYTES_MAX = 128 << 10;
 
@@ -39,7 +39,7 @@ export interface PeerNote {
   readonly disk: DiskRoom;
 }
 
-/** A record of a snapshot; without a value it is to be removed. */
+/** A record of a snapshot. A record without a value is a deletion. */
 export interface SnapshotItem {
   readonly key: Uint8Array;
   readonly index: LogIndex;
@@ -54,18 +54,24 @@ export interface SnapshotName {
 
 /** A message between two hosts. */
 export type HostMessage =
-  /** Messages of the core, as `encodeFrame` made them. */
+  /** Messages of the Raft core, encoded by `encodeFrame`. */
   | { readonly kind: "frame"; readonly frame: Rope }
   | { readonly kind: "ping" }
   /** Asks for the system clock. A member without a reading, or an earlier release, refuses it. */
   | { readonly kind: "clock" }
   /** Asks a leader whether its group has removed the sender. "Taken" means yes. */
   | { readonly kind: "removed"; readonly group: GroupId }
-  /** Every member has the log up to there; from the leader. Earlier releases do not take it. */
+  /**
+   * The leader announces that every member has the log up to this index. Earlier releases refuse
+   * this message.
+   */
   | { readonly kind: "held"; readonly group: GroupId; readonly index: LogIndex }
   | ({ readonly kind: "begin" } & SnapshotName)
   | ({ readonly kind: "chunk"; readonly items: readonly SnapshotItem[] } & SnapshotName)
-  /** `record` is that of the state; `frame` holds the core's message, to be taken last. */
+  /**
+   * `record` is the state's record. `frame` holds the Raft core's message, which must be handled
+   * last.
+   */
   | ({
       readonly kind: "end";
       readonly record: Uint8Array;
@@ -108,7 +114,10 @@ export function encodeMessage(message: HostMessage, note: PeerNote): Rope {
   return writer.finishRope();
 }
 
-/** The message and the note, as views into the bytes; undefined if they are not exactly that. */
+/**
+ * Decodes the message and the note, as views into the bytes. Returns undefined if the bytes are
+ * malformed.
+ */
 export function decodeMessage(
   bytes: Uint8Array,
 ): { readonly message: HostMessage; readonly note: PeerNote } | undefined {
@@ -227,7 +236,10 @@ function readItem(reader: ByteReader): SnapshotItem {
   return { key, index, value: hasValue ? reader.bytes(reader.remaining) : undefined };
 }
 
-/** Messages in parts that fit into a frame, unless one alone does not. */
+/**
+ * Splits messages into parts that each fit into a frame, unless a single message is too large for
+ * one.
+ */
 export function partsOf(messages: readonly GroupMessage[]): readonly (readonly GroupMessage[])[] {
   const parts: GroupMessage[][] = [];
   let bytes = 0;

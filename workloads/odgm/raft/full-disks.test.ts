@@ -1,4 +1,4 @@
-// Members whose disks fill: who leads, and where data may grow.
+// Tests which member leads and where data may grow when the disks of members fill up.
 import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
@@ -13,7 +13,7 @@ import { Words } from "./testing/words.ts";
 const [A, B, C] = ["a", "b", "c"] as MemberId[] as [MemberId, MemberId, MemberId];
 const ABC = [A, B, C];
 
-/** Three members of one group that A shall lead, and the wish to fill their disks. */
+/** Three members of one group, whose preferred leader is A, with disks that the test can fill. */
 class Disks {
   readonly grid: TestGrid;
   readonly groups = new Map<MemberId, Group>();

@@ -286,7 +286,7 @@ export interface Group {
    * replicas, or fails if there are none.
    */
   stateDamaged(why: string): void;
-  /** Keeps the leases of leaders from now on, although this replica was opened without them. */
+  /** Respects leader leases from now on, although this replica was opened without them. */
   keepLeases(): void;
   /** Sets the desired membership, which the leader then approaches one change at a time. */
   setWanted(wanted: WantedGroup): void;

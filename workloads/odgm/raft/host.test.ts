@@ -1,4 +1,5 @@
-// Hosts of several members under one virtual clock, each with one group of words.
+// Tests the hosts of several members under one virtual clock. Each has one group with the test
+// state machine `Words`.
 import { describe, expect, it } from "@jest/globals";
 
 import { assert, utf8Encode } from "#api/base/index.ts";
@@ -274,7 +275,7 @@ describe("a member that was away for long", () => {
     assert(disk !== undefined, "it has a disk");
     const prefixes = (): Set<string> =>
       new Set([...disk.values.keys()].map((key) => key.slice(0, 4)));
-    // Log and one state: at most two prefixes, and only one of them holds words.
+    // The log and one state use at most two key prefixes, and only one of them holds words.
     const words = (): number => [...disk.values.keys()].filter((key) => key.includes("n59")).length;
     await town.grid.time.until(() => words() === 1, "the old state is gone");
     expect(prefixes().size).toBeLessThanOrEqual(2);

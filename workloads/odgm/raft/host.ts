@@ -215,7 +215,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     return statsOf(this.replicas.values(), this);
   }
 
-  // ---- For its replicas
+  // ---- Services for the replicas
 
   nowMs(): number {
     return this.world.clock.monotonicMs();
@@ -270,7 +270,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.sweeper.sweep(number, done);
   }
 
-  // ---- A turn
+  // ---- Turns
 
   private turn(): void {
     if (this.isClosed) return;

@@ -17,7 +17,7 @@ const BASE = 0xf2;
 const OTHER = 0x8000_0000;
 const U32 = 0x1_0000_0000;
 
-/** The two prefixes of a group's state. */
+/** The two key prefixes that a group's state can have. */
 export function stateNumbers(group: GroupId): readonly [number, number] {
   assert(group < OTHER, `group ${group} is beyond 2^31`);
   return [group, group + OTHER];
@@ -68,7 +68,7 @@ export function copyOf(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   return new Uint8Array(bytes);
 }
 
-/** The next key that there can be. */
+/** The smallest key that is greater than this key. */
 export function keyAfter(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.byteLength + 1);
   next.set(key);
@@ -82,10 +82,12 @@ export function withNumber(key: Uint8Array, number: number): Uint8Array {
   return moved;
 }
 
-/** The key as a text of one character per byte: equal and ordered as the bytes are. */
+/**
+ * Converts a key to a string with one character per byte, which compares and sorts as the bytes do.
+ */
 export const keyText = byteText;
 
-/** The inverse of {@link keyText}. */
+/** Converts a string from {@link keyText} back to the key's bytes. */
 export function keyBytes(text: string): Uint8Array {
   const key = new Uint8Array(text.length);
   for (let at = 0; at < key.byteLength; at += 1) key[at] = text.charCodeAt(at);

@@ -11,7 +11,7 @@ import { Words } from "./testing/words.ts";
 
 const ABC = ["a", "b", "c"] as MemberId[];
 
-/** The leader of three, for long enough to have a lease. */
+/** Returns the leader of a group of three, after it has led long enough to have a lease. */
 async function leaderWithLease(): Promise<{ readonly grid: TestGrid; readonly group: Group }> {
   const grid = new TestGrid(seededRng(1));
   const [group] = ABC.map((id) =>

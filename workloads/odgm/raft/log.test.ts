@@ -41,7 +41,7 @@ describe("the log of a group", () => {
     const last = found.log.lastIndex();
     disk.damage(logKey(GROUP, last));
     expect(found.log.term(last)).toBe(4);
-    // Entries before it are read when they are needed.
+    // Earlier entries are read only when they are needed.
     disk.damage(logKey(GROUP, last - 1));
     expect(found.log.term(last - 1)).toBeUndefined();
     expect(GroupLog.find(disk, GROUP)?.damagedAt).toBe(last - 1);

@@ -1,4 +1,5 @@
-// A log is short while every member has it, and long enough for one that was away.
+// Tests that a log stays short while every member has it, and long enough for a member that was
+// away.
 import { expect, it } from "@jest/globals";
 
 import { assert, utf8Encode } from "#api/base/index.ts";
@@ -34,7 +35,7 @@ function open(town: Town, id: MemberId): void {
   );
 }
 
-/** Words of some 30 bytes, one entry each. */
+/** Writes words of about 30 bytes, one log entry each. */
 async function write(town: Town, count: number, word: string): Promise<void> {
   const group = town.groups.get(A);
   assert(group !== undefined, "A is open");

@@ -6,21 +6,24 @@ import type { Store, StoreWrite } from "#workloads/core/grid/store/index.ts";
 
 import type { Timers } from "../base/timers.ts";
 
-/** Which stream to a peer: snapshots must not stand in the way of heartbeats. */
+/** The stream to a peer. There are two, so that snapshots do not delay heartbeats. */
 export type Lane = "control" | "bulk";
 
-/** Messages to other members. They may be lost, repeated and late; frames are at most 256 KiB. */
+/**
+ * Sends messages to other members. Messages may be lost, duplicated or delayed. Frames are at most
+ * 256 KiB.
+ */
 export interface GroupLinks {
   /**
-   * Calls back once: with the peer's answer, or with undefined if there will be none. The message
-   * may have arrived all the same.
+   * Calls back once: with the peer's answer, or with undefined if there will be none. In that case
+   * the message may still have arrived.
    */
   send(
     to: MemberId,
     message: { readonly lane: Lane; readonly payload: Rope; readonly timeoutMs: number },
     answered: (payload: Uint8Array | undefined) => void,
   ): void;
-  /** Whether the member is in another cluster. Absent: none is. */
+  /** Whether the member is in another cluster. If the method is absent, no member is. */
   isRemote?(member: MemberId): boolean;
 }
 
@@ -48,7 +51,7 @@ export interface GroupCommitter {
     writes: readonly StoreWrite[],
     options?: { readonly sync: boolean },
   ): void;
-  /** Calls back once everything added so far is durable; at once if it is. */
+  /** Calls back once all writes added so far are durable, or at once if they already are. */
   whenDurable(callback: () => void): void;
 }
 
@@ -70,13 +73,13 @@ export interface GroupObserver {
 export interface SnapshotPortions {
   /** The size at which a message is full. */
   readonly messageBytes: number;
-  /** Records that are read in one turn. */
+  /** The number of records that are read in one turn. */
   readonly turnRecords: number;
   /** The number of keys that may be read in the last turn. */
   readonly lastKeys: number;
 }
 
-/** The world of a {@link GroupHost}. */
+/** The dependencies of a {@link GroupHost}. */
 export interface GroupWorld {
   readonly store: Pick<Store, "get" | "scan">;
   readonly committer: GroupCommitter;

@@ -40,7 +40,7 @@ export class Removal {
     this.end = keyText(range.end);
   }
 
-  /** Reads on until the budget is spent. True if the whole range is read. */
+  /** Continues reading until the budget is spent. Returns true if the whole range has been read. */
   read(budget: ReadBudget): boolean {
     const rest = this.#rest;
     if (rest === undefined) return true;
@@ -57,7 +57,10 @@ export class Removal {
     return true;
   }
 
-  /** Follows a write that is made after the whole range was read. Undefined values are absent. */
+  /**
+   * Updates the keys and the digest for a write that is made after the whole range was read. An
+   * undefined value means that the key is absent.
+   */
   noteWrite(key: Uint8Array, old: Uint8Array | undefined, next: Uint8Array | undefined): void {
     const text = keyText(key);
     if (text < this.start || text >= this.end) return;
@@ -71,7 +74,7 @@ export class Removal {
     this.#keys.set(text, key);
   }
 
-  /** Follows the removal of all its keys. */
+  /** Records that all keys of the range were removed. */
   noteCleared(): void {
     this.sum.subtract(this.sum);
     this.#keys.clear();

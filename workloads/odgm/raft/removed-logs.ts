@@ -29,7 +29,10 @@ export class RemovedLogs {
     });
   }
 
-  /** True if the store holds a replica of the group and will go on to. Throws STORE_DAMAGED. */
+  /**
+   * True if the store holds a replica of the group and is not about to remove it. Throws
+   * STORE_DAMAGED.
+   */
   isThere(group: GroupId): boolean {
     return !this.gone.has(group) && GroupLog.exists(this.world.store, group);
   }

@@ -17,7 +17,10 @@ import type { GroupObserver } from "./ports.ts";
 const BATCH_BYTES_MAX = 96 << 10;
 /** Maximum commands in one entry, so that it is applied and answered in about a millisecond. */
 const BATCH_COMMANDS_MAX = 32;
-/** Commands of a lost leadership get their outcome within this many ticks, or are unknown. */
+/**
+ * After a loss of leadership, a command gets its outcome within this many ticks, or else its
+ * outcome is unknown.
+ */
 const LINGER_TICKS = 24;
 
 interface Waiter {
@@ -36,7 +39,7 @@ interface Waiting {
   readonly waiters: (Waiter | undefined)[];
 }
 
-/** A proposal: the commands of a turn, or as many as fit. */
+/** A proposal holds the commands of one turn, or as many of them as fit. */
 export interface Proposal {
   readonly id: RequestId;
   readonly data: Uint8Array;
@@ -168,7 +171,10 @@ export class Requests {
     this.complete(waiter, { kind: "applied", index: at.index, result });
   }
 
-  /** All of the entry was applied. Whose entry it is not waits in vain: its own will never be. */
+  /**
+   * Called when an entry is fully applied. A proposal that had this index under another leader will
+   * never be applied, so it stops waiting.
+   */
   entryApplied(index: LogIndex, leader: MemberId | undefined): void {
     const waiting = this.waiting.get(index);
     if (waiting === undefined) return;
@@ -187,7 +193,9 @@ export class Requests {
     }
   }
 
-  /** The leader is lost: pending proposals may still commit, for a while. */
+  /**
+   * Called when the leader is lost. Pending proposals may still commit, so they wait for a while.
+   */
   leaderLost(): void {
     if (this.waiting.size > 0) this.lostAtTick = this.ticks;
   }

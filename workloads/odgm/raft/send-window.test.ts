@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { SendWindow } from "./send-window.ts";
 
-/** Sends as fast as the window allows; the test answers. */
+/** A sender that sends as fast as the window allows. The test supplies the replies. */
 function sender(sizeMax: number, bytes = 65_600) {
   const time = { nowMs: 0 };
   const window = new SendWindow({ monotonicMs: () => time.nowMs }, sizeMax);
@@ -12,7 +12,7 @@ function sender(sizeMax: number, bytes = 65_600) {
       window.add(new Promise((resolve) => waiting.push(resolve)), bytes);
     }
   })();
-  /** Answers all that was sent after this time; returns how many are sent next. */
+  /** Answers all sent messages after this time, and returns how many are sent next. */
   const roundTrip = async (ms: number): Promise<number> => {
     await new Promise((resolve) => setImmediate(resolve));
     time.nowMs += ms;

@@ -6,9 +6,12 @@
 // within its timeout.
 import type { Clock } from "#api/base/index.ts";
 
-/** A slower reply means that chunks queue. Twice the longest supported round trip. */
+/**
+ * A reply slower than this means that chunks are queuing. It is twice the longest supported round
+ * trip.
+ */
 const QUICK_MS = 400;
-/** A message of this size weighs one. */
+/** A message of this size has a weight of one. */
 const UNIT_BYTES = 64 << 10;
 
 /** The weight is not rounded up: an ordinary chunk ends with the record that exceeds one unit. */
@@ -34,8 +37,8 @@ export class SendWindow {
   }
 
   /**
-   * Resolves when a message of this size may be sent: with false if any message so far was not
-   * taken. An empty window has room for any message.
+   * Resolves when a message of this size may be sent. The result is false if any earlier message
+   * was not accepted. An empty window has room for any message.
    */
   async waitForRoom(bytes: number): Promise<boolean> {
     while (!this.hasFailed && this.load > 0 && this.load + weightOf(bytes) > this.size) {
@@ -59,7 +62,7 @@ export class SendWindow {
     this.load += weight;
   }
 
-  /** Waits for all replies; true if every message was taken. */
+  /** Waits for all replies. Returns true if every message was accepted. */
   async drain(): Promise<boolean> {
     await Promise.all(this.unanswered);
     return !this.hasFailed;

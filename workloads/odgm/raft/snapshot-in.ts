@@ -25,7 +25,7 @@ interface Arriving {
   bytes: number;
 }
 
-/** One snapshot per group at a time; a newer attempt takes the place of an older one. */
+/** Receives one snapshot per group at a time. A newer attempt replaces an older one. */
 export class SnapshotReceiver {
   private readonly world: GroupWorld;
   private readonly sweeper: Sweeper;
@@ -38,7 +38,7 @@ export class SnapshotReceiver {
     this.log = world.log;
   }
 
-  /** Takes a part; `done` says whether the sender may go on. */
+  /** Receives a part of a snapshot. `done` says whether the sender may continue. */
   receive(replica: Replica | undefined, part: Part, done: (isTaken: boolean) => void): void {
     if (replica === undefined) {
       done(false);
@@ -94,7 +94,7 @@ export class SnapshotReceiver {
   ): void {
     for (const { key, value, index } of part.items) {
       arriving.bytes += key.byteLength + (value?.byteLength ?? 0);
-      // The bytes of the message belong to the link.
+      // The message's bytes belong to the link, so they are copied.
       state.set(withNumber(key, arriving.number), value && copyOf(value), index);
     }
     state.flush();

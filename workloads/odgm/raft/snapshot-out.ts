@@ -38,13 +38,19 @@ const ROUND_FACTOR = 20;
 /** A snapshot fails when more keys wait for resending. This bounds memory and the last turn. */
 export const CHANGED_KEYS_MAX = 250_000;
 /**
- * After a round, the scan sends at least one message for this many of the round. So it reaches its
- * end even if keys change faster than they are sent.
+ * After a round of resending, the scan sends at least one message for every this many messages of
+ * the round. It therefore reaches its end even if keys change faster than they are sent.
  */
 const SCAN_SHARE = 3;
-/** 64 KiB chunks under way to another cluster: 2 MiB, or 160 Mbit/s at a round trip of 100 ms. */
+/**
+ * The maximum number of 64 KiB chunks in flight to another cluster: 2 MiB, or 160 Mbit/s at a round
+ * trip of 100 ms.
+ */
 const REMOTE_CHUNKS_MAX = 32;
-/** Within a cluster: 512 KiB for each sync of the receiver, or 50 MB/s at 10 ms per sync. */
+/**
+ * The maximum number of chunks in flight within a cluster: 512 KiB for each sync of the receiver,
+ * or 50 MB/s at 10 ms per sync.
+ */
 const LOCAL_CHUNKS_MAX = 8;
 
 /** The services that a sender needs from its host. */
@@ -96,7 +102,7 @@ export class SnapshotSender {
     this.isRunning = false;
   }
 
-  /** The index of the snapshot that was delivered. */
+  /** Sends one snapshot, and returns the index of the snapshot that was delivered. */
   private async sendOne({ group, request }: Work): Promise<LogIndex | undefined> {
     const { world } = this.host;
     const replica = this.host.replica(group);
@@ -123,8 +129,8 @@ export class SnapshotSender {
         return window.drain();
       };
       if (!(await this.sendRecords(send, changed, state.number))) return undefined;
-      // Entries that changed nothing have left no trace in the record yet, such as the one by which
-      // the other side became a member.
+      // Entries that changed no key are not reflected in the state's record yet, such as the entry
+      // that made the receiver a member.
       await state.settle();
       if (!isCurrent()) return undefined;
       const last = this.lastTurn(replica, request, { changed, snapshot });

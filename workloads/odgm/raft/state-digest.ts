@@ -10,7 +10,7 @@ export class StateDigest {
   bytes: number;
   digest: bigint;
   private readonly hasher: Hasher;
-  /** The buffer for the bytes that are hashed; nothing keeps it. */
+  /** A scratch buffer for the bytes that are hashed. No reference to it is kept. */
   private scratch = new Uint8Array(1024);
 
   constructor(hasher: Hasher, start: { readonly bytes: number; readonly digest: bigint }) {

@@ -14,7 +14,7 @@ import { StateDigest } from "./state-digest.ts";
 
 /** The content of the state's own record. */
 export interface StateRecord {
-  /** The state is that after this entry. */
+  /** The index of the last entry that the state includes. */
   readonly applied: LogIndex;
   /** The total size of the keys and values, in bytes. */
   readonly bytes: number;
@@ -23,7 +23,7 @@ export interface StateRecord {
   readonly sealed: Uint8Array;
 }
 
-/** The record of a state that nothing was applied to. */
+/** The record of a state to which no entry has been applied. */
 export const EMPTY_STATE: StateRecord = {
   applied: 0,
   bytes: 0,
@@ -32,11 +32,17 @@ export const EMPTY_STATE: StateRecord = {
 };
 
 const RECORD_VERSION = 1;
-/** Entries that change nothing are applied again after a restart, but no more of them than this. */
+/**
+ * Entries that change no key are applied again after a restart. This is the maximum number of such
+ * entries.
+ */
 const UNSEALED_MAX = 512;
 /** Cached reads per entry. A write reads its object's record and the entries that it sets. */
 const READS_MAX = 8;
-/** A batch reads all its keys before it sets the first, so an entry may keep this much more. */
+/**
+ * A batch reads all its keys before it sets the first, so one entry may cache this many additional
+ * bytes of reads.
+ */
 const ENTRY_READ_BYTES = 1 << 20;
 
 const NO_REMOVALS: readonly Removal[] = [];
@@ -53,7 +59,7 @@ export interface StateOptions {
   readonly store: Pick<Store, "get" | "scan">;
   readonly committer: GroupCommitter;
   readonly hasher: Hasher;
-  /** See {@link GroupMachine.seal}; undefined: the record is written elsewhere. */
+  /** See {@link GroupMachine.seal}. If undefined, the record is written elsewhere. */
   readonly seal: (() => Uint8Array) | undefined;
   /** Set if the data in the store must not be used. */
   readonly isVoid: boolean;
@@ -288,7 +294,10 @@ export class GroupState implements GroupWriter, GroupCommitMember {
   }
 }
 
-/** version u8 | applied varint | bytes varint | digest u64 BE | sealed bytes. */
+/**
+ * Encodes the record as `version u8 | applied varint | bytes varint | digest u64 BE | sealed
+ * bytes`.
+ */
 export function encodeStateRecord(record: StateRecord): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(RECORD_VERSION);
@@ -301,7 +310,10 @@ export function encodeStateRecord(record: StateRecord): Uint8Array {
   return writer.finish();
 }
 
-/** The inverse of {@link encodeStateRecord}; the store's checksum says that it is one. */
+/**
+ * Decodes a record that {@link encodeStateRecord} has encoded. The store's checksum vouches for the
+ * bytes.
+ */
 export function decodeStateRecord(bytes: Uint8Array): StateRecord {
   const reader = new ByteReader(bytes);
   const version = reader.byte();

@@ -1,10 +1,10 @@
-// Numbers of all groups of a member together, for metrics.
+// Totals over all groups of a member, for metrics.
 import type { RaftNode } from "#workloads/core/grid/raft/index.ts";
 
 import type { FailureDetector } from "./failure-detector.ts";
 import type { Replica } from "./replica.ts";
 
-/** Numbers of the groups together. */
+/** Totals over all groups. */
 export interface HostStats {
   readonly groups: number;
   readonly awake: number;

@@ -13,8 +13,8 @@ interface Work {
 }
 
 /**
- * Removes states that are not used any more, one after the other and a slice per commit, so that
- * no write waits for it.
+ * Deletes unused states one after the other, in one slice per commit, so that no write has to wait
+ * for the deletion.
  */
 export class Sweeper {
   private readonly world: Pick<GroupWorld, "store" | "committer">;
@@ -27,7 +27,7 @@ export class Sweeper {
     this.member = member;
   }
 
-  /** Removes everything with this prefix; `done` is called when nothing of it is left. */
+  /** Deletes all records with this prefix, and calls `done` when none is left. */
   sweep(number: number, done?: () => void): void {
     const known = this.works.find((work) => work.number === number);
     const work = known ?? { number, done: [] };
@@ -66,7 +66,10 @@ export class Sweeper {
     }
   }
 
-  /** Where to go on behind a value that cannot be read; its key can be removed all the same. */
+  /**
+   * Returns where the scan continues after an unreadable value. The key of that value can still be
+   * removed.
+   */
   private collectFrom(range: StoreRange, keys: Uint8Array[]): Uint8Array | undefined {
     try {
       for (const { key } of this.world.store.scan(range, { limit: SLICE - keys.length })) {

@@ -1,6 +1,6 @@
-// Hosts of several members when things happen at the wrong time: a replica that was removed and is
-// wanted again before the disk knows, damage that only the sender of a snapshot meets, and damage at
-// a leader for which others sleep.
+// Tests races between the hosts of several members: a replica that was removed and is added again
+// before the removal is durable, damage that only the sender of a snapshot finds, and damage at the
+// leader of a quiesced group.
 import { describe, expect, it } from "@jest/globals";
 
 import { assert, utf8Encode } from "#api/base/index.ts";

@@ -1,4 +1,4 @@
-// Reads and writes of one object on the shard that owns it.
+// Handles reads and writes of one object on the shard that owns it.
 import { assertNever } from "#api/base/index.ts";
 import type { HiddenEntries } from "#workloads/core/grid/entries/index.ts";
 import {

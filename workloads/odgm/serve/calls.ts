@@ -291,7 +291,8 @@ export class Calls {
     checkFileWrite(collection, shard, write);
     this.#member.requireRoom();
     const identity = identityOf(call, write);
-    // The identity leaves out the writer, the trace and the places of sends: a retry may differ.
+    // The request's identity leaves out the writer, the trace and the positions of sends, because a
+    // retry may differ in these.
     const marked = withWriter(write, collection, this.#callers, call);
     const traced = withWriteTrace(this.#invocations.queue.ordered(marked, shard), call.headers);
     const staging = stagingToken(call, collection.name, write.id);

@@ -39,7 +39,7 @@ const NO_KEYS: readonly string[] = [];
 
 /** The settings for validating the object ids and entry keys of a request. */
 export interface DecodeSettings extends NameSettings {
-  /** Throws the refusal if the class is not served. */
+  /** Throws a refusal if the class is not served. */
   readonly objectIdsOf: (cls: string) => ObjectIds;
 }
 
@@ -130,7 +130,10 @@ function decodeSpans(bytes: Uint8Array): readonly SlotSpan[] {
   throw refuse("INVALID_REQUEST", "slots must be pairs of first and last");
 }
 
-/** Decodes Set, Merge, Delete, SetValue, DeleteValue and batches. Throws the refusal. */
+/**
+ * Decodes Set, Merge, Delete, SetValue, DeleteValue and batches. Throws a refusal if the request is
+ * invalid.
+ */
 export function decodeWrite(
   method: Method,
   bytes: Uint8Array,
@@ -219,7 +222,10 @@ function decodeBatch(bytes: Uint8Array, settings: DecodeSettings): ObjectWriteRe
   return { request, write, view: false };
 }
 
-/** Only for private collections: in others, conditions would reveal hidden entries. */
+/**
+ * Decodes a conditional batch. Only private collections allow it, because in others its conditions
+ * would reveal hidden entries.
+ */
 function decodeConditionalBatch(bytes: Uint8Array, settings: DecodeSettings): ObjectWriteRequest {
   if (settings.isPrivate !== true) {
     throw refuse("UNSUPPORTED", "conditional batches are served only by private collections");

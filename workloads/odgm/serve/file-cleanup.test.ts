@@ -24,7 +24,10 @@ const OBJECT = toBinary(
   create(ObjectMetaEnvelopeSchema, { objectId: "anna" }),
 );
 
-/** One pass, whose first read sets the clock from 2090 back to 2030. The bucket refuses all. */
+/**
+ * Runs one pass, whose first read sets the clock from 2090 back to 2030. The bucket refuses every
+ * request.
+ */
 async function pass(sites: number): Promise<{ warning: string; signedYears: string[] }> {
   const signedYears: string[] = [];
   const bucket = createServer(({ url = "" }, response) => {

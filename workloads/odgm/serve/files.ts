@@ -70,7 +70,7 @@ interface Located {
 const CONTENT_TYPE = /^[\w!#$&^.+-]+\/[\w!#$&^.+-]+(;[ -~]*[!-~])?$/;
 const CONTENT_TYPE_MAX = 255;
 
-/** Answers SIGN_UPLOAD or SIGN_DOWNLOAD. Throws the refusal. */
+/** Answers SIGN_UPLOAD or SIGN_DOWNLOAD. Refuses a request by throwing. */
 export function answerFile(host: FileHost, call: DataCall, respond: Responder): Cancel {
   if (call.method === Method.SIGN_DOWNLOAD) {
     return answerDownload(host, call, decoded(SignDownloadRequestSchema, call), respond);

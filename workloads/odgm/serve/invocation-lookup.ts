@@ -21,7 +21,7 @@ import type { Member } from "../member/member.ts";
 import { refusalOfMark } from "../shards/slots.ts";
 import { whenReadable } from "./readable.ts";
 
-/** Answers oaas.Invocations/GetInvocation. Throws the refusal. */
+/** Answers oaas.Invocations/GetInvocation. Refuses a request by throwing. */
 export function answerLookup(
   { member, durable }: { readonly member: Member; readonly durable: DurableInvocations },
   call: DataCall,

@@ -1,4 +1,4 @@
-// A page that lies behind more deleted objects than one step skips.
+// Tests a page that begins after more deleted objects than one step can skip.
 import { create } from "@bufbuild/protobuf";
 import { expect, it, jest } from "@jest/globals";
 

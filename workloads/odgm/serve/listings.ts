@@ -181,7 +181,10 @@ export function encodePage(pages: readonly ObjectPage[], page: Page): readonly U
   return [...envelopes, encodeObjectEnvelope(NO_OBJECT, cursorAfter(end))];
 }
 
-/** The inverse of {@link encodePage} for one partition. Throws if a message is malformed. */
+/**
+ * Decodes the responses that {@link encodePage} has encoded for one partition. Throws if a message
+ * is malformed.
+ */
 export function decodePage(responses: readonly Uint8Array[]): ObjectPage {
   const envelopes = responses.map((bytes) => fromBinary(ObjectMetaEnvelopeSchema, bytes));
   const items = envelopes

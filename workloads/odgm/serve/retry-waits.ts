@@ -6,7 +6,7 @@ const BYTES_MAX = 32 * 1024 * 1024;
 /** The memory that is counted for a waiting call in addition to its request. */
 const CALL_BYTES = 4_096;
 
-/** The waits of one member's calls. */
+/** Tracks the calls of one member that wait before a retry. */
 export class RetryWaits {
   readonly #budget = new ByteBudget(BYTES_MAX);
   readonly #ends = new Set<() => void>();

@@ -1,6 +1,6 @@
-// oaas.Steps: the running attempt of a durable call records steps and reads those of earlier
-// attempts. Its staged token is the authority, and is known only on the leader that runs it.
-// The run of an ordinary method reaches its notes in the same way.
+// Implements oaas.Steps, with which the running attempt of a durable call records steps and reads
+// those of earlier attempts. The attempt's staged token authorizes the request, and only the leader
+// that runs the attempt knows it. The run of an ordinary method accesses its notes in the same way.
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
@@ -40,7 +40,7 @@ import type { Member } from "../member/member.ts";
 import { stagingToken } from "./staged-data.ts";
 
 const POLLS_MAX = 64;
-/** A poll is answered after this share of its timeout at the latest. */
+/** A poll is answered after this fraction of its timeout at the latest. */
 const POLL_SHARE = 0.9;
 const CANCELLED_RESPONSE = toBinary(
   RecordStepResponseSchema,
@@ -53,7 +53,9 @@ export interface StepsHost {
   readonly durable: DurableInvocations;
 }
 
-/** Answers RecordStep and ListSteps, or forwards them to the leader. Throws the refusal. */
+/**
+ * Answers RecordStep and ListSteps, or forwards them to the leader. Refuses a request by throwing.
+ */
 export function answerSteps(
   { member, durable }: StepsHost,
   call: DataCall,

@@ -8,7 +8,7 @@ import { callError, callSpanOf, startSpan } from "#workloads/platform/tracing/in
 
 import type { Cancel, DataCall } from "../base/call.ts";
 
-/** Calls on data whose request names the class in field 1. Housekeeping has no spans. */
+/** The data methods whose request names the class in field 1. Housekeeping calls get no spans. */
 const DATA_METHODS: ReadonlySet<number> = new Set([
   Method.GET,
   Method.GET_VALUE,

@@ -1,4 +1,4 @@
-// What the class of a collection says about its events, read once per generation.
+// The event settings of a collection's class, parsed once per generation.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { EffectiveEvents, Timer } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveEvents } from "#api/oaas/v1alpha1/index.ts";
@@ -16,7 +16,7 @@ export interface ClassEvents {
   readonly rules: string;
   /** The targets of the triggers that the class declares. */
   readonly targets: readonly EventTarget[];
-  /** Functions whose end calls something. */
+  /** The functions whose end fires a trigger. */
   readonly ends: ReadonlySet<string>;
   /** The timers that are not suspended. */
   readonly timers: readonly Timer[];
@@ -27,7 +27,9 @@ export type EventDefaults = OdgmConfig["events"];
 
 const known = new WeakMap<CollectionSpec, ClassEvents>();
 
-/** The events of this class in this program, whose defaults do not change. */
+/**
+ * Returns the event settings of this class. The program's defaults must not change between calls.
+ */
 export function classEvents(spec: CollectionSpec, defaults: EventDefaults): ClassEvents {
   const found = known.get(spec);
   if (found !== undefined) return found;
@@ -47,7 +49,7 @@ export function classEvents(spec: CollectionSpec, defaults: EventDefaults): Clas
   return made;
 }
 
-/** Where the events of a shard come from. */
+/** Returns the source that the events of a shard name. */
 export function eventSource(spec: CollectionSpec, { mark }: Pick<Shard, "mark">): EventSource {
   // Only in an Mst partition does each replica have its own events.
   const replica = spec.shardType === "Mst" ? mark.incarnation : undefined;

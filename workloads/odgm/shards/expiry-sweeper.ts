@@ -27,8 +27,9 @@ export function sweepExpired(
     const collections = member.clockCheck?.isDoubted === true ? [] : member.collections;
     const shards = collections.flatMap((collection) => collection.shards);
     const busy = shards.filter((shard) => guard.run(() => shard.sweep(clock.nowMs())) === true);
-    // One shard purges at a time, so a turn does not grow with their number. It finishes its pass
-    // and is followed by the next shard, so that long passes of the first ones starve no other.
+    // One shard purges at a time, so the length of a turn does not depend on the number of shards.
+    // Shards take turns after each pass, so that long passes of the first shards do not starve the
+    // others.
     const first = purging === undefined ? 0 : Math.max(0, shards.indexOf(purging));
     purging = [...shards.slice(first), ...shards.slice(0, first)].find(
       ({ purge }) => guard.run(() => purge?.step(clock.monotonicMs())) === true,

@@ -47,7 +47,7 @@ export function dueBatch(
   return { due, isFull: due.length === EXPIRED_MAX };
 }
 
-/** The applied state of a group, read at the time that its machine has got to. */
+/** The applied state of a group, read at the current time of its state machine. */
 export function timedSource(
   group: { readonly state: GroupReader },
   machine: { readonly nowMs: number },

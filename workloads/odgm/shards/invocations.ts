@@ -45,7 +45,8 @@ export interface ObjectLease {
   /** Identifies the lease in {@link CallEffects}. Valid only for staged writes. */
   readonly token: ExclusiveToken;
   /**
-   * The object after the predecessors. Nothing read here may leave before `confirm` or a commit.
+   * The object's state after the predecessors. No data that is read here may leave the member
+   * before `confirm` or a commit.
    */
   readonly reader: RecordReader;
   /** Whether a predecessor is not committed yet. */
@@ -66,7 +67,10 @@ export interface ShardInvocations {
   readonly reader: RecordReader;
   /** Whether every replica can store durable calls. Asking raises a group's feature level. */
   mayStoreDurable(): boolean;
-  /** The same for the commands that cancel and retry calls and events. */
+  /**
+   * Whether every replica can apply the commands that cancel and retry calls and events. Asking
+   * raises a group's feature level.
+   */
   maySteer(): boolean;
   /** Whether leases and the commands and fields of call format 2 may be used. Never turns false. */
   hasCallFormat(): boolean;
@@ -78,9 +82,9 @@ export interface ShardInvocations {
   /** Called with the key of each new entry of a waiting index. It must not read or run commands. */
   onQueued?: ((key: Uint8Array) => void) | undefined;
   /**
-   * Runs the command where writes are decided; `done` is called once, when it is durable. Refused
-   * as a write of the object would be; VERSION_MISMATCH if the effects of an end do not fit any
-   * more, and then nothing was done.
+   * Runs the command in the shard's order of writes, and calls `done` once, when it is durable. The
+   * command is refused in the same cases as a write of the object. It fails with VERSION_MISMATCH,
+   * and has no effect, if the effects that end a call no longer match the object.
    */
   run(proposal: InvocationProposal, done: (outcome: InvocationOutcome | GrpcFailure) => void): void;
 }

@@ -61,7 +61,7 @@ class Bed {
     return this.#heard.splice(0);
   }
 
-  /** The first lease of a term waits. */
+  /** Takes a first lease, because the first lease of a term has to wait. */
   async warm(): Promise<this> {
     this.shard.invocations.lease("o", (lease) =>
       "code" in lease ? this.hear(lease) : lease.release(),

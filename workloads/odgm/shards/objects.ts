@@ -111,7 +111,9 @@ export function tooManyRows(id: string): GrpcFailure {
   return refuse("TOO_MANY_ROWS", `object "${id}" has more than ${limits}: ${advice}`);
 }
 
-/** The object for the answer to a Merge, which has no rows if there are too many. */
+/**
+ * Reads the object for the answer to a Merge. The answer leaves out the rows if there are too many.
+ */
 export function readMerged(source: ObjectSource, id: string): StoredObject | undefined {
   const count = storedRecord(source, id)?.entryCount ?? 0;
   if (count <= WHOLE_READ_ROWS_MAX) return readObject(source, id);
@@ -125,7 +127,10 @@ export function readVersion(source: ObjectSource, id: string): number {
   return record === undefined || record.tombstone ? 0 : record.version;
 }
 
-/** The entries; undefined as soon as the rows of these tables exceed the limits of a whole read. */
+/**
+ * Returns the entries, or undefined as soon as the rows of these tables exceed the limits for
+ * reading a whole object.
+ */
 function withinLimits(
   all: Iterable<Entry>,
   tables: ReadonlySet<string>,
@@ -163,7 +168,7 @@ function* entriesWithout(
   }
 }
 
-/** An entry, and the version of the object or its tombstone if there is one. */
+/** Returns an entry, and the version of the object or of its tombstone if there is one. */
 export function readValue(
   source: ObjectSource,
   id: string,

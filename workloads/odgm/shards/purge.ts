@@ -7,7 +7,7 @@ import { objectRecords, pageStart } from "./listing.ts";
 
 /** The pause before each pass. */
 export const PURGE_PAUSE_MS = 3_600_000;
-/** The most records that one step reads, and so the most that one batch removes. */
+/** The maximum number of records that one step reads, and therefore that one batch removes. */
 export const PURGE_STEP_RECORDS = 500;
 
 /** The records that one commit removes. Each is checked again when the batch is applied. */

@@ -49,7 +49,7 @@ export type WriteOutcome =
 
 /** The options of a write. */
 export interface WriteOptions {
-  /** False: writes that could make the store larger are refused. */
+  /** If false, writes that could make the store larger are refused. */
   readonly mayGrow: boolean;
   /** If true, the outcome includes the object as it is after the write. */
   readonly view: boolean;
@@ -74,7 +74,10 @@ export interface ReadWish extends ReadDemand {
  */
 export type WhenReadable = (failure: GrpcFailure | undefined, holds?: () => boolean) => void;
 
-/** The writer of the partition: this replica, the one of this incarnation, or none known. */
+/**
+ * The replica that accepts the partition's writes: this one, the one with this incarnation, or none
+ * that is known.
+ */
 export type Lead =
   | { readonly kind: "here" }
   | { readonly kind: "elsewhere"; readonly incarnation: string }
@@ -114,7 +117,7 @@ export interface Shard {
   readonly number: number;
   /** The number of objects that exist in the durable state. */
   readonly objects: number;
-  /** Index of the last operation that is durable here. */
+  /** The index of the last operation that is durable on this replica. */
   readonly appliedIndex: number;
   readonly standing: Standing;
   /** The age of this replica's knowledge of the others; 0 if there are none. */
@@ -126,7 +129,10 @@ export interface Shard {
   readonly places?: SlotPlaces;
   /** The events that the shard's writes fire, if it supports triggers. */
   readonly events?: ShardEvents;
-  /** Its recorded invocations; absent with several writers, which cannot detect duplicates. */
+  /**
+   * The shard's recorded invocations. Absent on shards with several writers, which cannot detect
+   * duplicates.
+   */
   readonly invocations?: ShardInvocations;
   /** Present if the shard honors `WriteTerms.conditions`; no other may be given such a write. */
   readonly checksConditions?: true;
@@ -135,8 +141,8 @@ export interface Shard {
   /** The replica that takes writes; the others refuse them with NOT_LEADER or NO_LEADER. */
   readonly lead: Lead;
   /**
-   * How far the partition has got, as a reader here sees it. A read that demands this mark, here or
-   * at another replica, sees every write that was answered here before.
+   * The partition's progress as a reader of this replica sees it. A read that demands this mark,
+   * here or at another replica, sees every write that was acknowledged here before.
    */
   readonly mark: SessionMark;
 
@@ -152,8 +158,9 @@ export interface Shard {
   /** Ends a client session. Closing a session that is not open is not an error. */
   closeSession(session: string, done: (failure: GrpcFailure | undefined) => void): void;
   /**
-   * A token for an exclusive call of this object, later than all that were given out for it. A
-   * shard that remembers a bounded number of tokens keeps this one while `isHeld` returns true.
+   * Issues a token for an exclusive call of this object, newer than all that were issued for it
+   * before. A shard that stores a bounded number of tokens keeps this one while `isHeld` returns
+   * true.
    */
   issueToken(
     id: string,
@@ -162,7 +169,7 @@ export interface Shard {
   ): void;
   /** The object without the tables that `omits` selects, or undefined if it does not exist. */
   get(id: string, omits?: TableFilter): StoredObject | undefined;
-  /** An entry, and the version of the object or its tombstone if there is one. */
+  /** Returns an entry, and the version of the object or of its tombstone if there is one. */
   getValue(
     id: string,
     key: string,
@@ -181,7 +188,7 @@ export interface Shard {
    * bounded number of records, so the page may need further calls.
    */
   listObjects(page: PageOf): ObjectPage;
-  /** Sets the one listener for changes. Absent with several writers. */
+  /** Sets the single listener for changes. Absent on shards with several writers. */
   listen?(listener: ChangeListener | undefined): void;
   /** Handles a message from another replica. Calls `answer` at most once. */
   receive(from: string, payload: Uint8Array, answer: (payload: Uint8Array) => void): void;
@@ -199,5 +206,7 @@ export interface Shard {
 /** The methods of a shard that read one object. */
 export type ObjectView = Pick<Shard, "partition" | "get" | "getValue" | "listValues">;
 
-/** Bytes of values in one page of ListValues; a page ends early rather than grow beyond. */
+/**
+ * The maximum bytes of values in one page of ListValues. A page ends early rather than exceed this.
+ */
 export const PAGE_BYTES_MAX = 4 * 1024 * 1024;

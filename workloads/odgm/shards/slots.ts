@@ -52,11 +52,13 @@ export interface SlotWatcher {
 /** Notified of changed objects. They can be read once {@link ShardSlots.whenSettled} calls back. */
 export interface ChangeListener {
   objectWritten(id: string): void;
-  /** A move or a restore may have replaced objects, or taken them away. */
+  /** Called when a move or a restore may have replaced or removed objects. */
   slotsChanged(): void;
 }
 
-/** One watcher that also tells the listener of objects; undefined if there is neither. */
+/**
+ * Combines the slot watcher with the listener for objects. Returns undefined if there is neither.
+ */
 export function withListener(
   watcher: SlotWatcher | undefined,
   listener: ChangeListener | undefined,
@@ -102,8 +104,8 @@ export interface ShardSlots extends SlotPlaces {
   /** The last term of the exclusive tokens that do not move as records; 0 if there are none. */
   readonly tokenTerm: number;
   /**
-   * Runs the command where writes are decided; `done` is called once, when it is durable.
-   * SHARD_NOT_READY while slots may not move.
+   * Runs the command in the shard's order of writes, and calls `done` once, when it is durable.
+   * Fails with SHARD_NOT_READY while slots may not move.
    */
   run(command: MoveCommand, done: (outcome: MoveOutcome | GrpcFailure) => void): void;
   /**
@@ -151,7 +153,10 @@ export function stillMoving(partition: number): GrpcFailure {
   return refuse("SLOT_MOVING", `the object is still on its way to partition ${partition}`);
 }
 
-/** Which objects of a listing are served here: those that no other partition serves. */
+/**
+ * Returns a filter for the objects of a listing that are served here, which are those that no other
+ * partition serves.
+ */
 export function hasHere(
   slots: SlotPlaces,
   has: ((id: string) => boolean) | undefined,

@@ -9,7 +9,7 @@ import { errorReasons } from "#api/base/index.ts";
 import { openOrCreate, reserveSpace } from "#workloads/platform/files/index.ts";
 
 const BALLAST_FILE = "ballast";
-/** The size is 2 % of the disk within these bounds. */
+/** The ballast takes 2 % of the disk, within these bounds. */
 const BYTES_MIN = 2 * 1024 * 1024;
 const BYTES_MAX = 32 * 1024 * 1024;
 const SHARE = 0.02;

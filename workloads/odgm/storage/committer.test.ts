@@ -1,4 +1,4 @@
-// Group commit against a store that is durable when the test says so.
+// Tests group commit against a store whose commits become durable when the test releases them.
 import { describe, expect, it } from "@jest/globals";
 
 import { joined } from "#api/base/index.ts";
@@ -38,7 +38,7 @@ class ManualStore implements Store {
     }
   }
 
-  /** The commit in flight becomes durable. */
+  /** Makes the commit in flight durable. */
   async release(): Promise<void> {
     this.#release?.();
     await new Promise((resolve) => setImmediate(resolve));

@@ -9,7 +9,7 @@ import { systemClock } from "#workloads/platform/clock/index.ts";
 
 /** A participant in group commits, such as a shard. */
 export interface CommitMember {
-  /** True if it has nothing to do during a sync, unlike a replica, which exchanges messages. */
+  /** True if the member has no work during a sync, unlike a replica, which exchanges messages. */
   readonly isIdleDuringSync?: boolean;
   /** The member's own records, asked for once just before its batch is committed. */
   sealBatch(batch: number): readonly StoreWrite[];
@@ -51,13 +51,16 @@ const PROCESS: CommitTimers = {
     return () => clearTimeout(timer);
   },
 };
-/** How long a batch waits for announced writes, in all. */
+/** The maximum total time that a batch waits for announced writes. */
 const DELAY_MS_MAX = 2;
 /** After this many batches in a row with a single caller, no other caller is expected. */
 const LONE_BATCHES = 8;
 /** A larger batch takes too long to sync on the event loop. */
 const LONE_BYTES_MAX = 16 * 1024;
-/** Write bytes not yet durable beyond which {@link Committer.isOverloaded}. */
+/**
+ * {@link Committer.isOverloaded} is true while more than this many written bytes are not durable
+ * yet.
+ */
 const PENDING_BYTES_MAX = 32 * 1024 * 1024;
 
 /** Batches the commits of one store. */
@@ -118,8 +121,8 @@ export class Committer {
   }
 
   /**
-   * Calls back once everything added so far is durable; at once if it is. A patient waiter lets the
-   * batch wait for an announced write.
+   * Calls back once all writes added so far are durable, or at once if they already are. A patient
+   * waiter lets the batch wait for an announced write.
    */
   whenDurable(callback: () => void, isPatient = false): void {
     if (this.#open.members.size > 0) {
@@ -137,7 +140,7 @@ export class Committer {
     this.#open.expectsWrite = true;
   }
 
-  /** Resolves once everything added so far is durable. */
+  /** Resolves once all writes added so far are durable. */
   drain(): Promise<void> {
     return new Promise((resolve) => this.whenDurable(resolve));
   }

@@ -70,8 +70,8 @@ export type DataDirState =
 
 /**
  * A store that has lost acknowledged writes. Without replicas it stays refused. A member whose
- * groups all have replicas may open it: it does not vote until it has fetched everything again and
- * has said so (`KvEngine.clearDamage`).
+ * groups all have replicas may open it: it does not vote until it has fetched all data again and
+ * has recorded that with `KvEngine.clearDamage`.
  */
 export interface DamagedStore {
   /** Reads a surviving record, so that the store's owner can be determined. */
@@ -116,7 +116,10 @@ export class DataDir {
     this.#ballast = new Ballast(path, log);
   }
 
-  /** Makes the folder if absent and locks it. Throws {@link DataDirError} if another holds it. */
+  /**
+   * Creates the folder if it is absent, and locks it. Throws {@link DataDirError} if another
+   * process holds the lock.
+   */
   static lock(path: string, log: Logger, networkTypeOf = networkFileSystem): DataDir {
     let fd: number;
     try {
@@ -154,8 +157,8 @@ export class DataDir {
   }
 
   /**
-   * Formats an empty folder for this owner and draws its incarnation. Durable when it returns: only
-   * then may the incarnation be reported.
+   * Formats an empty folder for this owner and generates its incarnation. Durable when it returns:
+   * only then may the incarnation be reported.
    */
   async format(owner: Owner, identity: string): Promise<Extract<DataDirState, { kind: "ready" }>> {
     const format: FormatRecord = {
@@ -165,7 +168,7 @@ export class DataDir {
       identity,
       incarnation: randomUUID(),
     };
-    // A format that was cut short left a store without data; see #open.
+    // An interrupted formatting has left a store without data; see #open.
     rmSync(this.#file(STORE_FILE), { force: true });
     rmSync(this.#file(`${STORE_FILE}-lock`), { force: true });
     rmSync(this.#file(LOG_FOLDER), { recursive: true, force: true });

@@ -57,10 +57,10 @@ const SAMPLE_SHARE = 0.005;
 
 /** A full disk has room again below this share of the limit, so that the state does not flap. */
 const ROOM_SHARE = 0.98;
-/** A disk is overfull once this share of the space above the limit is used. */
+/** A disk is overfull once this fraction of the space above the limit is used. */
 const LEFT_SHARE = 2 / 3;
 
-/** Says whether writes may make the store larger. Deletes always may run. */
+/** Decides whether writes may make the store larger. Deletes are always allowed. */
 export class StorageGuard {
   readonly #folder: string;
   readonly #store: KvEngine;

@@ -6,7 +6,9 @@ import type { KvEngine } from "#workloads/core/grid/store/index.ts";
 
 const SWEEP_MS = 10_000;
 const SCRUB_MS = 24 * 60 * 60 * 1000;
-/** Between two steps of a scrub, each of 256 values: a million take seven minutes. */
+/**
+ * The pause between two steps of a scrub. A step reads 256 values, so a million take seven minutes.
+ */
 const SCRUB_PAUSE_MS = 100;
 
 /** Runs the maintenance timers until it is closed. */

@@ -53,7 +53,7 @@ const GAUGES: readonly StoreGauge[] = [
   },
 ];
 
-/** Adds the gauges of this store; once per registry. */
+/** Adds the gauges of this store. Call it once per registry. */
 export function observeStore(registry: Registry, store: KvEngine): void {
   for (const { name, help, value } of GAUGES) {
     new Gauge({

@@ -21,7 +21,10 @@ export const LOOK_MS = 250;
 export interface ObjectMark {
   /** 0 if the object does not exist. */
   readonly version: number;
-  /** Differs after every change, also after a restore that brings other content at one version. */
+  /**
+   * A text that differs after every change, even after a restore that brings different content with
+   * the same version.
+   */
   readonly stamp: string;
 }
 
@@ -39,7 +42,7 @@ export interface Placement {
   checkObject(id: string): void;
 }
 
-/** The polls of one shard. It listens to the shard only while it has some. */
+/** The polls of one shard. The class listens to the shard only while it holds polls. */
 export class HeldPolls implements ChangeListener {
   readonly #shard: Shard;
   readonly #slots: ShardSlots;
@@ -124,7 +127,8 @@ export class HeldPolls implements ChangeListener {
   }
 
   #markOf(id: string): ObjectMark {
-    // A listing has the version as readers see it, with expiry applied, and this one is short.
+    // A listing returns the version as readers see it, with expiry applied, and this listing is
+    // short.
     const page = { prefix: SYSTEM_ENTRY, after: undefined, limit: 1 };
     const { version } = this.#shard.listValues(id, page);
     const { reader } = this.#slots;

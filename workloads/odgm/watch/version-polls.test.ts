@@ -31,7 +31,7 @@ import { VersionPolls } from "./version-polls.ts";
 const ABC = ["a", "b", "c"] as MemberId[];
 const ALL = [{ first: 0, last: 4095 }];
 const POLL_MS = 30_000;
-/** Enough for a write, and less than the time between two looks. */
+/** Long enough for a write, and shorter than the interval between two periodic checks. */
 const SOON_MS = 40;
 
 interface Partition {

@@ -21,7 +21,10 @@ import { HeldPolls } from "./held-polls.ts";
 
 /** The maximum number of polls that one member holds or forwards at a time. */
 const POLLS_MAX = 50_000;
-/** An unchanged object is answered this long before the caller's deadline, or at half of it. */
+/**
+ * A poll of an unchanged object is answered this long before the caller's deadline, but not before
+ * half of its timeout has passed.
+ */
 const ANSWER_MS = 1_000;
 
 /** A poll from its arrival to its one answer. */

@@ -1,6 +1,6 @@
-// The first write to a group waits for the disk three times over: for its dirty mark, for its write
-// intent and for its checksum page. On a large volume nearly every random write is a first write.
-// A write without sync need not be durable, so the target logs it (log.ts), answers it, and applies
+// The first write to a group waits for the disk three times: for its dirty mark, for its write
+// intent and for its checksum page. On a large volume nearly every random write is a first write. A
+// write without sync need not be durable, so the target logs it (log.ts), answers it, and applies
 // it when its group is ready. Marks and intents thus stay exact, and many writes share each sync.
 //
 // Every other request first waits for the deferred writes of its groups, and a flush for all.
@@ -37,7 +37,10 @@ export class DeferredWrites {
     return this.#queues.size === 0;
   }
 
-  /** Whether a write could not be applied. No more should be answered ahead of the disk then. */
+  /**
+   * Whether a write could not be applied. In that case no further writes should be acknowledged
+   * before they are applied.
+   */
   get isStuck(): boolean {
     return this.#failed.size > 0;
   }
@@ -46,7 +49,10 @@ export class DeferredWrites {
     return this.#queues.has(group);
   }
 
-  /** Queues a write within one group. `preparing` is the wait that the write did not sit out. */
+  /**
+   * Queues a write within one group. `preparing` is the preparation of the group, which the write
+   * did not wait for.
+   */
   add(group: number, write: LoggedWrite, preparing?: Promise<void>): void {
     const known = this.#queues.get(group);
     if (known !== undefined) {
@@ -60,8 +66,9 @@ export class DeferredWrites {
   }
 
   /**
-   * Undefined if no write is deferred in the segments' groups, or without segments in any group.
-   * Otherwise resolves when those writes are applied, or rejects with the error that prevents it.
+   * Waits for the deferred writes in the segments' groups, or in all groups if no segments are
+   * given. Returns undefined if there are none. Otherwise resolves when those writes are applied,
+   * or rejects with the error that prevents it.
    */
   settle(segments?: readonly Segment[]): Promise<void> | undefined {
     if (this.#queues.size === 0) return undefined;

@@ -1,6 +1,7 @@
-// Whether new objects are taken. A target that is being deleted is closed first, so that the count
-// of its objects is the last word: an object that came after it would be lost. The file `closed`
-// says for whose end, so that a later run of the program refuses them too.
+// Controls whether the target accepts new objects. A target that is being deleted is closed first,
+// so that the count of its objects is final: an object that arrived after the count would be lost.
+// The file `closed` names the holder for whose deletion the gate is closed, so that the gate stays
+// closed after a restart.
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -37,12 +38,12 @@ export class AllocationGate {
     }
   }
 
-  /** True from the moment at which nothing new is taken, durably so or not yet. */
+  /** True from the moment at which new objects are refused, even if that is not durable yet. */
   get isClosed(): boolean {
     return this.#isClosing || this.#closedFor !== undefined;
   }
 
-  /** For whose end nothing is taken, once that is durable; undefined if new objects are taken. */
+  /** The holder for which the gate is durably closed; undefined if new objects are accepted. */
   get closedFor(): string | undefined {
     return this.#closedFor;
   }

@@ -16,7 +16,10 @@ export function sumBlocks(data: Uint8Array, sums: BigUint64Array, index: number)
   });
 }
 
-/** Which of the whole blocks in `data` do not match their entries from `index` on. */
+/**
+ * Returns the whole blocks in `data` that do not match their checksum entries, which begin at
+ * `index`.
+ */
 export function mismatches(
   data: Uint8Array,
   sums: BigUint64Array,

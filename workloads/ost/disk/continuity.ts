@@ -13,7 +13,7 @@ import { MARKS } from "./superblock.ts";
 import { adoptAnnouncedCount, replaceLostCount } from "./suspicion.ts";
 import { CONTINUITY_ID } from "../volumes/owner.ts";
 
-/** Name of the folder whose content an older release would make invalid. */
+/** The name of the folder whose content becomes invalid if an older release serves the disk. */
 export const RECENT = "recent";
 
 /** The folder `recent` of one disk. */
@@ -47,7 +47,9 @@ export class Continuity {
     await syncDirectory(this.#dataDir);
   }
 
-  /** Creates the folder and its proof durably, on a disk that holds volumes. Throws FilesError. */
+  /**
+   * Durably creates the folder and its proof file, on a disk that holds volumes. Throws FilesError.
+   */
   establish(): Promise<void> {
     this.#established ??= this.#create().catch((cause: unknown) => {
       this.#established = undefined;

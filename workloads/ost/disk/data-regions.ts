@@ -5,11 +5,11 @@ import { nextData } from "#workloads/platform/files/index.ts";
 
 import { groupAt, sumsPosition } from "./layout.ts";
 
-/** The most groups that one answer lists. */
+/** The maximum number of groups that one answer lists. */
 const LISTED_MAX = 256;
 /** A search ends after this time, because it blocks while the kernel reads the file's extents. */
 const SEARCH_MS = 5;
-/** The most groups that one answer covers, which bounds its time on the event loop. */
+/** The maximum number of groups that one answer covers, which bounds its time on the event loop. */
 const COVERED_MAX = 16_384;
 
 /** Lists the next groups from `first` on that satisfy `mayHoldData`, among `count` groups. */

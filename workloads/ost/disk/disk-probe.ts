@@ -1,6 +1,7 @@
-// A failed read is damage of its blocks only while the rest of the disk works. A disk that has died
-// or lost its cable must fail requests instead: clients then leave its copies out, and no rebuild
-// takes their data for lost. So each failed read is followed by a direct read of the superblock.
+// A failed read counts as damage to its blocks only while the rest of the disk works. A disk that
+// has died or lost its cable must fail requests instead: clients then leave its copies out, and no
+// rebuild treats their data as lost. So each failed read is followed by a direct read of the
+// superblock.
 import { closeSync, constants, openSync, readSync } from "node:fs";
 
 import { toFilesError } from "#workloads/platform/files/index.ts";

@@ -1,4 +1,5 @@
-// Whether the disk can be relied on and has room, in the words of `/status`, `/readyz` and the log.
+// Tracks whether the disk is reliable and has free space, as reported by `/status`, `/readyz` and
+// the log.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import type { OstDiskError, OstStatus } from "#api/workload/rawstor/ost.ts";
@@ -9,10 +10,13 @@ import { OstError } from "../errors.ts";
 import { Suspicion } from "./suspicion.ts";
 
 const ERRORS_MAX = 10;
-/** A disk that was full has room again from here on: two groups of data. */
+/** A full disk counts as having room again once this much is free, which is two groups of data. */
 const ROOM_BYTES = 4 << 20;
 
-/** Begins as `Recovering`, or as `Failed` if a sync failed in an earlier run. */
+/**
+ * The state of one disk. It begins as `Recovering`, or as `Failed` if a sync failed in an earlier
+ * run.
+ */
 export class DiskState {
   readonly #logger: Logger;
   readonly #suspicion: Suspicion;
@@ -65,7 +69,7 @@ export class DiskState {
     if (this.#state === "Failed") throw new OstError("OST_FAILED", "a sync failed earlier");
   }
 
-  /** A sync failed: no more changes, in this run or a later one. */
+  /** Records a failed sync. The disk accepts no more changes, in this run or a later one. */
   fail(what: string, cause: unknown): void {
     if (this.#state === "Failed") return;
     this.#state = "Failed";
@@ -77,7 +81,7 @@ export class DiskState {
 
   /** Records the failure of a request if the disk caused it. */
   noteFailure(cause: unknown): void {
-    // After a failed sync everything fails for that one reason, which is remembered already.
+    // After a failed sync, all further errors have that same cause, which is already recorded.
     if (!(cause instanceof FilesError) || this.#state === "Failed") return;
     if (cause.code === "FILES_NO_SPACE") this.#full(cause.message);
     else this.remember("Io", cause.message);
@@ -92,7 +96,7 @@ export class DiskState {
     });
   }
 
-  /** Whether a disk that was full has room again. */
+  /** Reports the available space, so that a disk that was full can count as having room again. */
   hasRoom(availableBytes: number): void {
     if (this.#fullSince === undefined || availableBytes < ROOM_BYTES) return;
     this.#fullSince = undefined;

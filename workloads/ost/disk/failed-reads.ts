@@ -46,7 +46,7 @@ export class FailedReads {
     return indexes;
   }
 
-  /** The whole blocks from `start` to `end` are being written or discarded. */
+  /** Records that the whole blocks from `start` to `end` are being written or discarded. */
   changed(start: number, end: number): void {
     for (const read of this.#running) read.isChanged ||= read.start < end && read.end > start;
     for (const index of this.within(start, end)) this.#blocks?.delete(start + index * BLOCK_BYTES);

@@ -25,7 +25,7 @@ const SLOT_BYTES = 32;
 export const SLOT_COUNT = 8192;
 const TABLE_BYTES = SLOT_BYTES * SLOT_COUNT;
 
-/** A group of an object, named so that it survives a restart. */
+/** A group of an object, identified in a way that stays valid across a restart. */
 export interface GroupName {
   readonly id: ObjectId;
   readonly group: number;
@@ -52,7 +52,7 @@ export async function writeBlankIntents(path: string): Promise<void> {
   await writeFile(path, Buffer.alloc(TABLE_BYTES), { flush: true, mode: 0o600 });
 }
 
-/** The table of one disk. Synchronous but for `announce` and `sync`. */
+/** The write-intent table of one disk. All methods are synchronous except `announce` and `sync`. */
 export class Intents {
   readonly #fd: number;
   /** The content of the file, from which a bad sector is rewritten. */
@@ -106,7 +106,7 @@ export class Intents {
     return this.#free.length;
   }
 
-  /** Whether the group may be written now; if so its idle time starts again. */
+  /** Whether the group may be written now. If so, its idle time restarts. */
   mayWrite(key: GroupKey, nowMs: number): boolean {
     const entry = this.#entries.get(key);
     if (entry?.durable !== true) return false;
@@ -143,7 +143,10 @@ export class Intents {
     });
   }
 
-  /** Announced groups not written since `beforeMs`, by handle; the oldest `most` of them. */
+  /**
+   * Returns up to `most` of the oldest announced groups that were not written since `beforeMs`, by
+   * handle.
+   */
   idle(beforeMs: number, most: number): ReadonlyMap<number, readonly number[]> {
     const old = [...this.#entries.values()]
       .filter((entry) => entry.durable && entry.touchedAtMs <= beforeMs)
@@ -164,8 +167,8 @@ export class Intents {
   }
 
   /**
-   * Takes a group back: everything written to it must be durable. Not synced: after a crash it may
-   * still be announced, which costs only time.
+   * Clears a group's write intent. All writes to the group must be durable. The change is not
+   * synced: after a crash the group may still be announced, which only costs recovery time.
    */
   takeBack(key: GroupKey): void {
     const entry = this.#entries.get(key);
@@ -187,7 +190,7 @@ export class Intents {
     writePart(this.#fd, { table, position: 0 }, at, at + SLOT_BYTES);
   }
 
-  /** Resolves once everything so far is durable. */
+  /** Resolves once all changes of the table so far are durable. */
   sync(): Promise<void> {
     return this.#sync.wait();
   }

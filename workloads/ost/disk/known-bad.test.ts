@@ -1,4 +1,4 @@
-// Which blocks the recovery from a crash may make valid.
+// Tests which blocks the crash recovery may make valid.
 import { expect, it } from "@jest/globals";
 
 import { mismatches, sumOf } from "./blocks.ts";

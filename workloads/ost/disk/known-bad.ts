@@ -15,7 +15,10 @@ export function fillerOf(count: number): Buffer {
   return Buffer.alloc(count * BLOCK_BYTES, FILLER_SECTOR);
 }
 
-/** The checksum to keep for a damaged block. That of zeros would let it pass for a hole. */
+/**
+ * Returns the checksum to keep for a damaged block. The checksum of zeros would make the block look
+ * like a hole.
+ */
 export function checksumOfDamaged(hash: bigint): bigint {
   return hash === ZERO_BLOCK_HASH ? UNKNOWN_CHECKSUM : hash;
 }
@@ -32,9 +35,9 @@ export function unverifiedPage(data: Uint8Array, unreadable: readonly number[]):
 }
 
 /**
- * After an interrupted write, gives the blocks of `data` that do not match `sums` the checksums of
- * their present bytes. Damage must not become valid that way, so it skips known-bad and unverified
- * blocks and those that `isDamaged` names. Returns the indexes of both kinds.
+ * After an interrupted write, recomputes the checksums of those blocks of `data` that do not match
+ * `sums`. Damage must not become valid that way, so it skips known-bad and unverified blocks and
+ * those that `isDamaged` names. Returns the indexes of both kinds.
  */
 export function reseal(
   data: Uint8Array,

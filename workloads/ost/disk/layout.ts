@@ -32,16 +32,16 @@ import type { Hasher } from "#api/base/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
-/** Version of a disk without volumes, and of object files. */
+/** The format version of a disk without volumes, and of object files. */
 export const FORMAT_VERSION = 1;
 /**
- * Version of a disk that has held volumes: programs that know only 1 would serve their objects to
- * every client.
+ * The format version of a disk that has held volumes. Programs that know only version 1 would serve
+ * the volumes' objects to every client.
  */
 export const FORMAT_VERSION_VOLUMES = 2;
 /**
- * Version of a disk that has held layers: programs that know only 2 would write to objects without
- * preserving their snapshots. A newer one is refused.
+ * The format version of a disk that has held layers. Programs that know only version 2 would write
+ * to objects without preserving their snapshots. A disk with a newer version is refused.
  */
 export const FORMAT_VERSION_LAYERS = 3;
 
@@ -49,17 +49,26 @@ export const FORMAT_VERSION_LAYERS = 3;
 export const BLOCK_BYTES = 4096;
 /** The number of blocks in a group, whose checksums fill one page. */
 export const GROUP_BLOCKS = 512;
-/** Data under one checksum page; also the unit in which writes are announced in `intents`. */
+/**
+ * The amount of data that one checksum page covers. It is also the unit in which writes are
+ * announced in `intents`.
+ */
 export const GROUP_BYTES = BLOCK_BYTES * GROUP_BLOCKS;
 /** The size of the header of every object file. */
 export const HEADER_BYTES = 4096;
-/** Where the header names the newest checkpoint: in a sector of its own, outside the hash. */
+/**
+ * The position of the newest checkpoint's id in the header. It has its own sector, which the
+ * header's hash does not cover.
+ */
 export const CHECKPOINT_POSITION = 512;
 /** The size of a checksum page. */
 export const SUMS_BYTES = GROUP_BLOCKS * 8;
 const STRIDE_BYTES = SUMS_BYTES + GROUP_BYTES;
 
-/** Groups per object at most, so that (handle, group) fits a number exactly. */
+/**
+ * The maximum number of groups per object, so that a pair (handle, group) fits exactly into a
+ * number.
+ */
 export const GROUP_COUNT_MAX = 2 ** 21;
 /** The maximum size of an object, which is 4 TiB. */
 export const OBJECT_BYTES_MAX = GROUP_COUNT_MAX * GROUP_BYTES;
@@ -88,12 +97,12 @@ export function dataPosition(offset: number): number {
   return sumsPosition(group) + SUMS_BYTES + (offset - group * GROUP_BYTES);
 }
 
-/** Groups of an object, the last one maybe short. */
+/** The number of groups of an object. The last group may be short. */
 export function groupCount(sizeBytes: number): number {
   return Math.ceil(sizeBytes / GROUP_BYTES);
 }
 
-/** Length of the file of an object: its last block is whole. */
+/** The length of an object's file, in which the last block is always complete. */
 export function fileBytes(sizeBytes: number): number {
   if (sizeBytes === 0) return HEADER_BYTES;
   const blocks = Math.ceil(sizeBytes / BLOCK_BYTES);
@@ -108,7 +117,7 @@ export interface Segment {
   readonly lengthBytes: number;
 }
 
-/** The range cut at group borders, ascending. */
+/** Splits a range at group boundaries, in ascending order. */
 export function segmentsOf(offset: number, lengthBytes: number): readonly Segment[] {
   const segments: Segment[] = [];
   for (let at = offset; at < offset + lengthBytes;) {
@@ -134,7 +143,10 @@ export function encodeHeader(
   return header;
 }
 
-/** Size of the object if this is the whole header of the object `id`, else undefined. */
+/**
+ * Returns the object's size if this is an intact header of the object `id`, and otherwise
+ * undefined.
+ */
 export function decodeHeader(header: Buffer, id: ObjectId, hasher: Hasher): number | undefined {
   if (header.byteLength < HEADER_HASHED_BYTES + 8) return undefined;
   const hashed = hasher(header.subarray(0, HEADER_HASHED_BYTES));

@@ -16,7 +16,7 @@ import { BLOCK_BYTES } from "./layout.ts";
 /** Direct reads pass on the block layer's codes for a medium error and a failed integrity check. */
 const BAD_SECTOR_CODES: readonly unknown[] = ["EIO", "ENODATA", "EILSEQ"];
 
-/** Tells a bad sector from a disk that fails everywhere. */
+/** Distinguishes a bad sector from a disk that fails everywhere. */
 export interface ReadProbe {
   /** Throws FILES_IO if the disk fails elsewhere too. */
   assertReadable(): void;
@@ -28,7 +28,10 @@ export function isBadSector(cause: unknown): boolean {
   return BAD_SECTOR_CODES.includes((cause.cause as NodeJS.ErrnoException | undefined)?.code);
 }
 
-/** Whether the page cache has filled `into`. A failure is left to the read that then waits. */
+/**
+ * Tries to fill `into` from the page cache, and returns whether that has worked. A failure is left
+ * to the ordinary read that follows.
+ */
 export function isReadFromCache(fd: number, into: Uint8Array, position: number): boolean {
   try {
     return readCached(fd, into, position) === into.byteLength;
@@ -59,7 +62,7 @@ export async function readBlocks(
   return unreadable;
 }
 
-/** As {@link readBlocks}, blocking the event loop. */
+/** Like {@link readBlocks}, but blocks the event loop. */
 export function readBlocksSync(
   fd: number,
   into: Uint8Array,
@@ -120,7 +123,10 @@ export function writePart(
   }
 }
 
-/** The first `lengthBytes` of a small file, or all of it. No bytes if a sector of them is bad. */
+/**
+ * Reads the first `lengthBytes` of a small file, or the whole file. Returns no bytes if one of
+ * their sectors is bad.
+ */
 export async function readUnlessBad(path: string, lengthBytes?: number): Promise<Buffer> {
   try {
     await using file = await open(path, "r");

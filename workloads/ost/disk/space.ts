@@ -14,7 +14,7 @@ export async function observeSpace(folder: string): Promise<Space> {
   return spaceOf({ blocks, bfree, bavail, bsize }, process.geteuid?.() === 0);
 }
 
-/** As {@link observeSpace}, within the current turn. */
+/** Like {@link observeSpace}, but synchronous. */
 export function observeSpaceSync(folder: string): Space {
   return spaceOf(statfsSync(folder), process.geteuid?.() === 0);
 }

@@ -1,6 +1,5 @@
-// Proof that a disk is the one that we think it is. The lock is taken before anything is written,
-// and the superblock is the last thing that formatting writes, so that a disk without one was never
-// in use.
+// The superblock proves that a disk is the expected one. The lock is taken before any write, and
+// formatting writes the superblock last, so a disk without one was never in use.
 import { randomUUID } from "node:crypto";
 import { closeSync, existsSync } from "node:fs";
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
@@ -41,14 +40,19 @@ export interface DiskRequest {
   readonly target?: string;
 }
 
-/** A disk that is ours alone until `release`, or until the process ends. */
+/** A disk that this process holds exclusively until `release`, or until the process ends. */
 export interface OpenDisk {
   readonly superblock: Superblock;
   readonly dataDir: string;
   readonly formatted: boolean;
-  /** Makes the disk one that holds volumes, durably; programs that do not know them refuse it. */
+  /**
+   * Durably marks the disk as holding volumes. Programs that do not know volumes then refuse it.
+   */
   admitVolumes(): Promise<void>;
-  /** The same for layers, on a disk that holds volumes. */
+  /**
+   * Durably marks a disk that holds volumes as also holding layers. Programs that do not know
+   * layers then refuse it.
+   */
   admitLayers(): Promise<void>;
   release(): void;
 }
@@ -58,15 +62,18 @@ export const SUPERBLOCK = "superblock";
 const LOCK = "lock";
 /** Name of the write-intent table, see intents.ts. */
 export const INTENTS = "intents";
-/** Names of the folders of volumes: their epochs, and whose an object is. */
+/** The name of the folder with the records of volumes, such as their epochs. */
 export const VOLUMES = "volumes";
-/** Name of the folder of marks: regions in which copies of volumes may differ. */
+/**
+ * The name of the folder of dirty marks, which record the regions in which copies of volumes may
+ * differ.
+ */
 export const MARKS = "marks";
 /** Name of the folder of layer files and their journal. */
 export const LAYERS = "layers";
 /** Name of the folder of object files. */
 export const OBJECTS = "objects";
-/** A running target writes these even after its disk was emptied. Formatting removes them. */
+/** A running target writes these files even after its disk was emptied. Formatting removes them. */
 const LEFT_OVERS = ["failed-syncs", "scrub"].flatMap((name) => [name, `${name}.tmp`]);
 /** The names found on a blank file system or after an interrupted format. */
 const blankNames = new Set(["lost+found", LOCK, INTENTS, `${SUPERBLOCK}.tmp`, OBJECTS]);
@@ -199,7 +206,9 @@ async function format(request: DiskRequest): Promise<Superblock> {
   return superblock;
 }
 
-/** JSON: the fields, and the XXH3 of their JSON text as hex. */
+/**
+ * Encodes the superblock as JSON, with its fields and the XXH3 of their JSON text in hexadecimal.
+ */
 export function encodeSuperblock(superblock: Superblock): Buffer {
   const document = { rawstorOst: superblock, xxh3: digest(superblock) };
   return Buffer.from(`${JSON.stringify(document, null, 2)}\n`);
@@ -218,7 +227,10 @@ async function readSuperblock(dataDir: string): Promise<Superblock | undefined> 
   return decodeSuperblock(text, dataDir);
 }
 
-/** Throws {@link DiskRefusedError}. The version is judged first: a newer one may hash otherwise. */
+/**
+ * Throws {@link DiskRefusedError}. The version is checked first, because a newer version may use a
+ * different hash.
+ */
 export function decodeSuperblock(text: string, dataDir: string): Superblock {
   const document = parseJson(text);
   const fields = isRecord(document) ? document["rawstorOst"] : undefined;
@@ -249,7 +261,7 @@ function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    return undefined; // Not JSON is one of the ways to be damaged; the caller says so.
+    return undefined; // Invalid JSON counts as damage, which the caller reports.
   }
 }
 

@@ -61,7 +61,10 @@ export class Suspicion {
     }
   }
 
-  /** Durable when it returns, if the disk still takes it. */
+  /**
+   * Marks the disk as suspect. The mark is durable when this returns, if the disk still accepts the
+   * write.
+   */
   mark(reason: string): void {
     this.#reason = reason;
     this.#count += 1;
@@ -83,7 +86,10 @@ export async function replaceLostCount(dataDir: string): Promise<void> {
   await replaceFile(path, Buffer.from(`${String(randomInt(2 ** 20, 2 ** 30))}\n`));
 }
 
-/** Makes the count that an older release would report the real one. Needs no room on the disk. */
+/**
+ * Adopts the count that an older release would report as the real count. This needs no free space
+ * on the disk.
+ */
 export async function adoptAnnouncedCount(dataDir: string): Promise<void> {
   const path = join(dataDir, COUNT);
   const text = readIfThere(path);

@@ -29,7 +29,10 @@ import { bytesOf, groupOf, hashesOf, runsOf, spansOf } from "./spans.ts";
 
 /** A sequential writer's next blocks are copied with the first, so that they share its sync. */
 const COPY_AHEAD_BLOCKS = 64;
-/** The spans whose index pages one request reads at a time. Older clients ask for 512 at once. */
+/**
+ * The maximum number of spans whose index pages one request reads concurrently. Older clients ask
+ * for 512 at once.
+ */
 const INDEX_READS_MAX = 16;
 
 /** The disk's services that a chain needs. */
@@ -47,13 +50,16 @@ interface Source {
   readonly span: Span;
 }
 
-/** Blocks as a member reads them, and those that do not match their checksums. */
+/**
+ * Blocks as a member of the chain reads them, with a list of those that do not match their
+ * checksums.
+ */
 interface Gathered extends Blocks {
   readonly sources: readonly Source[];
   readonly damaged: ReadonlySet<number>;
 }
 
-/** The layers of one object. Bounds and alignment are the caller's duty. */
+/** The layers of one object. The caller must check bounds and alignment. */
 export class Chain implements ChangeGuard {
   readonly live: StoredObject;
   readonly locks = new SpanLocks();
@@ -185,15 +191,17 @@ export class Chain implements ChangeGuard {
       const scratch = new Uint8Array(span.count * BLOCK_BYTES);
       const { sources, damaged } = await this.#gather(index, span, scratch);
       for (const { holder, span: held } of sources) {
-        // The live object and a layer that is being deleted are left alone. The newest other layer
-        // that reads the block from them takes it, which repairs all older ones too.
+        // The live object and a layer that is being deleted are not changed. The repair goes into
+        // the newest other layer that reads the block from them, which also repairs all older
+        // layers.
         const above = holder === undefined ? this.layers.length : this.layers.indexOf(holder) + 1;
         const taker = keepersOf(this.layers, above).at(-1) ?? layer;
         for (const run of runsOf(held, (block) => damaged.has(block))) {
           await taker.put(hashed(run, bytesOf(payload, first, run)), this.#context.journal());
         }
       }
-      // The scrub finds bad sectors under blocks that the page cache still has. Writing heals them.
+      // The scrub finds bad sectors under blocks that the page cache still has. Writing those
+      // blocks heals the sectors.
       const isOnlyCached = (block: number): boolean =>
         !damaged.has(block) && this.#context.disk.damage.has(layer.id, block);
       for (const run of runsOf(span, isOnlyCached)) {
@@ -203,8 +211,8 @@ export class Chain implements ChangeGuard {
   }
 
   /**
-   * Hands a group of a layer that is being deleted to the next older layer, and drops it. Resolves
-   * with the number of blocks that it held.
+   * Moves a group from a layer that is being deleted to the next older layer, and drops it from the
+   * former. Resolves with the number of blocks that the group held.
    */
   handOver(layer: Layer, group: number): Promise<number> {
     const span = layer.spanOfGroup(group);
@@ -232,7 +240,10 @@ export class Chain implements ChangeGuard {
     });
   }
 
-  /** Afterwards the member at `index` may change the span without changing any other member. */
+  /**
+   * Preserves the span in older layers, so that the member at `index` may change it without
+   * changing any other member.
+   */
   async #preserve(index: number, span: Span): Promise<void> {
     const keepers = keepersOf(this.layers, index);
     const keeper = keepers.at(-1);

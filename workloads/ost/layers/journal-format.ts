@@ -28,7 +28,10 @@ export interface HalfHeader {
   readonly order: number;
   /** The salt, which is eight random bytes in hexadecimal. */
   readonly salt: string;
-  /** True: the program stopped with both halves empty. A start removes it from both headers. */
+  /**
+   * True if the program stopped with both halves empty. A start removes this flag from both
+   * headers.
+   */
   readonly isClosed?: boolean;
 }
 
@@ -76,7 +79,7 @@ export function encodeRecord(
   bytes.writeBigUInt64LE(xxh3Direct(bytes.subarray(8)), 0);
 }
 
-/** A half that is just large enough for `records`. */
+/** Encodes a journal half that is just large enough for `records`. */
 export function encodeHalf(records: readonly JournalRecord[]): Buffer {
   const header = newHalfHeader(0);
   const page = Buffer.alloc(HALF_HEADER_BYTES);
@@ -97,7 +100,7 @@ export interface HalfContent extends HalfHeader {
    * durable.
    */
   readonly isWhole: boolean;
-  /** The bytes in which a further record was looked for. */
+  /** The range of bytes that was searched for a further record. */
   readonly next: { readonly from: number; readonly to: number };
 }
 

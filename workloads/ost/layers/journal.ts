@@ -32,7 +32,7 @@ import { PAGE_BYTES, readHalf, recoveredOf } from "./journal-recovery.ts";
 import { encodeRoster, ROSTER_AT } from "./journal-roster.ts";
 
 const MIB = 1 << 20;
-/** The time after which a half that does not fill up gets its checkpoint. */
+/** A half that does not fill up is checkpointed after this time. */
 const CHECKPOINT_AFTER_MS = 5_000;
 
 /** A layer, as the journal needs it. */
@@ -50,7 +50,7 @@ interface Half {
   usedBytes: number;
   /** The part of `usedBytes` that is known to be durable. */
   syncedBytes: number;
-  /** Starts with the used bytes of the page in which the next record begins. */
+  /** A buffer that starts with the used bytes of the page in which the next record begins. */
   readonly tail: Buffer;
   /** The layers that the records of this half name. */
   readonly layers: Set<Journaled>;
@@ -71,7 +71,10 @@ export async function createJournal(path: string, diskBytes: number): Promise<vo
   await replaceFile(path, bytes);
 }
 
-/** Opened with {@link Journal.open}. Any failure of it makes the disk suspect. */
+/**
+ * The redo journal, opened with {@link Journal.open}. Any failure of the journal makes the disk
+ * suspect.
+ */
 export class Journal {
   readonly #fd: number;
   readonly #halfBytes: number;
@@ -174,7 +177,8 @@ export class Journal {
     clearTimeout(this.#timer);
     const halves = [this.#active, this.#other];
     try {
-      // This needs no sync: without it, a start only has less proof that damage hides no record.
+      // This write needs no sync. If it is lost, a start merely has less proof that damage hides no
+      // record.
       for (const half of halves.some(({ layers }) => layers.size > 0) ? [] : halves) {
         this.#writeHeaderPage(half, { ...half.header, isClosed: true }, []);
       }

@@ -24,7 +24,7 @@ export async function keepRecords(
 ): Promise<void> {
   const path = keptRecordsPath(place);
   const own = records.filter(({ layer }) => layer === place.id);
-  // A byte behind the last record stands for the lost ones.
+  // An extra byte after the last record marks that records were lost.
   const lost = Buffer.alloc(mayLack(place.id) ? 1 : 0);
   // The layer was not served since an existing file was written, so that file has all of them.
   if ((own.length === 0 && lost.byteLength === 0) || existsSync(path)) return;

@@ -27,7 +27,10 @@ const STATES = ["filling", "complete", "deleting"];
 /** Identifies the layer that a file belongs to. */
 export interface LayerPlace {
   readonly object: ObjectId;
-  /** Drawn when the file is made. It names the layer in the journal and in the list of damage. */
+  /**
+   * A random id that is generated with the file. It identifies the layer in the journal and in the
+   * list of damage.
+   */
   readonly id: ObjectId;
   readonly path: string;
 }
@@ -38,7 +41,7 @@ export interface LayerMetadata {
   readonly groups: GroupBitmap;
 }
 
-/** Where the file of a layer lies. */
+/** Returns the location of a layer's file. */
 export function placeOf(folder: string, object: ObjectId, id: ObjectId): LayerPlace {
   return { object, id, path: join(folder, `${object}.${id}`) };
 }
@@ -88,7 +91,8 @@ async function readLayerFile(path: string): Promise<LayerMetadata | undefined> {
       const header = decodeLayerHeader(page.subarray(0, SECTOR_BYTES));
       if (header !== undefined) headers.push(header);
     }
-    // A crash may leave one header a step ahead. Either is right, and the later state is taken.
+    // After a crash one header may be a step ahead of the other. Both are valid, and the later
+    // state is used.
     const [header] = headers.sort((a, b) => STATES.indexOf(b.state) - STATES.indexOf(a.state));
     if (header === undefined) return undefined;
     const { bitmapAt, bitmapBytes, headerAt } = trailerOf(header.sizeBytes);

@@ -21,7 +21,9 @@ const SECTOR_GROUPS = BITS_BYTES * 8;
 
 /** The fields of a layer's header. */
 export interface LayerHeader extends ChainLayer {
-  /** Orders layers with the same sequence: the one that was created later has the higher one. */
+  /**
+   * Orders layers with the same sequence: the layer that was created later has the higher serial.
+   */
   readonly serial: number;
   /** The index entry of an absent block, as hex. It is random, so that no client can forge it. */
   readonly absent: string;
@@ -47,7 +49,7 @@ export function decodeLayerHeader(sector: Buffer): LayerHeader | undefined {
   return decodeSealed(sector.subarray(0, sector.indexOf(0))) as LayerHeader | undefined;
 }
 
-/** Where the group bitmap lies, and the second header behind it. */
+/** Returns the positions of the group bitmap and of the second header, which follows it. */
 export function trailerOf(sizeBytes: number): {
   readonly bitmapAt: number;
   readonly bitmapBytes: number;
@@ -73,7 +75,7 @@ export class GroupBitmap {
   /** Whether a stored sector was damaged. All its groups then count as having a page. */
   readonly wasDamaged: boolean = false;
 
-  /** Takes over the stored bytes, or makes a bitmap of this many bytes without any group. */
+  /** Adopts the stored bytes, or creates an empty bitmap of this many bytes. */
   constructor(stored: Buffer | number) {
     this.#bytes = typeof stored === "number" ? Buffer.alloc(stored) : stored;
     for (let at = 0; at < this.#bytes.byteLength; at += SECTOR_BYTES) {
@@ -97,13 +99,16 @@ export class GroupBitmap {
     this.#changed.add(at - (at % SECTOR_BYTES));
   }
 
-  /** Copies of all pages. None counts as changed afterwards. */
+  /** Returns copies of all pages, and marks them all as unchanged. */
   takeAll(): readonly BitmapPage[] {
     for (let at = 0; at < this.#bytes.byteLength; at += SECTOR_BYTES) this.#changed.add(at);
     return this.takeChanges();
   }
 
-  /** Copies of the pages that have changed since the last call. Whole ones replace bad sectors. */
+  /**
+   * Returns copies of the pages that have changed since the last call. Writing whole pages replaces
+   * bad sectors.
+   */
   takeChanges(): readonly BitmapPage[] {
     const places = new Set([...this.#changed].map((at) => at - (at % HEADER_BYTES)));
     this.#changed.clear();

@@ -42,7 +42,10 @@ import { SECTOR_BYTES, trailerOf } from "./layer-format.ts";
 import type { Span } from "./spans.ts";
 import { bytesOf, groupOf, hashesOf, runsOf } from "./spans.ts";
 
-/** More blocks than this are synced in place instead of being written twice. */
+/**
+ * A write of more blocks than this is synced in place, instead of being written twice through the
+ * journal.
+ */
 const RECORD_BLOCKS_MAX = 64;
 const noData = new Uint8Array(0);
 
@@ -194,11 +197,12 @@ export class Layer implements ChainLayer, Journaled {
     }
   }
 
-  /** Durably stores blocks, in place of those that the layer may hold. */
+  /** Durably stores blocks, replacing any that the layer already holds. */
   async put({ span, data, hashes }: Blocks, journal: Journal): Promise<void> {
     const isZeros = (block: number): boolean => hashes[block - span.first] === ZERO_BLOCK_HASH;
     const filled = runsOf(span, (block) => !isZeros(block), RECORD_BLOCKS_MAX);
-    // A block that is held may have an earlier record, whose replay only a record can overwrite.
+    // A held block may have an earlier journal record, and only a newer record can override its
+    // replay.
     const isInPlace =
       filled.reduce((sum, { count }) => sum + count, 0) > RECORD_BLOCKS_MAX &&
       (await this.split(span)).held.length === 0;
@@ -296,7 +300,8 @@ export class Layer implements ChainLayer, Journaled {
   /** Makes everything durable that was written before the call. */
   sync(): Promise<void> {
     return this.#durably(async (fd) => {
-      // Taken first: a bit may reach the disk only after the index page that it stands for.
+      // The bitmap's changes are taken first, because a bit may reach the disk only after the index
+      // page that it stands for.
       const sectors = this.#groups.takeChanges();
       if (!this.#isChanged && sectors.length === 0) return;
       this.#isChanged = false;

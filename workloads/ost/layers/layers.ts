@@ -1,5 +1,5 @@
-// The layers of one target: how they are found at the start, and how they come and go. Their
-// content is the business of chain.ts. docs/design/layers.md describes the design.
+// Finds the layers of one target at startup, and creates and deletes them. chain.ts handles their
+// content. docs/design/layers.md describes the design.
 import { randomBytes, randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -39,14 +39,16 @@ import {
 } from "./reservation.ts";
 import { Spare, SPARE_BYTES } from "./spare.ts";
 
-/** Index pages in memory: 32 MiB, for 16 GiB of changed groups. */
+/** The maximum number of index pages in memory: 32 MiB, which covers 16 GiB of changed groups. */
 const PAGES_MAX = 8192;
-/** Large spans that are copied at a time; each needs up to 2 MiB of memory. */
+/**
+ * The maximum number of large spans that are copied concurrently. Each needs up to 2 MiB of memory.
+ */
 const LARGE_COPIES_MAX = 16;
 /** A fill that exceeds its layer's reservation extends it by at least this. */
 const EXTENSION_BYTES = 8 << 20;
 
-/** The parts of the store that layers stand on. */
+/** The parts of the store that layers depend on. */
 export interface LayersOptions {
   readonly disk: OpenDisk;
   readonly context: DiskContext;
@@ -62,7 +64,10 @@ export interface ChainedLayer {
   readonly layer: Layer;
 }
 
-/** The caller calls `recover` before it serves anything, and `start` once the disk is serving. */
+/**
+ * The layers of one disk. The caller calls `recover` before it serves any request, and `start` once
+ * the disk is serving.
+ */
 export class Layers {
   readonly spare: Spare;
   readonly #options: LayersOptions;
@@ -75,7 +80,7 @@ export class Layers {
   #unusable: readonly LayerPlace[] = [];
   /** Serializes all checks for room, so that two layers cannot count on the same space. */
   readonly #reservations = new SerialQueue();
-  /** The room that is granted to layers whose headers do not say so yet. */
+  /** The space that has been granted to layers but is not yet recorded in their headers. */
   #comingBytes = 0;
   /** The bytes of the fills that are running, by layer. */
   readonly #fillBytes = new WeakMap<Layer, number>();
@@ -149,7 +154,7 @@ export class Layers {
     this.#deletions.wake();
   }
 
-  /** Leaves nothing in the journal. No request may be running. */
+  /** Closes the layers and leaves the journal empty. No request may be running. */
   async close(): Promise<void> {
     await this.#deletions.stop();
     await this.#journal?.close();
@@ -171,12 +176,15 @@ export class Layers {
     if (layer === undefined || layer.state === "deleting") {
       throw new OstError("OST_RELEASED", `object ${id} has no layer ${name}`);
     }
-    // An older client takes any layer of a current copy as the source of a rebuild.
+    // An older client accepts any layer of a current copy as the source of a rebuild, so a refused
+    // layer must not open.
     if (isRefused(layer) && !this.#refilling.has(layer)) throw refusalOf(layer);
     return layer;
   }
 
-  /** The layer that `open` has answered. Throws OST_RELEASED once its deletion has begun. */
+  /**
+   * Returns the layer that `open` has returned. Throws OST_RELEASED once its deletion has begun.
+   */
   byHandle(handle: number): ChainedLayer {
     const found = this.#byHandle.get(handle);
     if (found === undefined) throw new OstError("OST_RELEASED", "the layer is deleted");
@@ -189,7 +197,7 @@ export class Layers {
     return this.#options.context.damage.blocksOf(layer.id, first);
   }
 
-  /** Adds a layer, durably; harmless to repeat. The object cannot change meanwhile. */
+  /** Durably adds a layer. The call is idempotent. The object cannot change during it. */
   create(object: StoredObject, wanted: NewLayer): Promise<void> {
     const chain = this.#chainOf(object);
     return chain.locks.exclusive(async () => {

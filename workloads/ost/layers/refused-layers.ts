@@ -1,6 +1,6 @@
 // Layers that may have lost journal records. Such a layer would show newer data with valid
 // checksums, and so would all older ones, which read through it. They go back to `filling`, which
-// no client takes for a snapshot, until a client has compared them with another copy.
+// no client treats as a snapshot, until a client has compared them with another copy.
 import type { OstDamage } from "#api/workload/rawstor/ost.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
@@ -29,7 +29,8 @@ export async function refuseAffected(
     .filter(({ state }) => state === "complete");
   const refusedSince = new Date().toISOString();
   for (const layer of affected) {
-    // The reservation of a filling layer counts, so one that has lapsed must not come back.
+    // The reservation of a filling layer counts against the disk, so a reservation that has lapsed
+    // must not be revived.
     const reservedBytes = layer.storedBytes + promisedBytesOf(chain, layer);
     await layer.update({ state: "filling", reservedBytes, refusedSince });
   }

@@ -21,7 +21,10 @@ export function promisedBytesOf(chain: Chain, layer: Layer): number {
   return Math.max(0, layer.header.reservedBytes - layer.storedBytes);
 }
 
-/** The most that writes can add to a newest layer: the live object's blocks, and index pages. */
+/**
+ * The maximum space that writes can add to a newest layer: the live object's blocks, plus index
+ * pages.
+ */
 function writableBytesOf(chain: Chain, sizeBytes: number): number {
   return allocatedBytes(chain.live.path) + groupCount(sizeBytes) * SUMS_BYTES;
 }
@@ -62,7 +65,8 @@ export async function bequeathReservation(chain: Chain, layer: Layer): Promise<v
   const keepers = keepersOf(chain.layers, chain.layers.indexOf(layer));
   const heir = keepers.at(-1);
   if (heir === undefined || layer !== newestOf(chain)) return;
-  // The layers between the two are being deleted, so the heir will also store their blocks.
+  // The layers between the two are being deleted, so the layer that inherits from them will also
+  // store their blocks.
   const storedBytes = keepers.reduce((sum, one) => sum + one.storedBytes, 0);
   const ownBytes = storedBytes + promisedBytesOf(chain, heir);
   const leftBytes = Math.max(layer.header.reservedBytes, layer.storedBytes);

@@ -54,7 +54,7 @@ function overlap(a: Span, b: Span): boolean {
   return a.first < b.first + b.count && b.first < a.first + a.count;
 }
 
-/** The caller of the work gets its failure; those who wait need only its end. */
+/** The caller of the work gets its failure. Other waiters only need to know that it has ended. */
 function ignore(): undefined {
   return undefined;
 }

@@ -1,5 +1,5 @@
-// The program `ost nbd`: exports one volume over NBD until a signal. It shares the image of the
-// targets, which the operator knows already, and none of their code.
+// The program `ost nbd`: exports one volume over NBD until a signal. It uses the image of the
+// targets, which the operator already knows, but none of their code.
 import { Command, InvalidArgumentError } from "commander";
 import { Registry } from "prom-client";
 

@@ -24,7 +24,10 @@ export interface ExportConfig extends NodeAttachmentsOptions {
 }
 
 const RETRY_MS = 1000;
-/** Short enough for an attempt to end within the pod's grace period. */
+/**
+ * The timeout for opening the volume. It is short enough for an attempt to end within the pod's
+ * grace period.
+ */
 const OPEN_MS = 15_000;
 const KEY_LINE = /^([^:\s]{1,64}):((?:[0-9a-fA-F]{2}){16,64})$/;
 
@@ -93,7 +96,10 @@ export class VolumeExport {
     this.#isStopping = true;
   }
 
-  /** Waits while a claim's node has the volume or its copies are away. Undefined if stopped. */
+  /**
+   * Opens the volume, and waits while a claim's node has it or its copies are unreachable. Returns
+   * undefined if the export is stopped.
+   */
   async #open(): Promise<OpenedVolume | undefined> {
     const attach = { kind: "new", pod: this.#config.pod } as const;
     const limits = { timeoutMs: OPEN_MS, requestTimeoutMs: Infinity };

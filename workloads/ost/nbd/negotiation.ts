@@ -32,7 +32,7 @@ export interface Applicant {
   /** GO or EXPORT_NAME, which is still unanswered. */
   readonly option: number;
   readonly wantsPadding: boolean;
-  /** The name that it gave itself as part of the export name. */
+  /** The name that the client gave itself as part of the export name. */
   readonly clientName?: string | undefined;
 }
 

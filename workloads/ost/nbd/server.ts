@@ -36,13 +36,16 @@ export interface NbdServerOptions {
   readonly handshakeMs?: number;
   /** How long a client waits for another one to leave. Default: three seconds. */
   readonly patienceMs?: number;
-  /** A client that takes no data and answers no probe for this long is dropped. Default 20 s. */
+  /** A client that accepts no data and answers no probe for this long is dropped. Default 20 s. */
   readonly silenceMs?: number;
   /** How long a vacant export still refuses superseded addresses. Default: one minute. */
   readonly graceMs?: number;
 }
 
-/** A further connection replaces one that has not finished its handshake. */
+/**
+ * The maximum number of pending handshakes. A further connection replaces one that has not finished
+ * its handshake.
+ */
 export const HANDSHAKES_MAX = 64;
 /** The maximum number of connections to a read-only export. */
 export const READERS_MAX = 4;
@@ -52,7 +55,7 @@ const KEEP_ALIVE_MS = 10_000;
 const SILENCE_MS = 20_000;
 /** QEMU tries to reconnect at least every 16 seconds, so a live writer returns within this time. */
 const GRACE_MS = 60_000;
-/** How long mds is awaited where the export can go on without its answer. */
+/** The timeout for calls to mds whose answer the export can do without. */
 const MDS_MS = 2000;
 const POLL_MS = 50;
 
@@ -150,7 +153,10 @@ export class NbdServer {
     await Promise.race([Promise.allSettled([left]), delay(MDS_MS, undefined, { ref: false })]);
   }
 
-  /** Waits briefly, because a client that has just left keeps its place until it is flushed. */
+  /**
+   * Admits a client. It waits briefly, because a client that has just left keeps the export until
+   * its writes are flushed.
+   */
   async #admit(socket: Socket, client: Applicant, id: string): Promise<void> {
     const { patienceMs = 3000 } = this.#options;
     const untilMs = performance.now() + patienceMs;

@@ -11,7 +11,7 @@ export class ConnectionEnded extends Error {
  */
 export class SocketReader {
   readonly #socket: Socket;
-  /** Received, and not yet part of a message. */
+  /** The bytes that were received and are not yet part of a message. */
   #rest: Buffer = Buffer.alloc(0);
   #wake: () => void = () => undefined;
   readonly #onEvent = (): void => this.#wake();
@@ -21,7 +21,7 @@ export class SocketReader {
     socket.on("readable", this.#onEvent).on("end", this.#onEvent).on("close", this.#onEvent);
   }
 
-  /** The next bytes, in memory of their own. Throws {@link ConnectionEnded}. */
+  /** Reads the next bytes into a buffer of their own. Throws {@link ConnectionEnded}. */
   async read(lengthBytes: number): Promise<Buffer> {
     const socket = this.#socket;
     const message = Buffer.allocUnsafe(lengthBytes);

@@ -17,7 +17,10 @@ import { RawstorError } from "#workloads/rawstor/index.ts";
 import type { Applicant } from "./negotiation.ts";
 
 const RUNNING_MAX = 64;
-/** No further request is read above this. The last one may add 32 MiB. */
+/**
+ * No further request is read while the running ones hold more bytes than this. The last one may add
+ * 32 MiB.
+ */
 const RUNNING_BYTES_MAX = 16 << 20;
 const ZEROS = new Uint8Array(1 << 20);
 
@@ -52,7 +55,7 @@ export class Transmission {
   }
 
   /**
-   * Serves until the client disconnects in order. Throws ConnectionEnded, or another Error if the
+   * Serves until the client disconnects cleanly. Throws ConnectionEnded, or another Error if the
    * client breaks the protocol. In every case, all of its requests have ended by then.
    */
   async run(): Promise<void> {

@@ -81,7 +81,7 @@ export class Writers {
     );
   }
 
-  /** Removes a client that has disconnected in order, and whose writes are flushed. */
+  /** Removes a client that has disconnected cleanly, and whose writes are flushed. */
   leave(id: string): Promise<void> {
     const others = this.#clients.filter((one) => one.id !== id);
     const isUnused = others.every((one) => one.superseded === true);

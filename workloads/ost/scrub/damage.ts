@@ -4,7 +4,10 @@ import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import { BLOCK_BYTES } from "../disk/layout.ts";
 
-/** 256 MiB. A disk with more damage is to be replaced; later scrubs find the rest. */
+/**
+ * The limit on recorded damage is 256 MiB. A disk with more damage should be replaced; later scrubs
+ * find the rest.
+ */
 export const DAMAGED_BLOCKS_MAX = 65_536;
 
 /** Consecutive blocks of an object. */
@@ -101,7 +104,7 @@ export class Damage {
     return blocks.filter((block) => block >= first).sort((a, b) => a - b);
   }
 
-  /** Answers the blocks that were not known yet. */
+  /** Records damaged blocks, and returns those that were not known yet. */
   add(id: ObjectId, blocks: readonly number[], since?: string): readonly number[] {
     const known = this.#objects.get(id);
     const room = DAMAGED_BLOCKS_MAX - this.#count;
@@ -133,8 +136,9 @@ export class Damage {
   }
 
   /**
-   * Takes the result of `find` as the damage of the range, and answers the new blocks. A block that
-   * is changed during the read may have been seen half written, so it is left out. One at a time.
+   * Records the result of `find` as the damage of the range, and returns the newly damaged blocks.
+   * A block that is changed during the read may have been seen half written, so it is left out.
+   * Only one call may run at a time.
    */
   async verify(
     range: BlockRange,

@@ -16,14 +16,17 @@ import {
 } from "../disk/layout.ts";
 import { isBadSector } from "../disk/read-blocks.ts";
 
-/** Node has it; its types are in the DOM library only. */
+/** Node has WebAssembly, but its types are only in the DOM library. */
 declare const WebAssembly: {
   readonly Memory: new (pages: { initial: number; maximum: number }) => { buffer: ArrayBuffer };
 };
 
 const WASM_PAGE_BYTES = 65_536;
 
-/** Fills a buffer from a position of a file, short only at its end. Throws FilesError. */
+/**
+ * Fills a buffer from a position of a file. The read is short only at the end of the file. Throws
+ * FilesError.
+ */
 export type ReadAt = (buffer: Uint8Array, position: number) => Promise<number>;
 
 /** The indexes of the blocks of a group that do not match the page in front of them. */
@@ -40,7 +43,10 @@ export function alignedBuffer(lengthBytes: number): Uint8Array {
   return new Uint8Array(new WebAssembly.Memory({ initial: pages, maximum: pages }).buffer);
 }
 
-/** Runs `use` with the file open; through the page cache on a file system without direct reads. */
+/**
+ * Runs `use` with the file open. On a file system without direct reads, it reads through the page
+ * cache.
+ */
 export async function withFile<T>(path: string, use: (read: ReadAt) => Promise<T>): Promise<T> {
   const file = await openDirect(path).catch((cause: unknown) => {
     throw toFilesError(`open ${path}`, cause);
@@ -72,7 +78,7 @@ export async function damagedIn(
   const position = sumsPosition(group);
   const unreadable = new Set<number>();
   if (!(await isRead(read, bytes, position))) {
-    // Page by page, to find the bad sectors. The checksums are block -1.
+    // Reads page by page to find the bad sectors. The checksum page counts as block -1.
     for (let block = -1; block < count; block++) {
       const at = SUMS_BYTES + block * BLOCK_BYTES;
       const page = bytes.subarray(at, at + BLOCK_BYTES);

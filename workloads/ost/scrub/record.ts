@@ -28,7 +28,7 @@ export interface ScrubRecord {
   readonly damaged: readonly DamagedObject[];
 }
 
-/** An empty record if the file is missing or unreadable. */
+/** Reads the record. Returns an empty record if the file is missing or unreadable. */
 export async function readScrubRecord(dataDir: string, logger: Logger): Promise<ScrubRecord> {
   let error = "it does not match its checksum";
   try {
@@ -43,7 +43,7 @@ export async function readScrubRecord(dataDir: string, logger: Logger): Promise<
   return { damaged: [] };
 }
 
-/** Durable when it returns. Throws FilesError. */
+/** Writes the record, which is durable when this returns. Throws FilesError. */
 export function writeScrubRecord(dataDir: string, record: ScrubRecord): Promise<void> {
   return replaceFile(join(dataDir, FILE), encodeSealed({ ...record }));
 }

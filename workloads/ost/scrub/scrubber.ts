@@ -99,7 +99,7 @@ export class Scrubber {
     if (intervalMs === 0) return Infinity;
     if (this.#next !== undefined) return 0;
     const lastMs = Date.parse(this.#completedAt ?? "");
-    // A time in the future is that of a clock that was wrong.
+    // A time in the future comes from a clock that was wrong.
     return lastMs <= Date.now()
       ? lastMs + intervalMs
       : startedAtMs + Math.min(intervalMs, FIRST_MS);

@@ -17,7 +17,7 @@ export interface PendingSocket {
 /** The pending connections of one listener, which calls {@link delete} when a socket closes. */
 export class PendingConnections<Socket extends PendingSocket = PendingSocket> {
   readonly #deadlineMs: number;
-  /** The address of each socket, which a closed socket no longer tells. */
+  /** The address of each socket, because a closed socket no longer reports it. */
   readonly #addresses = new Map<Socket, string>();
   /** The sockets of each address with their deadlines, oldest first. No inner map is empty. */
   readonly #timers = new Map<string, Map<Socket, NodeJS.Timeout>>();
@@ -52,7 +52,9 @@ export class PendingConnections<Socket extends PendingSocket = PendingSocket> {
     this.#addresses.delete(socket);
   }
 
-  /** Closes the oldest connection of the address that has the most, and returns it. */
+  /**
+   * Closes and returns the oldest connection of the address that has the most pending connections.
+   */
   evict(): Socket | undefined {
     let most: ReadonlyMap<Socket, unknown> = new Map();
     for (const timers of this.#timers.values()) {

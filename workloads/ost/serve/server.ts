@@ -1,5 +1,5 @@
-// The TCP side of a target: accepts connections within a limit, ends them in order, and keeps the
-// event loop awake for a moment after an answer if asked to.
+// The TCP server of a target. It accepts connections up to a limit, closes them cleanly, and
+// optionally busy-polls for a moment after an answer.
 import type { AddressInfo, Server, Socket } from "node:net";
 import { createServer } from "node:net";
 
@@ -36,8 +36,8 @@ export interface ServerOptions {
 }
 
 /**
- * The rest of a request that does not come for this long is waited for no more. Published clients
- * cut a WRITE short when their socket is full (defect D1); they try again on a new connection.
+ * The timeout for the rest of a partly received request. Published clients cut a WRITE short when
+ * their socket is full (defect D1), and then retry on a new connection.
  */
 const STALLED_SECONDS = 5;
 
@@ -45,7 +45,7 @@ const STALLED_SECONDS = 5;
 export class OstServer {
   readonly #options: ServerOptions;
   readonly #server: Server;
-  /** A connection has a session from its first byte on, which tells the protocol. */
+  /** A connection gets its session with its first byte, which identifies the protocol. */
   readonly #sessions = new Map<Socket, Session | VolumeSession | undefined>();
   readonly #pending = new PendingConnections<Socket>();
   readonly #grants = new WriteGrants();
@@ -144,7 +144,7 @@ export class OstServer {
     });
   }
 
-  /** Whether one more connection fits, if need be in the place of a pending one. */
+  /** Whether one more connection fits, if necessary by evicting a pending one. */
   #makeRoom(): boolean {
     if (this.#sessions.size < this.#options.connectionsMax) return true;
     const evicted = this.#pending.evict();

@@ -1,7 +1,7 @@
-// One TCP connection: bytes in, requests through the session machine and the store, responses out.
-// The stream does the queueing: a response is handed to it whole and in one piece of turn, so that
-// two never interleave (defect D1 of reference A.10), and reading stops while the peer does not
-// read (D3).
+// One TCP connection. It passes incoming bytes through the session machine to the store, and sends
+// the responses. The stream does the queueing: each response is handed to it whole and
+// synchronously, so that two never interleave (defect D1 of reference A.10), and reading stops
+// while the peer does not read (D3).
 import type { Socket } from "node:net";
 
 import { assertNever } from "#api/base/index.ts";
@@ -63,7 +63,9 @@ export function giveBack(buffers: BufferPool, payload: Uint8Array): (error?: Err
   };
 }
 
-/** Lives as long as its socket; a bug in the store ends the process, not the session. */
+/**
+ * A session lives as long as its socket. A bug in the store ends the process, not just the session.
+ */
 export class Session {
   readonly #options: SessionOptions;
   readonly #decoder: RequestDecoder;
@@ -97,7 +99,7 @@ export class Session {
     this.#endIfIdle();
   }
 
-  /** The memory for the rest of the payload under way. */
+  /** The buffer for the rest of the payload that is being received. */
   get rest(): Uint8Array | undefined {
     return this.#decoder.rest;
   }
@@ -116,7 +118,7 @@ export class Session {
     else if (!this.#hasOpened) this.#closeIfOverBudget();
   }
 
-  /** A paused socket takes in nothing, and the requests that wait may still open an object. */
+  /** A paused socket receives no data, and the waiting requests may still open an object. */
   #closeIfOverBudget(): void {
     const { socket, logger } = this.#options;
     if (socket.isPaused() || (this.rest?.byteLength ?? 0) <= PENDING_BYTES_MAX) return;

@@ -35,7 +35,9 @@ export interface DiskContext extends ReadProbe {
   assertWritable(): void;
   /** Present if the disk is overcommitted. Every write of new blocks must ask it first. */
   readonly guard?: WriteGuard | undefined;
-  /** Whether a failed sync may have left other bytes on the disk than were answered. */
+  /**
+   * Whether a failed sync may have left other bytes on the disk than those that were acknowledged.
+   */
   inDoubt(group: GroupKey): boolean;
   /** Reports a failed sync, after which the disk takes no more writes. */
   fail(what: string, cause: unknown): void;

@@ -17,10 +17,10 @@ import { Damage } from "../scrub/damage.ts";
 import type { WriteGuard } from "../disk/write-guard.ts";
 import { observeSpace } from "../disk/space.ts";
 
-/** Checksum pages in memory: 64 MiB, for 32 GiB of data. */
+/** The maximum number of checksum pages in memory: 64 MiB, which covers 32 GiB of data. */
 const SUMS_PAGES_MAX = 16384;
 const OPEN_FILES_MAX = 2048;
-/** A group that was not written for this long is synced and taken back. */
+/** A group that was not written for this long is synced, and its write intent is cleared. */
 const IDLE_MS = 5000;
 const SWEEP_MS = 1000;
 const SLOTS_PER_SWEEP = 2048;
@@ -76,7 +76,7 @@ export class Housekeeping implements DiskContext {
     return this.#options.state.failedSyncs;
   }
 
-  /** Starts to sweep; `find` knows the objects. */
+  /** Starts the periodic sweep. `find` looks up an object by its handle. */
   start(find: (handle: number) => Attended | undefined): void {
     this.#find = find;
     this.#sweep = setInterval(() => {
@@ -96,7 +96,7 @@ export class Housekeeping implements DiskContext {
     await this.intents.sync();
   }
 
-  /** The group may hold less than was answered, since before this run. */
+  /** Records that the group may lack acknowledged writes because of a failure before this run. */
   doubt(group: GroupKey): void {
     this.#doubted.add(group);
   }
@@ -158,7 +158,7 @@ export class Housekeeping implements DiskContext {
     await this.#takeBack(beforeMs, SLOTS_PER_SWEEP);
   }
 
-  /** Syncs the groups that were not written since and takes them back. */
+  /** Syncs the groups that were not written since `beforeMs`, and clears their write intents. */
   async #takeBack(beforeMs: number, most: number): Promise<void> {
     for (const [handle, groups] of this.intents.idle(beforeMs, most)) {
       const keys = groups.map((group) => groupKey(handle, group));
@@ -166,7 +166,7 @@ export class Housekeeping implements DiskContext {
       try {
         await this.#find(handle)?.syncApplied();
       } catch {
-        return; // The disk's state says so from now on; there is no client to answer.
+        return; // The disk's state now records the failure, and no client is waiting for an answer.
       }
       keys.forEach((key, index) => {
         if (this.intents.touchedAtMs(key) === before[index]) this.intents.takeBack(key);

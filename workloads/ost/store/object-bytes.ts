@@ -1,6 +1,6 @@
-// The bytes of one object and their checksums in the page cache: everything here but `warm`, `load`
-// and `seal` happens synchronously, so that data, checksums on the disk and checksums in memory
-// never disagree and two changes never mix. object.ts decides which changes may run when.
+// The bytes of one object and their checksums in the page cache: every method except `warm`, `load`
+// and `seal` is synchronous, so that data, checksums on the disk and checksums in memory never
+// disagree and two changes never mix. object.ts decides which changes may run when.
 import { closeSync, constants, openSync } from "node:fs";
 
 import { assert } from "#api/base/index.ts";
@@ -43,7 +43,7 @@ export interface ObjectIdentity {
   /** Unique among all objects of this run of the process. */
   readonly handle: number;
   readonly path: string;
-  /** Grows with the object; object.ts alone changes it. */
+  /** The object's current size. Only object.ts changes it, when the object grows. */
   sizeBytes: number;
 }
 
@@ -121,7 +121,10 @@ export class ObjectBytes {
     return unreadable.length === 0 ? page : undefined;
   }
 
-  /** Damages every block of a group. The disk gets the page only with the group's next change. */
+  /**
+   * Substitutes a checksum page under which every block of the group reads as damaged. The page is
+   * written to the disk only with the group's next change.
+   */
   async #substituteSums(group: number): Promise<BigUint64Array> {
     const data = Buffer.allocUnsafe(this.#groupBlocks(group) * BLOCK_BYTES);
     const unreadable = await this.#readData(group * GROUP_BYTES, data);
@@ -159,8 +162,8 @@ export class ObjectBytes {
   }
 
   /**
-   * As `readNow` after waiting for the disk; `blocking` does not let go of the event loop. Still
-   * `would-wait` if these blocks were changed meanwhile.
+   * Like `readNow`, but waits for the disk. With `blocking`, it blocks the event loop meanwhile. It
+   * still returns `would-wait` if these blocks were changed during the wait.
    */
   async readWaiting(
     segment: Segment,
@@ -269,7 +272,8 @@ export class ObjectBytes {
   /** Like `write`, for when the disk is known to have room. */
   writeReserved(segments: readonly Segment[], payload: Uint8Array, hash?: bigint): void {
     const base = segments[0]?.offset ?? 0;
-    // The hash on the wire is that of the block at rest only if the payload is one block.
+    // The hash in the request equals that of the stored block only if the payload is exactly one
+    // block.
     const known = payload.byteLength === BLOCK_BYTES ? hash : undefined;
     const parts = segments.map((segment) => {
       const at = segment.offset - base;
@@ -317,7 +321,9 @@ export class ObjectBytes {
     return blocks * BLOCK_BYTES;
   }
 
-  /** Checksums first: if the disk has no room for their page, no data was touched. */
+  /**
+   * Writes the checksums first, so that no data is changed if the disk has no room for their page.
+   */
   #writeSegment(segment: Segment, data: Uint8Array, fresh: BigUint64Array): void {
     const sums = this.#sums(segment.group);
     const { start, end, first, count } = cover(segment);
@@ -356,7 +362,9 @@ export class ObjectBytes {
     return fresh;
   }
 
-  /** Reads a block that is partly kept; damage there must not be sealed over. */
+  /**
+   * Reads a block that a write only partly covers. Damage in it must not get a valid new checksum.
+   */
   #readEdge(segment: Segment, blocks: Buffer, start: number, edge: number): void {
     const sums = this.#sums(segment.group);
     const block = blocks.subarray(edge - start, edge - start + BLOCK_BYTES);
@@ -371,7 +379,9 @@ export class ObjectBytes {
     writeEntries(this.#open(), stored, first, fresh);
   }
 
-  /** After a failed data write, makes the checksums those of the bytes that have arrived. */
+  /**
+   * After a failed data write, recomputes the checksums from the bytes that were actually written.
+   */
   #sealAsFound(segment: Segment, sums: BigUint64Array): void {
     const { start, end, first, count } = cover(segment);
     const blocks = Buffer.allocUnsafe(end - start);
@@ -381,7 +391,10 @@ export class ObjectBytes {
     sums.set(found, first);
   }
 
-  /** Zeros over the parts of blocks at the edges, a hole for the whole blocks between. */
+  /**
+   * Writes zeros over the partial blocks at the edges, and punches a hole for the whole blocks
+   * between them.
+   */
   discard(segment: Segment): void {
     const end = segment.offset + segment.lengthBytes;
     const firstBlock = Math.ceil(segment.offset / BLOCK_BYTES);
@@ -435,12 +448,12 @@ export class ObjectBytes {
   }
 
   /**
-   * After a crash: makes the checksums of a group those of the data as found, except for damaged
-   * blocks. Returns how many it has changed. Nothing else may use the object yet.
+   * After a crash, recomputes the checksums of a group from its data, except for damaged blocks.
+   * Returns how many have changed. No other code may use the object yet.
    */
   async seal(group: number): Promise<number> {
     const count = this.#groupBlocks(group);
-    if (count <= 0) return 0; // Of a former, larger object of this id.
+    if (count <= 0) return 0; // The group belonged to a former, larger object with this id.
     const data = Buffer.allocUnsafe(count * BLOCK_BYTES);
     const page = (await this.#readSums(group)) ?? (await this.#substituteSums(group));
     const unreadable = await this.#readData(group * GROUP_BYTES, data);
@@ -530,7 +543,7 @@ function isWholeBlocks({ offset, lengthBytes }: Segment): boolean {
   return offset % BLOCK_BYTES === 0 && lengthBytes % BLOCK_BYTES === 0;
 }
 
-/** Starts of the blocks that are only partly covered. */
+/** Returns the offsets of the blocks that the segments cover only partly. */
 function edgesOf(segments: readonly Segment[]): readonly number[] {
   const starts = new Set<number>();
   for (const segment of segments) {

@@ -1,5 +1,5 @@
-// Which objects a target has, and how they come and go: durably, and only while nothing else has
-// their id. Bytes of objects are the business of object.ts.
+// The table of a target's objects. It creates and removes them durably, and only while no other
+// operation uses their id. object.ts handles their content.
 import { join } from "node:path";
 
 import type { Logger } from "#api/base/index.ts";
@@ -26,7 +26,9 @@ import { readOwners, removeOwner, writeOwner } from "../volumes/owner.ts";
 
 type Entry =
   | { readonly kind: "whole"; readonly object: StoredObject }
-  /** The header or the owner cannot be read: refused with -EIO until released. */
+  /**
+   * The header or the owner cannot be read. The object is refused with -EIO until it is released.
+   */
   | { readonly kind: "damaged"; readonly owned: boolean }
   /** The object is being created or removed. Its id is taken, but it cannot be opened. */
   | { readonly kind: "reserved" };
@@ -37,7 +39,10 @@ export interface TableOptions {
   readonly marksFolder: string;
   readonly disk: DiskContext;
   readonly logger: Logger;
-  /** The objects with a layer that cannot be read. Without it, older layers would be wrong. */
+  /**
+   * The objects with a layer that cannot be read. Without that layer, older layers would show wrong
+   * data.
+   */
   readonly withDamagedLayer: ReadonlySet<ObjectId>;
   /** Durably removes the layers of an object whose file is gone. */
   readonly releaseLayers: (id: ObjectId) => Promise<void>;
@@ -152,8 +157,8 @@ export class ObjectTable {
   }
 
   /**
-   * Makes an object of zeros, durably. `room` throws if the disk has none for it; the object is
-   * counted by then. The caller has seen that the id is free.
+   * Durably creates a zero-filled object. `room` throws if the disk has no space for it, and is
+   * called when the object is already counted. The caller has checked that the id is free.
    */
   async create(
     object: { readonly id: ObjectId; readonly sizeBytes: number; readonly owner?: Owner },
@@ -183,7 +188,7 @@ export class ObjectTable {
     }
   }
 
-  /** Grows an object, durably; `room` as for `create`. */
+  /** Durably grows an object. `room` has the same meaning as for `create`. */
   async grow(object: StoredObject, sizeBytes: number, room: () => Promise<void>): Promise<void> {
     if (sizeBytes > OBJECT_BYTES_MAX) throw new OstError("OST_TOO_LARGE", "above 4 TiB");
     const more = sizeBytes - object.sizeBytes;

@@ -48,16 +48,22 @@ export interface ReadBytes {
   readonly hash: bigint;
 }
 
-/** A read that had to wait for the disk this often does so without letting others in between. */
+/**
+ * After a read has had to wait for the disk this many times, it blocks the event loop, so that no
+ * write can interfere.
+ */
 const COLD_READS_MAX = 3;
-/** A sequential writer's next groups are announced together with the one it enters. */
+/** The number of following groups that are announced when a sequential writer enters a group. */
 const ANNOUNCE_AHEAD = 4;
 /** Groups of a DISCARD that are handled at a time. */
 const DISCARD_GROUPS = 16;
 /** Checksum pages that one request for checksums reads at a time. */
 const LOADS_AT_ONCE = 16;
 
-/** Bounds are the caller's duty; every operation fails with OST_RELEASED after `release`. */
+/**
+ * One stored object. The caller must check bounds. Every operation fails with OST_RELEASED after
+ * `release`.
+ */
 export class StoredObject {
   readonly id: ObjectId;
   readonly handle: number;
@@ -130,7 +136,10 @@ export class StoredObject {
     return this.#hold(this.#readCold(offset, payload, segments));
   }
 
-  /** Writes all or nothing; the caller has checked the bounds. With `sync`, durable when done. */
+  /**
+   * Writes atomically; the caller has checked the bounds. With `sync`, the write is durable when it
+   * completes.
+   */
   write(
     offset: number,
     payload: Uint8Array,
@@ -151,7 +160,9 @@ export class StoredObject {
     return options.sync ? this.#hold(this.#sync.wait()) : undefined;
   }
 
-  /** Makes the range read as zeros and gives its whole blocks back; the bounds were checked. */
+  /**
+   * Makes the range read as zeros, and frees its whole blocks. The caller has checked the bounds.
+   */
   discard(offset: number, lengthBytes: number, sync: boolean): Promise<void> {
     return this.#hold(this.#discard(offset, lengthBytes, sync));
   }
@@ -252,8 +263,8 @@ export class StoredObject {
   }
 
   /**
-   * After a crash: makes the checksums of a group those of the data as found, durably with the next
-   * `flush`. Returns how many blocks did not match.
+   * After a crash, recomputes the checksums of a group from its data. They become durable with the
+   * next `flush`. Returns how many blocks did not match.
    */
   seal(group: number): Promise<number> {
     return this.#hold(this.#bytes.seal(group));
@@ -286,7 +297,8 @@ export class StoredObject {
     const { group, offset, lengthBytes } = segment;
     const isWhole = offset % BLOCK_BYTES === 0 && lengthBytes % BLOCK_BYTES === 0;
     if (!isWhole || lengthBytes > DEFERRED_BYTES_MAX) return false;
-    // After a power loss, a client takes a replica without marks to have every answered write.
+    // After a power loss, a client assumes that a replica without dirty marks has every
+    // acknowledged write.
     if (this.owned?.marks.hasDurableMark() !== true) return false;
     const log = this.#disk.deferredLog;
     if (!log.hasRoom(this.#disk.nowMs())) return false;
@@ -297,7 +309,7 @@ export class StoredObject {
       const held = this.#deferred.has(group) ? undefined : this.#hold(preparing);
       this.#deferred.add(group, write, held);
     } catch (cause: unknown) {
-      // The write takes the ordinary way, and fails there if the disk has no room for it either.
+      // The write takes the ordinary path, and fails there if the disk has no room for it either.
       if (cause instanceof FilesError) return false;
       throw cause;
     }
@@ -305,7 +317,10 @@ export class StoredObject {
     return true;
   }
 
-  /** The snapshots had their blocks when the write was deferred, and a new one flushes first. */
+  /**
+   * The snapshots got their blocks when the write was deferred, and a new snapshot flushes deferred
+   * writes first.
+   */
   async #applyDeferred(write: LoggedWrite): Promise<void> {
     const segments = segmentsOf(write.offset, write.payload.byteLength);
     for (;;) {
@@ -382,7 +397,9 @@ export class StoredObject {
     if (write.sync) await this.#sync.wait();
   }
 
-  /** Returns in the turn in which all these groups can be changed. */
+  /**
+   * Waits until all these groups can be changed, and returns in that same turn of the event loop.
+   */
   async #ready(segments: readonly Segment[], change: Change): Promise<void> {
     await this.#deferred.settle(segments);
     await this.#bytes.warm(segments);

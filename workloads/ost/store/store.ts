@@ -43,7 +43,7 @@ import { INTENTS, LAYERS, MARKS, OBJECTS, SUPERBLOCK, VOLUMES } from "../disk/su
 import { Volumes } from "../volumes/volumes.ts";
 import { WriteGuard } from "../disk/write-guard.ts";
 
-/** Groups that are read at a time after a crash. Each takes 2 MiB of memory. */
+/** The number of groups that are read concurrently after a crash. Each takes 2 MiB of memory. */
 const SEALS_AT_ONCE = 16;
 
 /** An open disk and how to serve it. */
@@ -70,7 +70,10 @@ interface Parts {
   readonly scrubber: Scrubber;
 }
 
-/** Opened with {@link OstStore.open}; `close` leaves nothing to do for the next start. */
+/**
+ * The store of a target, opened with {@link OstStore.open}. After `close`, the next start needs no
+ * recovery.
+ */
 export class OstStore {
   readonly #options: StoreOptions;
   readonly #parts: Parts;

@@ -25,13 +25,13 @@ export const DAMAGED_LISTED_MAX = 256;
 /** A successful answer without a payload. */
 export const done: Answer = { result: 0 };
 
-/** The value of a parser that answers a text if there is none. */
+/** Returns the result of a parser. Throws if the parser has returned an error text instead. */
 export function valid<T extends object>(parsed: T | string): T {
   if (typeof parsed === "string") throw invalid(parsed);
   return parsed;
 }
 
-/** The refusal of a request that makes no sense. */
+/** The refusal of an invalid request. */
 export function invalid(message: string): OstError {
   return new OstError("OST_INVALID", message);
 }

@@ -1,4 +1,4 @@
-// The kernel's boot id: another one means that the page cache was lost.
+// Reads the kernel's boot id. A different id means that the page cache was lost.
 import { readFile } from "node:fs/promises";
 
 let known: Promise<string> | undefined;

@@ -26,7 +26,10 @@ import { decodeSealed, encodeSealed } from "./sealed.ts";
 
 interface Checkpoint {
   readonly id: string;
-  /** Together with the present dirty marks, every region that was dirty since the checkpoint. */
+  /**
+   * This bitmap and the current dirty marks together cover every region that was dirty since the
+   * checkpoint.
+   */
   readonly changed: Uint8Array;
 }
 
@@ -75,7 +78,7 @@ export class Checkpoints {
     return found && this.#withMarks(found).changed;
   }
 
-  /** Takes a checkpoint and forgets all but the one before it. Harmless to repeat. */
+  /** Takes a checkpoint and forgets all but the one before it. The call is idempotent. */
   take(id: string): Promise<void> {
     return this.#changes.run(async () => {
       if (!this.ids.includes(id)) {
@@ -132,7 +135,8 @@ export class Checkpoints {
   async #load(): Promise<void> {
     try {
       const { entries = [], failedSyncs } = decodeSealed(await readFile(this.#path)) ?? {};
-      // The file stays, because a suspect disk may refuse to remove it. The count never returns.
+      // The file stays, because a suspect disk may refuse to remove it. The count of failed syncs
+      // never returns to its old value.
       if (failedSyncs !== undefined && failedSyncs !== this.#parts.disk.failedSyncs) return;
       const list = (entries as readonly (readonly [string, string])[]).map(([id, changed]) => ({
         id,
@@ -158,8 +162,9 @@ export class Checkpoints {
   }
 
   /**
-   * Does not sync, which would also write all of the object's unflushed data. If a power loss takes
-   * the name, the checkpoint before it counts.
+   * Writes the checkpoint's id into the object's header. It does not sync, which would also write
+   * all of the object's unflushed data. If a power loss drops the id, the previous checkpoint
+   * applies.
    */
   async #nameInObject(id: string): Promise<void> {
     const { objectPath, disk } = this.#parts;

@@ -167,7 +167,7 @@ function serveMarks(object: StoredObject, request: VolumeRequest): Answered {
       return bytes(changed);
     }
     case "fill-start": {
-      // Drawn, so that a token of an earlier run of the process does not fit.
+      // The token is random, so that a token of an earlier run of the process does not match.
       const token = randomInt(1, 2 ** 31);
       object.startFill(token as FillToken);
       return { result: token };

@@ -86,8 +86,8 @@ export class InvocationQueue {
   }
 
   /**
-   * Ends a call's backoff. Called after an operator has retried or cancelled the call, so that no
-   * other call waits for that backoff.
+   * Ends a call's backoff. Called after a user has retried or cancelled the call, so that no other
+   * call waits for that backoff.
    */
   endPause(at: QueuedAt): void {
     this.#scheduler.backlogOf(at.shard)?.endPause(at.id);

@@ -213,7 +213,10 @@ export class Backlog {
     this.#dropPause(id);
   }
 
-  /** A nested caller can make a call the holder while it waits in its lane, which then stops. */
+  /**
+   * A nested caller can make a call the holder while that call waits in its lane, which would block
+   * the lane.
+   */
   #dropNewHolder(name: string): void {
     const call = this.#calls.get(name);
     if (call?.isRunning !== false || (call.kind !== "durable" && call.kind !== "timed")) return;

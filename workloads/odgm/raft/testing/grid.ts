@@ -180,7 +180,7 @@ class TestCommitter implements GroupCommitter {
   }
 }
 
-/** One member: its disk stays when its process ends. */
+/** One member. Its disk survives the end of its process. */
 export interface TestMember {
   readonly id: MemberId;
   readonly disk: TestDisk;

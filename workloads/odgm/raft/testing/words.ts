@@ -1,10 +1,13 @@
-// A state machine for tests: words under names, and how often each was set.
+// A state machine for tests, which stores words under names and counts how often each was set.
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
 import { objectKey } from "#workloads/core/grid/store/index.ts";
 
 import type { GroupCommand, GroupMachine, GroupReader, GroupWriter } from "../group.ts";
 
-/** "name=word" sets, "name=" removes; the answer is the number of commands so far. */
+/**
+ * The command "name=word" sets a word, and "name=" removes it. The result is the number of commands
+ * so far.
+ */
 export class Words implements GroupMachine {
   count = 0;
   loads = 0;
@@ -34,7 +37,7 @@ export function wordOf(state: GroupReader, name: string): string | undefined {
   return found === undefined ? undefined : textOf(found.value);
 }
 
-/** Bytes as the text that they are. */
+/** Decodes bytes as text. */
 export function textOf(bytes: Uint8Array): string {
   const text = utf8Decode(bytes);
   assert(text !== undefined, "it is UTF-8");

@@ -103,7 +103,7 @@ export function repliesOf(target: Target, responses: readonly Uint8Array[]): rea
   const [response = NOTHING] = responses;
   switch (target.op) {
     case "object": {
-      // Some clients take an object without metadata for a missing one.
+      // Some clients treat an object without metadata as missing.
       const { obj = create(ObjDataSchema) } = fromBinary(ObjectResponseSchema, response);
       return [withNumbers(toBinary(ObjDataSchema, obj), target.object ?? "")];
     }

@@ -33,7 +33,9 @@ import { BasicLease } from "./basic-lease.ts";
 import type { CallFormatGate, FormatGate } from "./format-gate.ts";
 import type { WriteGate } from "./write-gate.ts";
 
-/** Commands that no running function waits for. They are refused while the gate is closed. */
+/**
+ * The commands that no running function waits for. They are refused while the write gate is closed.
+ */
 const REFUSED_WHEN_CLOSED = new Set([
   "open",
   "accept",
@@ -48,7 +50,7 @@ const REFUSED_WHEN_CLOSED = new Set([
   "discard",
 ]);
 
-/** A record that an invocation has changed; `value` undefined removes it. */
+/** A record that an invocation has changed. An undefined `value` deletes the record. */
 interface WrittenRecord {
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;
@@ -73,9 +75,9 @@ export interface BasicInvocationHost {
   /** Why this object or invocation id is not served here; undefined if it is. */
   refusalAt(place: string): GrpcFailure | undefined;
   isStale(object: string, token: ExclusiveToken): boolean;
-  /** Carries the write out, with the next commit. */
+  /** Applies the write as part of the next commit. */
   write(write: ObjectWrite, depth: number): WritePlan["kind"];
-  /** Applies the command, with the next commit. */
+  /** Applies the command as part of the next commit. */
   runOutbox(command: OutboxCommand): void;
   readonly format: FormatGate;
   readonly callFormat: CallFormatGate;
@@ -185,7 +187,8 @@ export class BasicInvocations implements ShardInvocations {
     const written: WrittenRecord[] = [];
     const outcome = this.#run(ask, written);
     if (written.length > 0) host.add(written);
-    // A run that has ended before the last sync is probably followed by another one that does.
+    // A run that ended before the last sync is probably followed by another short run, so the
+    // commit waits briefly for it.
     const isPatient = ask.command.kind === "finish" && this.#leases.get(ask.place)?.isProposed;
     host.committer.whenDurable(() => {
       this.#settle(written);

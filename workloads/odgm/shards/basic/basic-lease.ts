@@ -15,7 +15,7 @@ export interface BasicLeaseParts extends Pick<ObjectLease, "isProposed" | "reade
 
 /**
  * A lease of a Basic shard. The shard decides each commit when it is proposed, and a failed sync
- * ends the process. So a predecessor cannot fail, and there is only its sync to wait for.
+ * ends the process. So a predecessor cannot fail, and a lease only has to wait for its sync.
  */
 export class BasicLease implements ObjectLease {
   readonly token: ExclusiveToken;
@@ -54,7 +54,7 @@ export class BasicLease implements ObjectLease {
   }
 
   confirm(done: WhenCertain): void {
-    // An impatient waiter starts the sync.
+    // A waiter that is not patient starts the sync at once.
     if (this.isProposed) this.#parts.committer.whenDurable(() => undefined);
     this.whenCommitted(() => done(this.#parts.refusal()));
   }

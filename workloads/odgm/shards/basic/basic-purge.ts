@@ -1,4 +1,5 @@
-// The purge of a Basic shard. Its tokens live in a bounded table in memory, so only tombstones go.
+// The purge of a Basic shard. The shard keeps its tokens in a bounded table in memory, so the purge
+// removes only tombstones.
 import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
 import { purgeTombstones } from "#workloads/core/grid/store/index.ts";
 

@@ -97,7 +97,10 @@ export class BasicShard implements Shard, CommitMember {
   readonly #reader: ObjectReader;
   readonly #incarnation: string;
   readonly #idempotency: IdempotencyRecords;
-  /** False: writes are answered before they are on the disk, and come there with the next sync. */
+  /**
+   * If false, writes are acknowledged before they are on disk, and become durable with the next
+   * sync.
+   */
   isPersistent = true;
   /** Closed by the conversion to Raft. Every path that writes checks it first. */
   readonly gate: WriteGate;
@@ -112,7 +115,7 @@ export class BasicShard implements Shard, CommitMember {
   readonly purge: Purge;
   #listener: ChangeListener | undefined;
   #tokens: ExclusiveTokens;
-  /** The last in which tokens of exclusive calls were given out. */
+  /** The last term in which tokens of exclusive calls were issued. */
   #term: number;
   #index: number;
   #objects: number;
@@ -271,7 +274,7 @@ export class BasicShard implements Shard, CommitMember {
     done(undefined);
   }
 
-  /** A token, if `#barrierBatch` is durable and the object is served here. */
+  /** Issues a token if `#barrierBatch` is durable and the object is served here. */
   #tokenAtOnce(id: string, isHeld?: () => boolean): ExclusiveToken | undefined {
     const isSettled = this.#term === this.#tokens.term && this.#barrierBatch <= this.#durableBatch;
     const refusal = this.gate.refusal ?? refusalOfMark(this.slots.markOf(id), this.partition);
@@ -290,7 +293,7 @@ export class BasicShard implements Shard, CommitMember {
     }
     const token = this.#tokens.issue(id, isHeld);
     if (this.#term < token.term) {
-      // Once durable, no later life of the shard begins with this term.
+      // Once this term is durable, the shard never begins with it again after a restart.
       this.#term = token.term;
       this.#barrierBatch = this.#committer.openBatch;
       this.#committer.add(this, []);
@@ -355,7 +358,7 @@ export class BasicShard implements Shard, CommitMember {
     return readObject(this.#source, id, omits);
   }
 
-  /** An entry, and the version of the object or its tombstone if there is one. */
+  /** Returns an entry, and the version of the object or of its tombstone if there is one. */
   getValue(
     id: string,
     key: string,
@@ -428,7 +431,10 @@ export class BasicShard implements Shard, CommitMember {
     this.#committer.whenDurable(() => done(outcome));
   }
 
-  /** A key in Raft's form has no copy of the object, so its answer has the present state. */
+  /**
+   * An idempotency record in Raft's form has no copy of the object, so its answer has the current
+   * state.
+   */
   #findKey(key: string, id: string, view: boolean): IdempotencyRecord | undefined {
     const own = this.#idempotency.find(key);
     if (own !== undefined) return own;
@@ -438,7 +444,7 @@ export class BasicShard implements Shard, CommitMember {
     return { ...converted, outcome: { ...converted.outcome, object } };
   }
 
-  /** A request that came before is answered as it was answered then. */
+  /** Answers a repeated request with its original answer. */
   #answerAgain(
     identity: KeyedIdentity,
     { fingerprint, outcome }: IdempotencyRecord,
@@ -565,7 +571,8 @@ function sourceOf(store: Store, number: number): ObjectSource {
     number,
     get: (key) => store.get(key),
     scan: (range, order) => store.scan(range, order),
-    // A small step back revives no expired object. A large one corrects a clock that was ahead.
+    // After a small backward step of the clock, expired objects stay expired. A large step is
+    // followed, because it corrects a clock that was ahead.
     get nowMs() {
       const nowMs = memberClock.nowMs();
       if (nowMs > newestMs || newestMs - nowMs > AHEAD_MS_MAX) newestMs = nowMs;

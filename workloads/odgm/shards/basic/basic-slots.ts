@@ -174,7 +174,10 @@ export class BasicSlots implements ShardSlots {
     return outcome;
   }
 
-  /** Remembered for a day from now, which is not less than the source would have. */
+  /**
+   * Adopts an idempotency record for a day from now, which is at least as long as the source would
+   * have kept it.
+   */
   #adopt(key: Uint8Array, value: Uint8Array): boolean {
     if (isWaitingEvent(key)) this.#host.events.noteImported(key);
     if (!isIdempotencyRecord(key)) return false;

@@ -24,7 +24,7 @@ describe("exclusive tokens", () => {
     const [first, second] = [tokens.issue("a"), tokens.issue("b")];
     const third = tokens.issue("a");
     tokens.issue("c");
-    // Only "b" was forgotten: its own token still counts, an older one does not.
+    // Only "b" was evicted: its own token is still valid, but an older one is not.
     expect([tokens.isStale("b", second), tokens.isStale("b", first)]).toEqual([false, true]);
     expect(tokens.isStale("a", third)).toBe(false);
   });

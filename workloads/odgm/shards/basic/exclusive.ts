@@ -4,10 +4,16 @@
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { isOlderToken } from "#workloads/core/grid/call-metadata/index.ts";
 
-/** Objects whose newest token is remembered one by one; of the rest only a common bound is. */
+/**
+ * The maximum number of objects whose newest token is stored individually. The other objects share
+ * one common bound.
+ */
 const OBJECTS_MAX = 10_000;
 
-/** Tokens that one `issue` looks at in order to forget them. Above one, so the table can shrink. */
+/**
+ * The number of tokens that one `issue` examines for eviction. It is above one, so that the table
+ * can shrink.
+ */
 const EXAMINED_MAX = 2;
 
 interface Issued {
@@ -20,17 +26,20 @@ export class ExclusiveTokens {
   readonly term: number;
   readonly #newest = new Map<string, Issued>();
   readonly #objectsMax: number;
-  /** The newest sequence of any object that is not remembered by itself any more. */
+  /** The highest sequence of any object whose token is no longer stored individually. */
   #floor = 0;
   #sequence = 0;
 
-  /** `term` is above every term that tokens were given out in before. */
+  /** `term` must be higher than every term in which tokens were issued before. */
   constructor(term: number, objectsMax = OBJECTS_MAX) {
     this.term = term;
     this.#objectsMax = objectsMax;
   }
 
-  /** A token later than every one before. It is not forgotten while `isHeld` returns true. */
+  /**
+   * Issues a token that is newer than all earlier ones. It is not evicted while `isHeld` returns
+   * true.
+   */
   issue(id: string, isHeld?: () => boolean): ExclusiveToken {
     this.#sequence += 1;
     this.#newest.delete(id);
@@ -48,7 +57,7 @@ export class ExclusiveTokens {
     return isOlderToken(token, { term: this.term, sequence });
   }
 
-  /** The newest token of each object that is remembered by itself. */
+  /** The newest token of each object whose token is stored individually. */
   get newest(): readonly (readonly [string, ExclusiveToken])[] {
     return [...this.#newest].map(([id, { sequence }]) => [id, { term: this.term, sequence }]);
   }

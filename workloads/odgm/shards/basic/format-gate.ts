@@ -3,7 +3,10 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { toFailure } from "../../base/errors.ts";
 
-/** Holds back the first writes that older releases would misread, until the store refuses those. */
+/**
+ * Delays the first writes that older releases would misread, until the store's format makes those
+ * releases refuse the store.
+ */
 export class FormatGate {
   readonly #raise: (() => Promise<void>) | undefined;
   /** Set by `pass` once the store's format has been raised, and never reset. */

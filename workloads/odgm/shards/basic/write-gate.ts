@@ -49,7 +49,10 @@ export class WriteGate {
     for (const run of waiting) run(successor);
   }
 
-  /** Gateways and members of every release wait for a moving slot, so its reason is used. */
+  /**
+   * Gateways and members of every release wait for a moving slot, so the refusal uses the reason of
+   * a moving slot.
+   */
   #converting(): GrpcFailure {
     return refuse("SLOT_MOVING", `partition ${this.#partition} is being converted to Raft`);
   }

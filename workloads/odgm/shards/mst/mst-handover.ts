@@ -6,7 +6,7 @@ import type { ReplicaGroup } from "./replica-group.ts";
 /** The parts of a shard that a handover needs. */
 export interface HandoverShard {
   replica(): MstReplica;
-  /** Calls back once everything that was accepted so far is durable. */
+  /** Calls back once all changes that were accepted so far are durable. */
   whenDurable(done: () => void): void;
   /** Calls back once all readable data is synced to disk, even if the class is not persistent. */
   whenSynced(done: () => void): void;
@@ -63,7 +63,7 @@ export class MstHandover {
 
   /** Switches to this generation, which the replica itself has already adopted. */
   configure(group: ReplicaGroup): void {
-    // A retiring replica may have written again in a generation between the two.
+    // A retiring replica may have written again in a generation between the old and the new one.
     if (group.generation !== this.#group.generation) this.#inherited = new Map();
     this.#group = group;
     const { members, retiring } = group;

@@ -40,9 +40,9 @@ export interface MoveShard {
 
 /** This replica's name in the group of a move. The others are named by their incarnations. */
 const SELF = "self";
-/** Objects that are looked at in one turn of the event loop. */
+/** The maximum number of objects that are examined in one turn of the event loop. */
 const LOOK_MAX = 2_000;
-/** Objects that are removed in one turn. */
+/** The maximum number of objects that are removed in one turn. */
 const REMOVE_MAX = 500;
 /** How long the target waits for silent replicas of the source before it serves the slots. */
 export const HAND_OVER_MS = 2_000;
@@ -195,7 +195,7 @@ export class MstMove {
       documents: automergeDocuments,
       bytesOf: (id) => this.#shard.bytes(id),
       mark: { ack: 0, cut: 0, joined: isSource },
-      // Nothing is purged in a group of a move.
+      // The replica group of a move never purges.
       times: { ...MST_TIMES, cutStepMs: Number.POSITIVE_INFINITY },
       self: SELF,
     });

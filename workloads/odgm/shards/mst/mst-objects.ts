@@ -53,7 +53,7 @@ interface MstTime {
   readonly timers: Pick<Timers, "endOfTurn">;
 }
 
-/** A change of an object that goes with the next commit. */
+/** A change of an object that is stored with the next commit. */
 export interface Accepted {
   readonly id: string;
   /** Undefined if the object is removed completely. */
@@ -83,7 +83,7 @@ const LOST_MAX = 2 ** 32;
 /** The number of objects that are read in one turn of the event loop. */
 const SLICE = 500;
 
-/** Record of an object that was set aside, among those of the shard itself. */
+/** The record kind of an object that was set aside. It is among the shard's own records. */
 const ASIDE_KIND = 14;
 const asideKey = (shard: number, id: string): Uint8Array => recordKeyOf(shard, ASIDE_KIND, id);
 
@@ -171,7 +171,7 @@ export class MstObjects implements CommitMember {
     return state && objectAsOf(state, this.#time.clock.nowMs());
   }
 
-  /** The newest state, durable or not. */
+  /** Returns the object's newest state, whether or not it is durable. */
   newest(id: string): ObjectState | undefined {
     const pending = this.#pending.get(id);
     return pending === undefined ? this.stored(id) : pending.state;

@@ -15,7 +15,10 @@ import type { Timers } from "../../base/timers.ts";
 import type { LocalEvents } from "../local-events.ts";
 
 const MARK = 0xff;
-/** Events that are looked at in one turn of the event loop, and at most sent together. */
+/**
+ * The maximum number of events that are examined in one turn of the event loop, and that are sent
+ * together.
+ */
 const EVENTS_MAX = 500;
 /** A message is closed once it exceeds this size. */
 const BYTES_MAX = 128 * 1024;
@@ -32,7 +35,7 @@ export interface OutgoingHost {
 export interface NewOwners {
   /** The target's replicas, in the order in which they are tried. */
   readonly others: readonly string[];
-  /** Calls back with the answer; with undefined if there will be none. */
+  /** Calls back with the answer, or with undefined if there will be none. */
   send(to: string, payload: Uint8Array, answered: (payload: Uint8Array | undefined) => void): void;
 }
 

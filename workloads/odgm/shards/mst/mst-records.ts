@@ -42,7 +42,10 @@ const EMPTYING = ["no", "removing", "setting-aside"] as const;
 /** The mark of a replica that has not pulled any data yet. */
 export const BLANK_MARK: DurableMark = { ack: 0, cut: 0, joined: false };
 
-/** A founder of the partition has nothing to catch up on; a replica that joins later has. */
+/**
+ * Returns the initial counters. A founder of the partition need not catch up, but a replica that
+ * joins later must.
+ */
 export function firstCounters(group: ReplicaGroup): MstCounters {
   const isFounder =
     group.members.length === 1 ||

@@ -1,4 +1,4 @@
-// Why a replica of an Mst partition does not take a write.
+// The reasons why a replica of an Mst partition refuses a write.
 import type { MstReplica } from "#workloads/core/grid/mst/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";

@@ -1,4 +1,5 @@
-// What an Mst shard is made of, and what its class says about it, read from the generation.
+// The dependencies of an Mst shard, and the settings of its class, which are read from the
+// generation.
 import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { CellKind } from "#workloads/core/grid/merge/index.ts";
@@ -13,15 +14,24 @@ import type { ReplicaGroup } from "./replica-group.ts";
 export interface MstSettings {
   /** Kinds of declared entries; others are registers. */
   readonly kinds: ReadonlyMap<string, CellKind>;
-  /** A version check counts although other replicas may have written. */
+  /** If true, version checks are accepted although other replicas may have written. */
   readonly casLocal: boolean;
-  /** Reads are refused if a replica was not heard for longer; undefined: any age will do. */
+  /**
+   * Reads are refused if another replica has not been heard from for longer than this. Undefined
+   * allows any staleness.
+   */
   readonly stalenessBoundMs: number | undefined;
-  /** How often a replica asks the others, if the bound does not want it more often. */
+  /**
+   * The interval at which a replica pulls from the others, unless the staleness bound requires a
+   * shorter one.
+   */
   readonly syncIntervalMs: number;
   /** Whether a write is on the disk before it is answered. */
   readonly isPersistent: boolean;
-  /** Slots that come are not served before all that was acknowledged elsewhere is here. */
+  /**
+   * If true, arriving slots are not served until all writes that were acknowledged elsewhere have
+   * arrived.
+   */
   readonly wantsAll: boolean;
 }
 
@@ -34,11 +44,17 @@ export interface MstShardOptions {
   readonly log: Logger;
   /** Incarnation of this member. */
   readonly node: string;
-  /** Names its writes, like no other shard's to the same objects; `node` if not given. */
+  /**
+   * The writer id of this shard, which no other shard that writes the same objects has. Defaults to
+   * `node`.
+   */
   readonly writer?: string;
-  /** The store has lost writes: what is left of the shard does not count as it is. */
+  /**
+   * Whether the store has lost writes, in which case the shard's remaining data cannot be trusted
+   * as it is.
+   */
   readonly isDamaged?: () => boolean;
-  /** While this is true the replica promises nothing, because a promise cannot be taken back. */
+  /** While this is true the replica makes no promises, because a promise cannot be withdrawn. */
   readonly awaitsClock?: () => boolean;
   /** Called when a slot move has made progress. */
   readonly onChange?: () => void;
@@ -51,7 +67,7 @@ export interface MstShardOptions {
 /** The default sync interval, which the option `mst_sync_interval` overrides. */
 export const SYNC_INTERVAL_MS = 1_000;
 
-/** How often a replica asks the others. */
+/** Returns the interval at which a replica pulls from the others. */
 export function pullIntervalMs({ stalenessBoundMs, syncIntervalMs }: MstSettings): number {
   const bound = stalenessBoundMs ?? Number.POSITIVE_INFINITY;
   return Math.max(50, Math.min(syncIntervalMs, bound / 3));
@@ -71,7 +87,7 @@ export function mstSettings(spec: CollectionSpec): MstSettings {
     const kind = KINDS[type ?? ""];
     return kind === undefined ? [] : [[name, kind]];
   });
-  // The operator refuses what is no number.
+  // The operator refuses a value that is not a number.
   const intervalMs = Number(spec.options["mst_sync_interval"] ?? "");
   const isBounded = consistency === "BoundedStaleness" && stalenessBoundSeconds !== undefined;
   return {

@@ -1,8 +1,9 @@
-// An Mst shard: every replica takes writes and they become equal later. Objects are kept whole in
-// their canonical form; the tree over them is in memory and is made anew when the shard starts.
-// workloads/core/grid/merge defines the merge, and workloads/core/grid/mst the exchange; this file
-// adds storage, timers and the network. Writes, merges and purges of an object are planned one on
-// top of the other, durable or not; readers and other replicas see only the durable state.
+// An Mst shard: every replica accepts writes, and the replicas converge later. Objects are kept
+// whole in their canonical form; the tree over them is in memory and is rebuilt when the shard
+// starts. workloads/core/grid/merge defines the merge, and workloads/core/grid/mst the exchange;
+// this file adds storage, timers and the network. Writes, merges and purges of an object each build
+// on the previous one, whether or not that is durable; readers and other replicas see only the
+// durable state.
 import type { Logger } from "#api/base/index.ts";
 import { assertNever } from "#api/base/index.ts";
 import type { SessionMark } from "#workloads/core/grid/call-metadata/index.ts";

@@ -90,7 +90,7 @@ export class MstSlots implements SlotPlaces {
     return owner === this.#partition ? OWNED : { kind: "gone", partition: owner };
   }
 
-  /** Why a write to the object is not taken here; undefined if it is. */
+  /** Returns why a write to the object is refused here, or undefined if it is accepted. */
   refusalOf(id: string): GrpcFailure | undefined {
     return refusalOfMark(this.markOf(id), this.#partition);
   }

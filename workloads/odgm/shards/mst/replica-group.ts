@@ -5,21 +5,24 @@ import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
 /** The replicas of a partition, and how one of them reaches the others. */
 export interface ReplicaGroup {
   readonly generation: bigint;
-  /** Generation that made the partition; 0 if that was not recorded. */
+  /** The generation that created the partition; 0 if that was not recorded. */
   readonly founded: bigint;
-  /** Generation that gave this member its replica; 0: the one that made the partition. */
+  /**
+   * The generation that gave this member its replica. 0 means the generation that created the
+   * partition.
+   */
   readonly since: bigint;
   /** The incarnations of all replicas, including this one. Retiring ones come last. */
   readonly members: readonly string[];
-  /** The members that are leaving: they take no writes and hand over their data. */
+  /** The members that are leaving. They accept no writes and hand over their data. */
   readonly retiring: readonly string[];
-  /** The members that have left this way: every serving replica has all their writes. */
+  /** The members that have finished retiring. Every serving replica has all their writes. */
   readonly retired: readonly string[];
   /** Undefined if the collection has no slots, because callers choose the partition. */
   readonly slots?: GroupSlots | undefined;
   /**
    * Sends to another replica and calls back with its answer, or with undefined if there will be
-   * none. The message may have arrived all the same.
+   * none. In that case the message may still have arrived.
    */
   send(to: string, payload: Uint8Array, answered: (payload: Uint8Array | undefined) => void): void;
 }
@@ -33,7 +36,7 @@ export interface GroupSlots {
   readonly moves: readonly GroupMove[];
 }
 
-/** A move as a generation names it, seen from one end. */
+/** A move as the generation describes it, seen from its source or its target. */
 export interface GroupMove {
   readonly id: number;
   readonly role: "source" | "target";

@@ -1,6 +1,6 @@
 import { SortedMap } from "#workloads/core/grid/store/index.ts";
 
-/** Hexadecimal digits of a stamp time. */
+/** The number of hexadecimal digits of a stamp time. */
 const TIME_DIGITS = 16;
 
 /**
@@ -31,8 +31,8 @@ export class TombstoneIndex {
 
   /**
    * Reads at most `limit` objects that are due at this cut, earliest first, and returns those that
-   * are not to be kept. Undefined if all were to be kept and more follow. An empty list ends the
-   * purge; until then, an object that was kept once may be passed over.
+   * are not to be kept. Returns undefined if all of them are kept and more follow. An empty list
+   * ends the purge; until then, an object that was kept once may be passed over.
    */
   due(cut: number, limit: number, keeps: (id: string) => boolean): readonly string[] | undefined {
     const range = { start: this.#start, end: timeText(cut + 1) };

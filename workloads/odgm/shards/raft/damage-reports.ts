@@ -5,7 +5,10 @@ import { isDamage } from "#workloads/core/grid/store/index.ts";
 
 import type { Group, GroupReader } from "../../raft/group.ts";
 
-/** Looks at the state. Throws STORE_DAMAGED once the group knows of it. */
+/**
+ * Runs a read of the state. If the read finds damage, reports it to the group and then throws
+ * STORE_DAMAGED.
+ */
 export function reportingDamage<T>(group: Pick<Group, "stateDamaged">, look: () => T): T {
   try {
     return look();

@@ -2,10 +2,13 @@ import { LRUCache } from "lru-cache";
 
 import type { EventId, StoredEvent } from "#workloads/core/grid/events/index.ts";
 
-/** Objects of log entries that are remembered, per partition. */
+/** The maximum number of pairs of log entry and object whose traces are kept, per partition. */
 const ENTRIES_MAX = 2048;
 
-/** The events of a log entry and object below `count` that no earlier write has fired. */
+/**
+ * A traced write. It covers those events of its log entry and object below `count` that no earlier
+ * write has fired.
+ */
 interface TracedWrite {
   readonly count: number;
   readonly traceparent: string;

@@ -4,7 +4,8 @@ import { Worker } from "node:worker_threads";
 
 import { expect, it } from "@jest/globals";
 
-// A worker has a heap of its own. This one holds earlier test files, which are freed at any time.
+// The test uses a worker, which has its own heap. The main heap holds earlier test files, which may
+// be freed at any time.
 it("keeps an idempotency key in less than 256 bytes", async () => {
   const worker = new Worker(new URL("testing/key-memory.ts", import.meta.url));
   const [measured] = (await once(worker, "message")) as [{ objects: number; bytesPerKey: number }];

@@ -19,7 +19,7 @@ export interface MoveLevelHost {
   readonly slots: Pick<ShardSlots, "mirroring">;
 }
 
-/** Why the replicas cannot apply the command yet. Asking raises the feature level. */
+/** Returns why the replicas cannot apply the command yet. Calling this raises the feature level. */
 export function refusalOfMove(command: MoveCommand, host: MoveLevelHost): GrpcFailure | undefined {
   const { group, invocations, partition, slots } = host;
   if (group.level < COMMAND_LEVELS.move) return notUpgraded(partition, "slots move");

@@ -6,7 +6,10 @@ import { planWrite } from "#workloads/core/grid/store/index.ts";
 
 import { keepChange, objectReader } from "../objects.ts";
 
-/** Most commits of one object that wait for the log. The next lease waits for them. */
+/**
+ * The maximum number of commits of one object that wait for the log. At this limit, the next lease
+ * waits for them.
+ */
 const PROPOSED_MAX = 256;
 
 /** A commit under a lease, from its proposal on. */
@@ -72,7 +75,10 @@ export class ProposedObject {
   }
 }
 
-/** Undefined for a deletion, which may be large, and if the effect depends on the entry's time. */
+/**
+ * Predicts the effect of a write. Returns undefined for a deletion, which may be large, and if the
+ * effect depends on the entry's time.
+ */
 function predict(state: RecordReader, write: ObjectWrite): readonly ObjectChange[] | undefined {
   if (write.kind === "delete") return undefined;
   const plan = planWrite(objectReader(state), write, 0);

@@ -15,7 +15,7 @@ export function encodePurge(writer: ByteWriter, batch: PurgeBatch): void {
   writer.varint(batch.tokenFloor);
 }
 
-/** The inverse of {@link encodePurge}. */
+/** Decodes the fields that {@link encodePurge} has encoded. */
 export function readPurge(reader: ByteReader): PurgeBatch {
   const lists = { tombstones: readIds(reader), tokens: readIds(reader), keys: readIds(reader) };
   return { ...lists, tokenFloor: reader.varint() };

@@ -64,7 +64,10 @@ export type PartitionCommand =
   | { readonly kind: "token"; readonly id: string }
   /** A step of a slot move. */
   | { readonly kind: "move"; readonly command: MoveCommand }
-  /** Sets the times of objects, sessions and keys back to its own. Implies `store-keys`. */
+  /**
+   * Sets the times of objects, sessions and keys back to the time of this command. Implies
+   * `store-keys`.
+   */
   | { readonly kind: "rewind" }
   /** Idempotency keys are read from the store from now on. */
   | { readonly kind: "store-keys" }
@@ -156,7 +159,7 @@ export function levelOf(write: ObjectWrite): number {
   return terms.later === undefined ? TERMS_LEVEL : LATER_LEVEL;
 }
 
-/** A write with terms has a number of its own; they come before it. */
+/** A write with terms has its own command number, and its terms are encoded before the write. */
 const TERMED = "termed-write";
 const COMMANDS = [
   "write",
@@ -241,7 +244,10 @@ export function encodeCommand(command: PartitionCommand): Rope {
   return writer.finishRope();
 }
 
-/** The command; values are views into the bytes. Asserts that it is one: it was in the log. */
+/**
+ * Decodes a command, whose values are views into the bytes. The bytes come from the log, so they
+ * are asserted to be valid.
+ */
 export function decodeCommand(bytes: Uint8Array): PartitionCommand {
   return decodeKind(bytes, COMMANDS, readCommand);
 }

@@ -102,7 +102,7 @@ class Town {
     return [...(this.grid.members.get(id)?.disk.values.keys() ?? [])].map(keyBytes);
   }
 
-  /** The value of the first such key rots there. */
+  /** Damages the value of the first matching key on that member's disk. */
   damage(id: MemberId, isMeant: (key: Uint8Array) => boolean): void {
     const key = this.keys(id).find(isMeant);
     assert(key !== undefined, "there is something to damage");

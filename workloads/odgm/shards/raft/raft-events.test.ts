@@ -81,7 +81,7 @@ class Town {
     this.shards.delete(id);
   }
 
-  /** The shard that takes writes, from the very moment on. */
+  /** Returns the leader's shard as soon as it accepts writes. */
   async led(): Promise<RaftShard> {
     const leading = (): RaftShard | undefined =>
       [...this.shards.values()].find(({ lead }) => lead.kind === "here");
@@ -251,7 +251,7 @@ describe("a write to a Raft partition", () => {
     expect(await town.write(leader, TRIGGERS)).toMatchObject(refused);
     expect(leader.get("one")).toBeUndefined();
 
-    // Triggers are stored while events are switched off, and count for later writes.
+    // Triggers are stored while events are switched off, and apply to later writes.
     town.setRules("");
     expect(await town.write(leader, TRIGGERS)).toMatchObject({ kind: "done" });
     town.setRules(rulesText("things", {}));

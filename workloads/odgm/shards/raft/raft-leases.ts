@@ -18,7 +18,10 @@ import { storedToken } from "./raft-machine.ts";
 const FIRST_SEQUENCE = 2 ** 51;
 /** Each partition has its own sequences, because a run can outlive the move of its object. */
 const PARTITION_SEQUENCES = 2 ** 36;
-/** Held tokens that one `hold` examines. Above one, so that their table can shrink. */
+/**
+ * The number of held tokens that one `hold` examines for eviction. It is above one, so that their
+ * table can shrink.
+ */
 const EXAMINED_MAX = 2;
 
 /** The parts of a shard that its leases need. */
@@ -49,7 +52,10 @@ export class RaftLeases {
   #sequence: number;
   /** The runs with logged tokens. `hold` adds them, and forgets those that have ended. */
   readonly #held = new Map<string, () => boolean>();
-  /** The purge without an outcome, from `beginPurge` until the function that it returns. */
+  /**
+   * The pending purge. It is set from `beginPurge` until the function that `beginPurge` returns is
+   * called.
+   */
   #purge: { readonly batch: PurgeBatch; readonly waiters: (() => void)[] } | undefined;
 
   constructor(host: LeaseHost) {
@@ -145,8 +151,8 @@ export class RaftLeases {
   }
 
   /**
-   * As {@link propose}, for a run that began on the Basic shard from which this one was converted.
-   * Its commit has no fence, so the next lease waits for it.
+   * Like {@link propose}, but for a run that began on the Basic shard from which this one was
+   * converted. Its commit has no fence, so the next lease waits for it.
    */
   proposeUnfenced(object: string, token: ExclusiveToken): (hasSucceeded: boolean) => void {
     const proposed = this.#proposed.get(object) ?? new ProposedObject(this.#host.reader);

@@ -1,5 +1,6 @@
-// The state machine of a Raft partition: objects as every shard has them, each write decided when
-// it is applied and so alike on every replica, and each request with an identity executed once.
+// The state machine of a Raft partition. It stores objects in the same form as every shard. Each
+// write is decided when it is applied, and therefore identically on every replica. Each request
+// with an identity is executed once.
 import { assertNever } from "#api/base/index.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { isOlderToken } from "#workloads/core/grid/call-metadata/index.ts";
@@ -62,7 +63,7 @@ import { StoredKeys } from "./stored-keys.ts";
 const DONE = new Uint8Array(0);
 const WITHOUT = { identity: undefined, token: undefined };
 
-/** When a write is decided, and of which depth the event is that led to it. */
+/** The time at which a write is decided, and the depth of the event that caused it. */
 interface WriteMoment extends Pick<GroupCommand, "index" | "timeMs"> {
   readonly depth: number;
 }
@@ -117,7 +118,7 @@ export class RaftMachine implements GroupMachine {
     return Math.max(this.timeMs, this.sessions.timeMs);
   }
 
-  /** Objects that exist. */
+  /** The number of existing objects. */
   get objects(): number {
     return this.count;
   }
@@ -179,7 +180,8 @@ export class RaftMachine implements GroupMachine {
         return DONE;
       case "rewind":
         this.timeMs = Math.min(this.timeMs, timeMs);
-        // Keys in memory expire in the order of their arrival, so a future one would keep the rest.
+        // Keys in memory expire in the order of their arrival, so a key with a future time would
+        // keep all later ones from expiring.
         this.storeKeys();
         this.sessions.rewind(timeMs);
         return DONE;
@@ -237,7 +239,7 @@ export class RaftMachine implements GroupMachine {
     return { kind: "move", outcome };
   }
 
-  /** Sessions and keys that come with a slot join those that are here. */
+  /** Adds the sessions and keys that arrive with a slot to those of this partition. */
   private adopt(key: Uint8Array, value: Uint8Array): boolean {
     if (isWaitingEvent(key)) this.events.outbox.noteImported(key);
     if (isQueueKey(key)) this.onQueued?.(key);
@@ -402,7 +404,7 @@ export class RaftMachine implements GroupMachine {
   }
 }
 
-/** Whether objects can end by themselves from this command on. */
+/** Whether objects can expire from this command on. */
 function isTimed(asked: PartitionCommand): boolean {
   if (asked.kind === "write") return hasEnds(asked.write);
   if (asked.kind === "invocation") return asked.effects?.writes.some(hasEnds) === true;

@@ -48,7 +48,7 @@ export function raftPurge(host: RaftPurgeHost): Purge {
   });
 }
 
-/** The unused tokens up to the floor, and then the floor that covers all others. */
+/** Yields the unused tokens up to the floor, and then a new floor that covers all other tokens. */
 function* tokenBatches(
   reader: RecordReader,
   floor: number,

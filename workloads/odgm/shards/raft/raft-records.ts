@@ -120,7 +120,10 @@ export function encodeSealed(counters: SealedCounters): Uint8Array {
   return writer.finish();
 }
 
-/** The inverse of {@link encodeSealed}. An empty state has no bytes, and all its counters are 0. */
+/**
+ * Decodes the counters that {@link encodeSealed} has encoded. An empty state has no bytes, and all
+ * its counters are 0.
+ */
 export function decodeSealed(bytes: Uint8Array): SealedCounters {
   const reader = new ByteReader(bytes);
   const next = (): number => (reader.remaining === 0 ? 0 : reader.varint());
@@ -226,7 +229,7 @@ function* readKeys(source: SessionSource): Iterable<readonly [string, KeyRecord]
   }
 }
 
-/** The records of the kinds from `first` up to, but without, `end`. */
+/** The range of the record kinds from `first` up to, but not including, `end`. */
 function rangeOf(shard: number, first: number, end: number): StoreRange {
   const nothing = new Uint8Array(0);
   return { start: recordKey(shard, first, nothing), end: recordKey(shard, end, nothing) };
@@ -238,7 +241,7 @@ function decodeHeader(bytes: Uint8Array): SessionHeader {
   return { settledBelow, lastMs: reader.varint() };
 }
 
-/** The inverse of {@link encodeKeyRecord}. */
+/** Decodes a record that {@link encodeKeyRecord} has encoded. */
 export function decodeKeyRecord(bytes: Uint8Array): KeyRecord {
   const reader = new ByteReader(bytes);
   const fingerprint = reader.text(reader.remaining);

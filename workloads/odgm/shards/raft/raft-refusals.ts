@@ -66,7 +66,7 @@ const REASONS: Readonly<
   "token-stale": ["TOKEN_STALE", "a later exclusive call of the object has begun"],
 };
 
-/** Why a write was not done, where the outcome says nothing but its kind. */
+/** The refusal of a write whose outcome has no information besides its kind. */
 export function refusalOf(kind: keyof typeof REASONS): GrpcFailure {
   const [reason, message] = REASONS[kind];
   return refuse(reason, message);

@@ -15,7 +15,10 @@ import { historyOf, RaftShard } from "./raft-shard.ts";
 
 /** Options of a collection that its Raft shards know. */
 export const RAFT_OPTIONS = {
-  /** "true": reads trust the leader's clock. Counts from the next start of a member on. */
+  /**
+   * With "true", reads rely on the leader's lease and clock. A change takes effect at a member's
+   * next start.
+   */
   leaseReads: "leaseReads",
   /** The number of entries at which the log is compacted. */
   logEntriesMax: "logEntriesMax",
@@ -83,7 +86,7 @@ export function openRaftShard(
     history: historyOf(origins, hasher),
     ...(origins.length === 1 ? { basicHistory: origins[0] } : {}),
     timers: host.world.timers,
-    // The number of a shard is the prefix of its keys, and that of its group.
+    // The number of a shard is both the prefix of its keys and the id of its group.
     open: (more) =>
       host.open({
         ...more,

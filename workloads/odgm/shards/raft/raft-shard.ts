@@ -1,5 +1,6 @@
-// A Raft shard: one partition, the same on several members. Writes go through the log of its group
-// and are decided when they are applied; reads look at the applied state once they may.
+// A Raft shard is one partition that is replicated on several members. Writes go through the log of
+// its group and are decided when they are applied. Reads use the applied state once their
+// consistency level allows it.
 import { assertNever, utf8Encode } from "#api/base/index.ts";
 import type { Scheduler } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/call-metadata/index.ts";
@@ -238,7 +239,7 @@ export class RaftShard implements Shard {
     this.allowCallFormat(settings);
   }
 
-  /** False at the leader where writes that could make the data larger are refused. */
+  /** False on a leader that refuses writes that could make the data larger. */
   get hasRoom(): boolean {
     return this.group.hasRoom;
   }
@@ -341,7 +342,7 @@ export class RaftShard implements Shard {
     }
   }
 
-  /** Waits until the state has got as far as the caller's marks say. */
+  /** Waits until the applied state has reached the caller's marks. */
   private whenSeen(wish: ReadWish, done: (failure: GrpcFailure | undefined) => void): void {
     const { history, basicHistory } = this.options;
     const isKnown = (name: string): boolean => name === history || name === basicHistory;
@@ -379,7 +380,7 @@ export class RaftShard implements Shard {
   }
 
   write(write: ObjectWrite, options: WriteOptions, done: (outcome: WriteOutcome) => void): void {
-    // Whether the disk here is full says little: a majority has to have room.
+    // The local disk does not decide this: a majority of the replicas must have free space.
     if (!this.hasRoom && mayGrow(write)) {
       done({ kind: "growth-refused" });
       return;

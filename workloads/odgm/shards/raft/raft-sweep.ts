@@ -21,7 +21,7 @@ export interface RaftSweepHost {
 /** Proposes one command at a time. */
 export class RaftSweep {
   readonly #host: RaftSweepHost;
-  /** The command without an outcome. Set and reset by `#propose`. */
+  /** The proposed command that has no outcome yet. `#propose` sets and resets it. */
   #proposed: PartitionCommand | undefined;
 
   constructor(host: RaftSweepHost) {
@@ -52,7 +52,10 @@ export class RaftSweep {
       : { kind: "close-session", session: "" };
   }
 
-  /** The level ends rollback, so it is raised only where new formats are allowed. */
+  /**
+   * Raising the feature level prevents a rollback, so it is raised only where new formats are
+   * allowed.
+   */
   #mayPropose(kind: PartitionCommand["kind"]): boolean {
     const { group, invocations } = this.#host;
     return invocations.isCallFormatAllowed && group.reaches(COMMAND_LEVELS[kind]);

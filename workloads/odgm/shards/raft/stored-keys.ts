@@ -20,7 +20,10 @@ import {
   requestKey,
 } from "./raft-records.ts";
 
-/** A partition switches when it has this many keys. With fewer, it keeps its feature level. */
+/**
+ * A partition switches to stored keys when it has this many. With fewer, it keeps its feature
+ * level.
+ */
 export const STORED_KEYS_MIN = 1_000;
 
 /** Decides keyed requests as {@link SessionTable} does, by that table's time, without a limit. */
@@ -53,7 +56,7 @@ export class StoredKeys {
 
   /** Stores a key that arrives with its slot, unless an unexpired one has its name. */
   adopt(key: Uint8Array, value: Uint8Array, writer: RecordWriter): void {
-    // The table's time stands still in a partition that only receives.
+    // The table's time does not advance in a partition that only receives slots.
     const nowMs = Math.max(this.#table.timeMs, decodeKeyRecord(value).atMs);
     if (this.#find(key, writer, nowMs) === undefined) writer.set(key, value);
   }

@@ -59,7 +59,7 @@ function readConditions(reader: ByteReader): readonly EntryCondition[] {
   return conditions;
 }
 
-/** The inverse of {@link encodeTerms}. */
+/** Decodes the terms that {@link encodeTerms} has encoded. */
 export function readTerms(reader: ByteReader): WriteTerms {
   const flags = reader.byte();
   const conditions = (flags & HAS_CONDITIONS) > 0 ? { conditions: readConditions(reader) } : {};

@@ -41,7 +41,7 @@ export interface RowBed {
   write(write: ObjectWrite): Promise<void>;
 }
 
-/** An empty store that counts, and its committer. */
+/** Creates an empty store that counts its traffic, and its committer. */
 export async function countedStore() {
   const engine = await memoryEngine(new VirtualTimers());
   const traffic: Traffic = { records: 0, bytes: 0 };
