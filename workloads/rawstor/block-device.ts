@@ -1,6 +1,6 @@
 // A volume as its user sees it: a range of bytes that is read, written, flushed and discarded. The
-// user does not see whether one target or copies on several answer; the CSI driver, an NBD export
-// and tests take any of them.
+// interface hides whether one target or copies on several targets serve it, so the CSI driver, an
+// NBD export and tests accept either.
 import type { BlockRequest } from "#workloads/core/rawstor/ost/index.ts";
 
 /**
@@ -12,19 +12,20 @@ import type { BlockRequest } from "#workloads/core/rawstor/ost/index.ts";
  * other code means that the range cannot be relied on now. All possible retries have been made.
  */
 export interface BlockDevice {
-  /** A multiple of 512. Changes in {@link resized} only. */
+  /** The size, a multiple of 512. It changes only in {@link resized}. */
   readonly sizeBytes: number;
 
   /**
-   * Exactly `lengthBytes` bytes from `offset`, of the last write that returned or of one that has
-   * not; zeros where nothing was written. They are the caller's.
+   * Reads exactly `lengthBytes` bytes from `offset`. They come from the last completed write or
+   * from one that is still running, and are zeros where nothing was written. The caller owns the
+   * result.
    */
   read(offset: number, lengthBytes: number): Promise<Uint8Array>;
 
   /**
    * Writes all of `data`, which must not change until this returns. Every read from then on sees
-   * it; it is durable after the next {@link flush}, with `sync` already when this returns. A write
-   * that fails leaves old or new bytes, in any mixture of blocks of 4 KiB.
+   * it; it is durable after the next {@link flush} or, with `sync`, when this returns. A write that
+   * fails leaves old or new bytes, in any mixture of blocks of 4 KiB.
    */
   write(offset: number, data: Uint8Array, options?: { readonly sync?: boolean }): Promise<void>;
 
@@ -35,8 +36,8 @@ export interface BlockDevice {
   flush(): Promise<void>;
 
   /**
-   * The range reads as zeros and its space is given back; durable as a write without `sync` is.
-   * Blocks of 4 KiB that it covers in part are written as zeros.
+   * Makes the range read as zeros and frees its space. This becomes durable like a write without
+   * `sync`. Blocks of 4 KiB that the range covers only in part are written as zeros.
    */
   discard(offset: number, lengthBytes: number): Promise<void>;
 
@@ -64,9 +65,10 @@ export type DeviceHealth =
   /** The oldest call has waited `forMs`, which is at least a second. */
   | { readonly kind: "waiting"; readonly forMs: number; readonly reason: string }
   /**
-   * Lasts until the volume is opened again, and is set before the first call fails of it. After
-   * RAWSTOR_FENCED every call fails. After RAWSTOR_IN_DOUBT one flush fails and the device then
-   * serves again, but caches above it are wrong: a file system must be mounted again.
+   * This state lasts until the volume is opened again, and is set before the first call fails
+   * because of it. After RAWSTOR_FENCED every call fails. After RAWSTOR_IN_DOUBT one flush fails
+   * and the device then serves again, but caches above it are wrong: a file system must be mounted
+   * again.
    */
   | {
       readonly kind: "failed";

@@ -1,6 +1,6 @@
 // The unanswered calls of one connection, in slots that are reused. The low bits of a call's id
 // select its slot, so an answer is paired without a search. Ids still count upwards, so that a
-// repeated answer is not taken for that of a later call.
+// repeated answer is not mistaken for that of a later call.
 import { assert } from "#api/base/index.ts";
 import type { VolumeCommand, VolumeResponse } from "#workloads/core/rawstor/ost/index.ts";
 
@@ -79,7 +79,10 @@ export class CallSlots {
     return slot;
   }
 
-  /** Ids that differ in their low bits also differ in one more bit, so no two calls collide. */
+  /**
+   * Doubles the slots. Ids that differ in their low bits still differ when one more bit is used, so
+   * no two calls collide.
+   */
   #grow(): void {
     const occupied = this.#occupied;
     this.#slots = vacantSlots(this.#slots.length * 2);

@@ -32,14 +32,18 @@ export interface OstClientOptions {
   readonly rng?: Rng;
 }
 
-/** 5 s as upstream; a request is also bounded, which upstream's are not (defect D10). */
+/**
+ * The connect timeout is 5 s, as upstream. Unlike upstream, requests have a timeout too (defect
+ * D10).
+ */
 const defaultTimeouts: ConnectionTimeouts = { connectMs: 5000, requestMs: 15000 };
-/** Attempts outlast a restart of the target of about ten seconds. */
+/** The default attempts outlast a restart of the target that takes about ten seconds. */
 const defaultRetry: RetryPolicy = { attempts: 8, delayMinMs: 50, delayMaxMs: 4000 };
 
 /**
- * Metadata of one target. Every call is retried with backoff while that is safe and throws
- * {@link RawstorError} when it is used up. Close it to end its connection.
+ * A client for the metadata of one target. Every call is retried with backoff while that is safe,
+ * and throws {@link RawstorError} when the attempts run out. Close the client to end its
+ * connection.
  */
 export class OstClient {
   readonly #options: {
@@ -63,8 +67,9 @@ export class OstClient {
   }
 
   /**
-   * Makes an object of `sizeBytes` zeros, durably. `exists`: there is one of that id, maybe made by
-   * an attempt of this very call whose answer was lost; compare its size with `spec`.
+   * Durably creates an object of `sizeBytes` zeros. `exists` means that an object has this id,
+   * possibly created by an attempt of this same call whose answer was lost. In that case, check its
+   * size with `spec`.
    */
   async allocate(id: ObjectId, sizeBytes: number): Promise<"allocated" | "exists"> {
     const { result } = await this.#ask({ command: "allocate", id, sizeBytes });
@@ -73,7 +78,10 @@ export class OstClient {
     return "allocated";
   }
 
-  /** Removes an object, durably. `missing`: there is none, maybe no more. */
+  /**
+   * Durably removes an object. `missing` means that it does not exist, possibly because it was
+   * already removed.
+   */
   async release(id: ObjectId): Promise<"released" | "missing"> {
     const { result } = await this.#ask({ command: "release", id });
     if (result === -errno.ENOENT) return "missing";

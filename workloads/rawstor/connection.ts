@@ -1,5 +1,5 @@
-// One TCP connection to a target around the client session machine. It lives once: after it broke,
-// every call on it fails and the owner opens another.
+// One TCP connection to a target, which drives the client session machine. It never reconnects:
+// after it has broken, every call on it fails and the owner opens another.
 import type { Socket } from "node:net";
 
 import { assert, assertNever } from "#api/base/index.ts";
@@ -73,7 +73,7 @@ export class Connection {
     }, TICK_MS).unref();
   }
 
-  /** Connects, or undefined if that fails or takes too long. */
+  /** Connects. Returns undefined if that fails or times out. */
   static async open(
     address: TargetAddress,
     clock: Clock,
@@ -88,7 +88,7 @@ export class Connection {
     return this.#broken;
   }
 
-  /** Asks and waits for the answer. Calls run side by side. Never rejects. */
+  /** Sends a call and waits for the answer. Calls run concurrently. Never rejects. */
   call(call: OstCall): Promise<CallOutcome> {
     const token = this.#nextToken;
     this.#nextToken += 1;

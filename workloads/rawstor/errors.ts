@@ -64,7 +64,7 @@ const codes: Readonly<Record<number, RawstorErrorCode>> = {
   [errno.ENODATA]: "RAWSTOR_FILL_ENDED",
 };
 
-/** The failure that a negative `result` of `what` stands for. */
+/** Converts a negative `result` of the operation `what` to a failure. */
 export function errorOfResult(what: string, result: number): RawstorError {
   const name = Object.entries(errno).find(([, value]) => value === -result)?.[0];
   const code = codes[-result] ?? "RAWSTOR_REFUSED";

@@ -1,4 +1,5 @@
-// Public face: a client of one Rawstor target, volumes as block devices, and immutable volumes.
+// The public exports: a client of one Rawstor target, volumes as block devices, and immutable
+// volumes.
 export type { BlockDevice, DeviceHealth, RemoteDevice } from "./block-device.ts";
 export { NO_DATA, submitTo } from "./block-request.ts";
 export { OstClient } from "./client.ts";

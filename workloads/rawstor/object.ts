@@ -9,7 +9,7 @@ import { errorOfResult, RawstorError } from "./errors.ts";
 import type { KeeperOptions } from "./session-keeper.ts";
 import { SessionKeeper } from "./session-keeper.ts";
 
-/** One connection, bound to one object, made again when it breaks. */
+/** One connection that is bound to one object, and is reopened when it breaks. */
 export class RemoteObject {
   readonly id: ObjectId;
   readonly #keeper: SessionKeeper;
@@ -30,7 +30,10 @@ export class RemoteObject {
     });
   }
 
-  /** Undefined if the target has no such object. Throws {@link RawstorError}. */
+  /**
+   * Opens an object. Returns undefined if the target has no such object. Throws {@link
+   * RawstorError}.
+   */
   static async open(id: ObjectId, options: KeeperOptions): Promise<RemoteObject | undefined> {
     const object = new RemoteObject(id, options);
     try {
@@ -43,7 +46,10 @@ export class RemoteObject {
     }
   }
 
-  /** Bytes from `offset`: fewer than asked at the end of the object. At most 64 MiB at a time. */
+  /**
+   * Reads at most 64 MiB from `offset`. At the end of the object it returns fewer bytes than
+   * requested.
+   */
   async read(offset: number, lengthBytes: number): Promise<Uint8Array> {
     this.#assertLength(lengthBytes);
     const response = await this.#ask({ command: "read", offset, lengthBytes });
@@ -93,7 +99,10 @@ export class RemoteObject {
     this.#flushedCount = Math.max(this.#flushedCount, upTo);
   }
 
-  /** Sets how often later calls are tried; Infinity: until they are answered or it is closed. */
+  /**
+   * Sets the number of attempts for later calls. With Infinity, they are retried until they are
+   * answered or the object is closed.
+   */
   setAttempts(attempts: number): void {
     this.#keeper.attempts = attempts;
   }

@@ -1,5 +1,5 @@
-// Waiting between attempts: exponential with full jitter, so that clients of a restarted target do
-// not come back at once.
+// The backoff between attempts. It is exponential with jitter, so that the clients of a restarted
+// target do not all reconnect at once.
 import type { Rng } from "#api/base/index.ts";
 import { backoffMs } from "#api/base/index.ts";
 
@@ -11,7 +11,10 @@ export interface RetryPolicy {
   readonly delayMaxMs: number;
 }
 
-/** Pause before attempt `attempt` (the second is 1), at least half of the step. */
+/**
+ * The pause before attempt number `attempt`, counted from 0. It is at least half of the backoff
+ * step.
+ */
 export function delayMs(policy: RetryPolicy, attempt: number, rng: Rng): number {
   return backoffMs({ baseMs: policy.delayMinMs, maxMs: policy.delayMaxMs }, attempt - 1, rng);
 }

@@ -1,5 +1,6 @@
-// Keeps a connection to a target: opens it when needed, binds the object if there is one, tries
-// again with backoff when it breaks. A refusal (-EBUSY apart) is an answer and not tried again.
+// Keeps a connection to a target. It connects when needed, binds the object if there is one, and
+// retries with backoff when the connection breaks. A refusal other than -EBUSY is an answer and is
+// not retried.
 import type { Clock, Rng } from "#api/base/index.ts";
 import type { ObjectId, OstCall, OstResponse } from "#workloads/core/rawstor/ost/index.ts";
 import { errno } from "#workloads/core/rawstor/ost/index.ts";
@@ -38,8 +39,8 @@ export class SessionKeeper {
   }
 
   /**
-   * The answer to `call`, which must be safe to repeat: after a broken connection it is unknown
-   * whether the target did it. Throws {@link RawstorError}.
+   * Sends `call` and returns its answer. The call must be idempotent, because after a broken
+   * connection it is unknown whether the target has executed it. Throws {@link RawstorError}.
    */
   async call(call: OstCall): Promise<OstResponse> {
     const { retry, rng } = this.#options;
@@ -60,7 +61,7 @@ export class SessionKeeper {
     throw trouble ?? closedError();
   }
 
-  /** Connects and binds if that is not done; tries as often, and throws, as a call does. */
+  /** Connects and binds if necessary, with the same retries and errors as a call. */
   async ensureConnected(): Promise<void> {
     const { retry, rng } = this.#options;
     for (let attempt = 1; ; attempt++) {

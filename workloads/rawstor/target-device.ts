@@ -1,6 +1,6 @@
 // One object of one target as a block device, through the published protocol. Every write is synced
-// before it returns: the protocol cannot tell whether a target that was restarted has lost writes
-// that were not, so that a flush after a restart could promise nothing.
+// before it returns: the protocol cannot tell whether a target that was restarted has lost unsynced
+// writes, so a flush after a restart could give no guarantee.
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { DeviceHealth, RemoteDevice } from "./block-device.ts";

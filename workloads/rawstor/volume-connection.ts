@@ -37,7 +37,10 @@ const TICK_MS = 50;
 /** How long a stopping target may take to report its last flush. */
 const STOP_LINGER_MS = 60_000;
 
-/** Opened with {@link VolumeConnection.open}; useless once `broken`. */
+/**
+ * A connection of the volume protocol, opened with {@link VolumeConnection.open}. It is unusable
+ * once `broken` is true.
+ */
 export class VolumeConnection {
   readonly #socket: Socket;
   readonly #timeouts: ConnectionTimeouts;
@@ -90,7 +93,7 @@ export class VolumeConnection {
     return this.#stop;
   }
 
-  /** Asks and waits for the answer. Rejects with RawstorError, also for a refusal. */
+  /** Sends a call and waits for the answer. Rejects with RawstorError, also for a refusal. */
   call(call: VolumeCall): Promise<VolumeResponse> {
     return new Promise((resolve, reject) => {
       const { command, payload = NO_DATA } = call;
@@ -200,7 +203,7 @@ export class VolumeConnection {
   }
 }
 
-/** The JSON of an answer, from a target that is of our version. */
+/** Parses the JSON of an answer, assuming that the target has our version. */
 export function answerOf<T>(response: { readonly payload: Uint8Array }): T {
   return decodeBody(response.payload) as T;
 }

@@ -43,21 +43,30 @@ export interface VolumeTargetOptions {
   readonly address: TargetAddress;
   /** The zero id opens an administrator's session. */
   readonly volume: VolumeId;
-  /** `volumeKeyOf` the cluster's key and the volume. */
+  /** The volume's key, which `volumeKeyOf` derives from the cluster's key. */
   readonly key: Uint8Array;
-  /** Names this client, also after its restart: its ALLOCATE may be repeated. */
+  /**
+   * The name of this client. It stays the same after a restart, so that the client can repeat its
+   * ALLOCATE.
+   */
   readonly client: string;
   /** The epoch that the volume's map has; 0 before the first `install`. */
   readonly epoch?: number;
   readonly timeouts?: Partial<ConnectionTimeouts>;
 }
 
-/** A part is done well within the time of a request, also on a slow disk. */
+/**
+ * A discard is split into parts of this size, each of which ends well within the request timeout,
+ * even on a slow disk.
+ */
 const DISCARD_BYTES_MAX = 64 << 20;
 
 const defaultTimeouts: ConnectionTimeouts = { connectMs: 5000, requestMs: 15000 };
 
-/** Connects and proves the key on both sides. Rejects as every call of a {@link VolumeTarget}. */
+/**
+ * Connects and proves the key on both sides. Rejects with the same errors as every call of a {@link
+ * VolumeTarget}.
+ */
 export async function connectVolumeTarget(options: VolumeTargetOptions): Promise<VolumeTarget> {
   const { connection, hello } = await openSession(options);
   return new RemoteVolumeTarget(connection, hello, options.epoch ?? 0);

@@ -60,7 +60,7 @@ export class Deletions {
 
   async #run(): Promise<void> {
     const { signal } = this.#stop;
-    await Promise.resolve(); // `wake` sets `#running` first.
+    await Promise.resolve(); // Lets `wake` set `#running` first.
     for (let due = this.#due(); due.length > 0; due = this.#due()) {
       let hasFailed = false;
       for (const { chain, layer } of due)

@@ -3,12 +3,12 @@
 //
 // A client that loses its connection may connect again and continue with its cached data. That is
 // safe only if no other client has changed the volume meanwhile. So each client is listed from its
-// admission until it disconnects in order, and the first change by a client supersedes all others
-// on the list. The list is stored in the map before the admission or the change takes effect.
+// admission until it disconnects cleanly, and the first change by a client supersedes all others on
+// the list. The list is stored in the map before the admission or the change takes effect.
 //
 // A client is known by the name that it gives, or else by its address. Addresses are reused, so a
-// superseded one is refused only while its replacement may return: until that client disconnects in
-// order, or the export has been vacant for the grace period.
+// superseded one is refused only while its replacement may return: until that client disconnects
+// cleanly, or the export has been vacant for the grace period.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { ANNOTATIONS } from "#api/meta/index.ts";

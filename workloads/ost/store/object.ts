@@ -137,8 +137,8 @@ export class StoredObject {
   }
 
   /**
-   * Writes atomically; the caller has checked the bounds. With `sync`, the write is durable when it
-   * completes.
+   * Writes all of the payload or none of it; the caller has checked the bounds. With `sync`, the
+   * write is durable when it completes.
    */
   write(
     offset: number,

@@ -25,7 +25,7 @@ describe("FillTracker", () => {
         const gaps = written.gaps(first * 4096, SIZE - first * 4096);
         for (const { start, end } of gaps) found.fill(0, start, end);
         expect(found.subarray(first * 4096)).toEqual(model.subarray(first * 4096));
-        // Neighbours are one gap: a copier's MiB is one write.
+        // Adjacent gaps are merged, so that each MiB of a rebuild becomes one write.
         gaps.slice(1).forEach(({ start }, index) => {
           expect(start).toBeGreaterThan(gaps[index]?.end ?? SIZE);
         });

@@ -1,4 +1,5 @@
-// The key that all targets of a cluster hold, in a file that may change while the target serves.
+// Reads the key that all targets of a cluster share from a file, which may change while the target
+// serves.
 import { readFile } from "node:fs/promises";
 
 import type { Logger } from "#api/base/index.ts";
@@ -8,7 +9,9 @@ import { OstError } from "../errors.ts";
 
 const KEY_BYTES_MIN = 32;
 
-/** The file is a key, and so is each of its lines: two of them count while keys are replaced. */
+/**
+ * The whole file is a key, and so is each of its lines. Two keys are valid during a key rotation.
+ */
 export class KeyRing {
   readonly #path: string | undefined;
   readonly #logger: Logger;
@@ -18,7 +21,7 @@ export class KeyRing {
     this.#logger = logger;
   }
 
-  /** Keys that count now. Throws OST_DENIED if there is none. */
+  /** Returns the keys that are valid now. Throws OST_DENIED if there is none. */
   async read(): Promise<readonly Buffer[]> {
     if (this.#path === undefined) {
       throw new OstError("OST_DENIED", "this target serves no volumes: OST_KEY_FILE is not set");
@@ -38,7 +41,10 @@ export class KeyRing {
   }
 }
 
-/** The whole file, which may be binary; and each line, without space around it. */
+/**
+ * Returns the keys in a file: the whole file, which may be binary, and each line without
+ * surrounding white space.
+ */
 export function keysIn(file: Buffer): readonly Buffer[] {
   const lines = file.toString("latin1").split("\n");
   const keys = [file, ...lines.map((line) => Buffer.from(line.trim(), "latin1"))];

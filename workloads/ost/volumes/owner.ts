@@ -24,7 +24,10 @@ export interface Owner {
   readonly client: string;
 }
 
-/** Writes the file of an object with `markBytes` of zeros; durable when it returns. */
+/**
+ * Writes an object's owner file, with `markBytes` of zeros for the marks. The file is durable when
+ * this returns.
+ */
 export async function writeOwner(
   folder: string,
   object: { readonly id: ObjectId; readonly owner: Owner; readonly markBytes: number },
@@ -68,7 +71,7 @@ export async function readOwners(
   return owners;
 }
 
-/** Names in a folder; none if a disk without volumes does not have it. */
+/** Lists a folder. Returns no names if the folder is missing, as on a disk without volumes. */
 export async function namesIn(folder: string): Promise<readonly string[]> {
   try {
     return await readdir(folder);

@@ -1,5 +1,5 @@
-// Epoch and map of each volume: one small file, replaced as a whole, so that a crash leaves the old
-// or the new one.
+// Stores the epoch and map of each volume in one small file. The file is replaced as a whole, so a
+// crash leaves either the old or the new version.
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -12,7 +12,7 @@ import { readUnlessBad } from "../disk/read-blocks.ts";
 import { namesIn } from "./owner.ts";
 import { decodeSealed, encodeSealed } from "./sealed.ts";
 
-/** Durable when it returns; epoch 0 removes the file. */
+/** Writes the record, which is durable when this returns. Epoch 0 removes the file. */
 export async function writeVolumeRecord(
   folder: string,
   volume: VolumeId,
@@ -38,7 +38,7 @@ export async function readVolumeRecords(
   const records = new Map<VolumeId, Installed | undefined>();
   for (const name of await namesIn(folder)) {
     const id = parseObjectId(name);
-    if (id !== name) continue; // What an interrupted replacement left.
+    if (id !== name) continue; // Skips the temporary file of an interrupted replacement.
     const { volume, epoch, map } = decodeSealed(await readUnlessBad(join(folder, name))) ?? {};
     const isWhole = volume === id && typeof epoch === "number" && isRecord(map);
     records.set(id, isWhole ? { epoch, map } : undefined);

@@ -6,7 +6,7 @@ export function encodeSealed(fields: Readonly<Record<string, unknown>>): Buffer 
   return Buffer.from(`${JSON.stringify({ fields, xxh3: digest(fields) })}\n`);
 }
 
-/** The fields, or undefined if they are not those that were written. */
+/** Decodes the fields. Returns undefined if they differ from those that were written. */
 export function decodeSealed(bytes: Buffer): Readonly<Record<string, unknown>> | undefined {
   try {
     const document = JSON.parse(bytes.toString("utf8")) as {
@@ -15,7 +15,7 @@ export function decodeSealed(bytes: Buffer): Readonly<Record<string, unknown>> |
     };
     return document.xxh3 === digest(document.fields) ? document.fields : undefined;
   } catch {
-    return undefined; // Not JSON is one of the ways to be damaged; the caller says so.
+    return undefined; // Invalid JSON counts as damage, which the caller reports.
   }
 }
 

@@ -1,6 +1,6 @@
-// One connection that speaks the volume protocol: HELLO, AUTH, then requests side by side. Reading
-// stops while much is under way or the peer does not read, so that a connection's memory is
-// bounded.
+// One connection that speaks the volume protocol: HELLO, AUTH, and then concurrent requests.
+// Reading stops while too much work is in flight or the peer does not read, so that a connection's
+// memory is bounded.
 import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 
@@ -66,7 +66,7 @@ type Stage =
   | { readonly kind: "proving"; readonly hello: HelloBody; readonly nonce: string }
   | { readonly kind: "open"; readonly hello: HelloBody; readonly grant: WriteGrant };
 
-/** Commands that a late repetition would do harm with. */
+/** The commands that would do harm if a duplicate arrived late. */
 const CHANGES: ReadonlySet<VolumeCommand> = new Set([
   "write",
   "discard",
@@ -84,14 +84,17 @@ const CHANGES: ReadonlySet<VolumeCommand> = new Set([
 const READS: ReadonlySet<VolumeCommand> = new Set(["read", "layer-read"]);
 const WRITES: ReadonlySet<VolumeCommand> = new Set(["write", "fill", "layer-fill"]);
 
-/** Lives as long as its socket; a bug ends the process, not the session. */
+/** A session lives as long as its socket. A bug ends the process, not just the session. */
 export class VolumeSession {
   readonly #options: VolumeSessionOptions;
   readonly #decoder: VolumeRequestDecoder;
   readonly #writer: FrameWriter<VolumeResponse>;
   #stage: Stage = { kind: "greeting" };
   readonly #stall: StallWatch;
-  /** Received and not yet started, oldest first. The socket is paused while there are any. */
+  /**
+   * The requests that were received and not yet started, oldest first. The socket is paused while
+   * there are any.
+   */
   readonly #waiting: VolumeRequest[] = [];
   #running = 0;
   #runningBytes = 0;
@@ -111,7 +114,7 @@ export class VolumeSession {
     });
   }
 
-  /** The memory for the rest of the payload under way. */
+  /** The buffer for the rest of the payload that is being received. */
   get rest(): Uint8Array | undefined {
     return this.#decoder.rest;
   }
@@ -131,8 +134,8 @@ export class VolumeSession {
   }
 
   /**
-   * Takes no more requests and tells the client, so that it can go on with its other copies. Ends
-   * the connection once everything started is answered.
+   * Stops accepting requests and tells the client, so that it can continue with its other copies.
+   * Ends the connection once all started requests are answered.
    */
   end(): void {
     this.#ending = true;

@@ -38,7 +38,7 @@ import type { Installed } from "./gate.ts";
 import { VolumeGate } from "./gate.ts";
 import { readVolumeRecords, writeVolumeRecord } from "./records.ts";
 
-/** The parts of the store that volumes stand on. */
+/** The parts of the store that volumes depend on. */
 export interface VolumesOptions {
   readonly disk: OpenDisk;
   readonly table: ObjectTable;
@@ -53,7 +53,7 @@ const VOLUMES_PER_PAGE = 100;
 /** Room for one record of up to 64 KiB, and for the file system's reserve for a new file. */
 const RECORD_SPARE = { sizeBytes: 768 << 10, keptBytes: 0 };
 
-/** A client of one volume; the zero id is the administrator's. */
+/** A client of one volume. The zero id stands for the administrator. */
 export interface VolumeClient {
   readonly volume: VolumeId;
   readonly client: string;
@@ -110,7 +110,7 @@ export class Volumes {
     return { capacityBytes: await budget.capacityBytes(), freeBytes: await budget.freeBytes() };
   }
 
-  /** Durable, and older epochs fenced, when it resolves. */
+  /** Installs an epoch. When this resolves, the epoch is durable and older epochs are fenced. */
   async install(volume: VolumeId, epoch: number, map: VolumeMapDocument): Promise<void> {
     this.#assertReadable(volume);
     if (epoch === 0) throw new OstError("OST_INVALID", "epoch: begins with 1");
@@ -168,7 +168,7 @@ export class Volumes {
     return (this.#gates.get(volume) ?? this.#makeGate(volume)).run(epoch, work);
   }
 
-  /** Makes an object; harmless to repeat by the same client. Called within `run`. */
+  /** Creates an object. The call is idempotent for the same client. Call it within `run`. */
   async allocate(client: VolumeClient, id: ObjectId, sizeBytes: number): Promise<void> {
     const { table, budget, allocationGate, state } = this.#options;
     assertWholeBlocks(sizeBytes);
@@ -186,7 +186,7 @@ export class Volumes {
     await table.create({ id, sizeBytes, owner }, () => budget.assertFits(id, sizeBytes, true));
   }
 
-  /** Grows an object; harmless to repeat. Called within `run`. */
+  /** Grows an object. The call is idempotent. Call it within `run`. */
   async resize(volume: VolumeId, id: ObjectId, sizeBytes: number): Promise<void> {
     const { table, budget, state } = this.#options;
     assertWholeBlocks(sizeBytes);
@@ -197,7 +197,7 @@ export class Volumes {
     if (more > 0) await table.grow(object, sizeBytes, () => budget.assertFits(id, more, true));
   }
 
-  /** Removes an object, and the volume with its last one. */
+  /** Removes an object, and also the volume's record if it was the last object. */
   async release(volume: VolumeId, epoch: number, id: ObjectId): Promise<void> {
     const { table, state } = this.#options;
     state.assertWritable();
@@ -211,7 +211,8 @@ export class Volumes {
       if (this.#damaged.delete(volume)) await this.#makeGate(volume).forget();
       else await gate?.forget();
     };
-    // No epoch can be compared with a damaged one, and its space is wanted back.
+    // An epoch cannot be compared with a damaged record, and the object's space must still be
+    // freed.
     await (this.#damaged.has(volume) ? remove() : this.run(volume, epoch, remove));
   }
 
@@ -222,7 +223,7 @@ export class Volumes {
     throw new OstError("OST_RELEASED", `volume ${volume} has no object ${id}`);
   }
 
-  /** The object that OPEN has answered. Throws OST_RELEASED. */
+  /** Returns the object for a handle that OPEN has returned. Throws OST_RELEASED. */
   byHandle(volume: VolumeId, handle: number): StoredObject {
     const object = this.#options.table.byHandle(handle);
     if (object.owned?.owner.volume === volume) return object;
@@ -236,7 +237,8 @@ export class Volumes {
         const write = () => writeVolumeRecord(this.#folder, volume, next);
         await this.#spare.lendTo(() => this.layers.spare.lendTo(write));
       } catch (cause: unknown) {
-        // Without room nothing has changed; after any other failure the record is unknown.
+        // If the disk was full, the record is unchanged. After any other failure its state is
+        // unknown.
         const isFull = cause instanceof FilesError && cause.code === "FILES_NO_SPACE";
         if (!isFull) this.#options.state.fail(`record of volume ${volume}`, cause);
         throw cause;

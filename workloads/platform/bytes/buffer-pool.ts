@@ -1,5 +1,5 @@
-// Buffers that are used again. New memory costs a page fault for every 4 KiB: a MiB that is
-// written to for the first time takes longer than copying it.
+// A pool of reusable buffers. New memory costs a page fault for every 4 KiB, so the first write to
+// a MiB takes longer than copying it.
 
 /** Smaller buffers are not pooled, because Node's own slab already serves them cheaply. */
 const POOLED_BYTES_MIN = 4 << 10;
@@ -36,7 +36,10 @@ export class BufferPool {
     if (entry !== undefined) entry.isLent = false;
   }
 
-  /** Takes back a buffer that nothing reads or writes any more; ignores those it has not lent. */
+  /**
+   * Takes back a buffer that is no longer read or written. Ignores buffers that the pool has not
+   * lent.
+   */
   give(bytes: Uint8Array): void {
     const entry = this.#entries.get(bytes.buffer);
     if (entry?.isLent !== true) return;
@@ -49,7 +52,10 @@ export class BufferPool {
     else free.push(entry);
   }
 
-  /** Drops free buffers of other sizes, which an earlier load has left. False if too few exist. */
+  /**
+   * Drops free buffers of other sizes, which an earlier load has left. Returns false if there are
+   * too few of them.
+   */
   #makeRoom(capacity: number): boolean {
     if (capacity > FREE_BYTES_MAX) return false;
     for (const [other, free] of this.#free) {
@@ -68,7 +74,10 @@ export class BufferPool {
   }
 }
 
-/** Few sizes, so that buffers fit again: powers of two and the middles between them. */
+/**
+ * Rounds up to a power of two or to the midpoint between two powers. Few distinct sizes make
+ * buffers reusable.
+ */
 function capacityFor(lengthBytes: number): number {
   const half = 1 << (31 - Math.clz32(lengthBytes - 1));
   return lengthBytes <= half * 1.5 ? half * 1.5 : half * 2;

@@ -7,7 +7,7 @@ describe("Gathering", () => {
   it("puts together what was cut anywhere, and leaves the pieces as they are", () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 40 })), fc.nat(100), (given, more) => {
-        // Views of one memory, as a socket gives them.
+        // The pieces are views of one buffer, as they are when they come from a socket.
         const source = Buffer.concat(given);
         const before = Buffer.from(source);
         const gathering = new Gathering();

@@ -1,4 +1,4 @@
-// Bytes as Node has them: views of others, and pieces of any size that are wanted in one.
+// Creates views of byte arrays, and gathers pieces of any size into one buffer.
 
 /** Memory grows by this factor, so that each byte is copied about once. */
 const GROWTH = 8;
@@ -29,12 +29,14 @@ export class Gathering {
     return this.#size;
   }
 
-  /** The memory that is kept alive for them. */
+  /** The size of the memory that the gathered pieces keep alive. */
   get heldBytes(): number {
     return this.#size === 0 ? 0 : this.#bytes.buffer.byteLength;
   }
 
-  /** Adds a piece, which must not change any more. `bytesMax`: the whole is not larger. */
+  /**
+   * Adds a piece, which must not change afterwards. `bytesMax` is an upper bound of the total size.
+   */
   add(piece: Uint8Array, bytesMax: number): void {
     if (piece.length === 0) return;
     const start = this.#size;

@@ -1,4 +1,4 @@
-// Public face of bytes as they come from a socket.
+// The public exports for handling the bytes that arrive on a socket.
 export { ByteBudget } from "./budget.ts";
 export { BufferPool } from "./buffer-pool.ts";
 export { bufferOf, compacted, Gathering } from "./gathering.ts";

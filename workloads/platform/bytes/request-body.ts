@@ -35,7 +35,7 @@ export class RequestBody {
     return this.#isWhole;
   }
 
-  /** A reader waits for the rest of the body. */
+  /** Whether a reader waits for the rest of the body. */
   get isAwaited(): boolean {
     return this.#done !== undefined;
   }
@@ -49,7 +49,7 @@ export class RequestBody {
     else this.#claim?.hold(0, 0);
   }
 
-  /** Called by the transport: a piece, which must not change any more. */
+  /** The transport calls this with each piece of the body. The piece must not change afterwards. */
   take(piece: Uint8Array): void {
     if (this.#done === undefined) return;
     const isTooLarge = this.#bytes.size + piece.length > this.#bytesMax;

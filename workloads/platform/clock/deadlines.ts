@@ -11,7 +11,7 @@ export abstract class Timed {
   abstract expire(): void;
 }
 
-/** How late `expire` is called at most while the event loop is free. */
+/** The maximum delay of `expire` while the event loop is not blocked. */
 const STEP_MS = 10;
 /** A deadline more than ten seconds away is checked every ten seconds. */
 const SLOTS = 1024;
@@ -27,7 +27,7 @@ export class Deadlines {
   /** The first element of each slot's list. */
   readonly #slots = new Array<Timed | undefined>(SLOTS).fill(undefined);
   #count = 0;
-  /** The last step that was looked at. */
+  /** The last time step that was checked. */
   #step = 0;
   #sweeper: NodeJS.Timeout | undefined;
 
@@ -77,7 +77,7 @@ export class Deadlines {
     }
     this.#step = now;
     for (const item of late) {
-      // The end of one may be that of others.
+      // The expiry of one item may have removed others.
       if (item.slot < 0) continue;
       this.delete(item);
       item.expire();

@@ -1,4 +1,4 @@
-// The real clock and the real randomness, behind the ports of api/base.
+// The system clock and system randomness, which implement the interfaces of api/base.
 import { randomBytes } from "node:crypto";
 
 import type { Clock, Rng } from "#api/base/index.ts";
@@ -12,7 +12,7 @@ export const systemClock: Clock = {
   monotonicMs: () => performance.now(),
 };
 
-/** Randomness of the operating system; fit for identifiers. */
+/** The randomness of the operating system, which is suitable for identifiers. */
 export const systemRng: Rng = {
   next: () => randomBytes(6).readUIntBE(0, 6) / 2 ** 48,
   bytes: (count) => new Uint8Array(randomBytes(count)),

@@ -20,7 +20,7 @@ afterEach(() => {
   jest.useRealTimers();
 });
 
-/** The faked loop has its immediates a millisecond after its timers. */
+/** The fake event loop runs its immediates one millisecond after its timers. */
 function pass(ms: number): void {
   jest.advanceTimersByTime(ms + 1);
 }

@@ -2,7 +2,10 @@
 // read only afterwards, so a long stall of our own counts as a short silence.
 
 const TICK_MS = 50;
-/** More than a loaded loop takes for a turn, and less than a peer has to answer. */
+/**
+ * The most that one tick adds to the quiet time. It is longer than one turn of a loaded event loop,
+ * and shorter than the time that a peer has to answer.
+ */
 const COUNTED_MS_MAX = 250;
 
 /** Measures a peer's silence until it is stopped. */
@@ -34,7 +37,7 @@ export class Pulse {
     this.#turns = 0;
   }
 
-  /** `judge` is not called any more. */
+  /** Stops the calls of `judge`. */
   stop(): void {
     this.#stopped = true;
     clearInterval(this.#timer);
@@ -49,8 +52,8 @@ export class Pulse {
 }
 
 /**
- * Calls `late` once after `limitMs`, in which a stall of this process hardly counts: a handshake
- * takes several turns of the loop. Stop the result to cancel it.
+ * Calls `late` once after `limitMs`. Time during which this process stalls is mostly not counted,
+ * because a handshake takes several turns of the event loop. Stop the result to cancel the call.
  */
 export function afterRunningFor(limitMs: number, late: () => void): Pulse {
   const pulse = new Pulse((quietMs) => {

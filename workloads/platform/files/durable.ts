@@ -1,6 +1,6 @@
-// Reads and writes that are whole, and writes that are durable when they return. Descriptors are
-// plain numbers so that the synchronous calls, which are forty times cheaper on cached pages, and
-// the asynchronous ones work on the same file.
+// Reads and writes that transfer all their bytes, and writes that are durable when they return.
+// Descriptors are plain numbers so that the synchronous calls, which are forty times cheaper on
+// cached pages, and the asynchronous ones work on the same file.
 import {
   closeSync,
   constants,
@@ -25,7 +25,8 @@ const fdatasyncFd = promisify(fdatasync);
 
 /**
  * Returns once the file's data, and the metadata needed to read it, are on stable storage. Throws
- * FILES_IO; never call it again for the same writes then, the kernel has forgotten them.
+ * FILES_IO. After a failure, never call it again for the same writes, because the kernel has
+ * forgotten them.
  */
 export async function syncData(fd: number): Promise<void> {
   try {
@@ -65,7 +66,10 @@ export async function replaceFile(path: string, bytes: Uint8Array): Promise<void
   await syncDirectory(dirname(path));
 }
 
-/** Opens for reading and writing, made with mode 0600 if absent. The caller closes it. */
+/**
+ * Opens a file for reading and writing, and creates it with mode 0600 if it is absent. The caller
+ * closes it.
+ */
 export function openOrCreate(path: string): number {
   try {
     return openSync(path, constants.O_RDWR | constants.O_CREAT, 0o600);

@@ -1,7 +1,10 @@
 // Failures of the file layer.
 import { errorMessage, PlatformError } from "#api/base/index.ts";
 
-/** FILES_IO: the system refused, see the message. FILES_NO_SPACE: the disk is full. */
+/**
+ * FILES_IO means that a system call has failed, as the message describes. FILES_NO_SPACE means that
+ * the disk is full.
+ */
 export type FilesErrorCode = "FILES_IO" | "FILES_NO_SPACE" | "FILES_UNSUPPORTED";
 
 /** A file operation failed. It is never retried, because the state on disk is unknown. */
@@ -29,7 +32,10 @@ export function isNoSuchFile(cause: unknown): boolean {
   return hasCode(cause) && cause.code === "ENOENT";
 }
 
-/** Does it name its kind, as errors of Node do? Not `instanceof`: they may be of another realm. */
+/**
+ * Whether an error has a `code`, as Node's errors do. `instanceof` would fail for errors from
+ * another realm.
+ */
 function hasCode(cause: unknown): cause is { readonly code: unknown } {
   return typeof cause === "object" && cause !== null && "code" in cause;
 }

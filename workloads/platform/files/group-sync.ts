@@ -1,5 +1,5 @@
-// Group commit: many callers, one fdatasync. On the disks we measured 3.4k writes/s are durable
-// with one fdatasync each and 20k/s with 32 to one.
+// Group commit: many callers share one fdatasync. On the disks that we measured, 3.4k writes/s
+// become durable with one fdatasync each, and 20k/s with one fdatasync per 32 writes.
 
 /**
  * Shares a sync among all that wait for it. A sync that was already running when `wait` was called
@@ -10,7 +10,7 @@ export class GroupSync {
   #running: Promise<void> | undefined;
   #next: Promise<void> | undefined;
 
-  /** `sync` makes everything written so far durable; it is never called twice at a time. */
+  /** `sync` must make all writes so far durable. It is never called concurrently. */
   constructor(sync: () => Promise<void>) {
     this.#sync = sync;
   }
@@ -27,7 +27,7 @@ export class GroupSync {
 
   async #start(before: Promise<void> | undefined): Promise<void> {
     if (before === undefined) await new Promise<void>((resolve) => setImmediate(resolve));
-    else await before.catch(() => undefined); // Its own waiters have that error.
+    else await before.catch(() => undefined); // The waiters of the earlier sync get its error.
     this.#running = this.#next;
     this.#next = undefined;
     const mine = this.#running;

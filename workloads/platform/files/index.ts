@@ -1,4 +1,4 @@
-// Public face: files with fsync, flock and fallocate.
+// The public exports for files, with fsync, flock and fallocate.
 export {
   openOrCreate,
   readFully,

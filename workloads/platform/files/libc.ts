@@ -59,8 +59,8 @@ function failure(call: string): FilesError {
 
 /**
  * Takes an exclusive advisory lock on the open file, without waiting. True if it is held now, false
- * if another open file description holds it. The lock goes with the last descriptor, so a killed
- * process leaves none. Throws FILES_IO, FILES_UNSUPPORTED.
+ * if another open file description holds it. The lock is released with the last descriptor, so a
+ * killed process leaves none. Throws FILES_IO, FILES_UNSUPPORTED.
  */
 export function lockExclusive(fd: number): boolean {
   flock ??= koffi.load(null).func("int flock(int fd, int operation)");
@@ -127,9 +127,9 @@ export function readCached(fd: number, buffer: Uint8Array, position: number): nu
 }
 
 /**
- * Takes the pages of a file out of this process's read-only maps of it. They stay in the page
- * cache, and the next look at one maps it again. Such a map must not be unmapped meanwhile: its
- * addresses could be reused. Costs about a millisecond for each 32 MiB that were mapped.
+ * Drops the pages of a file from this process's read-only memory maps of it. They stay in the page
+ * cache, and the next access to a page maps it again. Such a map must not be unmapped meanwhile:
+ * its addresses could be reused. Costs about a millisecond for each 32 MiB that were mapped.
  */
 export function releaseMapped(path: string): void {
   const { madvise } = libc();

@@ -2,7 +2,10 @@
 // machine only, and their syncs may guarantee less.
 import { readFileSync, statSync } from "node:fs";
 
-/** Names in /proc/self/mountinfo. 9p is left out: gVisor shows a node's own disks as that. */
+/**
+ * The network file system types, as named in /proc/self/mountinfo. 9p is left out, because gVisor
+ * shows a node's own disks as 9p.
+ */
 const NETWORK_TYPES: ReadonlySet<string> = new Set([
   ...["nfs", "nfs4", "cifs", "smb3", "smbfs", "ceph", "afs", "lustre", "beegfs", "gpfs"],
   ...[
@@ -15,7 +18,7 @@ const NETWORK_TYPES: ReadonlySet<string> = new Set([
   ],
 ]);
 
-/** The type of the file system under this path if it is one over a network. */
+/** Returns the type of the file system at this path if it is a network file system. */
 export function networkFileSystem(path: string): string | undefined {
   const { dev } = statSync(path);
   return networkTypeOf(readFileSync("/proc/self/mountinfo", "utf8"), dev);

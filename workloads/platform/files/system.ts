@@ -53,12 +53,18 @@ export function reserveSpace(fd: number, offset: number, length: number): void {
   }
 }
 
-/** Bytes read from the page cache without waiting; undefined if none are, or off Linux. */
+/**
+ * Reads from the page cache without waiting, and returns the number of bytes. Returns undefined if
+ * no bytes are cached, or on systems other than Linux.
+ */
 export function readCached(fd: number, buffer: Uint8Array, position: number): number | undefined {
   return isLinux() ? libc.readCached(fd, buffer, position) : undefined;
 }
 
-/** The first position from `position` on that may hold data, or Infinity. Off Linux: `position`. */
+/**
+ * Returns the first position from `position` on that may hold data, or Infinity. On systems other
+ * than Linux, returns `position`.
+ */
 export function nextData(fd: number, position: number): number {
   return isLinux() ? libc.nextData(fd, position) : position;
 }
@@ -68,7 +74,10 @@ export function releaseMapped(path: string): void {
   if (isLinux()) libc.releaseMapped(path);
 }
 
-/** The type of a network file system under this path; undefined for a disk, or off Linux. */
+/**
+ * Returns the type of the network file system at this path. Returns undefined for a local disk, or
+ * on systems other than Linux.
+ */
 export function networkFileSystem(path: string): string | undefined {
   return isLinux() ? network.networkFileSystem(path) : undefined;
 }
@@ -78,7 +87,7 @@ export function canSyncDirectories(): boolean {
   return !isWindows();
 }
 
-/** The first size of a map that can grow. Windows makes a file as large as its map. */
+/** The initial size of a memory map that can grow. Windows makes a file as large as its map. */
 export function initialMapBytes(wanted: number): number {
   return isWindows() ? Math.min(wanted, WINDOWS_MAP_BYTES) : wanted;
 }

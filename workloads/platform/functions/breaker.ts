@@ -63,7 +63,7 @@ export class Breaker {
       return answer;
     } catch (cause) {
       if (isAway(cause)) this.#failed(admission);
-      // Any other end of an older call, such as a cancellation, does not show a recovery.
+      // Any other outcome of an older call, such as a cancellation, is no evidence of a recovery.
       else if (admission === "probe") this.#answered();
       throw cause;
     } finally {
@@ -96,8 +96,8 @@ export class Breaker {
 }
 
 /**
- * A deadline says as much about the caller as about the function. A function that refuses one
- * object until a rollout ends still serves the others.
+ * A missed deadline may be the caller's fault as much as the function's. A function that refuses
+ * one object until a rollout ends still serves the others.
  */
 function isAway(cause: unknown): boolean {
   const isUnavailable = cause instanceof GrpcFailure && cause.status === status.UNAVAILABLE;

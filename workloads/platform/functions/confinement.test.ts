@@ -1,4 +1,4 @@
-// Addresses are judged as values here; nothing connects.
+// These tests only classify addresses, and open no connections.
 import type { LookupFunction } from "node:net";
 import { isIP } from "node:net";
 

@@ -30,9 +30,9 @@ const IDLE_MS_MAX = 1_000;
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
 
 /**
- * Calls of functions that speak plain HTTP. A connection is kept for a second between calls, less
- * than any server keeps it, and takes new ones for a bounded time, so that new replicas get load.
- * A redirect is the function's answer and is never followed.
+ * Calls of functions that speak plain HTTP. An idle connection is kept for one second, which is
+ * less than any server keeps it. A connection accepts new calls only for a bounded time, so that
+ * new replicas get load. A redirect is the function's answer and is never followed.
  */
 export class HttpCalls {
   readonly #ageMaxMs: number;
@@ -41,7 +41,7 @@ export class HttpCalls {
   readonly #agents = new Map<string, Agents>();
   #retireAtMs = 0;
 
-  /** `ageMaxMs`: how long a connection takes new calls. */
+  /** `ageMaxMs` is how long a connection accepts new calls. */
   constructor(ageMaxMs: number, lookup: LookupFunction) {
     this.#ageMaxMs = ageMaxMs;
     this.#lookup = lookup;
@@ -54,7 +54,7 @@ export class HttpCalls {
     return () => running.cancel();
   }
 
-  /** Connections that no call uses go by themselves; calls in flight fail. */
+  /** Closes the client. Idle connections close by themselves, and calls in flight fail. */
   close(): void {
     for (const { plain, tls } of this.#agents.values()) {
       plain.destroy();

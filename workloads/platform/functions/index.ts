@@ -1,4 +1,4 @@
-// Public face: calls of functions.
+// The public exports for calling functions.
 export { BREAKER_SETTINGS } from "./breaker.ts";
 export type { BreakerSettings } from "./breaker.ts";
 export { FUNCTION_POOL_LIMITS, FunctionPool } from "./pool.ts";

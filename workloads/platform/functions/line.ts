@@ -1,15 +1,18 @@
-/** Calls that wait for one function; beyond, further ones are refused. */
+/** The maximum number of calls that wait for one function. Further calls are refused. */
 export const LINE_MAX = 1_024;
-/** Share of its time that a call waits for its turn; the rest is for the answer or the refusal. */
+/**
+ * The fraction of its timeout for which a call may wait in the queue. The rest is left for the
+ * answer or the refusal.
+ */
 export const WAITING_SHARE = 0.9;
 
 interface Waiting {
-  /** Calls of the function, this one included, of which it may be one. */
+  /** The maximum number of concurrent calls of the function, including this one. */
   readonly max: number;
   begin(): void;
 }
 
-/** Calls of one function that may not run yet: they wait in the order in which they came. */
+/** A first-in, first-out queue of the calls of one function that may not run yet. */
 export class Line {
   readonly #lengthMax: number;
   readonly #waiting: Waiting[] = [];

@@ -27,7 +27,7 @@ import { WaitingRoom } from "./waiting-room.ts";
 
 /** One call of a function. */
 export interface FunctionCall {
-  /** http://host:port; with the protocol Http any path, and https, too. */
+  /** The URL http://host:port. With the protocol Http it may have any path, and may use https. */
   readonly url: string;
   /** The function's protocol: "Http" for one POST per call, and gRPC otherwise. */
   readonly protocol?: string;
@@ -42,7 +42,10 @@ export interface FunctionCall {
   readonly headers?: Readonly<Record<string, string>>;
   /** Limits on the connections to this URL, which override those of the pool. */
   readonly limits?: Partial<FunctionPoolLimits> | undefined;
-  /** Calls of this URL at the same time; more wait for their turn. 0 or unset: no limit. */
+  /**
+   * The maximum number of concurrent calls of this URL. Further calls wait. If 0 or unset, there is
+   * no limit.
+   */
   readonly concurrencyMax?: number;
   /** With a wake timeout, the call waits for a first pod; it then runs for the route's timeout. */
   readonly route?: { readonly timeoutMs: number; readonly wakeTimeoutMs: number };
@@ -56,7 +59,7 @@ export interface FunctionCall {
  */
 export type FunctionDone = (result: Uint8Array | GrpcFailure, maybeSent: boolean) => void;
 
-/** Connections per URL, and how long one takes new calls. */
+/** The number of connections per URL, and how long a connection accepts new calls. */
 export interface FunctionPoolLimits {
   readonly connectionsMax: number;
   readonly ageMaxMs: number;
@@ -116,7 +119,7 @@ const LATEST_WEIGHT = 1 / 16;
 
 const HTTP_URL = /^https?:\/\/[^\s/?#@]+(\/\S*)?$/;
 
-/** host:port of a function's URL; undefined if it is none that we can call. */
+/** Returns host:port of a function's URL, or undefined if the URL cannot be called. */
 function addressOfUrl({ url, protocol }: FunctionCall): string | undefined {
   if (protocol === "Http") return HTTP_URL.test(url) ? url : undefined;
   const match = /^(?:http|grpc):\/\/([^/:?#[\]]+|\[[0-9a-fA-F:.]+\])(?::(\d{1,5}))?\/?$/.exec(url);
@@ -289,7 +292,10 @@ export class FunctionPool {
     return this.#sendGrpc(upstream, call, ended);
   }
 
-  /** Over another connection where one could not be made in time: nothing has left then. */
+  /**
+   * Retries on another connection if one could not be established in time, because no request was
+   * sent in that case.
+   */
   #sendGrpc(upstream: Upstream, call: FunctionCall, done: FunctionDone): () => void {
     const path = PATHS[call.method];
     const { request, headers = {} } = call;
@@ -345,7 +351,9 @@ export class FunctionPool {
     return made;
   }
 
-  /** The least busy connection; another one is made while all are busy and there may be more. */
+  /**
+   * Picks the least busy connection. If all are busy and the limit allows it, opens another one.
+   */
   #pick(upstream: Upstream): ClientConnection {
     const nowMs = performance.now();
     upstream.usedAtMs = nowMs;
@@ -359,7 +367,8 @@ export class FunctionPool {
     const mayGrow = places.length < limits.connectionsMax && !isFast;
     if (best !== undefined && (best.inflight === 0 || !mayGrow)) return best;
     const connection = this.#connect(upstream);
-    // Spread over a third of the time, so that connections do not all go at once.
+    // Retirement is spread over a third of the maximum age, so that connections do not all close at
+    // once.
     const retireAtMs = nowMs + upstream.limits.ageMaxMs * (0.67 + Math.random() / 3);
     upstream.places.push({ connection, retireAtMs });
     return connection;
@@ -406,7 +415,7 @@ function noteRunner(upstream: Upstream, method: FunctionCall["method"], end: Cal
   upstream.isRunner = fieldOf(end.trailers ?? [], RUNNER_TRAILER) !== undefined;
 }
 
-/** Lets go of connections that are old or were lost; calls in flight end first. */
+/** Retires connections that are old or were lost. Their calls in flight finish first. */
 function retire(upstream: Upstream, nowMs: number): void {
   const isOver = ({ connection, retireAtMs }: Place): boolean =>
     retireAtMs <= nowMs || !connection.isOpen;

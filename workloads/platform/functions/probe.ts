@@ -4,10 +4,16 @@ import { connect } from "node:net";
 
 /** The pause between two connection attempts. */
 export const PROBE_PAUSE_MS = 100;
-/** A Service without pods may drop an attempt instead of refusing it. DNS time does not count. */
+/**
+ * The timeout of one attempt, excluding the DNS lookup. A Service without pods may drop an attempt
+ * instead of refusing it.
+ */
 const ATTEMPT_MS = 1_000;
 
-/** Tries after `delayMs` until a connection is made, then calls back; returns how to stop. */
+/**
+ * Starts to connect after `delayMs`, retries until a connection is made, and then calls back.
+ * Returns a function that stops the probe.
+ */
 export function probe(
   { url, lookup }: { readonly url: string; readonly lookup?: LookupFunction | undefined },
   delayMs: number,

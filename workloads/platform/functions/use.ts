@@ -7,8 +7,8 @@ const KEPT_MS = 25 * 3_600_000;
 const SAMPLE_MS = 100;
 
 /**
- * When and how much this process calls each function. All functions count, also those that keep
- * their pods: the operator may learn that a function scales to zero before this process does.
+ * Tracks when and how much this process calls each function. All functions count, also those that
+ * keep their pods: the operator may learn that a function scales to zero before this process does.
  */
 export class FunctionUse implements UseReporter {
   readonly #startedAtMs = performance.now();
@@ -16,7 +16,10 @@ export class FunctionUse implements UseReporter {
   readonly #held = new Set<() => void>();
   #waits = 0;
 
-  /** The function is in use until as many calls of {@link end} have followed. */
+  /**
+   * Records the start of a call. The function is in use until each `begin` is matched by an {@link
+   * end}.
+   */
   begin(url: string): void {
     const use = this.#byUrl.get(url);
     if (use === undefined) this.#byUrl.set(url, { calls: 1, endedAtMs: 0 });
@@ -37,7 +40,7 @@ export class FunctionUse implements UseReporter {
     use.endedAtMs = performance.now();
   }
 
-  /** Forgets functions that have been idle for longer than any idle time. */
+  /** Forgets functions that have been idle for longer than any idle timeout. */
   sweep(nowMs: number): void {
     for (const [url, { calls, endedAtMs }] of this.#byUrl) {
       if (calls === 0 && nowMs - endedAtMs > KEPT_MS) this.#byUrl.delete(url);

@@ -12,13 +12,16 @@ type Done = (result: Uint8Array | GrpcFailure, maybeSent: boolean) => void;
 /** A call that may wait for its function's first pod. */
 export interface PatientCall {
   readonly url: string;
-  /** Finds the address that the probe connects to; undefined: the system's resolver. */
+  /**
+   * The lookup for the address that the probe connects to. If undefined, the system's resolver is
+   * used.
+   */
   readonly lookup?: LookupFunction | undefined;
   /** Size of the request. */
   readonly bytes: number;
   /** The timeout for the wait and the answer together. */
   readonly timeoutMs: number;
-  /** Makes one attempt; returns how to cancel it. */
+  /** Makes one attempt, and returns a function that cancels it. */
   readonly send: (timeoutMs: number, done: Done) => () => void;
   /** Retires the connections to the function, which may lead to a terminating pod. */
   readonly disconnect: () => void;
@@ -60,7 +63,7 @@ export class WaitingRoom {
     this.#use = use;
   }
 
-  /** Starts a call; returns how to cancel it. */
+  /** Starts a call, and returns a function that cancels it. */
   call(call: PatientCall): () => void {
     const run: Run = { call, startedAtMs: performance.now() };
     if (run.startedAtMs < (this.#awakeUntilMs.get(call.url) ?? 0)) this.#send(run);

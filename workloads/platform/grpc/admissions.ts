@@ -10,7 +10,10 @@ import type { CallOptions } from "./call.ts";
 import { GrpcFailure } from "./failure.ts";
 import { status } from "./status.ts";
 
-/** URI names that may call every method, or a decision by name and `/package.Service/Method`. */
+/**
+ * Either the URI SANs that may call every method, or a function that decides by URI SAN and
+ * `/package.Service/Method`.
+ */
 export type Admit = readonly string[] | ((identity: string, path: string) => boolean);
 
 /** The TLS clients of one server. */

@@ -66,7 +66,9 @@ const HEAD_FIELDS = [
 ];
 const HEAD = encodeFields(HEAD_FIELDS);
 const OK_TRAILERS = encodeFields(["grpc-status", "0"]);
-/** Grace after a deadline: the handler can report more precisely what timed out. */
+/**
+ * A grace period after a deadline, in which the handler can report more precisely what timed out.
+ */
 const GRACE_MS = 10;
 
 function shedFailure(reason: ShedReason): GrpcFailure {
@@ -275,7 +277,7 @@ export class ServerCall extends Timed implements StreamListener {
     if (this.#claim === undefined || this.#hasEnded) return;
     const listenerBytes = this.#listener?.heldBytes;
     const isAwaited = listenerBytes !== undefined || this.#reader.pendingBytes > 0;
-    // A caller that we hold back cannot meet a deadline.
+    // A caller that is under backpressure cannot meet a deadline.
     if (this.#later === undefined && (!isAwaited || this.#isHeld || this.#hasAll)) {
       this.#claim.release();
       return;

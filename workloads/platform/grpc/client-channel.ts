@@ -25,7 +25,7 @@ export class ClientChannel {
     this.#target = target;
   }
 
-  /** Starts a call; the listener may hear of its end before this returns. */
+  /** Starts a call. The listener may be told of its end before this returns. */
   call(request: ClientRequest, listener: AnswerListener): ClientCall {
     if (!this.#isClosed) return this.#usable().call(request, listener);
     const call = new ClientCall(CLOSED, listener);

@@ -89,7 +89,7 @@ export class ClientConnection implements CallHost {
     return !this.#isClosed && this.#transport.connection.isOpen && !this.#transport.isDoubtful;
   }
 
-  /** Whether the server has ever spoken. */
+  /** Whether the server has sent any data yet. */
   get isReady(): boolean {
     return this.#isReady;
   }
@@ -109,7 +109,7 @@ export class ClientConnection implements CallHost {
     return this.#isLate;
   }
 
-  /** Starts a call; the listener may hear of its end before this returns. */
+  /** Starts a call. The listener may be told of its end before this returns. */
   call(request: ClientRequest, listener: AnswerListener): ClientCall {
     const timeoutMs = Math.min(Math.max(1, Math.ceil(request.timeoutMs)), TIMEOUT_MS_MAX);
     this.#inflight += 1;

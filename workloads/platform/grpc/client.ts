@@ -1,5 +1,5 @@
-// Typed clients of protoc-gen-es' services on our own HTTP/2: promises and async iterables, a
-// deadline on every call, failures as GrpcFailure.
+// Typed clients for the services that protoc-gen-es generates, on our own HTTP/2. They use promises
+// and async iterables, put a deadline on every call, and report failures as GrpcFailure.
 import type { DescMethod, DescService, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 

@@ -1,4 +1,4 @@
-// The time that a connection has to be made, over a real socket.
+// Tests the connect timeout over a real socket.
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { createServer } from "node:net";

@@ -1,4 +1,4 @@
-// Services of protoc-gen-es on the wire: paths of their methods, and messages as Node's buffers.
+// Computes the method paths of protoc-gen-es services, and encodes their messages as Node buffers.
 import type { DescMessage, DescMethod, MessageShape } from "@bufbuild/protobuf";
 import { toBinary } from "@bufbuild/protobuf";
 

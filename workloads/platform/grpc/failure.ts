@@ -10,7 +10,7 @@ import { parseStatus, status, statusName } from "./status.ts";
 export const REASON_TRAILER = "oaas-reason";
 /** Trailer that goes with WRONG_PARTITION: the partition that owns the id. */
 export const RIGHT_PARTITION_TRAILER = "oaas-right-partition";
-/** Trailer with the generation that a failure speaks of. */
+/** The trailer with the generation that a failure refers to. */
 export const GENERATION_TRAILER = "oaas-generation";
 
 /** The details of a failed call in addition to its code and message. */

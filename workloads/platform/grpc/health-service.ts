@@ -1,4 +1,5 @@
-// grpc.health.v1.Health: is the server, or one of its services, ready to be called?
+// Implements grpc.health.v1.Health, which reports whether the server or one of its services is
+// ready for calls.
 import { create } from "@bufbuild/protobuf";
 
 import {
@@ -21,7 +22,9 @@ export interface HealthServiceOptions {
   readonly isServing: () => boolean;
 }
 
-/** Adds the service. Check of an unknown name is NOT_FOUND, Watch of one SERVICE_UNKNOWN. */
+/**
+ * Adds the service. For an unknown name, Check answers NOT_FOUND and Watch answers SERVICE_UNKNOWN.
+ */
 export function addHealthService(services: GrpcServices, options: HealthServiceOptions): void {
   const known = new Set(["", ...options.services]);
   const now = (): Serving => (options.isServing() ? Serving.SERVING : Serving.NOT_SERVING);

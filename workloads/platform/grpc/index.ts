@@ -1,4 +1,4 @@
-// Public face of gRPC for workloads.
+// The public exports of gRPC for workloads.
 export { createGrpcClient } from "./client.ts";
 export type { ClientCallOptions, GrpcClient } from "./client.ts";
 export { UnaryAnswer } from "./client-answers.ts";

@@ -19,8 +19,8 @@ export type MessageResult =
 const COMPRESSED = 1;
 
 /**
- * Cuts a byte stream into gRPC messages, wherever it was split. Messages that came in one piece are
- * views of it.
+ * Splits a byte stream into gRPC messages, regardless of how the stream was chunked. A message that
+ * arrived in one chunk is a view of that chunk.
  */
 export class MessageReader {
   readonly #messageBytesMax: number;

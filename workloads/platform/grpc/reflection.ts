@@ -1,4 +1,5 @@
-// grpc.reflection, v1 and v1alpha: tools such as grpcurl ask a server what it serves.
+// Implements grpc.reflection v1 and v1alpha, with which tools such as grpcurl list a server's
+// services.
 import type { DescFile, MessageInitShape } from "@bufbuild/protobuf";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";

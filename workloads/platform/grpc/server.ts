@@ -1,6 +1,6 @@
-// A gRPC server on our own HTTP/2: plaintext or mutual TLS by URI SAN, bounded end. That of grpc-js
-// takes several times as long for each call and leaves garbage that outlives it
-// (`docs/design/protocols.md`).
+// A gRPC server on our own HTTP/2, with plaintext or mutual TLS by URI SAN, and with a bounded
+// shutdown. The server of grpc-js takes several times as long for each call, and leaves garbage
+// that outlives the call (`docs/design/protocols.md`).
 import type { Server, Socket } from "node:net";
 import { createServer } from "node:net";
 import { createServer as createTlsServer, TLSSocket } from "node:tls";
@@ -47,7 +47,7 @@ export interface GrpcServer {
   readonly port: number;
   /** Closes each connection that has made a call which `admit` would refuse now. */
   readmit(): void;
-  /** Ends long streams, lets calls end for `graceMs`, then cuts them. */
+  /** Ends long streams, gives other calls `graceMs` to finish, and then aborts them. */
   close(graceMs: number): Promise<void>;
 }
 
@@ -56,7 +56,7 @@ export const GRPC_MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Matches the number of calls that our own clients have in flight to one address. */
 const CALLS_PER_CONNECTION_MAX = 4096;
-/** A client that has not completed the handshake by then is disconnected. */
+/** A client that has not completed the handshake within this time is disconnected. */
 const HANDSHAKE_MS = 10_000;
 const NOT_GRPC = encodeFields([":status", "415"]);
 
@@ -161,7 +161,9 @@ function listener({ tls }: GrpcServerOptions, serve: OnSocket): Server {
 /** The first byte of a TLS connection: a record of the handshake. */
 const TLS_HANDSHAKE = 22;
 
-/** Hands each connection to the TLS server or serves it, by its first byte. */
+/**
+ * Passes each connection to the TLS server or serves it as plaintext, depending on its first byte.
+ */
 function eitherServer(server: Server, serve: OnSocket): Server {
   return createServer((socket) => {
     const silent = setTimeout(() => socket.destroy(), HANDSHAKE_MS);

@@ -44,7 +44,9 @@ export type ServiceHandlers<S extends DescService> = {
       : never;
 };
 
-/** Adds a typed service. Successful unary calls end with `trailers`: names and values in turn. */
+/**
+ * Adds a typed service. Successful unary calls end with `trailers`: alternating names and values.
+ */
 export function addService<S extends DescService>(
   services: GrpcServices,
   service: S,

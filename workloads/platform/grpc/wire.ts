@@ -1,4 +1,4 @@
-// How gRPC writes a timeout and a message in fields (gRPC over HTTP2).
+// The encoding of timeouts and status messages in gRPC's header fields (gRPC over HTTP2).
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   H: 3_600_000,
@@ -8,7 +8,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   u: 0.001,
   n: 0.000001,
 };
-/** A Node timer takes 2^31 - 1; this leaves room for a grace period. */
+/** A Node timer accepts at most 2^31 - 1 ms. This limit leaves room for a grace period. */
 const TIMEOUT_MS_MAX = 2_000_000_000;
 
 /** Milliseconds of a `grpc-timeout`, above 0; undefined if it is malformed. */
@@ -19,7 +19,7 @@ export function parseGrpcTimeout(text: string): number | undefined {
   return Math.min(Math.max(ms, 0.001), TIMEOUT_MS_MAX);
 }
 
-/** Percent-encodes a `grpc-message`: printable ASCII but "%" stays. */
+/** Percent-encodes a `grpc-message`. Printable ASCII other than "%" is left unchanged. */
 export function encodeGrpcMessage(text: string): string {
   if (/^[ -$&-~]*$/.test(text)) return text;
   let encoded = "";
@@ -32,7 +32,7 @@ export function encodeGrpcMessage(text: string): string {
   return encoded;
 }
 
-/** The text of a `grpc-message`: percent-encoded UTF-8; taken as it is if it is malformed. */
+/** Decodes the percent-encoded UTF-8 of a `grpc-message`. Malformed text is returned unchanged. */
 export function decodeGrpcMessage(text: string): string {
   try {
     return decodeURIComponent(text);

@@ -1,8 +1,9 @@
-// Keys of Rawstor volumes. All targets of a cluster hold one key; that of a volume is made from it,
-// so that a client that knows one volume's key opens no other volume.
+// Derives the keys of Rawstor volumes. All targets of a cluster share one key, from which each
+// volume's key is derived. A client that knows one volume's key therefore cannot open another
+// volume.
 import { createHmac, timingSafeEqual } from "node:crypto";
 
-/** The key of a volume, from the cluster's; that of the zero id is the administrator's. */
+/** Derives a volume's key from the cluster's key. The key of the zero id is the administrator's. */
 export function volumeKeyOf(clusterKey: Uint8Array, volume: string): Uint8Array {
   return createHmac("sha256", clusterKey).update(`rawstor-volume/1 ${volume}`).digest();
 }
@@ -17,7 +18,7 @@ export function volumeProof(
   return createHmac("sha256", key).update(text).digest("hex");
 }
 
-/** Whether two proofs are equal, in a time that tells nothing. */
+/** Compares two proofs in constant time. */
 export function isSameProof(a: string, b: string): boolean {
   const [left, right] = [Buffer.from(a), Buffer.from(b)];
   return left.byteLength === right.byteLength && timingSafeEqual(left, right);

@@ -93,7 +93,7 @@ export async function servePages(
   };
 }
 
-/** Serves {@link HealthServerOptions}; as {@link servePages}. */
+/** Serves {@link HealthServerOptions}. It listens and throws like {@link servePages}. */
 export function startHealthServer(options: HealthServerOptions): Promise<HealthServer> {
   const { registry, live, ready = live } = options;
   return servePages(options, async ({ method, url }) => {

@@ -7,7 +7,7 @@ import { Http2Occupant } from "./occupant.ts";
 import { Http2Transport } from "./transport.ts";
 import type { Reader } from "./unread-answers.ts";
 
-/** Takes a client's new stream; returns its listener. */
+/** Accepts a client's new stream, and returns its listener. */
 export type OnStream = (stream: Stream, fields: FieldList) => StreamListener;
 
 /** The HTTP/2 connections that a server has. */
@@ -53,7 +53,7 @@ export class Http2Connections {
     if (this.#isClosing) transport.connection.close();
   }
 
-  /** Every connection takes no new streams, and goes with its last one. */
+  /** Makes every connection refuse new streams, and close after its last stream. */
   close(): void {
     this.#isClosing = true;
     for (const { connection } of this.#transports) connection.close();

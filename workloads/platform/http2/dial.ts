@@ -1,5 +1,6 @@
-// Connections to where a name points now: no address is cached. A server whose URI name belongs to
-// another cluster is reached through that cluster's relay, and verified by that cluster's CA alone.
+// Opens connections to the current address of a name, without caching addresses. A server whose URI
+// name belongs to another cluster is reached through that cluster's relay, and verified by that
+// cluster's CA alone.
 import type { LookupFunction } from "node:net";
 import { connect, Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
@@ -29,7 +30,10 @@ export function isRemote({ tls }: DialTarget): boolean {
   return tls?.folder.trust()?.isForeign(tls.serverIdentity) ?? false;
 }
 
-/** A socket that connects, or fails to. Bytes that are written at once wait for that. */
+/**
+ * Returns a socket that is still connecting, and may fail to. Bytes that are written at once wait
+ * for the connection.
+ */
 export function dial({ address, tls, lookup }: DialTarget): Socket {
   const isPath = lookup === undefined && address.startsWith(UNIX);
   if (isPath) return connect({ path: address.slice(UNIX.length) });
@@ -51,7 +55,8 @@ export function dial({ address, tls, lookup }: DialTarget): Socket {
     port,
     // All members of a cluster share the name of its relay.
     ...(relayed === undefined ? {} : { lookup: LOOKUP }),
-    // Never a string: for an empty one Node would trust the public CAs.
+    // The CA is never passed as a string, because for an empty string Node would trust the public
+    // CAs.
     ca: relayed === undefined ? ca : Buffer.from(relayed.caBundle),
     cert: certificate,
     key: privateKey,

@@ -1,4 +1,4 @@
-// Public face of HTTP/2 over sockets.
+// The public exports of HTTP/2 over sockets.
 export { Http2Connections } from "./connections.ts";
 export type { OnStream } from "./connections.ts";
 export { dial, isRemote } from "./dial.ts";

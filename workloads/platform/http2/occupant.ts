@@ -29,7 +29,7 @@ export class Http2Occupant implements Occupant {
   }
 
   shed(): void {
-    // A proxy sends the requests of many clients on one connection; those that run must go on.
+    // A proxy sends the requests of many clients on one connection; the running ones must continue.
     if (this.isBusy) this.#transport.connection.resetUnserved();
     else {
       this.#transport.dismiss();

@@ -11,7 +11,7 @@ import { Http2Transport } from "./transport.ts";
 const REQUEST = encodeFields([":method", "POST", ":scheme", "http", ":path", "/"]);
 const OK = encodeFields([":status", "200"]);
 const IGNORE = { data: () => undefined, end: () => undefined, gone: () => undefined };
-/** A PING frame that is no answer, as far as its flags. */
+/** The start of a PING frame that is not an acknowledgement, up to its flags. */
 const PING = Buffer.from([0, 0, 8, 6, 0]);
 const SILENCE_MS = 15_000;
 
@@ -37,7 +37,7 @@ async function pass(periods: number): Promise<void> {
   }
 }
 
-/** How many were sent to this side. */
+/** Counts the PING frames that were sent to this side. */
 function countPings(far: Duplex): () => number {
   let pings = 0;
   far.on("data", (bytes: Buffer) => {

@@ -27,7 +27,7 @@ export type TransportOptions =
 
 const STREAM_WINDOW_BYTES = 1024 * 1024;
 const WINDOW_BYTES = 8 * 1024 * 1024;
-/** Bytes that the socket has not sent before data waits in its stream instead. */
+/** Once the socket has this many unsent bytes, further data waits in its stream. */
 const CONGESTED_BYTES = 1024 * 1024;
 /**
  * The interval of the checks for input from the peer, and the delay of the first TCP keep-alive.
@@ -42,7 +42,8 @@ const SILENT_LOOKS = 2;
 const SILENT_LOOKS_MAX = 20;
 /**
  * grpc-go ends a connection, and the calls on it, at the fourth PING without a message of its own
- * in between, and sooner if nothing is in flight. The kernel keeps watch over the rest.
+ * in between, and sooner if nothing is in flight. After these PINGs, the kernel watches the
+ * connection.
  */
 const PINGS_MAX = 2;
 /**

@@ -17,7 +17,7 @@ export interface UnreadOptions {
   readonly onCut: () => void;
 }
 
-/** How often connections are looked at. */
+/** The interval at which connections are checked. */
 const LOOK_MS = 250;
 
 /**

@@ -2,7 +2,10 @@
 // clients could then lock out all others. It sheds the most wasteful claims instead, ranked by the
 // bytes that their connection holds times the time since their last progress.
 
-/** `stalled`: the claim has missed its deadline. `full`: its memory is needed for others. */
+/**
+ * `stalled` means that the claim has missed its deadline, and `full` that its memory is needed for
+ * others.
+ */
 export type ShedReason = "stalled" | "full";
 
 /** The total memory of one connection's claims. */
@@ -10,7 +13,10 @@ export interface Share {
   bytes: number;
 }
 
-/** Shedding goes down to this part of the budget, so that it does not sort for every new byte. */
+/**
+ * Shedding continues down to this fraction of the budget, so that it does not sort the claims for
+ * every new byte.
+ */
 const LOW_WATER = 7 / 8;
 
 /** The memory that one request or connection holds. It can be used again after a release. */
@@ -42,7 +48,10 @@ export class Claim {
     return this.share.bytes * (nowMs - this.#progressAtMs + 1);
   }
 
-  /** Holds `bytes` in all, after `receivedBytes` more have come. May shed any claim. */
+  /**
+   * Sets the claim's total to `bytes`, after `receivedBytes` more have arrived. This may shed any
+   * claim.
+   */
   hold(bytes: number, receivedBytes: number): void {
     this.#receivedBytes += receivedBytes;
     if (!this.#isHeld || this.#receivedBytes >= this.#budget.progressBytes) {
@@ -54,7 +63,7 @@ export class Claim {
     this.#resize(bytes);
   }
 
-  /** Holds nothing, and has no deadline. */
+  /** Releases the claim's memory and ends its deadline. */
   release(): void {
     if (!this.#isHeld) return;
     this.#isHeld = false;

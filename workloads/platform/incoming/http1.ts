@@ -25,7 +25,9 @@ const TEXT_BYTES = 32;
 export class Http1Occupant implements Occupant {
   readonly #socket: Socket;
   readonly #isBusy: () => boolean;
-  /** Estimated memory of each request whose response has not left, oldest first, and their sum. */
+  /**
+   * Estimated memory of each request whose response has not been sent, oldest first, and their sum.
+   */
   readonly #requests: number[] = [];
   #requestBytes = 0;
   /** Bytes of the socket that belong to earlier requests; set by `answered`. */
@@ -57,7 +59,7 @@ export class Http1Occupant implements Occupant {
     this.#requestBytes += bytes;
   }
 
-  /** The server calls it when a response has left. */
+  /** The server calls this when a response has been sent. */
   answered(): void {
     this.#requestBytes -= this.#requests.shift() ?? 0;
     this.#pastBytes = this.#socket.bytesRead;
@@ -71,7 +73,10 @@ export class Http1Occupant implements Occupant {
 /** How a server of node:http is limited. */
 export interface HttpLimits {
   readonly connectionsMax: number;
-  /** Anonymous clients can start long requests, so a running request protects no connection. */
+  /**
+   * True if anonymous clients can start long requests. A running request then does not protect its
+   * connection.
+   */
   readonly isOpen: boolean;
   /** The events on which the server takes requests; by default "request". */
   readonly events?: readonly string[];

@@ -5,9 +5,12 @@ import { Claim } from "./budget.ts";
 
 /** The protocol that is served on a connection. */
 export interface Occupant {
-  /** A request is being carried out. Other limits bound those, so the socket is not counted. */
+  /**
+   * True while a request is being executed. Other limits bound such requests, so the socket is not
+   * counted.
+   */
   readonly isBusy: boolean;
-  /** Estimated memory for everything else but bodies: headers, buffers and waiting requests. */
+  /** The estimated memory for all but the bodies: headers, buffers and waiting requests. */
   readonly keptBytes: number;
   /** Frees `keptBytes`, and closes the connection unless it is busy. */
   shed(): void;

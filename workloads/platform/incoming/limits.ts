@@ -15,7 +15,7 @@ const SWEEP_MS = 1_000;
 /** A body that has not grown by `PROGRESS_BYTES` within this many sweeps is refused. */
 const DEADLINE_SWEEPS = 60;
 const PROGRESS_BYTES = 1024;
-/** A connection may exceed this part of the budget only with bodies that keep growing. */
+/** A connection may exceed this fraction of the budget only with bodies that keep growing. */
 const SHARE = 1 / 4;
 const OVER_SHARE_SWEEPS = 3;
 

@@ -8,7 +8,10 @@ let poolThreads = 4;
 let running = 0;
 const waiting: (() => void)[] = [];
 
-/** Tells the size of the pool, before the first call, if it is not Node's default of four. */
+/**
+ * Sets the size of the thread pool if it is not Node's default of four. Call it before the first
+ * blocking call.
+ */
 export function setPoolThreads(count: number): void {
   poolThreads = Math.min(count || 1, POOL_THREADS_MAX);
 }

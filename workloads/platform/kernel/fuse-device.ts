@@ -1,5 +1,6 @@
-// /dev/fuse, and a file system on it that has no path: one regular file that only this process can
-// open. Nothing on the host can stumble over it and hang when its server is away.
+// Opens /dev/fuse and mounts a file system on it that has no path. Its one regular file can be
+// opened only by this process, so no program on the host can access it and hang while its server is
+// down.
 import { closeSync, constants, openSync } from "node:fs";
 import { open } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
@@ -16,7 +17,7 @@ const CMD_STRING = 1;
 const CMD_CREATE = 6;
 const ATTRIBUTES = 0x02 | 0x04 | 0x08; // nosuid, nodev, noexec
 
-/** Opens a new connection to the kernel; reads of it do not wait. The caller closes it. */
+/** Opens a new, non-blocking FUSE connection to the kernel. The caller closes it. */
 export function openFuse(): number {
   return openSync("/dev/fuse", constants.O_RDWR | constants.O_NONBLOCK);
 }
@@ -27,9 +28,9 @@ export function openFuseContext(): number {
 }
 
 /**
- * Makes the file system behind `fuse` and returns a descriptor of its one file, for
- * {@link openServedFile}. The server starts after this: before there is nothing to read. Throws
- * KernelError.
+ * Creates the file system behind `fuse` and returns a descriptor of its one file, for {@link
+ * openServedFile}. Start the server after this call, because until then there are no requests to
+ * read. Throws KernelError.
  */
 export async function mountFuse(fuse: number, name: string): Promise<number> {
   const context = openFuseContext();
@@ -77,15 +78,16 @@ export function openFuseAbort(connection: number): number {
 }
 
 /**
- * One request into `buffer` without waiting: its length, 0 if there is none now, or undefined when
- * the file system has ended.
+ * Reads one request into `buffer` without waiting. Returns its length, 0 if no request is pending,
+ * or undefined if the file system has ended.
  */
 export function readFuse(fuse: number, buffer: Uint8Array): number | undefined {
   for (;;) {
     const result = callNow("read", fuse, buffer, buffer.byteLength);
     if (result > 0) return result;
     if (result === -EAGAIN) return 0;
-    // ENOENT: the request was taken back. EINTR: a signal. The next one is read.
+    // ENOENT means that the request was withdrawn, and EINTR that a signal arrived. In both cases
+    // the next request is read.
     if (result !== -ENOENT && result !== -EINTR) return undefined;
   }
 }

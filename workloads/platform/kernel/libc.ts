@@ -7,7 +7,10 @@ import { PlatformError } from "#api/base/index.ts";
 
 import { blockingCall } from "./blocking-calls.ts";
 
-/** KERNEL_CALL: the kernel refused, `errno` says why. KERNEL_UNSUPPORTED: not Linux, or too old. */
+/**
+ * KERNEL_CALL means that a system call has failed, and `errno` says why. KERNEL_UNSUPPORTED means
+ * that the system is not Linux, or too old.
+ */
 export type KernelErrorCode = "KERNEL_CALL" | "KERNEL_UNSUPPORTED";
 
 /** The error of a failed system call. */

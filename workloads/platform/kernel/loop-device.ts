@@ -73,7 +73,7 @@ export async function tryLoopConfigure(): Promise<void> {
   try {
     await configure(await freeDevice(), config);
   } catch (cause: unknown) {
-    // A kernel that knows the request objects to the descriptor.
+    // A kernel that knows the request rejects the descriptor.
     if (!(cause instanceof KernelError && cause.errno === "EBADF")) throw cause;
   }
 }
@@ -109,8 +109,8 @@ export async function loopName(path: string): Promise<string | undefined> {
 }
 
 /**
- * From now on the device lets its file go with its last user, so that nothing is left of a mounted
- * one when its node stops without a word. It must be in use.
+ * Makes the device detach its file when its last user closes it, so that a mounted device leaves no
+ * remains if its node stops abruptly. The device must be in use.
  */
 export async function detachLoopWithLastUser(path: string): Promise<void> {
   await withDevice(path, async (fd) => {
@@ -121,8 +121,8 @@ export async function detachLoopWithLastUser(path: string): Promise<void> {
 }
 
 /**
- * Lets the file go: at once, or with the last user of the device. Nothing happens if the device is
- * free or carries another name by now.
+ * Detaches the file, at once or when the last user closes the device. Has no effect if the device
+ * is free or has a different name by now.
  */
 export async function detachLoop(path: string, name: string): Promise<void> {
   try {
@@ -162,7 +162,10 @@ function isFree(cause: unknown): boolean {
   return (cause as NodeJS.ErrnoException).code === "ENOENT";
 }
 
-/** Takes over the file's new size; before Linux 6.17, the size that the kernel has cached. */
+/**
+ * Resizes the device to the file's new size. Before Linux 6.17, that is the size that the kernel
+ * has cached.
+ */
 export async function resizeLoop(path: string): Promise<void> {
   await withDevice(path, (fd) => mustLater(`resize ${path}`, "ioctl", fd, SET_CAPACITY, 0));
 }

@@ -44,7 +44,7 @@ export async function mountDevice(
   );
 }
 
-/** Shows a file or folder at another path too. Throws KernelError. */
+/** Bind-mounts a file or folder at another path. Throws KernelError. */
 export async function bindMount(
   source: string,
   target: string,
@@ -57,7 +57,7 @@ export async function bindMount(
     const flags = MS_BIND | MS_REMOUNT | MS_RDONLY | (await restrictionsOf(target));
     await mustLater(`${what} read-only`, "mount", source, target, "", flags, null);
   } catch (cause: unknown) {
-    // A repeated call would take the writable mount for the finished one.
+    // Otherwise a repeated call would mistake the writable mount for the finished one.
     await unmount(target, { detach: true });
     throw cause;
   }
@@ -95,7 +95,10 @@ export async function hasExt4ShutDown(folder: string): Promise<boolean> {
   }
 }
 
-/** Unmounts; with `detach` at once, its end follows the last user. Throws KernelError. */
+/**
+ * Unmounts a file system. With `detach` the mount disappears at once, and the file system ends with
+ * its last user. Throws KernelError.
+ */
 export async function unmount(
   target: string,
   options: { readonly detach?: boolean } = {},

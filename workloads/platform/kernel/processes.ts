@@ -11,8 +11,8 @@ const SET_IO_FLUSHER = 57;
 const GET_IO_FLUSHER = 58;
 
 /**
- * A copy of descriptor `fd` of process `pid`, which goes on having it. Needs the right to trace
- * that process. The caller closes it. Throws KernelError.
+ * Duplicates descriptor `fd` of process `pid`, which keeps its own. This needs the right to trace
+ * that process. The caller closes the duplicate. Throws KernelError.
  */
 export function takeDescriptor(pid: number, fd: number): number {
   const process_ = must(`find process ${String(pid)}`, "pidfd", PIDFD_OPEN, pid, 0, 0);
@@ -24,14 +24,18 @@ export function takeDescriptor(pid: number, fd: number): number {
   }
 }
 
-/** Whether this thread's memory is never made free by writing to a file system. */
+/**
+ * Whether this thread is an I/O flusher, whose allocations never reclaim memory by writing to a
+ * file system.
+ */
 export function isIoFlusher(): boolean {
   return callNow("prctl", GET_IO_FLUSHER, 0, 0, 0, 0) === 1;
 }
 
 /**
- * From now on this thread, and threads and programs that it starts, get memory without waiting for
- * file systems: one of them may wait for this process. False without CAP_SYS_RESOURCE.
+ * Makes this thread an I/O flusher. From now on it, and the threads and programs that it starts,
+ * allocate memory without waiting for file systems, one of which may wait for this process. Returns
+ * false without CAP_SYS_RESOURCE.
  */
 export function becomeIoFlusher(): boolean {
   return callNow("prctl", SET_IO_FLUSHER, 1, 0, 0, 0) === 0;

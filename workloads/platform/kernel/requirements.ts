@@ -1,4 +1,4 @@
-// Checks that the kernel can serve block devices. The version decides only in favor: vendors
+// Checks that the kernel can serve block devices. A new enough version passes at once. Vendors
 // backport features to kernels with old numbers, so an older kernel is asked for each feature.
 import { closeSync } from "node:fs";
 import { release as kernelRelease } from "node:os";

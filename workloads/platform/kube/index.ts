@@ -10,7 +10,8 @@ const FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount";
 const ANSWER_MS = 10_000;
 
 /**
- * KUBE_AWAY: no answer. KUBE_REFUSED: an answer other than asked for; `status` and message tell.
+ * KUBE_AWAY means that the API server did not answer. KUBE_REFUSED means that it gave an unexpected
+ * answer, which `status` and the message describe.
  */
 export type KubeErrorCode = "KUBE_AWAY" | "KUBE_REFUSED";
 
@@ -97,7 +98,7 @@ function parsed(text: string): unknown {
   }
 }
 
-/** Failures are objects of kind Status. */
+/** The API server reports failures as objects of kind Status. */
 function messageOf(value: unknown): string {
   const { message } = (value ?? {}) as { readonly message?: unknown };
   return typeof message === "string" ? message : String(value);

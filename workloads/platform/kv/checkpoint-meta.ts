@@ -13,7 +13,7 @@ import {
 export interface CheckpointMeta {
   /** The store's id in hexadecimal. The log carries the same id. */
   readonly storeId: string;
-  /** Everything in the log below this position is in the checkpoint. */
+  /** All log records below this position are in the checkpoint. */
   readonly position: number;
   /** Sequence of the frame at that position. */
   readonly sequence: number;

@@ -9,7 +9,7 @@ import type { EngineParts } from "./engine-parts.ts";
 import type { PreservedRange } from "./preserved-range.ts";
 import { PRESERVED_KEYS } from "./preserved-range.ts";
 
-/** How long a checkpoint waits for an old reader before it looks again. */
+/** How long a checkpoint waits for an old reader before it checks again. */
 const READER_RETRY_MS = 200;
 
 /**

@@ -6,7 +6,7 @@ import type { SegmentLog } from "./segment-log.ts";
 
 /** Bounds of an engine. */
 export interface EngineLimits {
-  /** Size of a segment; room for it is reserved. */
+  /** The size of a log segment. Its disk space is reserved in advance. */
   readonly segmentBytes: number;
   /** Concurrent commits share a frame up to this size. */
   readonly frameBytes: number;

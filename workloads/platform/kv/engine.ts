@@ -186,7 +186,8 @@ export class LogEngine implements KvEngine {
 
   snapshot(range: StoreRange, atMoment: () => void = NOTHING): Promise<StoreSnapshot> {
     const taken = this.#snapshots.run(() => this.#takeSnapshot(clipped(range), atMoment));
-    // The caller does not wait for this: on a full disk it needs the room of the snapshot's file.
+    // The caller does not wait for this, because on a full disk the removal needs the space of the
+    // snapshot's file.
     this.#dropPreserved();
     return taken;
   }
@@ -402,7 +403,7 @@ export class LogEngine implements KvEngine {
     });
   }
 
-  /** Resolves when everything committed before is durable and can be read. */
+  /** Resolves when all earlier commits are durable and can be read. */
   #barrier(atMoment: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
       const applied = (): void => {
@@ -560,7 +561,7 @@ export class LogEngine implements KvEngine {
 const FIRST_PAGE = 16;
 const LAST_PAGE = 256;
 /**
- * This many removed keys start a checkpoint. They take little of the log, but until they are
+ * This many removed keys start a checkpoint. They take little space in the log, but until they are
  * checkpointed the first scan of their range steps over them.
  */
 const REMOVED_MAX = 20_000;

@@ -1,4 +1,4 @@
-// Public face of the key/value engines.
+// The public exports of the key/value engines.
 export { storeCrc32 } from "./crc32.ts";
 export type { EngineBackend, EngineLimits } from "./engine-parts.ts";
 export { ENGINE_LIMITS } from "./engine-parts.ts";

@@ -35,7 +35,7 @@ export class LmdbFile implements Checkpoint {
   /**
    * Opens or makes the file (and `<path>-lock` beside it). The caller holds the lock on the folder,
    * and syncs the folder after the first commit of a new file. Throws STORE_REFUSED if the file is
-   * not of LMDB.
+   * not an LMDB file.
    */
   constructor(path: string, nowMs: () => number) {
     this.#path = path;
@@ -171,7 +171,9 @@ export class LmdbFile implements Checkpoint {
 const MAP_BYTES = 64 * 2 ** 30;
 const EMPTY = Buffer.alloc(0);
 const PASSED_BYTES_MAX = 32 * 2 ** 20;
-/** Pages that one write may copy; those near the root are shared by all. */
+/**
+ * The number of pages that one write may copy. The pages near the root are shared by all writes.
+ */
 const PAGES_PER_WRITE = 2;
 /** Extra room for the list of free pages and for other writers to the same disk. */
 const ROOM_BYTES = 1024 * 1024;

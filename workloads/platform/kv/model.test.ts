@@ -23,7 +23,7 @@ const LIMITS = {
 const EVERYTHING = { start: new Uint8Array(1), end: new Uint8Array(2).fill(255) };
 const keyOf = (n: number): Uint8Array => new Uint8Array([1, n]);
 
-/** Key number -> the commit that wrote its value. */
+/** Maps the number of a key to the commit that wrote its value. */
 type State = ReadonlyMap<number, number>;
 
 /** The state after each requested commit, and the number of acknowledged commits. */

@@ -30,7 +30,7 @@ import { resumeRestore } from "./snapshots.ts";
 /** The outcome of opening a store. */
 export type OpenOutcome =
   | { readonly kind: "ready"; readonly engine: KvEngine }
-  /** Acknowledged writes are missing. Nothing has been changed, nothing is served. */
+  /** Acknowledged writes are missing. The store has not been changed and is not served. */
   | {
       readonly kind: "damaged";
       readonly message: string;

@@ -43,7 +43,7 @@ export interface ReadLog {
    * or of a reused segment may also follow, but cannot be mistaken for frames of this log.
    */
   readonly tail: { readonly segments: readonly Segment[]; readonly hasFrames: boolean };
-  /** Segments that the log needs no more. */
+  /** The segments that the log no longer needs. */
   readonly older: readonly Segment[];
   /** If acknowledged frames are missing, a message that describes where and why. */
   readonly damage: string | undefined;
@@ -86,9 +86,12 @@ class LogReader {
   readonly #apply: (records: readonly LogRecord[]) => void;
   readonly #first: { readonly number: number; readonly offset: number };
   readonly #segments: Segment[] = [];
-  /** Frames after the gap: applied if they were acknowledged, dropped with a torn tail. */
+  /**
+   * The frames after the gap. They are applied if they were acknowledged, and dropped if they
+   * belong to a torn tail.
+   */
   readonly #beyond: Frame[] = [];
-  /** Highest position that any mark calls durable. */
+  /** The highest position that any mark declares durable. */
   #synced: number;
   /** The position after the last frame of the unbroken sequence. */
   #stop: Omit<FrameMark, "synced">;

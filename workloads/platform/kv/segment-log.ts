@@ -34,7 +34,7 @@ export interface LogContext {
   readonly freeSpace: () => Promise<boolean>;
 }
 
-/** How long a log waits for room before it looks again. */
+/** How long a log waits for disk space before it checks again. */
 const SPACE_RETRY_MS = 500;
 
 /**
@@ -71,7 +71,10 @@ export class SegmentLog {
     );
   }
 
-  /** Calls back if a segment that is made ahead fails, even while no write is running. */
+  /**
+   * Registers a callback for the failure to create the next segment, which can happen while no
+   * write is running.
+   */
   whenFailed(callback: (cause: unknown) => void): void {
     this.#onFailure = callback;
   }
@@ -134,7 +137,7 @@ export class SegmentLog {
     return records;
   }
 
-  /** Everything appended before is durable when it resolves. Never called again after a failure. */
+  /** Makes all earlier appends durable. It must not be called again after a failure. */
   async sync(isInline = false): Promise<void> {
     const { end } = this;
     if (end === this.#synced) return;
@@ -234,7 +237,7 @@ export function segmentNumber(name: string): number | undefined {
   return digits === undefined ? undefined : Number.parseInt(digits, 16);
 }
 
-/** Makes an empty segment; durable, its name included, when it resolves. */
+/** Creates an empty segment. The segment and its name are durable when this resolves. */
 export async function createSegment(
   context: Pick<LogContext, "disk" | "identity" | "segmentBytes">,
   number: number,
@@ -266,7 +269,7 @@ export async function reuseSegment(
   return { number, file };
 }
 
-/** Removes a segment; it may be back after a crash. */
+/** Removes a segment, which may reappear after a crash. */
 export async function removeSegment(disk: Disk, segment: Segment): Promise<void> {
   segment.file.close();
   await disk.remove(segmentName(segment.number));

@@ -33,7 +33,10 @@ import type { EngineBackend } from "./engine-parts.ts";
 const SNAPSHOT_ID = Buffer.from("SNAPSHOT", "latin1");
 const RESTORE_KEY = reservedKey("restore");
 const RESTORE_FILE = "restore.tmp";
-/** Bytes of values in a frame, so that it stays below 256 KiB but for a single larger value. */
+/**
+ * The maximum bytes of values in a frame, so that the frame stays below 256 KiB unless a single
+ * value is larger.
+ */
 const FRAME_VALUE_BYTES = 192 * 1024;
 const CHUNK_BYTES = 256 * 1024;
 /**
@@ -230,7 +233,10 @@ async function* itemsOf(
   }
 }
 
-/** Every frame, the empty one at the end included; throws SnapshotError unless all are whole. */
+/**
+ * Yields every frame, including the empty one at the end. Throws SnapshotError unless all frames
+ * are intact.
+ */
 async function* framesOf(backend: EngineBackend, file: DiskFile): AsyncGenerator<Frame> {
   const identity = identityOf(backend);
   let at = 0;
@@ -267,7 +273,10 @@ function identityOf(backend: EngineBackend): LogIdentity {
   return { crc32: backend.crc32, storeId: SNAPSHOT_ID };
 }
 
-/** The value as it was written; its seal is checked, so that a damaged one is never passed on. */
+/**
+ * Returns the value as it was written. Its checksum is verified, so that a damaged value is never
+ * passed on.
+ */
 function unsealed(
   backend: EngineBackend,
   item: { readonly key: Uint8Array; readonly sealed: Uint8Array | undefined },

@@ -8,8 +8,8 @@ const STALL_MS = 20;
 const STALL_FACTOR = 1_000;
 
 /**
- * Decides whether a sync may block the event loop. On a fast disk, the way through the thread pool
- * takes about as long as the sync itself.
+ * Decides whether a sync may block the event loop. On a fast disk, the round trip through the
+ * thread pool takes about as long as the sync itself.
  */
 export class SyncSpeed {
   /** The average sync time, updated by `note`. It starts high, so a disk is slow at first. */

@@ -1,5 +1,5 @@
-// Structured log on stderr, one line per event, behind the port of api/base. JSON for machines,
-// `time LEVEL message key=value` for people.
+// A structured log on stderr with one line per event, which implements the interface of api/base.
+// The format is JSON for machines, or `time LEVEL message key=value` for people.
 import { writeSync } from "node:fs";
 
 import type { Logger as PinoLogger } from "pino";

@@ -24,7 +24,7 @@ export class Endings {
     readonly histogram: Named;
     /** The label names that the counter and the histogram share. */
     readonly labels: readonly string[];
-    /** The label of the counter that says how it ended. */
+    /** The name of the counter's label that holds the outcome. */
     readonly how: string;
     /** The upper bounds of the histogram's buckets, in seconds. */
     readonly buckets: readonly number[];

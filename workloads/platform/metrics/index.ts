@@ -1,4 +1,4 @@
-// Public face of metrics that are cheap to count.
+// The public exports of metrics that are cheap to count.
 export { Endings } from "./endings.ts";
 export type { Ending } from "./endings.ts";
 export { LazyMap } from "./lazy-map.ts";

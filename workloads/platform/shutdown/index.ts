@@ -1,9 +1,9 @@
-// The end of a process: steps in order, each bounded in time together, then exit. A second signal
-// ends it at once.
+// Shuts a process down. The steps run in order within one shared time limit, and then the process
+// exits. A second signal ends it at once.
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 
-/** One thing to close. Steps run in the order in which they were given. */
+/** One resource to close. Steps run in the order in which they were given. */
 export interface ShutdownStep {
   readonly name: string;
   readonly run: () => Promise<void> | void;
@@ -15,12 +15,15 @@ export interface ShutdownResult {
   readonly failed: readonly string[];
 }
 
-/** Name of the step that is not over while the steps themselves are still a promise. */
+/**
+ * The name that is reported as the unfinished step while the list of steps is still a pending
+ * promise.
+ */
 const STARTING = "starting";
 
 /**
- * Runs every step, a failing one does not keep the next from running. Returns when all have ended
- * or `boundMs` has passed; steps not reached by then are listed as failed.
+ * Runs every step, even after one has failed. Returns when all have ended or `boundMs` has passed;
+ * steps not reached by then are listed as failed.
  */
 export async function runShutdown(
   steps: readonly ShutdownStep[] | Promise<readonly ShutdownStep[]>,

@@ -5,7 +5,10 @@ import { connect } from "node:net";
 export { beginBatch, corkTurn, endBatch, FrameWriter } from "./frame-writer.ts";
 export { onBytes, onLentBytes } from "./receive.ts";
 
-/** Connects within `connectMs`; else answers why not. Host names and IPv6 are fine. */
+/**
+ * Connects within `connectMs`, or returns the reason for the failure. Host names and IPv6 addresses
+ * are supported.
+ */
 export async function openSocket(
   address: { readonly host: string; readonly port: number },
   connectMs: number,

@@ -13,7 +13,9 @@ interface Decoder {
 
 /** All sockets of {@link onLentBytes} read into this memory, one after another. */
 const lentBytes = new Uint8Array(64 << 10);
-/** Less is left to Node: one of its reads takes it, and the next frames with it. */
+/**
+ * A smaller rest is left to Node, which reads it together with the following frames in one read.
+ */
 const DIRECT_BYTES_MIN = 64 << 10;
 
 /**

@@ -42,7 +42,7 @@ export interface StreamClientOptions {
   readonly target: DialTarget;
   readonly service: "Link" | "DataStream";
   readonly log: Logger;
-  /** Metadata with which each stream is opened: names and values in turn. */
+  /** Metadata with which each stream is opened: alternating names and values. */
   readonly metadata?: readonly string[];
   /** Limit of each stream's send queue, above which calls fail with LINK_BUSY. Default: 16 MiB. */
   readonly queueBytesMax?: number;

@@ -11,7 +11,7 @@ import type {
 import type { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 
-/** Visits the fields of a message. Throws if the bytes are none. */
+/** Visits the fields of a message. Throws if the bytes are malformed. */
 export function scan(
   message: Uint8Array,
   visit: (number: number, varint: number, bytes: Uint8Array) => void,
@@ -19,7 +19,7 @@ export function scan(
   if (!scanFields(message, visit)) throw new Error("malformed protobuf");
 }
 
-/** The text of a string field. Throws if the bytes are no UTF-8. */
+/** Decodes the text of a string field. Throws if the bytes are not valid UTF-8. */
 export function textOf(bytes: Uint8Array): string {
   const text = utf8Decode(bytes);
   if (text === undefined) throw new Error("malformed UTF-8");
@@ -65,7 +65,7 @@ function readKey(message: Uint8Array): string {
   return key;
 }
 
-/** oaas.ReadDemand. A strong read is younger than any bound. */
+/** Encodes an oaas.ReadDemand. A strong read is fresher than any staleness bound requires. */
 export function writeDemand(to: WireWriter, { strong, boundMs, marks }: ReadDemand): void {
   if (strong) to.varint(1, Consistency.STRONG);
   else if (boundMs !== undefined) to.varint(1, Consistency.BOUNDED_STALENESS);
@@ -73,7 +73,7 @@ export function writeDemand(to: WireWriter, { strong, boundMs, marks }: ReadDema
   for (const mark of marks) to.message(3, (fields) => writeMark(fields, mark));
 }
 
-/** The inverse of {@link writeDemand}. */
+/** Decodes the message that {@link writeDemand} has encoded. */
 export function readDemand(message: Uint8Array): ReadDemand {
   let [consistency, stalenessBoundMs] = [0, 0];
   const marks: SessionMark[] = [];
@@ -95,7 +95,7 @@ export function writeMark(to: WireWriter, { incarnation, index }: SessionMark): 
   to.text(1, incarnation).varint(2, index);
 }
 
-/** The inverse of {@link writeMark}. */
+/** Decodes the message that {@link writeMark} has encoded. */
 export function readMark(message: Uint8Array): SessionMark {
   let [incarnation, index] = ["", 0];
   scan(message, (number, varint, bytes) => {
@@ -114,7 +114,7 @@ export function writeToken(
   if (staged === true) to.varint(5, 1);
 }
 
-/** The inverse of {@link writeToken}. */
+/** Decodes the message that {@link writeToken} has encoded. */
 export function readToken(message: Uint8Array): HeldToken {
   let [term, sequence] = [0, 0];
   let [cls, object] = ["", ""];

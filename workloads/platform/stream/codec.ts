@@ -1,7 +1,7 @@
 // CallBatch and ReplyBatch as the stream sees them: plain records with numbers for ids. Every call
 // of the data plane passes here four times, so fields are written and read one by one, without
-// messages between. The bytes of requests and responses are views of the message they came in; they
-// stay valid as long as held.
+// intermediate message objects. The bytes of requests and responses are views of the message they
+// came in; they stay valid as long as they are referenced.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import type { Rope } from "#api/base/index.ts";
@@ -30,13 +30,15 @@ import {
 
 /** The optional metadata of a call. */
 export interface CallExtras {
-  /** Makes a repetition recognisable. */
+  /** Identifies the request, so that a retry can be deduplicated. */
   readonly identity?: CallIdentity | undefined;
   /** The consistency that a read demands beyond that of its class. */
   readonly demand?: ReadDemand | undefined;
-  /** NOT_LEADER with a hint is wanted rather than a call that is handed on. */
+  /**
+   * If true, the caller wants NOT_LEADER with a leader hint, instead of having the call forwarded.
+   */
   readonly wantsHint?: boolean | undefined;
-  /** The exclusive call on whose behalf the write is. */
+  /** The token of the exclusive call on whose behalf the write is made. */
   readonly token?: HeldToken | undefined;
   /** For an invocation: answer as soon as it is certain to be executed. */
   readonly respondAsync?: boolean | undefined;
@@ -56,7 +58,7 @@ export interface LeaderHint {
 export interface ReplyExtras {
   /** For a write: a read that demands this mark sees it. Only the mark itself is on the wire. */
   readonly mark?: SessionMark | PlacedMark | undefined;
-  /** The answer that the same call had when it ran before. */
+  /** True if this is the stored answer from an earlier execution of the same call. */
   readonly repeated?: boolean | undefined;
 }
 
@@ -94,7 +96,7 @@ export interface WireReply extends ReplyExtras {
   readonly partial?: boolean | undefined;
 }
 
-/** A reply that is still being made. */
+/** A reply that is still being built. */
 export type ReplyDraft = { -readonly [Name in keyof WireReply]: WireReply[Name] };
 
 /** Creates an empty reply with the status OK. */
@@ -140,7 +142,7 @@ export function replyBytes({ response, message, mark, leader }: WireReply): numb
   return response.byteLength + message.length + beside;
 }
 
-/** Room for one item beside large values. */
+/** The estimated size of one item, excluding large values. */
 const ITEM_BYTES = 256;
 const EMPTY: Uint8Array = new Uint8Array(0);
 const NO_HEADERS: Readonly<Record<string, string>> = {};
@@ -152,7 +154,7 @@ export function encodeCalls(calls: readonly SentCall[]): Rope {
   return batch.finishRope();
 }
 
-/** The calls of an encoded oaas.CallBatch. Throws if the bytes are none. */
+/** Decodes the calls of an oaas.CallBatch. Throws if the bytes are malformed. */
 export function decodeCalls(bytes: Uint8Array): readonly WireCall[] {
   return itemsOf(bytes, readCall);
 }
@@ -164,7 +166,7 @@ export function encodeReplies(replies: readonly WireReply[]): Rope {
   return batch.finishRope();
 }
 
-/** The replies of an encoded oaas.ReplyBatch. Throws if the bytes are none. */
+/** Decodes the replies of an oaas.ReplyBatch. Throws if the bytes are malformed. */
 export function decodeReplies(bytes: Uint8Array): readonly WireReply[] {
   return itemsOf(bytes, readReply);
 }

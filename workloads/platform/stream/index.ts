@@ -1,4 +1,4 @@
-// Public face of links: batched calls over one stream.
+// The public exports of links, which send batched calls over one stream.
 export { decodeCalls, decodeReplies, encodeCalls, encodeReplies, failedReply } from "./codec.ts";
 export type { CallExtras, LeaderHint, ReplyExtras, WireCall, WireReply } from "./codec.ts";
 export { isEmptyListing, replyFailure, StreamClient } from "./client.ts";

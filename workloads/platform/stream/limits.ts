@@ -1,5 +1,6 @@
-// How long a lane waits for a connection. One takes three round trips (TCP, TLS, SETTINGS), which
-// is 600 ms between clusters at the longest supported round trip, so those links wait longer.
+// The time limits of a lane's connection attempts. A connection takes three round trips (TCP, TLS,
+// SETTINGS), which is 600 ms between clusters at the longest supported round trip, so those links
+// wait longer.
 import type { DialTarget } from "../http2/index.ts";
 import { isRemote } from "../http2/index.ts";
 

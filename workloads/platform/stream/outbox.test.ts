@@ -4,7 +4,7 @@ import type { Rope } from "#api/base/index.ts";
 
 import { FRAME_BYTES_MAX, Outbox } from "./outbox.ts";
 
-/** Takes frames; `slow` makes it ask for a pause. */
+/** A sink that collects frames. With `slow`, it signals backpressure. */
 class Sink {
   readonly frames: string[] = [];
   slow = false;

@@ -8,7 +8,10 @@ export const PIECE_BYTES_MAX = 192 * 1024;
 /** The maximum size of a request or response that is reassembled from pieces. */
 export const WHOLE_BYTES_MAX = 64 * 1024 * 1024;
 
-/** The bytes in pieces, views of them; one piece, which may be empty, if they fit. */
+/**
+ * Splits the bytes into pieces, which are views of them. Bytes that fit into one piece yield one,
+ * which may be empty.
+ */
 export function piecesOf(bytes: Uint8Array): readonly Uint8Array[] {
   if (bytes.byteLength <= PIECE_BYTES_MAX) return [bytes];
   const pieces: Uint8Array[] = [];
@@ -46,12 +49,12 @@ export class Assemblies {
     return this.#bytes;
   }
 
-  /** Whether some of this message has come. */
+  /** Whether a piece of this message has arrived. */
   has(id: number): boolean {
     return this.#open.size > 0 && this.#open.has(id);
   }
 
-  /** Takes a piece; every message ends with one that is not `partial`. */
+  /** Adds a piece. Every message ends with a piece that is not `partial`. */
   take(id: number, piece: Uint8Array, partial: boolean): Assembled {
     const known = this.#open.get(id);
     if (known === undefined && !partial) return { kind: "whole", bytes: piece };

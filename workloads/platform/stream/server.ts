@@ -100,7 +100,10 @@ class Exchange implements CallListener {
   readonly #inflight = new Map<number, RunningCall>();
   readonly #assemblies = new Assemblies(GRPC_MESSAGE_BYTES_MAX);
   #inflightBytes = 0;
-  /** Running calls that only wait. Their handler bounds them; they must not block the others. */
+  /**
+   * The number of running long polls. Their handler bounds them, and they must not block other
+   * calls.
+   */
   #longPolls = 0;
   readonly #outbox: Outbox<WireReply>;
   /**

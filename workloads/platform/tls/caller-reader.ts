@@ -11,15 +11,18 @@ import { uriNames } from "./identity.ts";
 
 /** Size of the cache; the oldest entry is evicted. */
 const VERIFIED_MAX = 1_000;
-/** Bounds the keys of the cache. A credential with an RSA-4096 certificate has about 3,000. */
+/**
+ * The maximum length of a credential, which bounds the cache's keys. One with an RSA-4096
+ * certificate has about 3,000 characters.
+ */
 const LENGTH_MAX = 8_192;
 /** A certificate may come from a machine whose clock is this far ahead. */
 const SKEW_MS = 60_000;
 
-/** A class whose function calls, and the signer of its credential. */
+/** The class of a calling function, and the signer of its credential. */
 export interface SaidCaller {
   readonly cls: string;
-  /** URI names of the certificate that has signed it. */
+  /** The URI SANs of the certificate that has signed the credential. */
   readonly signers: readonly string[];
 }
 
@@ -53,7 +56,9 @@ export class CredentialReader {
     this.#clock = clock;
   }
 
-  /** The caller; undefined if the credential is untrusted or expired. */
+  /**
+   * Returns the caller that the credential identifies, or undefined if it is untrusted or expired.
+   */
   read(text: string): SaidCaller | undefined {
     this.#followBundle();
     const nowMs = this.#clock.nowMs();
@@ -89,7 +94,7 @@ export function parseAuthorities(bundle: Buffer): readonly X509Certificate[] {
       // The key is decoded only when it is read, which throws if it is damaged.
       return authority.publicKey.type === "public" ? [authority] : [];
     } catch {
-      // A damaged authority vouches for no one; the others still count.
+      // A damaged authority is ignored, and the others remain valid.
       return [];
     }
   });

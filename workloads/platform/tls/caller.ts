@@ -52,7 +52,9 @@ export class CallerCredentials {
     return text;
   }
 
-  /** The caller; undefined if the credential is untrusted or expired. */
+  /**
+   * Returns the caller that the credential identifies, or undefined if it is untrusted or expired.
+   */
   read(text: string): SaidCaller | undefined {
     return this.#reader.read(text);
   }

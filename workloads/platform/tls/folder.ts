@@ -73,13 +73,16 @@ export class TlsFolder {
     return this.#peers;
   }
 
-  /** Undefined if there never were peers; then ca.crt vouches for every name. */
+  /**
+   * The trust in other clusters. Undefined if there never were peers, in which case ca.crt vouches
+   * for every name.
+   */
   trust(): PeerTrust | undefined {
     return this.#trust;
   }
 
   /**
-   * Takes a connection whose handshake has ended. Destroys it and answers false unless the CA of
+   * Verifies a connection whose handshake has ended. Destroys it and returns false unless the CA of
    * the cluster in its name has signed its certificate; destroys it later if that CA is revoked.
    */
   vouchFor(socket: TLSSocket): boolean {
@@ -159,7 +162,7 @@ export class TlsFolder {
     return () => void this.#renewedListeners.delete(listener);
   }
 
-  /** Ends the watching. Connections stay. */
+  /** Stops watching the folder. Open connections stay open. */
   close(): void {
     clearInterval(this.#timer);
   }
@@ -177,7 +180,7 @@ export function serverCheck(
   };
 }
 
-/** `pollMs`: how often the files are read again, 5000 by default. */
+/** `pollMs` is the interval at which the files are reread, 5000 by default. */
 export interface TlsFolderOptions {
   readonly log: Logger;
   readonly pollMs?: number;
@@ -192,7 +195,10 @@ export async function openTlsFolder(path: string, options: TlsFolderOptions): Pr
   return folder;
 }
 
-/** None if there is no document. Throws if it cannot be read or is invalid. */
+/**
+ * Reads the peers. Returns none if there is no peers document, and throws if it is unreadable or
+ * invalid.
+ */
 async function readPeers(path: string): Promise<readonly Peer[]> {
   let text: string;
   try {

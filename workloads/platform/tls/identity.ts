@@ -2,8 +2,9 @@
 import type { PeerCertificate } from "node:tls";
 
 /**
- * The URI entries of a certificate's subjectAltName as Node prints it: entries separated by ", ",
- * a value with special characters written as a JSON string. Text that is not that yields none.
+ * Extracts the URI entries from a certificate's subjectAltName as Node prints it: entries are
+ * separated by ", ", and a value with special characters is a JSON string. Text in another format
+ * yields no entries.
  */
 export function uriNames(subjectAltName: string | undefined): readonly string[] {
   const names: string[] = [];
@@ -20,7 +21,10 @@ export function uriNames(subjectAltName: string | undefined): readonly string[] 
   return names;
 }
 
-/** Is one of the peer's URI names in `admitted`? An absent certificate never is. */
+/**
+ * Whether one of the peer's URI names is in `admitted`. A peer without a certificate is never
+ * admitted.
+ */
 export function isAdmitted(
   peer: PeerCertificate | undefined,
   admitted: ReadonlySet<string>,

@@ -1,4 +1,4 @@
-// Public face of mutual TLS between our own programs.
+// The public exports for mutual TLS between our own programs.
 export { CallerCredentials } from "./caller.ts";
 export { CredentialReader, parseAuthorities } from "./caller-reader.ts";
 export type { SaidCaller } from "./caller-reader.ts";

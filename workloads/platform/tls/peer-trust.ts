@@ -27,7 +27,8 @@ export class PeerTrust {
       if (isRevoked || cluster === this.#ownCluster) continue;
       this.#authorities.set(cluster, parseAuthorities(Buffer.from(caBundle)));
     }
-    // Printed anew, because OpenSSL stops reading a bundle at its first damaged certificate.
+    // The bundle is encoded anew, because OpenSSL stops reading a bundle at its first damaged
+    // certificate.
     const all = [...this.#authorities.values()].flat();
     this.bundle = Buffer.from(all.map((authority) => authority.toString()).join(""));
   }
@@ -42,7 +43,10 @@ export class PeerTrust {
     return wayToMember({ ownCluster: this.#ownCluster, peers: this.#peers }, { address, identity });
   }
 
-  /** Why the names of a certificate do not count; undefined if they do. TLS checks its dates. */
+  /**
+   * Returns why the names in a certificate are not trusted, or undefined if they are. TLS itself
+   * checks the certificate's dates.
+   */
   problemOf(certificate: X509Certificate): string | undefined {
     const names = uriNames(certificate.subjectAltName);
     if (names.length === 0) return "the certificate has no URI name";

@@ -24,8 +24,8 @@ export interface OpenSpan {
   /** The header for the calls that are made within the span. */
   readonly traceparent: string;
   /**
-   * Only the first call counts. `error` is a reason such as NO_LEADER, and never a message, which
-   * could quote the data of an object.
+   * Ends the span. Only the first call has an effect. `error` is a reason such as NO_LEADER, and
+   * never a message, which could quote the data of an object.
    */
   end(error?: string): void;
 }
@@ -43,7 +43,7 @@ export function setTracer(next: Tracer | undefined): void {
   tracer = next;
 }
 
-/** Whether spans are exported. While they are not, this check is all that a call pays. */
+/** Whether spans are exported. While they are not, this check is the only cost for a call. */
 export function isTracing(): boolean {
   return tracer !== undefined;
 }

@@ -81,7 +81,7 @@ export class XtsCipher {
     this.#transform(this.#encrypting, firstBlock, input, output);
   }
 
-  /** The inverse of {@link encrypt}. */
+  /** Decrypts whole blocks that {@link encrypt} has encrypted. */
   decrypt(firstBlock: number, input: Uint8Array, output: Uint8Array): void {
     this.#transform(this.#decrypting, firstBlock, input, output);
   }

@@ -47,13 +47,13 @@ export class ZenohClient {
     const { messageBytesMax } = options;
     this.#options = options;
     const node = systemRng.bytes(16);
-    // The last byte counts: a name is a number, and has no zeros in front.
+    // The last byte must not be zero, because a Zenoh id is a number without leading zeros.
     node[15] = (node[15] ?? 0) | 1;
     this.#settings = { node, leaseMs: LEASE_MS, openingMs: OPENING_MS, messageBytesMax };
     this.#connect(0);
   }
 
-  /** Serves this and nothing else from now on, over every connection to come, too. */
+  /** Replaces the set of served keys, on the current connection and on all later ones. */
   declare(declarations: readonly ZenohDeclaration[]): void {
     this.#declarations = declarations;
     if (this.#isOpen) this.#connection?.declare(declarations);

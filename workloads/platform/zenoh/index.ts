@@ -1,4 +1,4 @@
-// Public face: a client of a Zenoh network that serves keys.
+// The public exports of a Zenoh client that serves keys.
 export { ZenohClient } from "./client.ts";
 export type { ZenohClientOptions } from "./client.ts";
 export type { ZenohDeclaration, ZenohHandler, ZenohPublication, ZenohQuery } from "./connection.ts";

@@ -1,6 +1,6 @@
 // Finds the data key of a volume while it is opened. The key is checked before the lease is taken,
-// so that a wrong key disturbs no other client. The first client draws the data key, and stores it
-// in the map and on the targets before it writes.
+// so that a wrong key disturbs no other client. The first client generates the data key, and stores
+// it in the map and on the targets before it writes.
 import type { MapEncryption } from "#api/rawstor/v1alpha1/index.ts";
 import { DEFAULT_SECRET_ENTRY } from "#api/workload/rawstor/volume/volume-access.ts";
 
@@ -18,7 +18,10 @@ export interface VolumeKeys {
 
 /** The part of an open volume that stores its key. */
 export interface KeyStore {
-  /** According to the map and to the targets, which also know a key that the map has lost. */
+  /**
+   * The encryption according to the map and the targets. The targets also know a key that the map
+   * has lost.
+   */
   readonly encryption: MapEncryption | undefined;
   /**
    * Stores the key in the map and on the copies, unless the map has one. Returns the key that the

@@ -24,7 +24,7 @@ const CHECK_BYTES = 16;
 /** A derivation takes 32 MiB and a thread, so a process runs one at a time. */
 const derivations = new SerialQueue();
 
-/** Draws a data key, and returns it with its stored form. */
+/** Generates a data key, and returns it with its stored form. */
 export async function createDataKey(
   passphrase: string,
 ): Promise<{ readonly dataKey: Uint8Array; readonly wrappedKey: string }> {
@@ -54,7 +54,7 @@ export async function unwrapDataKey(
   try {
     decipher.final();
   } catch {
-    // Node.js reports a wrong tag, and nothing else, by throwing here.
+    // Node.js throws here only for a wrong authentication tag.
     return undefined;
   }
   return dataKey;

@@ -25,7 +25,10 @@ export class Appender {
   readonly #running = new Set<Promise<unknown>>();
   /** The end of the last chunk that has an offset. */
   #tailBytes = 0;
-  /** The most that the chunks which are still being encoded will add to `#tailBytes`. */
+  /**
+   * An upper bound of the bytes that the chunks which are still being encoded will add to
+   * `#tailBytes`.
+   */
   #promisedBytes = 0;
   /** Whether an append has failed. The first failure sets it, and it is never reset. */
   #hasFailed = false;
@@ -45,7 +48,7 @@ export class Appender {
     return this.#tailBytes + this.#promisedBytes;
   }
 
-  /** Whether a chunk of this length fits now. False for good after a failure or `close`. */
+  /** Whether a chunk of this length fits now. Always false after a failure or `close`. */
   roomFor(bytes: number): boolean {
     const isOver = this.#hasFailed || this.#closing !== undefined || this.#device.hasFailed();
     return !isOver && this.#fits(bytes);

@@ -27,7 +27,7 @@ const ROOT_SALT = 4;
 const TAG_BYTES = 16;
 const NONCE = new Uint8Array(12);
 
-/** Where a chunk lies and how it is read. The user of the volume stores it. */
+/** The location and encoding of a chunk. The user of the volume stores this record. */
 export interface StoredChunk {
   readonly offset: number;
   /** The stored size of the chunk, without padding. */
@@ -43,7 +43,7 @@ export interface StoredChunk {
 export interface ChunkCodecOptions {
   /** A chunk is stored compressed if that saves a block. */
   readonly compress?: boolean | undefined;
-  /** Encrypts new chunks and decrypts stored ones. It can never change. */
+  /** The passphrase that encrypts new chunks and decrypts stored ones. It can never change. */
   readonly passphrase?: Uint8Array | undefined;
 }
 
@@ -99,7 +99,7 @@ export class ChunkCodec {
     return found !== undefined;
   }
 
-  /** The most space that a chunk of this length takes, with padding. */
+  /** The maximum space that a chunk of this length takes, including padding. */
   spaceFor(bytes: number): number {
     return alignedBytes(bytes + (this.encrypts ? 2 * SALT_BYTES + TAG_BYTES : 0));
   }
@@ -114,8 +114,8 @@ export class ChunkCodec {
   }
 
   /**
-   * The chunk of bytes that {@link isIntact} has accepted; it may be `stored` itself. Throws
-   * RAWSTOR_KEY for a missing or wrong passphrase and for an unknown encoding.
+   * Decodes a chunk from bytes that {@link isIntact} has accepted. The result may be `stored`
+   * itself. Throws RAWSTOR_KEY for a missing or wrong passphrase and for an unknown encoding.
    */
   async decode(stored: Uint8Array, { encoding, bytes }: StoredChunk): Promise<Uint8Array> {
     if ((encoding & ~(ZSTD | AES_GCM | ROOT_SALT)) !== 0) {

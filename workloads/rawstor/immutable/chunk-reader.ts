@@ -90,7 +90,7 @@ export class ChunkReader {
     throw errorOf(newer.volume, place, failures);
   }
 
-  /** Running reads end their present request. */
+  /** Closes the reader. Running reads finish their current request. */
   close(): void {
     this.#isClosed = true;
     clearInterval(this.#idleTimer);
@@ -138,7 +138,7 @@ export class ChunkReader {
     return isIntact(stored, place) ? stored : undefined;
   }
 
-  /** Ties keep the order of the map, which placement draws for each volume. */
+  /** Ties keep the order of the map, which placement randomizes for each volume. */
   #inReadingOrder({ spec, nodes }: LocatedVolume): readonly MapCopy[] {
     const nowMs = performance.now();
     const rankOf = ({ target, address, state }: MapCopy): number =>

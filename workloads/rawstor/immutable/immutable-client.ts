@@ -21,7 +21,7 @@ import { ChunkCodec } from "./chunk-codec.ts";
 import { ChunkReader } from "./chunk-reader.ts";
 
 const TIMEOUT_MS = 30_000;
-/** A target takes 4,096 connections, so sixteen such clients fit even if all read one target. */
+/** A target accepts 4,096 connections, so sixteen such clients fit even if all read one target. */
 const CONNECTIONS_MAX = 256;
 const REBUILD_BYTES_PER_SECOND = 100_000_000;
 const RETRY_MS = 250;
@@ -114,7 +114,7 @@ export class ImmutableClient {
 
   /**
    * Seals the map, then takes the volume over as a repair does and closes it. The takeover fences
-   * the writer on the targets and makes the copies equal. Harmless to repeat.
+   * the writer on the targets and makes the copies equal. The call is idempotent.
    */
   async seal(volumeId: string): Promise<"sealed" | "missing"> {
     const maps = this.#mapsOf(volumeId, "");

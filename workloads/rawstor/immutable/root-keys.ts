@@ -18,7 +18,10 @@ export interface RootKey {
   /** The salt of the derivation; empty for the fixed salt. */
   readonly salt: Uint8Array;
   readonly key: Uint8Array;
-  /** Tells passphrases apart, and reveals no more about them than a stored chunk does. */
+  /**
+   * A check value that distinguishes passphrases, and reveals no more about them than a stored
+   * chunk does.
+   */
   readonly check: string;
 }
 
@@ -42,7 +45,9 @@ export class RootKeys {
     return this.withSalt(randomBytes(SALT_BYTES));
   }
 
-  /** The key that has this check value; undefined if that is of another passphrase. */
+  /**
+   * Returns the key with this check value, or undefined if the value belongs to another passphrase.
+   */
   async withCheck(check: string): Promise<RootKey | undefined> {
     const root = await this.withSalt(Buffer.from(CHECK_SALT.exec(check)?.[0] ?? "", "hex"));
     return root.check === check ? root : undefined;

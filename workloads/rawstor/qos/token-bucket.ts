@@ -9,7 +9,10 @@ export class TokenBucket {
   #tokens = 0;
   #filledAtMs = -Infinity;
 
-  /** Adds the tokens since the last call, and returns the wait of a request. No rate: no limit. */
+  /**
+   * Adds the tokens that have accrued since the last call, and returns how long a request must
+   * wait. Without a rate there is no limit.
+   */
   waitMs(perSecond: number | undefined, nowMs: number): number {
     if (perSecond === undefined) {
       this.#tokens = 0;
@@ -22,7 +25,7 @@ export class TokenBucket {
     return Math.max(0, -this.#tokens / perMs);
   }
 
-  /** Takes tokens, also those that the bucket does not have. */
+  /** Takes tokens, even if that overdraws the bucket. */
   take(tokens: number): void {
     this.#tokens -= tokens;
   }

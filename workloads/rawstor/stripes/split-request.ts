@@ -15,7 +15,7 @@ export class SplitRequest {
   #error: Error | undefined;
   #result: Uint8Array;
 
-  /** `overridingError` is asked after the last part, and its error replaces the result. */
+  /** `overridingError` is called after the last part, and its error replaces the result. */
   constructor(request: BlockRequest, partCount: number, overridingError: () => Error | undefined) {
     this.#request = request;
     this.#isWhole = partCount === 1;

@@ -52,8 +52,8 @@ export class BlockRepair {
   }
 
   /**
-   * Repairs all that the other current replicas list as damaged, while `leaving` can still be a
-   * source. Throws RawstorError if a replica that stays fails or has no room.
+   * Repairs all blocks that the other current replicas list as damaged, while `leaving` can still
+   * be a source. Throws RawstorError if a replica that stays fails or has no room.
    */
   async repairOthers(leaving: string): Promise<void> {
     for (const target of this.#currentTargets().filter((one) => one !== leaving)) {

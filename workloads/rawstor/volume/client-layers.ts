@@ -10,9 +10,15 @@ import { systemTime } from "../system-time.ts";
 
 /** The facts that the user of an encrypted volume needs; both are absent for a plain volume. */
 export interface EncryptionFacts {
-  /** Writes of less than this must read first, so a block device should have such sectors. */
+  /**
+   * A write of less than this size must read first, so a block device should use it as its sector
+   * size.
+   */
   readonly sectorBytes?: number;
-  /** Opens the volume again without the Secret. It must never reach a log or a disk. */
+  /**
+   * Returns the data key, which opens the volume again without the Secret. The key must never reach
+   * a log or a disk.
+   */
   readonly dataKey?: () => string;
 }
 

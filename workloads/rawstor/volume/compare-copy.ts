@@ -40,7 +40,7 @@ export interface CopyJob {
   /** Copies a piece that differs. It may be called again for the same piece. */
   readonly copy: (piece: Piece) => Promise<void>;
   readonly throttle: Throttle;
-  /** The most regions that one request compares. */
+  /** The maximum number of regions that one request compares. */
   readonly windowRegions?: number;
   /** Syncs the target. It is called regularly, so that no later flush has much to write. */
   readonly checkpoint?: () => Promise<void>;
@@ -214,7 +214,7 @@ async function findDifferences(
 ): Promise<readonly Piece[]> {
   const asked = [one, other].map(async (side) => side.checksums(offset, lengthBytes));
   await Promise.allSettled(asked);
-  // Halves of checksums compare much faster than bigints.
+  // Comparing the 32-bit halves of checksums is much faster than comparing bigints.
   const [a, b] = (await Promise.all(asked)).map(
     (sums) => new Int32Array(sums.buffer, sums.byteOffset, sums.length * 2),
   );

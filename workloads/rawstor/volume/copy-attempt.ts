@@ -5,7 +5,7 @@ import type { BlockRequest } from "#workloads/core/rawstor/ost/index.ts";
 /** Receives the results of all attempts of one link. */
 export type OnAttempt = (attempt: CopyAttempt, error: Error | undefined, data: Uint8Array) => void;
 
-/** Asks for the same as `request`, which the link completes later. */
+/** An attempt that has the same operation as `request`, which the link completes later. */
 export class CopyAttempt implements BlockRequest {
   readonly kind: BlockRequest["kind"];
   readonly offset: number;

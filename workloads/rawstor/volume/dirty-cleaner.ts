@@ -15,7 +15,10 @@ import type { Resync } from "./resync.ts";
 import { isUnanswered } from "./slow-replica.ts";
 import type { VolumeIo } from "./volume-io.ts";
 
-/** The time between passes. A mark goes after its region was not written for one such interval. */
+/**
+ * The interval between passes. A mark is cleared after its region was not written for one such
+ * interval.
+ */
 export const CLEAN_INTERVAL_MS = 5_000;
 /** The marks of 16 GiB are cleared with one lock and one request. */
 const BATCH_REGIONS = 8192;
@@ -41,7 +44,7 @@ export class DirtyCleaner {
   #settledLinks: readonly CopyLink[] = [];
   /** The replicas that took the last checkpoint. Emptied when marks are cleared. */
   #checkpointedLinks: readonly CopyLink[] = [];
-  /** Counts the attempts to take a checkpoint. An id must never stand for two moments. */
+  /** Counts the attempts to take a checkpoint. Two different checkpoints must never share an id. */
   #checkpointCount = 0;
 
   constructor(parts: DirtyCleanerParts) {

@@ -34,7 +34,7 @@ export async function equalize(
       }
     };
     const [source, target] = [objectOf(() => first), objectOf(() => other)];
-    // A timeout here costs a current replica, so a request reads only one checksum page.
+    // A timeout here would cost a current replica, so a request reads only one checksum page.
     await compareAndCopy({ ranges, source, target, copy, throttle, windowRegions: 1 });
   }
 }

@@ -1,5 +1,5 @@
-// The engine on a disk in memory: the same code down to the files, with faults on command. For tests
-// and for simulations, which give it their clock.
+// The engine on an in-memory disk. It runs the real code down to the files, and can inject faults.
+// It is for tests, and for simulations, which give it their clock.
 import type { Rng } from "#api/base/index.ts";
 import type { KvEngine, Timers } from "#workloads/core/grid/store/index.ts";
 import { testCrc32 } from "#workloads/core/grid/store/testing/crc32.ts";
@@ -53,7 +53,7 @@ export function openMemoryEngine(
   );
 }
 
-/** An engine on a disk that is well, for tests that need any store. */
+/** An engine on a healthy disk, for tests that need any store. */
 export async function memoryEngine(timers: Timers): Promise<KvEngine> {
   const opened = await openMemoryEngine(memoryBackend(), { timers });
   if (opened.kind === "damaged") throw new Error(opened.message);

@@ -1,7 +1,7 @@
-// Time that passes when a test says so.
+// Virtual time, which advances only when a test advances it.
 import type { Timers } from "#workloads/core/grid/store/index.ts";
 
-/** Turns of the event loop are real, clocks and timers are the test's. */
+/** The turns of the event loop are real, but the test controls clocks and timers. */
 export class VirtualTimers implements Timers {
   #nowMs = 1_000_000;
   #timers: { readonly atMs: number; readonly run: () => void }[] = [];
@@ -33,7 +33,7 @@ export class VirtualTimers implements Timers {
     await this.settle();
   }
 
-  /** Lets everything that waits for no timer come to its end. */
+  /** Lets all work finish that does not wait for a timer. */
   async settle(): Promise<void> {
     for (let turn = 0; turn < 20; turn += 1) {
       await new Promise<void>((resolve) => {
