@@ -64,7 +64,7 @@ export class Connection {
       for (const response of frames) this.#step({ kind: "response", response });
       if (reject !== undefined) this.#step({ kind: "reject" });
     });
-    socket.on("error", () => undefined); // "close" follows and tells every call.
+    socket.on("error", () => undefined); // The "close" that follows fails all calls.
     socket.on("close", () => {
       this.#step({ kind: "lost" });
     });

@@ -62,7 +62,7 @@ export class VolumeConnection {
       for (const response of frames) this.#take(response);
       if (reject !== undefined) this.#break("RAWSTOR_PROTOCOL", reject);
     });
-    socket.on("error", () => undefined); // "close" follows and tells every call.
+    socket.on("error", () => undefined); // The "close" that follows fails all calls.
     socket.on("close", () => {
       this.#break("RAWSTOR_UNREACHABLE", "the connection ended");
     });

@@ -1,4 +1,5 @@
-// From a source or a bundle to its report: compile or verify, write, load, construct.
+// Turns a source or a bundle into its report. It compiles or verifies the code, writes and loads
+// it, and constructs the class.
 import { createHash } from "node:crypto";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join, sep } from "node:path";
@@ -15,7 +16,7 @@ import { sourceNameOf } from "./source-name.ts";
 const PROBLEMS_SHOWN = 5;
 const BUNDLE = "the bundle";
 
-/** A source that cannot run; the message says file, line and fault. */
+/** A source that cannot run. The message names the file, the line and the fault. */
 export class SourceError extends Error {
   override readonly name = "SourceError";
 }

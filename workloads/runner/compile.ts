@@ -1,5 +1,5 @@
-// Compiles the source of a class: types and decorators of both kinds go, and the module "oaas"
-// becomes the copy that this program carries.
+// Compiles the source of a class. Types and both kinds of decorators are compiled away, and the
+// module "oaas" resolves to this program's copy of the SDK.
 import { build } from "esbuild";
 import type { Message, Plugin } from "esbuild";
 

@@ -38,7 +38,8 @@ function convert({ jsonSchema, vendor }: Input, leftBytes: number): Converted {
   if (jsonSchema === undefined) {
     return { problem: "the schema does not implement Standard JSON Schema" };
   }
-  // Zod then leaves only such parts open as JSON Schema cannot express, for example a Date.
+  // With this option, Zod leaves only those parts unconstrained that JSON Schema cannot express,
+  // such as a Date.
   const libraryOptions = vendor === "zod" ? { unrepresentable: "any" } : undefined;
   const schemaJson = JSON.stringify(jsonSchema.input({ target: "draft-2020-12", libraryOptions }));
   const bytes = Buffer.byteLength(schemaJson);

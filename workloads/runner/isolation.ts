@@ -16,7 +16,10 @@ const GENERATED = [
 const SDK_IMPORT = /^import (?:(?:\{[\w$\s,]*\}|\* as [\w$]+) from )?"oaas";$/gm;
 const SOURCE_MAP = /^\/\/# sourceMappingURL=.*$/gm;
 
-/** The ways to other modules, to the network, to all globals, and to work after the call. */
+/**
+ * The names through which code can reach other modules, the network or all globals, or can run work
+ * after the call.
+ */
 const EXITS = [
   ...["import", "require", "process", "fetch", "WebSocket", "EventSource", "BroadcastChannel"],
   ...["localStorage", "globalThis", "global", "eval", "Function"],
@@ -27,7 +30,7 @@ const EXIT = new RegExp(
   String.raw`(?<![\w$])(?<!(?<!\.)\.)(?:${EXITS.join("|")})(?![\w$])|\bfrom\s*["']`,
 );
 
-/** Whether the module names none of the ways out of its process. */
+/** Whether the module uses none of the names through which it could reach outside its process. */
 export function isIsolated(module: string): boolean {
   const code = module.replace(SOURCE_MAP, "").replace(SDK_IMPORT, "");
   return !EXIT.test(GENERATED.reduce<string>((rest, line) => rest.replace(line, ""), code));

@@ -12,7 +12,10 @@ import { offerSdk } from "./compile.ts";
 
 const LOAD_MS = 10_000;
 
-/** The default export of a compiled module. Throws with advice if it is no class of objects. */
+/**
+ * Loads the default export of a compiled module. Throws with advice if it is not a class of
+ * objects.
+ */
 export async function loadClass(path: string, limitMs = LOAD_MS): Promise<new () => object> {
   offerSdk();
   const late = delay(limitMs, undefined, { ref: false }).then(() => {

@@ -1,6 +1,6 @@
-// The runner program: a class from its source. `check SOURCE FOLDER` compiles it and reports its
-// methods, and with `--bundle` joins the parts of a bundle instead. `serve FOLDER` serves the
-// result.
+// The runner program, which runs a class from its source. `check SOURCE FOLDER` compiles it and
+// reports its methods, and with `--bundle` joins the parts of a bundle instead. `serve FOLDER`
+// serves the result.
 import { existsSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";

@@ -1,4 +1,4 @@
-// Serves a compiled class as functions, with the objects of the cluster as its world.
+// Serves the methods of a compiled class as functions, which work on the objects of the cluster.
 import { readFile } from "node:fs/promises";
 
 import { errorMessage } from "#api/base/index.ts";

@@ -6,7 +6,7 @@ import type { Logger } from "#api/base/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import type { FunctionHandler, FunctionHandlers } from "#workloads/sdk/index.ts";
 
-/** The call that has started the running code, also after it has returned. */
+/** The call that has started the running code. It stays set after that call has returned. */
 const origin = new AsyncLocalStorage<{
   readonly function: string;
   readonly object: string | undefined;

@@ -1,4 +1,4 @@
-// A port that serves S3, and ends without cutting short the requests that can still finish.
+// A listener that serves S3. When it closes, it lets running requests finish if they can.
 import { once } from "node:events";
 import type { RequestListener, Server } from "node:http";
 import type { Server as TlsServer } from "node:https";

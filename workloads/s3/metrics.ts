@@ -82,7 +82,8 @@ export function createMetrics(
   const registry = new Registry();
   registry.setDefaultLabels({ store });
   const gauge = (name: string, help: string, read: () => Promise<number | undefined>): void => {
-    // With a label of its own, a gauge that is not set has no series, instead of the value 0.
+    // The gauge has a label of its own, so that it has no series while it is unset, instead of the
+    // value 0.
     new Gauge({
       name: PREFIX + name,
       help,
@@ -155,7 +156,9 @@ function countRequests(registry: Registry): S3Metrics["onRequest"] {
   };
 }
 
-/** Callers share one reading until it has ended, so a silent index collects no queue of them. */
+/**
+ * Concurrent callers share one read, so that reads do not pile up while the index does not answer.
+ */
 function sharedReader(measured: Measured, timeoutMs: number): () => Promise<Reading | undefined> {
   let shared: Promise<Reading | undefined> | undefined;
   return () =>

@@ -32,7 +32,9 @@ export interface Pod {
   readonly log: Logger;
 }
 
-/** Leaves time to seal the open segments within the pod's grace period of 30 s. */
+/**
+ * This grace period leaves time to seal the open segments within the pod's grace period of 30 s.
+ */
 const GRACE_MS = 15_000;
 const HANDSHAKE_MS = 10_000;
 

@@ -8,7 +8,7 @@ import { openStore } from "./store/index.ts";
 import type { Sweeper } from "./sweeper/index.ts";
 import { startSweeper } from "./sweeper/index.ts";
 
-/** The ports pass to the running store, which closes them. */
+/** The running store takes ownership of the index and the segments, and closes them. */
 export interface RunningStoreOptions {
   readonly name: string;
   readonly index: Index;
@@ -26,7 +26,7 @@ export interface RunningStore {
   close(): Promise<void>;
 }
 
-/** The index may still be empty or down. */
+/** Starts the store and the sweeper. The index may still be empty or down. */
 export function runStore({ name, ...options }: RunningStoreOptions): RunningStore {
   const { index, segments, log } = options;
   const store = openStore({ index, segments, log, segmentPrefix: name });

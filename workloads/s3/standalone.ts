@@ -1,4 +1,5 @@
-// One gateway with its index and its segments in a folder: one copy, one key, no Kubernetes.
+// A standalone gateway, which keeps its index and its segments in a folder. It has one copy of the
+// data and one key, and needs no Kubernetes.
 import { createServer } from "node:http";
 import { join } from "node:path";
 
@@ -15,7 +16,10 @@ import { openFolderSegments } from "./segments/folder-segments.ts";
 import type { StoreAdmin } from "./store/index.ts";
 import { recordBackups } from "./sweeper/index.ts";
 
-/** Buckets of earlier starts keep their objects, but the key reaches only those listed here. */
+/**
+ * Buckets of earlier starts keep their objects, but the key can access only the buckets listed
+ * here.
+ */
 export interface StandaloneOptions {
   readonly folder: string;
   readonly listen: Endpoint;

@@ -48,7 +48,7 @@ export class LayerLink {
 
   /** The layers that are not being deleted, oldest first. An older target has none. */
   async list(): Promise<readonly LayerInfo[]> {
-    // Opening the object tells a replica that has lost its disk from one without layers.
+    // Opening the object distinguishes a replica that has lost its disk from one without layers.
     await this.link.run(() => Promise.resolve());
     const all = await this.#run(async ({ layers }) => (await layers?.list(this.#volume)) ?? []);
     return all.filter(({ state }) => state !== "deleting");

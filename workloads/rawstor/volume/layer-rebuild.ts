@@ -20,9 +20,15 @@ import type { Throttle } from "./throttle.ts";
 import { rotated } from "./throttle.ts";
 import type { VolumeIo } from "./volume-io.ts";
 
-/** The most index pages that one request makes a target of an older release read, one by one. */
+/**
+ * The maximum number of index pages that one request makes a target of an older release read, one
+ * by one.
+ */
 const INDEX_PAGES_MAX = 32;
-/** How many layers one call of `fill` takes on, counting those that it has to compare again. */
+/**
+ * The maximum number of layers that one call of `fill` handles, including those that it has to
+ * compare again.
+ */
 const FILLS_MAX = 256;
 
 /** The dependencies of {@link LayerRebuild}. */

@@ -1,5 +1,6 @@
 // Fills the layers of a current replica again after its target has refused them, because their
-// journal was damaged (docs/design/layers.md). The replica stays current: its live object is right.
+// journal was damaged (docs/design/layers.md). The replica stays current: its live object is
+// intact.
 import type { MapSnapshot, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { readyLayers, snapshotsMissingOn } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type { LayerInfo } from "#workloads/core/rawstor/ost/index.ts";
@@ -22,8 +23,9 @@ export function stateIn({ layers }: Listing, name: string): LayerInfo["state"] |
 
 /**
  * Whether a snapshot that no current replica serves is kept for the return of another replica. It
- * is not if some replica lacks it, because that one's rebuild would wait for the snapshot too. The
- * listing of a syncing replica overrules the map, since its disk may be new or damaged as well.
+ * is not kept if some replica lacks it, because that replica's rebuild would wait for the snapshot
+ * too. The listing of a syncing replica overrules the map, since its disk may be new or damaged as
+ * well.
  */
 export function mayReturn(
   spec: RawstorMapSpec,

@@ -82,7 +82,8 @@ export class Maintenance {
       return this.#runTask("record", () => this.#storeIncarnations());
     }
     if (!this.#parts.resync.isDone) return this.#resyncSome();
-    // The longest wait goes first, so that a target which is down does not hold up another one.
+    // The replica that has waited longest goes first, so that a target which is down does not delay
+    // another one.
     const dueAtMs = ({ target }: MapCopy): number => this.#failures.get(target)?.untilMs ?? 0;
     const [stale] = copies
       .filter((copy) => copy.state !== "Current" && copy.retiring !== true)

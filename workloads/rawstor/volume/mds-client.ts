@@ -1,4 +1,4 @@
-// The map of one volume behind rawstor.v1.Mds.
+// A client that accesses the map of one volume through rawstor.v1.Mds.
 import { readFile } from "node:fs/promises";
 
 import type { Attachment, VolumeMap } from "#api/gen/rawstor-mds_pb.ts";
@@ -38,7 +38,7 @@ const ANSWERS: readonly status[] = [
 
 type ClientChange = HolderChange | NodeChange | SnapshotChange | SealChange;
 
-/** Where mds is, and for which volume it is asked. */
+/** The address of mds, and the volume that the client asks about. */
 export interface MdsClientOptions {
   /** The address as host:port. */
   readonly address: string;
@@ -58,7 +58,10 @@ export class MdsClient implements MapService {
   readonly #watches = new AbortController();
   /** The features that the map has been seen to use. `#viewOf` adds to them. */
   readonly #features = new Set<string>();
-  /** Opens the volume on its targets; known once the volume is opened here. */
+  /**
+   * The key that opens the volume on its targets. It is known once this client has opened the
+   * volume.
+   */
   key: Uint8Array = new Uint8Array(0);
 
   constructor(options: MdsClientOptions) {
@@ -185,8 +188,8 @@ export class MdsClient implements MapService {
   }
 
   /**
-   * One call. A replica that does not answer in time may be on a node that is lost, which a
-   * connection notices late: the next call goes over a new one, to any replica.
+   * Makes one call. An mds replica that does not answer in time may be on a lost node, which a
+   * connection notices only late. The next call therefore uses a new connection, to any replica.
    */
   async #ask<T>(call: (client: GrpcClient<typeof Mds>) => Promise<T>): Promise<T> {
     const client = this.#client;
@@ -211,7 +214,7 @@ export class MdsClient implements MapService {
           changed();
         }
       } catch {
-        // Watchers look by themselves from time to time; the watch is made again.
+        // The watch is restarted, and watchers also poll the map from time to time.
       }
       if (!signal.aborted) await new Promise((resolve) => setTimeout(resolve, RETRY_MS).unref());
     }

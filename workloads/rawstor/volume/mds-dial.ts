@@ -1,4 +1,4 @@
-// How mds is called: with mutual TLS where there are certificates, else in clear text.
+// Connects to mds with mutual TLS if there are certificates, and otherwise in clear text.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -18,8 +18,8 @@ export interface MdsDial {
 const POLL_MS = 60_000;
 
 /**
- * `tlsFolder` has ca.crt, tls.crt, tls.key, and the identity of mds; an empty one is an optional
- * Secret that was not made. Throws TlsError if the files do not belong together.
+ * `tlsFolder` has ca.crt, tls.crt, tls.key, and the identity of mds; an empty folder means that the
+ * optional Secret was not created. Throws TlsError if the files do not belong together.
  */
 export async function dialMds(address: string, tlsFolder: string | undefined): Promise<MdsDial> {
   const serverIdentity = tlsFolder === undefined ? undefined : await peerIn(tlsFolder);

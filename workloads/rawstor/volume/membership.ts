@@ -39,9 +39,14 @@ export interface MembershipOptions {
   readonly attach?: AttachRequest;
   /** How long an unreachable target is retried before its replica counts as failed. */
   readonly retryForMs: number;
-  /** The most dirty regions that are resynced before the volume serves; 64 if absent. */
+  /**
+   * The maximum number of dirty regions that are resynced before the volume serves; 64 if absent.
+   */
   readonly resyncAtOpenMax?: number;
-  /** Sees the map before the lease is taken. A RawstorError from it ends the opening. */
+  /**
+   * Is called with the map before the lease is taken. If it throws a RawstorError, the opening
+   * fails.
+   */
   readonly checkMap?: (spec: RawstorMapSpec) => Promise<void>;
 }
 
@@ -99,7 +104,7 @@ export class Membership {
   /** True while a map change is being retried because mds does not answer. Only for status text. */
   isMdsUnreachable = false;
   /**
-   * Whether the node's mount may be resumed by a later client. Set to false, for good, when writes
+   * Whether the node's mount may be resumed by a later client. Set to false permanently when writes
    * were lost or the attachment has ended; later epochs are then stored without the attachment.
    */
   isResumable = true;
@@ -109,7 +114,10 @@ export class Membership {
    */
   lostWritesEpoch: number;
   #view: VolumeView;
-  /** The last result of `encryption`, which keeps a wrapping after its source has gone. */
+  /**
+   * The last result of `encryption`. It keeps a wrapped key after the map or target that supplied
+   * it has lost it.
+   */
   #encryption: RawstorMapSpec["encryption"];
   /** The wrapped key in the newest record that `install` built for the targets. */
   #storedKey: string | undefined;

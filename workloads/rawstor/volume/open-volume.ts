@@ -1,4 +1,4 @@
-// Opens a volume by its id, with the address of mds and nothing else.
+// Opens a volume, given only its id and the address of mds.
 import { randomUUID } from "node:crypto";
 
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
@@ -29,7 +29,7 @@ export interface OpenVolumeOptions {
   /** host:port of mds; in a cluster `MDS_ADDRESS` of api/workload/rawstor/mds.ts. */
   readonly mds: string;
   readonly volumeId: string;
-  /** Name of the node that the client runs on: copies there are read first. */
+  /** The name of the node that the client runs on. Copies on that node are read first. */
   readonly node: string;
   /**
    * The file with a ServiceAccount's token for mds, which is read again for each call. It is absent
@@ -37,8 +37,8 @@ export interface OpenVolumeOptions {
    */
   readonly tokenFile?: string;
   /**
-   * Folder with the certificates for mds ({@link mdsTls}), read again when they change; absent or
-   * empty: clear text.
+   * The folder with the certificates for mds ({@link mdsTls}), which are reread when they change.
+   * If it is absent or empty, the connection is clear text.
    */
   readonly tlsFolder?: string;
   /** Time limit of opening; one minute if not given. */
@@ -52,7 +52,8 @@ export interface OpenVolumeOptions {
   readonly rebuildBytesPerSecond?: number;
   /**
    * Attaches the volume to the node, so that no other node can open it until
-   * `NodeAttachments.detach`; closing the device does not detach it. Absent: it is not attached.
+   * `NodeAttachments.detach`; closing the device does not detach it. If absent, the volume is not
+   * attached.
    */
   readonly attach?: AttachRequest;
   /** If set, opening fails if another node's client has the volume, as our cache is then stale. */
@@ -80,17 +81,17 @@ export interface OpenedVolume extends RemoteDevice, EncryptionFacts {
 
 export { systemTime };
 
-/** How long a target that does not answer is asked before the volume goes on without it. */
+/** How long an unresponsive target is retried before the volume continues without it. */
 export const RETRY_FOR_MS = 5_000;
 /** The time limits of a connection to a target. */
 export const TIMEOUTS = { connectMs: 2_000, requestMs: 5_000 };
 const NO_BLOCK_DEVICE = "the volume has mode Immutable and is no block device: use mode Mutable";
 
 /**
- * Takes the volume: a client that has it gets RAWSTOR_FENCED from then on. Rejects with
+ * Takes the volume over: any previous client gets RAWSTOR_FENCED from then on. Rejects with
  * RawstorError: RAWSTOR_NOT_FOUND if there is no such volume, RAWSTOR_UNREACHABLE if its last
- * current copy is away, RAWSTOR_BUSY if it is attached to another node, RAWSTOR_FENCED if the
- * attachment to resume has ended, RAWSTOR_IN_DOUBT if its unflushed writes may be lost,
+ * current copy is unreachable, RAWSTOR_BUSY if it is attached to another node, RAWSTOR_FENCED if
+ * the attachment to resume has ended, RAWSTOR_IN_DOUBT if its unflushed writes may be lost,
  * RAWSTOR_KEY if `keys` do not fit the volume.
  */
 export async function openVolume(options: OpenVolumeOptions): Promise<OpenedVolume> {
@@ -179,7 +180,7 @@ export function connectWith(keyOf: () => Uint8Array): Connect {
     });
 }
 
-/** `host:port`, an IPv6 address in brackets. */
+/** Parses `host:port`, where an IPv6 address is in brackets. */
 export function parseAddress(address: string): TargetAddress {
   const colon = address.lastIndexOf(":");
   const host = address.slice(0, colon).replace(/^\[(.*)\]$/, "$1");

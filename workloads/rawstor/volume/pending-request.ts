@@ -56,7 +56,10 @@ export class ReplicaSend implements BlockRequest {
     this.#onSent = onSent;
   }
 
-  /** Follows `pending.data`, so that a retry never sends a buffer that the caller has reused. */
+  /**
+   * Always returns the current `pending.data`, so that a retry never sends a buffer that the caller
+   * has reused.
+   */
   get data(): Uint8Array {
     return this.pending.data;
   }

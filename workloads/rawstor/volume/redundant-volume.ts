@@ -47,7 +47,9 @@ const TICK_MS = 500;
 const MAINTENANCE_IDLE_MS = 1_000;
 const RECOVERY_POLL_MS = 500;
 const GROWTH_POLL_MS = 100;
-/** How often a rebuild makes a request that gets no answer, before it has to start again. */
+/**
+ * How often a rebuild tries a request that gets no answer before the rebuild has to start again.
+ */
 const REBUILD_ATTEMPTS = 3;
 
 /**
@@ -175,12 +177,14 @@ export class RedundantVolume extends SubmittedBlocks implements RemoteDevice {
     return this.#membership.attachment?.number;
   }
 
-  /** According to the map and to the targets. */
+  /** The volume's encryption according to the map and the targets. */
   get encryption(): RawstorMapSpec["encryption"] {
     return this.#membership.encryption;
   }
 
-  /** Stores a wrapped data key in the map and on the replicas. Returns the key that counts. */
+  /**
+   * Stores a wrapped data key in the map and on the replicas. Returns the key that is in effect.
+   */
   async storeKey(wrappedKey: string): Promise<string> {
     if (this.spec.encryption?.wrappedKey === undefined) {
       const { holder } = this.#options;

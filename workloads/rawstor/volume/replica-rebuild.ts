@@ -142,7 +142,9 @@ export class ReplicaRebuild {
     return copyPiece(this.#sources(link), fillSink(link, token), piece);
   }
 
-  /** The current replicas. A local one is the first, until a request gets no answer. */
+  /**
+   * The current replicas as sources. A local replica comes first, until a request gets no answer.
+   */
   #sources({ target }: CopyLink): readonly [CopyLink, ...CopyLink[]] {
     const { membership, throttle } = this.#parts;
     const links = membership.members.members

@@ -1,6 +1,6 @@
 // The part of a takeover that runs while the volume already serves. The current replicas all have
 // every acknowledged write, but may differ where a write of the previous client was interrupted.
-// Either content is valid there, as long as nothing has seen it. So a pending region is made
+// Either content is valid there, as long as no reader has seen it. So a pending region is made
 // identical before it is read, and all of them before a snapshot is cut or a replica is rebuilt.
 // Writes need not wait, because they go to all replicas.
 import { RawstorError } from "../errors.ts";

@@ -3,7 +3,9 @@
 import type { MapSnapshot } from "#api/rawstor/v1alpha1/index.ts";
 import { NO_ROOM } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 
-/** A discard lowers the room that is needed, which only another attempt can show. */
+/**
+ * The maximum wait. A discard lowers the space that is needed, which only another attempt can show.
+ */
 const WAIT_MS_MAX = 30 * 60_000;
 /** The refusal of workloads/ost/layers/layers.ts, as the map records it. */
 const SHORTAGE = new RegExp(`^${NO_ROOM}([^:]+): .*?(\\d+) bytes must be reserved`);

@@ -14,7 +14,10 @@ import { waitsForRoom } from "./room-wait.ts";
 import type { Cut, StripeLayers } from "./stripe-layers.ts";
 
 const BACKOFF = { baseMs: 1_000, maxMs: 60_000 };
-/** How long a snapshot waits for `beforeSnapshot`. It is then taken as after a power failure. */
+/**
+ * How long a snapshot waits for `beforeSnapshot`. After that it is taken anyway, and is only
+ * crash-consistent.
+ */
 export const BEFORE_SNAPSHOT_MS = 30_000;
 
 /** The dependencies of {@link SnapshotTaker}. */
@@ -38,7 +41,7 @@ interface Retry {
   readonly failedAtMs: number;
 }
 
-/** Works from its construction until a stripe is closed or fenced. */
+/** The taker runs from its construction until a stripe is closed or fenced. */
 export class SnapshotTaker {
   readonly #options: SnapshotTakerOptions;
   readonly #first: StripeLayers;

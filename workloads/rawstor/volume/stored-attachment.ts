@@ -1,5 +1,5 @@
-// The attachment as targets store it with each epoch. They are a second witness beside the map,
-// which may have been restored from a backup or changed by an older mds.
+// The attachment as targets store it with each epoch. Their records are a second source beside the
+// map, which may have been restored from a backup or changed by an older mds.
 import type { MapAttachment } from "#api/rawstor/v1alpha1/index.ts";
 import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
 import { isRecord } from "#workloads/core/rawstor/ost/index.ts";

@@ -21,7 +21,7 @@ export function storedEncryption({ encryption }: VolumeMapDocument): MapEncrypti
   };
 }
 
-/** `known`, with the newest wrapping of its key that it or one of the targets' documents has. */
+/** Returns `known` with the newest wrapped key that it or one of the targets' documents has. */
 export function withStoredKey(
   known: MapEncryption | undefined,
   documents: readonly VolumeMapDocument[],

@@ -30,7 +30,7 @@ export interface StripeLayersParts {
   readonly io: VolumeIo;
   readonly throttle: Throttle;
   readonly resync: Resync;
-  /** Why the stripe has failed for good, such as by a fence or lost writes; else undefined. */
+  /** Why the stripe has failed permanently, such as by a fence or lost writes; else undefined. */
   readonly failure: () => string | undefined;
   /** Reports a replica that failed, so that it is left out of the map. */
   readonly onFailed: (target: string, cause: CopyError) => void;
@@ -47,7 +47,7 @@ type WithoutHolder<Change> = Change extends unknown ? Omit<Change, "holder"> : n
 
 /** Methods throw RawstorError. A replica that fails is also reported to the volume. */
 export class StripeLayers {
-  /** Called on every tick of the volume and after each look at its map. The taker sets it. */
+  /** Called on every tick of the volume and after each check of its map. The taker sets it. */
   onTick: () => void = () => undefined;
   /** True while the taker works on this stripe; a review would delete its uncommitted layer. */
   isReserved = false;
@@ -224,7 +224,8 @@ export class StripeLayers {
   }
 
   async #prune(): Promise<readonly Listing[]> {
-    // A replica may become current while the others answer, so their lists go with this map.
+    // A replica may become current while the others answer, so their lists are compared with the
+    // map as it is now.
     const { spec } = this;
     const current = currentLayerLinks(this.#parts.membership);
     const found = await this.#onAll(current, async (copy) => ({ copy, layers: await copy.list() }));

@@ -6,7 +6,7 @@ import { CopyError } from "./copy-link.ts";
 import type { VolumeTime } from "./ports.ts";
 import { pause } from "./ports.ts";
 
-/** The most slots that requests occupy at a time. */
+/** The maximum number of slots that requests occupy at a time. */
 export const SLOTS_MAX = 64;
 /** Slow answers do not shrink the slots below this, so that busy users cannot starve a rebuild. */
 const SLOTS_AT_START = 4;
@@ -49,7 +49,7 @@ export class Throttle {
   readonly #admissions = new SerialQueue();
   #slots = SLOTS_AT_START;
   #usedSlots = 0;
-  /** Wakes the first waiting request. Every request calls it when it ends. */
+  /** Wakes the first waiting request. Every request calls this when it ends. */
   #onFreed: () => void = () => undefined;
 
   constructor(options: ThrottleOptions) {
@@ -106,7 +106,7 @@ export class Throttle {
   }
 }
 
-/** The sources in an order that moves on with each request that got no answer. */
+/** Returns the sources in an order that rotates with each request that got no answer. */
 export function rotated<T>(sources: readonly T[], { failureCount }: Throttle): readonly T[] {
   const first = failureCount % Math.max(1, sources.length);
   return [...sources.slice(first), ...sources.slice(0, first)];

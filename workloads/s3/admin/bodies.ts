@@ -25,7 +25,7 @@ function listOf(check: Check): Check {
       : path;
 }
 
-/** Unknown fields are wrong, so that a newer operator's setting is never ignored. */
+/** Unknown fields are refused, so that a newer operator's setting is never ignored. */
 function recordOf(fields: Readonly<Record<string, Check>>): Check {
   return (value, path) => {
     if (typeof value !== "object" || value === null || Array.isArray(value)) return path;

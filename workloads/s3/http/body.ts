@@ -12,9 +12,13 @@ import type { Call } from "./call.ts";
 import { accepted, S3Error } from "./call.ts";
 import { documentBytes } from "./memory.ts";
 
-/** A request document. It fits 10,000 parts with their checksums. */
+/**
+ * The size limit of a request document. It is large enough for 10,000 parts with their checksums.
+ */
 export const DOCUMENT_BYTES_MAX = 4 * 2 ** 20;
-/** Tags of a request document; they bound the time and memory of its parser. */
+/**
+ * The maximum number of tags in a request document, which bounds the time and memory of its parser.
+ */
 const DOCUMENT_TAGS_MAX = 100_000;
 const DOCUMENT_DEPTH_MAX = 8;
 
@@ -23,7 +27,7 @@ export function payloadOf({ head, claim }: Call): Payload {
   return accepted(parsePayload(head.headers, claim.payloadHash));
 }
 
-/** As {@link payloadOf}, but refuses a request without a length, which HTTP takes as empty. */
+/** Like {@link payloadOf}, but refuses a request without a length, which HTTP treats as empty. */
 export function storedPayloadOf(call: Call): Payload {
   const { headers } = call.head;
   if (headers.has("content-length") || headers.has("transfer-encoding")) return payloadOf(call);

@@ -1,4 +1,5 @@
-// Operations on buckets. Only the operator creates, configures and deletes them, so these read.
+// Operations on buckets. They only read, because only the operator creates, configures and deletes
+// buckets.
 import { S3_REGION } from "#api/workload/s3/s3.ts";
 import { element, field } from "#workloads/core/s3/protocol/index.ts";
 
@@ -12,7 +13,10 @@ const BUCKETS_PER_PAGE_MAX = 10_000;
 const USER_ATTRIBUTES =
   ' xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="CanonicalUser"';
 
-/** ListBuckets: those that the key may read. A continuation token is the last name. */
+/**
+ * ListBuckets lists the buckets that the key may read. A continuation token is the last bucket
+ * name.
+ */
 export async function listBuckets(call: Call): Promise<Answer> {
   const { query } = call.head;
   const prefix = query.get("prefix");
@@ -42,7 +46,9 @@ export async function listBuckets(call: Call): Promise<Answer> {
   ]);
 }
 
-/** CreateBucket succeeds for a bucket that the key has, because many tools begin with it. */
+/**
+ * CreateBucket succeeds for a bucket to which the key has access, because many tools call it first.
+ */
 export async function createBucket(call: Call): Promise<Answer> {
   const name = call.address.bucket;
   const bucket = await call.store.getBucket(name);

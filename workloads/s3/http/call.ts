@@ -34,11 +34,11 @@ export interface Call {
   readonly client: Client;
   readonly store: ObjectStore;
   readonly startDigest: StartDigest;
-  /** Waits for so much memory, which the request then holds to its end. Throws SlowDown. */
+  /** Waits for this much memory, which the request then holds until it ends. Throws SlowDown. */
   readonly reserve: (bytes: number) => Promise<void>;
 }
 
-/** A response. A text is an XML document. */
+/** A response. A body that is a string is an XML document. */
 export interface Answer {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
@@ -58,7 +58,7 @@ export class S3Error extends PlatformError {
   }
 }
 
-/** The result of a parser or the store; its refusal is thrown as {@link S3Error}. */
+/** Returns the result of a parser or of the store, and throws a refusal as {@link S3Error}. */
 export function accepted<Result>(outcome: Result | Refusal): Exclude<Result, Refusal> {
   if (isRefusal(outcome)) throw new S3Error(outcome.refused, outcome.message);
   return outcome as Exclude<Result, Refusal>;

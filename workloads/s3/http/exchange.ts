@@ -8,9 +8,11 @@ import { XML_DECLARATION } from "#workloads/core/s3/protocol/index.ts";
 import type { Answer, Client } from "./call.ts";
 import { S3Error } from "./call.ts";
 
-/** Waits of an exchange, in milliseconds. */
+/** The timeouts of an exchange, in milliseconds. */
 export interface Patience {
-  /** A client loses its connection unless it sends 16 KiB, or takes one piece, in this time. */
+  /**
+   * A client loses its connection unless it sends 16 KiB, or receives one piece, within this time.
+   */
   readonly idleMs: number;
   /** How long the rest of a refused body is discarded, so that the client can read the answer. */
   readonly drainMs: number;
@@ -20,7 +22,10 @@ export interface Patience {
 
 /** A client must send this much within `idleMs`, so a trickle cannot hold a request for ever. */
 const PROGRESS_BYTES = 16 * 1024;
-/** No error is this large, so only a signed request can outlast the writing of its answer. */
+/**
+ * No error response is this large, so only a signed request can stay in progress while its answer
+ * is written.
+ */
 const AWAITED_ANSWER_BYTES = 128 * 1024;
 
 /** The HTTP side of one request. */
@@ -109,7 +114,7 @@ export class Exchange implements Client {
 
   /**
    * Sends the answer. If its stream throws before the first byte, another answer may follow. After
-   * that, the connection is closed, so that the client cannot take a part for the whole.
+   * that, the connection is closed, so that the client cannot mistake a partial body for the whole.
    */
   async send(answer: Answer): Promise<void> {
     clearInterval(this.#keepAlive);

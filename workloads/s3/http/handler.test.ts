@@ -1,4 +1,4 @@
-// The JavaScript SDK and plain HTTP against the front, on a real store in memory.
+// Tests the HTTP front end with the JavaScript SDK and plain HTTP, on a real store in memory.
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createServer, request } from "node:http";

@@ -1,5 +1,5 @@
-// The way of an S3 request: address, signature, CORS, route, headers, operation. Everything that
-// can be refused is refused before the body is read, and every request ends in one report.
+// Handles an S3 request in this order: address, signature, CORS, route, headers, operation. Every
+// possible refusal is made before the body is read, and every request ends in one report.
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage, RequestListener, Server } from "node:http";
 import type { Server as TlsServer } from "node:https";
@@ -50,7 +50,7 @@ import { UnsignedLookups } from "./unsigned-lookups.ts";
 
 /** One finished request, for metrics. */
 export interface S3RequestReport {
-  /** Unknown: the request was refused before it was routed. */
+  /** The operation is "Unknown" if the request was refused before it was routed. */
   readonly operation: Operation | "Preflight" | "Unknown";
   /** The status of the real outcome, even if a 200 had already been sent. */
   readonly status: number;
@@ -62,13 +62,15 @@ export interface S3RequestReport {
 
 /** The limits of the HTTP front end. */
 export interface S3Limits extends Patience {
-  /** Requests in progress; further ones answer SlowDown. */
+  /** The maximum number of requests in progress. Further requests get SlowDown. */
   readonly requestsMax: number;
   /** The memory for the bytes of all requests together. */
   readonly memoryBytes: number;
   /** How long a request waits for its part of that memory, before it answers SlowDown. */
   readonly memoryWaitMs: number;
-  /** Reads of unknown buckets and keys for requests without a valid signature. */
+  /**
+   * The rate limit for lookups of unknown buckets and keys by requests without a valid signature.
+   */
   readonly unsignedLookupsPerSecond: number;
 }
 
@@ -151,7 +153,8 @@ export async function createS3Handler(options: S3HandlerOptions): Promise<Reques
  */
 export function attachS3Handler(server: Server | TlsServer, handler: RequestListener): void {
   server.requestTimeout = 0;
-  // The parser obeys headers past this count, but hides them. Their size stays limited.
+  // The parser acts on headers beyond this count but hides them, so the count is unlimited. Their
+  // size stays limited.
   server.maxHeadersCount = 0;
   server.keepAliveTimeout = CONNECTION_IDLE_MS;
   const events = ["request", "checkContinue", "checkExpectation"];
@@ -228,7 +231,7 @@ async function answerOf(
   return answer;
 }
 
-/** Also a refused request gets these headers, so that a page can read the reason. */
+/** A refused request also gets these headers, so that a page can read the reason. */
 async function corsOf(
   buckets: Pick<ObjectStore, "getBucket">,
   { method, headers }: RequestHead,

@@ -1,4 +1,4 @@
-// The limits that all requests share, and bodies whose framing is in doubt, over loopback.
+// Tests the limits that all requests share, and bodies with ambiguous framing, over loopback.
 import { once } from "node:events";
 import type { ClientRequest, Server } from "node:http";
 import { createServer, request } from "node:http";

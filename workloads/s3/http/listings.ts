@@ -27,7 +27,10 @@ export function ownerFields(owner: string): XmlChildren {
   return [field("ID", owner), field("DisplayName", owner)];
 }
 
-/** A whole number from the query, lowered to `max`; `absent` if there is none. */
+/**
+ * Parses a whole number from the query and caps it at `max`. Returns `absent` if the parameter is
+ * missing.
+ */
 export function countOf({ head }: Call, name: string, max: number, absent = max): number {
   const text = head.query.get(name) ?? "";
   if (text === "") return absent;

@@ -63,7 +63,7 @@ const IN_BUCKET: Readonly<Record<Exclude<Operation, "ListBuckets" | "CreateBucke
   ListParts: listParts,
 };
 
-/** The answer. Throws `S3Error` and `StoreError`. */
+/** Runs the operation and returns its answer. Throws `S3Error` and `StoreError`. */
 export async function runOperation(operation: Operation, call: Call): Promise<Answer> {
   if (operation === "ListBuckets") return listBuckets(call);
   if (operation === "CreateBucket") return createBucket(call);

@@ -13,7 +13,7 @@ import { accepted, S3Error } from "./call.ts";
 import { checksumHeaders } from "./digests.ts";
 import { readingBytes } from "./memory.ts";
 
-/** The current version. Throws NoSuchKey. */
+/** Opens the current version of the object. Throws NoSuchKey. */
 export async function openObject(call: Call, bucket: Bucket, key: string): Promise<OpenObject> {
   const object = await call.store.open(bucket, key);
   if (object === undefined) throw new S3Error("NoSuchKey", "The key does not exist.");
@@ -60,7 +60,7 @@ export async function getObject(call: Call, bucket: Bucket): Promise<Answer> {
   return { ...answer, body: object.read(start, end) };
 }
 
-/** Parts count by position. An object from a single PUT is its own first part. */
+/** Parts are numbered by position. An object from a single PUT is its own first part. */
 function rangeOfPart({ head }: Call, object: OpenObject): ByteRange {
   if (head.headers.has("range")) {
     throw new S3Error("InvalidRequest", "A read may have a Range or a partNumber, not both.");

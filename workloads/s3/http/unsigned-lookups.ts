@@ -33,7 +33,7 @@ export class UnsignedLookups {
     this.#known.set(name, true);
   }
 
-  /** Past the rate, the answer is false for every key. */
+  /** Above the rate limit, the answer is false for every key. */
   async isUnknownKey(accessKeyId: string): Promise<boolean> {
     return this.#isAllowed() && (await this.#store.getKey(accessKeyId)) === undefined;
   }

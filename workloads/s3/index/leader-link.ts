@@ -1,5 +1,5 @@
-// Calls to the leader of the index. A call follows the members' hints, and is repeated at the next
-// member until its time is over. The caller must make a write safe to repeat, by numbering it.
+// Calls to the leader of the index. A call follows the members' hints, and is retried at the next
+// member until its timeout. The caller must make a write safe to repeat, by numbering it.
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { Logger } from "#api/base/index.ts";
@@ -9,14 +9,14 @@ import type { DialTarget } from "#workloads/platform/http2/index.ts";
 import type { StreamCall } from "#workloads/platform/index.ts";
 import { GrpcFailure, StreamClient } from "#workloads/platform/index.ts";
 
-/** A member that has not answered by then is given up for another. */
+/** If a member has not answered within this time, another one is tried. */
 const ATTEMPT_MS_MAX = 5000;
 const PAUSE_MS_MIN = 5;
 const PAUSE_MS_MAX = 250;
 /** Links to former leaders are closed when there are more than this. */
 const LINKS_MAX = 16;
 
-/** Refusals that another attempt at the same call would get again. Nothing was done. */
+/** The refusals that a retry of the same call would get again. The call has had no effect. */
 const FINAL: ReadonlySet<string> = new Set([
   "INVALID_REQUEST",
   "INVALID_KEY",
@@ -25,7 +25,7 @@ const FINAL: ReadonlySet<string> = new Set([
   "STORAGE_FULL",
   "SESSION_EXPIRED",
 ]);
-/** The member is the right one, but it has too much to do. Nothing was done. */
+/** The refusals of the right member when it is overloaded. The call has had no effect. */
 const BUSY: ReadonlySet<string> = new Set(["OVERLOADED", "LINK_BUSY", "WINDOW_FULL"]);
 
 /** The fields that differ between calls. */

@@ -26,7 +26,10 @@ import type { Index, IndexBatch, IndexOutcome, IndexPage, IndexScan } from "./po
 import { checkBatch, checkKey, checkScan, IndexError } from "./port.ts";
 import { WriteNumbers } from "./write-numbers.ts";
 
-/** Long enough for an election, and below the 60 s after which S3 clients give up. */
+/**
+ * The default timeout is long enough for an election, and below the 60 s after which S3 clients
+ * give up.
+ */
 const DEFAULT_TIMEOUT_MS = 20_000;
 const STRONG = demandOf("Strong", undefined);
 

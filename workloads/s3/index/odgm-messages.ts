@@ -26,7 +26,7 @@ export function decodeGet(responses: readonly Uint8Array[]): Uint8Array | undefi
 export function encodeScan(collection: string, { prefix, after, limit }: IndexScan): Uint8Array {
   const writer = new WireWriter().text(1, collection).text(4, OBJECT_ID);
   writer.text(5, prefix).varint(6, limit);
-  // Every key is above the empty text, for which there is no cursor.
+  // Every key sorts after the empty string, so that string needs no cursor.
   if (after === undefined || after === "") return writer.finish();
   return writer.bytes(7, encodeCursor({ kind: "values", id: OBJECT_ID }, after)).finish();
 }

@@ -6,7 +6,7 @@ import { PlatformError } from "#api/base/index.ts";
 export const INDEX_LIMITS = {
   /** A key is well-formed Unicode text of 1 to this many bytes of UTF-8. It may contain NUL. */
   keyBytes: 1280,
-  /** The most that {@link batchBytes} may be. It leaves room in a Raft command of 1 MiB. */
+  /** The upper limit of {@link batchBytes}. It leaves room in a Raft command of 1 MiB. */
   batchBytes: 960 * 1024,
   /** The overhead of each condition, entry and removal, in addition to its key and value. */
   itemBytes: 32,
@@ -14,7 +14,7 @@ export const INDEX_LIMITS = {
   scanEntries: 1024,
 } as const;
 
-/** A key and its value. An empty value is a value. */
+/** A key and its value. An empty value is distinct from an absent one. */
 export interface IndexEntry {
   readonly key: string;
   readonly value: Uint8Array;
@@ -64,7 +64,10 @@ export interface IndexPage {
   readonly more: boolean;
 }
 
-/** The port. All methods reject with {@link IndexError}, and each waits for a bounded time. */
+/**
+ * The interface of the index. All methods reject with {@link IndexError}, and each waits for a
+ * bounded time.
+ */
 export interface Index {
   get(key: string): Promise<Uint8Array | undefined>;
   scan(scan: IndexScan): Promise<IndexPage>;
@@ -123,7 +126,10 @@ export function checkBatch(batch: IndexBatch): void {
   throw new IndexError("INVALID", text);
 }
 
-/** Throws INVALID unless the scan is within the limits. Returns the most entries of its page. */
+/**
+ * Throws INVALID unless the scan is within the limits. Returns the maximum number of entries in its
+ * page.
+ */
 export function checkScan({ prefix, after, limit }: IndexScan): number {
   checkText("prefix", prefix);
   checkText("after", after ?? "");

@@ -34,7 +34,7 @@ import { assertName, assertSize, translated, Writers } from "./writers.ts";
 
 const VERSION = 1;
 const RECORD = "segment.json";
-/** Begins the name of a folder that is being removed. No segment has such a name. */
+/** The name prefix of a folder that is being removed. No segment has such a name. */
 const REMOVED = ".removed-";
 
 interface SegmentRecord {

@@ -1,6 +1,7 @@
-// Where the bytes of objects lie. A segment is written by one gateway, chunk after chunk, and then
-// sealed; every gateway reads it at any time. The caller chooses the name and records it before the
-// segment exists. The id tells a segment from a later one of the same name.
+// The interface of segments, which store the bytes of objects. A segment is written by one gateway,
+// chunk after chunk, and then sealed; every gateway reads it at any time. The caller chooses the
+// name and records it before the segment exists. The id distinguishes a segment from a later one of
+// the same name.
 import { PlatformError } from "#api/base/index.ts";
 
 /** The longest chunk, before compression. */
@@ -46,11 +47,14 @@ export interface SegmentInfo {
 export interface SegmentWriter {
   readonly id: string;
   readonly sizeBytes: number;
-  /** Space that appends have taken, with padding, also those that still run or have failed. */
+  /**
+   * The space that appends have used, including padding and appends that are still running or have
+   * failed.
+   */
   readonly usedBytes: number;
   /**
-   * Whether an append of this length, called in the same turn of the event loop, finds room. False
-   * for good once an append has failed or the writer is closed.
+   * Whether an append of this length, called in the same turn of the event loop, finds room. Always
+   * false once an append has failed or the writer is closed.
    */
   roomFor(bytes: number): boolean;
   /**
@@ -58,7 +62,10 @@ export interface SegmentWriter {
    * the call has settled. Throws FULL, SEALED or UNAVAILABLE; take another segment then.
    */
   append(chunk: Uint8Array): Promise<ChunkPlace>;
-  /** Waits for running appends and ends the writer; `seal` is still due. Idempotent. */
+  /**
+   * Waits for running appends and ends the writer. The segment must still be sealed with `seal`.
+   * Idempotent.
+   */
   close(): Promise<void>;
 }
 

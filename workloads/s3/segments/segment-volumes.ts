@@ -1,5 +1,6 @@
 // The RawstorVolumes that hold the segments of one store, in the Kubernetes API. They retain their
-// data and have no owner, so only `remove` destroys a segment, and no deleted namespace or store.
+// data and have no owner, so only `remove` destroys a segment. Deleting a namespace or a store does
+// not.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { conditions, LABELS, REASONS } from "#api/meta/index.ts";
@@ -106,7 +107,10 @@ export class SegmentVolumes {
     await this.#send("PATCH", name, { metadata: { uid, labels: { [LABELS.sealed]: "true" } } });
   }
 
-  /** Begins the deletion of the volume and its data. The uid protects a later namesake. */
+  /**
+   * Begins the deletion of the volume and its data. The uid protects a later volume of the same
+   * name.
+   */
   async remove({ metadata: { name, uid } }: SegmentVolume): Promise<void> {
     await this.#send("PATCH", name, { metadata: { uid }, spec: { deletionPolicy: "Delete" } });
     await this.#send("DELETE", name, { preconditions: { uid } });

@@ -26,7 +26,10 @@ const CODES_OF_CALLS = {
   list: [],
 } satisfies Record<string, readonly SegmentErrorCode[]>;
 
-/** Runs a call of the port. A failure without a code of that call becomes UNAVAILABLE. */
+/**
+ * Runs a call of the Segments interface. A failure without one of that call's error codes becomes
+ * UNAVAILABLE.
+ */
 export async function translated<T>(
   call: keyof typeof CODES_OF_CALLS,
   name: string,

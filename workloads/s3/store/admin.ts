@@ -75,8 +75,9 @@ export class StoreAdmin {
   }
 
   /**
-   * Why some gateway can take no upload, going by the others' heartbeats. All gateways pick the
-   * same one. That of a killed gateway counts until the sweeper removes its heartbeat.
+   * Why some gateway cannot accept uploads, according to the other gateways' heartbeats. All
+   * gateways report the same problem. The problem of a killed gateway counts until the sweeper
+   * removes its heartbeat.
    */
   async anyWriteProblem(): Promise<string | undefined> {
     const { gatewayId = "", writeProblem: own } = this.#pool;
@@ -149,7 +150,7 @@ export class StoreAdmin {
     this.keys.forget(accessKeyId);
   }
 
-  /** A key as it was last put. */
+  /** Returns a key as it was last stored. */
   getKey(accessKeyId: string): Promise<AccessKeyEntry | undefined> {
     return translated(this.keys.read(accessKeyId));
   }

@@ -54,7 +54,7 @@ export class Committer {
   }
 
   /**
-   * As `Index.commit`, but `failed` is any condition that did not hold. The outcome stays unknown
+   * Like `Index.commit`, but `failed` is any condition that did not hold. The outcome stays unknown
    * only if the index remains unreachable, is full or loses the receipt.
    */
   commit(batch: IndexBatch): Promise<IndexOutcome> {
@@ -84,7 +84,7 @@ export class Committer {
     while (left.length > 0) {
       const batch = merged(left);
       try {
-        // A full index takes removals, but no receipt.
+        // A full index accepts removals, but cannot store a receipt.
         const outcome = await (isFull
           ? this.#context.index.commit(batch)
           : this.#send(lane, batch));
@@ -124,7 +124,10 @@ export class Committer {
     throw new StoreError("UNAVAILABLE", `the index lost a write ${ATTEMPTS} times; try again`);
   }
 
-  /** The lane's receipt, set anew if it is unknown. Undefined if that has to be repeated. */
+  /**
+   * Returns the lane's receipt, and writes a new one if it is unknown. Returns undefined if that
+   * has to be retried.
+   */
   async #receiptOf(lane: Lane): Promise<Receipt | undefined> {
     const { id, marker } = this.#presence.identity ?? (await this.#presence.ensure());
     const key = receiptKey(id, lane.number);

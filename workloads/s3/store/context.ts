@@ -15,14 +15,20 @@ export interface StoreTuning {
   readonly chunkBytes: number;
   /** Chunks that one request writes or reads ahead at a time. It bounds the request's memory. */
   readonly chunksInFlight: number;
-  /** A longer list of chunks lies in a part entry, so that listings stay small. */
+  /** A longer list of chunks is stored in a part entry, so that listings stay small. */
   readonly inlineChunks: number;
-  /** The least size of every part of a completed upload but the last. */
+  /** The minimum size of every part of a completed upload except the last. */
   readonly partBytesMin: number;
   readonly segmentSizes: SegmentSizes;
-  /** Empty segments that a gateway keeps, at least 1. The last one is reserved for compaction. */
+  /**
+   * The number of empty segments that a gateway keeps, at least 1. The last one is reserved for
+   * compaction.
+   */
   readonly spares: number;
-  /** A segment is used for this long at most, so that an idle store returns its garbage too. */
+  /**
+   * A segment is written for this long at most, so that an idle store also frees the space of its
+   * garbage.
+   */
   readonly segmentAgeMs: number;
   /** How long uploads may delay the sealing of a segment that is no longer used. */
   readonly placementTimeoutMs: number;
@@ -33,7 +39,10 @@ export interface StoreTuning {
   readonly heartbeatMs: number;
   /** How long a key, a bucket's settings and its usage are cached. */
   readonly lookupTtlMs: number;
-  /** Commits that a gateway has in flight. Further writes wait and share one. */
+  /**
+   * The maximum number of commits that a gateway has in flight. Further writes wait and then share
+   * a commit.
+   */
   readonly lanes: number;
   /** A bucket with a quota and at most this many entries is counted by the gateway itself. */
   readonly recountEntries: number;
@@ -61,7 +70,7 @@ export const STORE_TUNING: StoreTuning = {
 export interface Context {
   readonly index: Index;
   readonly segments: Segments;
-  /** Starts the name of every segment. */
+  /** The prefix of every segment's name. */
   readonly segmentPrefix: string;
   readonly log: Logger;
   readonly clock: Clock;
@@ -90,12 +99,15 @@ export async function readMarker(index: Index): Promise<Uint8Array> {
   return marker;
 }
 
-/** The failure of a call whose conditions other writers have broken again and again. */
+/** The failure of a call whose conditions have failed repeatedly because of other writers. */
 export function contended(what: string): StoreError {
   return new StoreError("UNAVAILABLE", `${what} changed too often during the request; try again`);
 }
 
-/** A failure of a port as a StoreError. Anything else, such as a body's error, is unchanged. */
+/**
+ * Converts a failure of the index or the segments to a StoreError. Other errors, such as a body's,
+ * are returned unchanged.
+ */
 export function failureOf(cause: unknown): unknown {
   if (cause instanceof IndexError) {
     const code = cause.code === "INVALID" ? "UNAVAILABLE" : cause.code;

@@ -1,4 +1,4 @@
-// Public face of the store.
+// The public exports of the store.
 export type { StoreAdmin } from "./admin.ts";
 export { STORE_TUNING, type StoreTuning } from "./context.ts";
 export * from "./object-store.ts";

@@ -1,5 +1,6 @@
-// Keeps a store to one passphrase. No data key is stored, so a gateway with another passphrase
-// would write objects that the first cannot read, and neither passphrase would read them all.
+// Ensures that a store uses only one passphrase. No data key is stored, so a gateway with another
+// passphrase would write objects that the first cannot read, and neither passphrase would read them
+// all.
 import { KEY_CHECK_KEY, STORE_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
 
 import { type Context, contended, readMarker } from "./context.ts";

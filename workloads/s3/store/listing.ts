@@ -18,9 +18,9 @@ import { keyRefusal } from "./refusals.ts";
 
 /** The source of a listing: one kind of entry in one bucket. */
 interface Source<Item> {
-  /** Precedes the object's key in the index. */
+  /** The prefix that precedes the object's key in the index. */
   readonly base: string;
-  /** Follows the request's `after` in the index. */
+  /** The suffix that follows the request's `after` in the index. */
   readonly afterSuffix: string;
   readonly markerOf: (indexKey: string) => NonNullable<Listing<Item>["next"]>;
   readonly itemOf: (key: string, entry: IndexEntry) => Item;

@@ -15,12 +15,14 @@ export const STORE_LIMITS = {
   keyBytes: 1024,
   /** Maximum size of one PUT or one part. */
   bodyBytes: 5 * 2 ** 30,
-  /** Every part of a completed upload but the last. */
+  /** The minimum size of every part of a completed upload except the last. */
   partBytesMin: 5 * 2 ** 20,
   parts: 10_000,
-  /** Names and values of an object's stored headers together. */
+  /** The total size of the names and values of an object's stored headers. */
   headerBytes: 8192,
-  /** Items in one page of a listing. A greater limit counts as this one. */
+  /**
+   * The maximum number of items in one page of a listing. A greater limit is reduced to this one.
+   */
   pageItems: 1000,
 } as const;
 
@@ -111,7 +113,7 @@ export interface ObjectInfo extends Digests {
 /** A version that can be read. It holds no resources. */
 export interface OpenObject {
   readonly info: ObjectInfo;
-  /** Tells this version's bytes from all others. */
+  /** Distinguishes the bytes of this version from those of all other versions. */
   readonly version: string;
   /** The parts in order, or undefined if the object was not made by a multipart upload. */
   parts(): readonly { readonly number: number; readonly sizeBytes: number }[] | undefined;
@@ -119,13 +121,13 @@ export interface OpenObject {
   read(start: number, end: number): AsyncIterable<Uint8Array>;
 }
 
-/** Asks for a page of keys. Empty texts mean "none". */
+/** A request for a page of keys. An empty string means that the field is not set. */
 export interface ListRequest {
   readonly prefix: string;
   readonly delimiter: string;
   /** Lists only the keys and common prefixes that sort after this text. */
   readonly after: string;
-  /** Items and common prefixes together; may be 0. */
+  /** The maximum number of items and common prefixes together. It may be 0. */
   readonly limit: number;
 }
 
@@ -180,7 +182,10 @@ export interface CompleteRequest {
 export interface ObjectStore {
   /** Sees a revocation after at most `lookupTtlMs`, and a new key at once. */
   getKey(accessKeyId: string): Promise<AccessKeyEntry | undefined>;
-  /** As fresh as {@link getKey}. A write to a bucket that is deleted meanwhile is refused. */
+  /**
+   * Sees changes as quickly as {@link getKey}. A write to a bucket that is deleted meanwhile is
+   * refused.
+   */
   getBucket(name: string): Promise<Bucket | undefined>;
 
   /** Resolves when the chunks are durable and the index has committed. */
@@ -225,7 +230,7 @@ export interface ObjectStore {
     number: number,
     body: Body,
   ): Promise<PartInfo | Refusal>;
-  /** Repeating it succeeds as long as the object that it made exists. */
+  /** Completes an upload. A repeated call succeeds as long as the object that it created exists. */
   complete(
     bucket: Bucket,
     upload: UploadRef,

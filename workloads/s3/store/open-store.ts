@@ -1,4 +1,4 @@
-// Puts a gateway's store together from the ports of index and segments.
+// Assembles a gateway's store from an index and segments.
 import { assert } from "#api/base/index.ts";
 import type { Clock, Logger, Rng, Scheduler } from "#api/base/index.ts";
 import { systemClock, systemRng } from "#workloads/platform/clock/index.ts";
@@ -25,7 +25,7 @@ import { openObject } from "./reads.ts";
 import type { Writing } from "./transaction.ts";
 import { deleteObject, deleteObjects, putObject, replaceHeaders } from "./writes.ts";
 
-/** The ports stay the caller's, who closes them after the store. */
+/** The caller keeps ownership of the index and the segments, and closes them after the store. */
 export interface StoreOptions {
   readonly index: Index;
   readonly segments: Segments;

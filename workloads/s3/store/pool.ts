@@ -22,7 +22,7 @@ interface Slot {
 
 /** Enough to get past the current segment and all spares when their writers are lost together. */
 const APPEND_FAILURES_MAX = 6;
-/** How often a chunk waits for a new segment that other chunks then fill. */
+/** How often a chunk may wait for a new segment that other chunks then fill first. */
 const APPEND_ROUNDS_MAX = 256;
 /** How often a gateway without a heartbeat looks for the store's marker. */
 const POLL_MS = 1000;
@@ -41,7 +41,7 @@ export class Pool implements Placements {
   readonly #current = new Map<Purpose, Slot>();
   readonly #retired = new Set<Slot>();
   readonly #creating = new Map<Purpose, Promise<void>>();
-  /** Sealings under way. They never reject with a failure. */
+  /** The running operations that seal segments. They never reject with a failure. */
   readonly #ending = new Set<Promise<void>>();
   /** Why the last creation of a spare failed. The next success resets it. */
   #problem: { readonly error: StoreError; readonly atMs: number } | undefined;
@@ -107,7 +107,9 @@ export class Pool implements Placements {
     await Promise.all(this.#ending);
   }
 
-  /** Seals the used segments, also under running uploads, and destroys the spares. */
+  /**
+   * Seals the used segments, even if uploads are still writing to them, and destroys the spares.
+   */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancelTick();
@@ -167,7 +169,10 @@ export class Pool implements Placements {
     }
   }
 
-  /** Uploads get the reserve only while segments cannot be created for a reason other than room. */
+  /**
+   * Uploads get the reserve only while segments cannot be created for a reason other than a lack of
+   * space.
+   */
   #reserved(purpose: Purpose): number {
     return purpose === "compaction" || this.#problem?.error.code === "UNAVAILABLE" ? 0 : 1;
   }
@@ -255,7 +260,9 @@ export class Pool implements Placements {
   }
 }
 
-/** The failure for the writes that waited. None of them has taken effect, so none is unknown. */
+/**
+ * The failure for the writes that waited. None of them has taken effect, so no outcome is unknown.
+ */
 function creationFailure(cause: unknown): StoreError {
   const error = failureOf(cause);
   if (!(error instanceof StoreError)) throw cause;

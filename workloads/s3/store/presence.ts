@@ -115,7 +115,7 @@ export class Presence {
     throw contended("the gateway's heartbeat");
   }
 
-  /** The value of this gateway's heartbeat. Gives the id up unless that is a current one. */
+  /** Reads this gateway's heartbeat. Gives up the gateway's id unless the heartbeat is current. */
   async #readOwn(): Promise<Uint8Array | undefined> {
     if (this.identity === undefined) return undefined;
     const { id } = this.identity;

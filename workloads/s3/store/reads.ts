@@ -36,7 +36,7 @@ interface PartSource {
   readonly isCurrent: () => Promise<boolean>;
 }
 
-/** How often one chunk may move during its read. */
+/** How often one chunk may move while it is being read. */
 const MOVES_MAX = 4;
 
 /** The metadata of an object for the HTTP front. */

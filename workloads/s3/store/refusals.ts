@@ -3,7 +3,7 @@ import type { ObjectHeaders } from "#workloads/core/s3/layout/entries.ts";
 
 import { type Refusal, STORE_LIMITS, type WriteConditions } from "./object-store.ts";
 
-/** The bucket was deleted during the request. */
+/** The refusal if the bucket was deleted during the request. */
 export const NO_BUCKET: Refusal = {
   refused: "NoSuchBucket",
   message: "the bucket has been deleted",
@@ -15,13 +15,13 @@ export const NO_UPLOAD: Refusal = {
   message: "uploadId names no open upload of this key; it may have been completed or aborted",
 };
 
-/** A body is larger than one request may be. */
+/** The refusal of a body that exceeds the size limit of one request. */
 export const TOO_LARGE: Refusal = {
   refused: "EntityTooLarge",
   message: `the body exceeds ${STORE_LIMITS.bodyBytes} bytes; upload it in smaller parts`,
 };
 
-/** Tells a refusal from any other result. */
+/** Whether a result is a refusal. */
 export function isRefusal(result: unknown): result is Refusal {
   return typeof result === "object" && result !== null && "refused" in result;
 }

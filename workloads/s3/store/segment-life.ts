@@ -47,7 +47,10 @@ export class SegmentLife {
     return [...this.#held].flatMap(([name, id]) => (id === gatewayId ? [name] : []));
   }
 
-  /** A new segment, smaller than usual if room is short. Throws FULL if even that fails. */
+  /**
+   * Creates a segment, which is smaller than usual if space is short. Throws FULL if even that
+   * fails.
+   */
   async create(isForCompaction: boolean): Promise<OpenSegment> {
     const { index, tuning, rng, segmentPrefix } = this.#context;
     await checkPassphrase(this.#context);
@@ -116,8 +119,8 @@ export class SegmentLife {
     const { index, segments, log } = this.#context;
     const { gateway, sizeBytes, createdMs } = creating;
     const writer = await segments.create(name, sizeBytes).catch((cause: unknown) => {
-      // Each attempt during an outage of the operator would take its room once that is back. The
-      // entry stays for the sweeper, because the volume may still appear.
+      // During an outage of the operator, each attempt would take up its space once the operator is
+      // back. The entry stays for the sweeper, because the volume may still appear.
       if (cause instanceof SegmentError && cause.code === "UNAVAILABLE") {
         void logged(log, "an unfinished segment is left to the sweeper", segments.remove(name));
       }

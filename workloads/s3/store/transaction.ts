@@ -1,5 +1,6 @@
-// A write to a bucket: read, decide, commit on the condition that nothing read has changed, and
-// start over if it has. Every commit also requires that the bucket exists.
+// An optimistic transaction on a bucket. It reads, decides, and commits on the condition that no
+// entry it has read has changed. Otherwise it starts over. Every commit also requires that the
+// bucket exists.
 import { LIVE, liveBucketKey, OBJECT, objectKey } from "#workloads/core/s3/layout/entries.ts";
 
 import type { IndexBatch, IndexCondition } from "../index/port.ts";

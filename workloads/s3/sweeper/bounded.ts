@@ -3,7 +3,10 @@
 /** Maximum number of concurrent calls, and of chunks that compaction holds. */
 const CONCURRENCY = 8;
 
-/** The results in order. After a failure no call starts, and it is thrown once all have ended. */
+/**
+ * Maps the items and returns the results in order. After a failure no further call starts, and the
+ * failure is thrown once all running calls have ended.
+ */
 export async function mapBounded<In, Out>(
   items: readonly In[],
   work: (item: In) => Promise<Out>,

@@ -1,6 +1,7 @@
-// Moves the live chunks out of sparse segments, so that a later scan finds those unreferenced.
-// A pass over the index collects the keys that refer to the victims. Then the victims are emptied
-// one by one: if the room runs out, it has gone into whole segments that will come back.
+// Moves the live chunks out of sparse segments, so that a later scan finds those unreferenced. A
+// pass over the index collects the keys that refer to the victims. Then the victims are emptied one
+// by one: if space runs out, the space that was used has emptied whole segments, which will be
+// reclaimed.
 import { errorMessage } from "#api/base/index.ts";
 import {
   type Chunk,
@@ -93,7 +94,10 @@ class Round {
     }
   }
 
-  /** Leaves the last victims to a later round. The keys of the only one are worked off early. */
+  /**
+   * Bounds the memory by leaving the last victims to a later round. If only one victim remains, its
+   * keys are processed early.
+   */
   async #boundMemory(): Promise<void> {
     if (this.#keyBytes <= this.#context.settings.compactionKeyBytes) return;
     for (const [victim, keys] of [...this.#keys].reverse()) {
@@ -128,7 +132,10 @@ class Round {
     }
   }
 
-  /** Copies chunks and commits the copies, also if the room runs out. Returns how many count. */
+  /**
+   * Copies chunks and commits the copies, even if space runs out. Returns the number of committed
+   * copies.
+   */
   async #move(
     moves: readonly Move[],
     wanted: readonly { readonly move: Move; readonly chunk: Chunk }[],

@@ -45,7 +45,10 @@ export class Term {
     this.#renewedMs = context.clock.monotonicMs();
   }
 
-  /** A pause of a lease ends the term too: a restore may have brought its token back meanwhile. */
+  /**
+   * A pause as long as the lease also ends the term, because a restore may have brought its token
+   * back meanwhile.
+   */
   get hasEnded(): boolean {
     const { clock, settings } = this.#context;
     if (clock.monotonicMs() - this.#renewedMs >= settings.leaseMs) this.end();

@@ -1,4 +1,4 @@
-// Public face of the sweeper, which returns the space of deleted objects.
+// The public exports of the sweeper, which frees the space of deleted objects.
 export type { SweeperOptions, SweeperSettings } from "./options.ts";
 export { readBackups, readSweepReport, recordBackups } from "./records.ts";
 export type { SweepReport } from "./records.ts";

@@ -31,7 +31,7 @@ export interface SweeperSettings {
   readonly pageEntries: number;
   /** Memory for the keys that one round of compaction works on. */
   readonly compactionKeyBytes: number;
-  /** Segments that one round empties while uploads may not create any. */
+  /** The number of segments that one round empties while uploads may not create any. */
   readonly reserveVictims: number;
 }
 
@@ -73,7 +73,7 @@ const systemScheduler: Scheduler = {
   },
 };
 
-/** Fills in the defaults and draws the id. */
+/** Fills in the defaults and generates the id. */
 export function contextOf(options: SweeperOptions): SweeperContext {
   const { index, segments, placements, log, reclaimDelayMs = HOUR_MS } = options;
   const { clock = systemClock, rng = systemRng, scheduler = systemScheduler } = options;

@@ -1,10 +1,10 @@
-// A scan only proposes changes. Each carries the conditions that make it right at the instant of
+// A scan only proposes changes. Each carries the conditions that make it valid at the instant of
 // its commit, and many share a batch.
 import { batchBytes, INDEX_LIMITS } from "../index/port.ts";
 import type { IndexBatch, IndexEntry } from "../index/port.ts";
 import type { Term } from "./election.ts";
 
-/** The change of one entry that is right as long as the entry is as it was read. */
+/** A change of one entry that is valid as long as the entry is unchanged since it was read. */
 export function replacing(entry: IndexEntry, value: Uint8Array | undefined): IndexBatch {
   const { key } = entry;
   const conditions = [{ key, equals: entry.value }];

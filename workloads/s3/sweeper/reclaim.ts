@@ -1,7 +1,7 @@
-// Deletes the segments that nothing refers to. A scan that began after sealing marks them.
-// A later scan deletes it if it finds no reference either, `reclaimDelay` has passed, and a good
-// backup of the index began after the mark. The delay protects running reads, the backup a restored
-// index, and the second scan corrects a first one during which the index was restored.
+// Deletes unreferenced segments. A scan that began after a segment was sealed marks it. A later
+// scan deletes it if it finds no reference either, `reclaimDelay` has passed, and a good backup of
+// the index began after the mark. The delay protects running reads, the backup a restored index,
+// and the second scan corrects a first one during which the index was restored.
 import { SEGMENT, type SegmentEntry } from "#workloads/core/s3/layout/entries.ts";
 
 import type { IndexCondition } from "../index/port.ts";
@@ -19,7 +19,10 @@ export interface Waiting {
   readonly dueMs: number;
 }
 
-/** `sealed` were read before the scan began that counted `liveBytes`. */
+/**
+ * The segments in `sealed` must have been read before the start of the scan that counted
+ * `liveBytes`.
+ */
 export async function reclaim(
   context: SweeperContext,
   term: Term,
@@ -62,7 +65,7 @@ async function remove(
 ): Promise<boolean> {
   const removing = { key, value: encode(segment, "removing", segment.unreferencedMs) };
   const conditions = [{ key, equals: value }, backups];
-  // A full index accepts no new state, and the conditions alone are the decision.
+  // A full index accepts no new state, so the commit only checks the conditions.
   const set = term.isIndexFull ? [] : [removing];
   if (!(await term.commit({ conditions, set })).committed) return false;
   await segments.remove(name);

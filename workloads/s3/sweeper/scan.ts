@@ -125,7 +125,10 @@ class Scan {
     return entries;
   }
 
-  /** A bucket that the pass does not know is deleted or new. The condition tells which. */
+  /**
+   * A bucket that the pass does not know is either deleted or new. The commit's condition decides
+   * which.
+   */
   #ifDeleted(bucketId: string, remove: readonly string[]): IndexBatch | undefined {
     if (this.#buckets.has(bucketId)) return undefined;
     return { conditions: [{ key: liveBucketKey(bucketId), equals: undefined }], set: [], remove };

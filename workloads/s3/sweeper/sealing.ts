@@ -50,7 +50,10 @@ export async function sealSegments(
   });
 }
 
-/** The second step. A volume whose copies are lost cannot be sealed, which must not stop others. */
+/**
+ * Seals the segment's volume, which is the second step. A volume whose copies are lost cannot be
+ * sealed, which must not stop the others.
+ */
 export async function sealVolume({ segments, log }: SweeperContext, name: string): Promise<void> {
   try {
     await segments.seal(name);

@@ -29,7 +29,7 @@ function bodyOf(text: string) {
   return { bytes, digests: () => ({ etag: text }) };
 }
 
-/** A store without timers, so its heartbeat stands still. */
+/** A store without timers, so its heartbeat is never renewed. */
 async function bed(expiryDays?: number) {
   const [index, segments] = [new MemoryIndex(), new MemorySegments()];
   const time = { wallMs: 1e12, monotonicMs: 0 };

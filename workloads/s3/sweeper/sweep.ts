@@ -14,7 +14,7 @@ import { type Occupancy, planVictims } from "./victims.ts";
 export interface Swept {
   readonly report: SweepReport;
   readonly movedChunks: number;
-  /** Compaction found no room, so uploads create no segments until it has. */
+  /** True if compaction found no space. Uploads then create no segments until it has found some. */
   readonly wantsReserve: boolean;
   /** The time at which the next `reclaimDelay` ends; Infinity if none is running. */
   readonly dueMs: number;
@@ -52,7 +52,7 @@ export async function sweep(context: SweeperContext, term: Term, isShort: boolea
   }
   if (!isFull && wanted) await term.commit({ remove: [RESERVE_WANTED_KEY] });
   if (isFull && movedChunks === 0 && waiting.reclaimableBytes === 0) {
-    // No room will come by itself, so the segments that other gateways hold must give it.
+    // No space will be freed by itself, so it must come from the segments that other gateways hold.
     const { gatewayId } = context.placements;
     const held = volumes.known.filter((one) => !isSealed(one) && one.segment.gateway !== gatewayId);
     await sealSegments(context, term, held);

@@ -112,7 +112,7 @@ class Loops implements Sweeper {
       throw cause;
     }
     const { report, movedChunks, wantsReserve, dueMs } = swept;
-    // The pause is at least as long as the scan, which so takes at most half of the time.
+    // The pause is at least as long as the scan, so scanning takes at most half of the time.
     const scanMs = Math.min(settings.intervalMs, report.finishedMs - report.startedMs);
     const pauseMs = Math.max(settings.shortIntervalMs, scanMs);
     const waitMs = movedChunks > 0 || wantsReserve ? 0 : dueMs - clock.nowMs();

@@ -8,8 +8,9 @@ export interface Occupancy {
 }
 
 /**
- * The emptiest segments, emptiest first, until the others occupy at most 4/3 of all live bytes plus
- * one segment. While space is short, all that are less than three quarters full.
+ * Chooses the emptiest segments, emptiest first, until the others occupy at most 4/3 of all live
+ * bytes plus one segment. While space is short, it chooses all that are less than three quarters
+ * full.
  */
 export function planVictims(sealed: readonly Occupancy[], isShort: boolean): readonly Occupancy[] {
   const sparse = sealed

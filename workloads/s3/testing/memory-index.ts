@@ -139,7 +139,7 @@ export class MemoryIndex implements Index {
   }
 }
 
-/** Code points are in the order of UTF-8 bytes, which UTF-16 units are not. */
+/** Compares by code points, which sort like UTF-8 bytes. UTF-16 units do not. */
 function isBelow(a: string, b: string): boolean {
   let at = 0;
   while (at < a.length && a.charCodeAt(at) === b.charCodeAt(at)) at += 1;

@@ -41,7 +41,7 @@ export class MemoryDisks {
   readonly volumes = new Map<string, MemoryVolume>();
   /** `create` throws NO_SPACE if all segments together would exceed it. */
   capacityBytes = Infinity;
-  /** How many segments have ever been created; it makes their ids. */
+  /** The number of segments that have ever been created, from which their ids are derived. */
   created = 0;
 
   get usedBytes(): number {
@@ -63,7 +63,7 @@ export class MemoryDisks {
 /** One gateway's access to the disks. */
 export class MemorySegments implements Segments {
   readonly disks: MemoryDisks;
-  /** A test sets it to play a passphrase. Nothing is encrypted. */
+  /** A test sets this to simulate a passphrase. No data is encrypted. */
   keyCheck: string | undefined;
   /** The gate through which every call passes. */
   gate: SegmentGate = (_call, effect) => Promise.resolve().then(effect);

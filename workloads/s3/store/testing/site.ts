@@ -121,7 +121,7 @@ export function etagOf(text: string): string {
   return createHash("md5").update(text).digest("hex");
 }
 
-/** A body in pieces that do not line up with chunks. It ends when `beforeEnd` has. */
+/** A body in pieces that do not line up with chunks. It ends after `beforeEnd` has resolved. */
 export function bodyOf(text: string, beforeEnd?: () => unknown): Body {
   async function* pieces(): AsyncGenerator<Uint8Array> {
     for (let at = 0; at < text.length; at += 3000) yield Buffer.from(text.slice(at, at + 3000));
