@@ -1,5 +1,5 @@
-// Public face of the platform services that every workload needs. Folders with native code (files,
-// hash, kv) have faces of their own, so that only programs that need them load them.
+// The public exports of the platform services that every workload needs. Folders with native code
+// (files, hash, kv) have their own index files, so that only programs that need them load them.
 export { systemClock, systemRng } from "./clock/index.ts";
 export * from "./grpc/index.ts";
 export { startHealthServer } from "./http/index.ts";

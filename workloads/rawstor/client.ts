@@ -32,10 +32,7 @@ export interface OstClientOptions {
   readonly rng?: Rng;
 }
 
-/**
- * The connect timeout is 5 s, as upstream. Unlike upstream, requests have a timeout too (defect
- * D10).
- */
+/** The connect timeout is 5 s, as upstream. Unlike upstream, requests have a timeout too. */
 const defaultTimeouts: ConnectionTimeouts = { connectMs: 5000, requestMs: 15000 };
 /** The default attempts outlast a restart of the target that takes about ten seconds. */
 const defaultRetry: RetryPolicy = { attempts: 8, delayMinMs: 50, delayMaxMs: 4000 };

@@ -4,7 +4,7 @@
 //
 //   NAME.unused1-SECONDS     SECONDS since 1970, when that scan had ended
 //
-// A scan is no snapshot. That is safe because a name cannot be written to an entry once it is an
+// A scan is not a snapshot. That is safe because a name cannot be written to an entry once it is an
 // hour old, and younger blobs are left alone. A restore can bring a name back; the next scan then
 // removes the mark. So the time of a mark counts only while scans follow each other closely, and
 // nothing is deleted while another collection may name the blobs (folder-survey.ts).

@@ -1,7 +1,7 @@
-// Where a group lies in the store. Its state has one of two prefixes, the group's number or that
-// plus 2^31: a snapshot of another member is gathered under the one that is not in use, and taking
-// it over is one record. Log, hard state and base are under the number, with the empty id and kinds
-// that no state uses.
+// The keys of a Raft group in the store. Its state has one of two prefixes: the group's number, or
+// that number plus 2^31. A snapshot from another member is received under the unused prefix, and
+// switching to it takes one record. Log, hard state and base are under the number, with the empty
+// id and kinds that no state uses.
 //
 //   | u32 BE number | 0x00 | 0xf0 | u64 BE index |   an entry
 //   | u32 BE number | 0x00 | 0xf1 |                  hard state

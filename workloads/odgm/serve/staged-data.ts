@@ -37,8 +37,8 @@ export function stagingToken(call: DataCall, cls: string, id: string): HeldToken
 }
 
 /**
- * Answers the call, or forwards it to the leader, where the exclusive call runs. Throws the
- * refusal.
+ * Answers the call, or forwards it to the leader, where the exclusive call runs. Refuses a request
+ * by throwing.
  */
 export function answerStaged(
   { member, durable, call, collection, shard, hidden, asked }: StagedData,

@@ -1,8 +1,8 @@
-// Where things are on a target's disk.
+// The layout of a target's disk.
 //
 //   superblock            JSON, see superblock.ts
 //   lock                  empty; holds the flock
-//   closed                for whose end no new objects are taken; absent while they are
+//   closed                the holder that has closed the disk to new objects; absent while open
 //   SUSPECT               why a sync failed; absent while the disk can be relied on
 //   failed-syncs          how many did so far; absent = 0
 //   scrub                 progress of the scrub and known damage, see scrub/record.ts; optional
@@ -73,7 +73,7 @@ export const GROUP_COUNT_MAX = 2 ** 21;
 /** The maximum size of an object, which is 4 TiB. */
 export const OBJECT_BYTES_MAX = GROUP_COUNT_MAX * GROUP_BYTES;
 
-/** XXH3 of 4096 zero bytes (reference A.3). */
+/** XXH3 of 4096 zero bytes. */
 export const ZERO_BLOCK_HASH = 0x93d76fe148c689ban;
 
 const MAGIC = Buffer.from("RAWSTOBJ");

@@ -1,7 +1,7 @@
 // A failed sync is never healed by a restart: ext4, XFS and btrfs mark the pages clean whose bytes
-// never reached the disk. So the failure is written down: `SUSPECT` says why the disk takes no
-// changes until a person has checked it and removed the file, and `failed-syncs` counts for ever,
-// so that clients notice.
+// never reached the disk. So the failure is recorded: `SUSPECT` says why the disk takes no changes
+// until a person has checked it and removed the file, and `failed-syncs` counts for ever, so that
+// clients notice.
 //
 // An older release that starts after a crash would not apply the deferred writes (deferred/log.ts).
 // While there may be any, `failed-syncs` holds the count plus one and a second line, which only

@@ -37,7 +37,7 @@ export interface ServerOptions {
 
 /**
  * The timeout for the rest of a partly received request. Published clients cut a WRITE short when
- * their socket is full (defect D1), and then retry on a new connection.
+ * their socket is full, and then retry on a new connection.
  */
 const STALLED_SECONDS = 5;
 

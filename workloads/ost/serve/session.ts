@@ -1,7 +1,6 @@
 // One TCP connection. It passes incoming bytes through the session machine to the store, and sends
 // the responses. The stream does the queueing: each response is handed to it whole and
-// synchronously, so that two never interleave (defect D1 of reference A.10), and reading stops
-// while the peer does not read (D3).
+// synchronously, so that two never interleave, and reading stops while the peer does not read.
 import type { Socket } from "node:net";
 
 import { assertNever } from "#api/base/index.ts";

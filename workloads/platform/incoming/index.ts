@@ -1,4 +1,5 @@
-// Public face of the limits on the memory that unauthenticated clients can make a process hold.
+// The public exports of the limits on the memory that unauthenticated clients can make a process
+// hold.
 export type { Claim, ShedReason } from "./budget.ts";
 export { ConnectionLimit } from "./connection-limit.ts";
 export { Http1Occupant, limitHttpServer } from "./http1.ts";

@@ -1,4 +1,5 @@
-// Public face: Linux kernel features that Node lacks, for programs that serve block devices.
+// The public exports for Linux kernel features that Node lacks, for programs that serve block
+// devices.
 export { blockingCall, setPoolThreads } from "./blocking-calls.ts";
 export { mountFuse, openFuse, openFuseAbort, openServedFile, readFuse } from "./fuse-device.ts";
 export { KernelError } from "./libc.ts";
