@@ -33,13 +33,13 @@ export interface ClusterSpec {
   readonly registry?: string;
 }
 
-/** Size-limited file systems per node; a full one never harms the host. */
+/** The size-limited file systems of each node. Filling one up never harms the host. */
 export interface DiskSpec {
   /** Local PVs per node; 8 by default. */
   readonly volumes?: number;
   /** Size of each PV in MiB; 256 by default. */
   readonly volumeMib?: number;
-  /** Further local PVs per node of 1 GiB, the default size of a class's data; 2 by default. */
+  /** Additional local PVs of 1 GiB (the default size of a class's data) per node; 2 by default. */
   readonly large?: number;
   /** Folders for OstTarget per node, `/var/lib/rawstor/disks/disk-1` and so on; 2 by default. */
   readonly raw?: number;
@@ -50,9 +50,9 @@ export interface DiskSpec {
 /** Operations on one node. Each is idempotent and returns when it has finished. */
 export interface NodeControl {
   readonly name: string;
-  /** Power off: kubelet, containerd, all pods and mounts gone, link down. */
+  /** Powers the node off: kubelet, containerd and pods end, mounts vanish, the link goes down. */
   stop(): Promise<void>;
-  /** Power on again with the same disks; returns when the node is Ready. */
+  /** Powers the node on again with the same disks, and returns when it is Ready. */
   start(): Promise<void>;
   /** Disconnects the node from the network. Its programs keep running. */
   cut(): Promise<void>;
@@ -79,9 +79,9 @@ export interface PartStatus {
 
 /** Options of one kubectl call. */
 export interface KubectlOptions {
-  /** Becomes stdin, for `apply -f -`. */
+  /** The standard input of kubectl, for `apply -f -`. */
   readonly input?: string;
-  /** `false`: a failing command is a result, not an error. */
+  /** If `false`, a failing command returns its result instead of throwing. */
   readonly check?: boolean;
   /** The timeout after which kubectl is killed. */
   readonly timeoutMs?: number;
@@ -115,14 +115,14 @@ export interface Cluster {
   node(name: string): NodeControl;
   /** Writes everything that explains a failure into a folder: objects, events, logs. */
   logs(folder: string): Promise<void>;
-  /** Removes everything that `up` made and nothing else. */
+  /** Removes exactly the resources that `up` has created. */
   down(): Promise<void>;
 }
 
-/** A way to make clusters. */
+/** An engine, which creates clusters of one type. */
 export interface ClusterEngine {
   readonly name: EngineName;
-  /** Brings the cluster up or finds it up. Leftovers of a killed one are cleared first. */
+  /** Starts the cluster, or reuses it if it runs. Leftovers of a killed one are cleared first. */
   up(spec: ClusterSpec): Promise<Cluster>;
   /** Attaches to a running cluster; undefined if there is none of that name. */
   find(spec: ClusterSpec): Promise<Cluster | undefined>;

@@ -1,4 +1,4 @@
-// The few things that an engine keeps on disk beside the cluster itself.
+// File access for the state that an engine keeps on disk outside of the cluster.
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 
@@ -8,7 +8,7 @@ export interface StateFiles {
   makeFolder(path: string): void;
   /** Writes a file, and its folder if need be. */
   write(path: string, text: string): void;
-  /** Removes a folder with all that is in it; fine if it is not there. */
+  /** Removes a folder and its content. Does nothing if the folder is missing. */
   remove(path: string): void;
 }
 

@@ -7,7 +7,7 @@ import type { CommandRunner } from "./run.ts";
 
 /** One program that the host must have. */
 export interface HostProgram {
-  /** Name in PATH, or an absolute path of which one of several may exist. */
+  /** The name of the program in PATH. */
   readonly program: string;
   /** Locations outside PATH where the program may be. */
   readonly places?: readonly string[];
@@ -66,7 +66,7 @@ export const TRACE_PROGRAMS: readonly HostProgram[] = [
   { program: "strace", package: "strace", purpose: "records what a program writes" },
 ];
 
-/** The clients of NBD exports. */
+/** The QEMU tools, which tests use as clients of NBD exports. */
 export const QEMU_PROGRAMS: readonly HostProgram[] = [
   { program: "qemu-img", package: "qemu-utils", purpose: "copies volumes over NBD" },
   { program: "qemu-io", package: "qemu-utils", purpose: "sends single NBD requests" },
@@ -109,8 +109,8 @@ export function missingPrograms(
 const OTHER_ENGINES = "Or choose --engine kind (needs Docker) or --engine kubeconfig.";
 
 /**
- * Guarantees that the programs are installed; uses apt as root, else throws with advice, which ends
- * with `otherwise`.
+ * Makes sure that the programs are installed. As root it installs them with apt. Otherwise it
+ * throws an error with advice, which ends with the text `otherwise`.
  */
 export async function ensureHostPrograms(
   runner: CommandRunner,
@@ -148,7 +148,7 @@ export async function ensureHostPrograms(
 
 async function install(runner: CommandRunner, packages: readonly string[]): Promise<void> {
   const env = { DEBIAN_FRONTEND: "noninteractive" };
-  // Another apt may be at work; it is waited for instead of failing at once.
+  // Another apt may be running, so wait for its lock instead of failing at once.
   const apt = ["apt-get", "-q", "-o", "DPkg::Lock::Timeout=300"];
   const argv = [...apt, "install", "-y", "--no-install-recommends", ...packages];
   const first = await runner.run(argv, { env });

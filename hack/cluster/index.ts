@@ -35,7 +35,8 @@ export interface OpenOptions extends ClusterSpec {
 }
 
 /**
- * Brings a cluster up and returns when it is ready, or finds it up. Throws {@link ClusterError}.
+ * Starts a cluster or reuses a running one, and waits until it is ready. Throws
+ * {@link ClusterError}.
  */
 export async function openCluster(options: OpenOptions): Promise<Cluster> {
   const engine = await chooseEngine(options);
@@ -51,7 +52,7 @@ export async function openControlPlane(name: string, controllerManager = true): 
   return await openCluster({ name: nameInCheckout(name), ...options });
 }
 
-/** The name of a cluster that belongs to this checkout: others may run the same tests meanwhile. */
+/** Makes a cluster name unique to this checkout, because others may run the same tests at once. */
 export function nameInCheckout(name: string): string {
   return `${name}-${createHash("sha256")
     .update(import.meta.dirname)
@@ -97,8 +98,8 @@ async function fittingEngine(options: EngineChoice, runner: CommandRunner): Prom
 }
 
 /**
- * Removes the local clusters that were brought up by programs with this `OAAS_CLUSTER_OWNER`, for
- * when these ended before they could do it.
+ * Removes the local clusters that programs with this `OAAS_CLUSTER_OWNER` have started. This cleans
+ * up after programs that ended before they could remove their clusters.
  */
 export async function removeClustersOf(owner: string): Promise<void> {
   for (const name of clustersOf(stateBase(), owner)) {

@@ -1,4 +1,4 @@
-// kubectl as every engine calls it.
+// Runs kubectl in the same way for every engine.
 import { check } from "./run.ts";
 import type { CommandResult, CommandRunner } from "./run.ts";
 import type { KubectlOptions } from "./engine.ts";

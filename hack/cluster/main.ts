@@ -1,4 +1,4 @@
-// `npm run cluster -- COMMAND`: the harness from a terminal.
+// `npm run cluster -- COMMAND`: the command line of the cluster harness.
 import { Command, InvalidArgumentError } from "commander";
 import { errorMessage } from "#api/base/index.ts";
 import { chooseEngine, ClusterError } from "./index.ts";
@@ -134,7 +134,7 @@ function say(line: string): void {
   process.stderr.write(`cluster: ${line}\n`);
 }
 
-// `... | head` closes our output early; that is not a failure.
+// `... | head` closes our output early, which is not a failure.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (error.code === "EPIPE") process.exit();
   throw error;

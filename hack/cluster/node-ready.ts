@@ -2,7 +2,10 @@
 import type { Cluster } from "./engine.ts";
 import type { Probe } from "./wait.ts";
 
-/** Done when the node's lease was renewed after `sinceMs` (wall clock) and it says Ready. */
+/**
+ * Returns a probe that succeeds once the node is Ready and has renewed its lease after `sinceMs`
+ * (wall clock).
+ */
 export async function nodeReadyByKubectl(
   cluster: Pick<Cluster, "kubectl">,
   node: string,

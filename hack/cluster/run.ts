@@ -14,7 +14,7 @@ export interface CommandResult {
 export interface CommandOptions {
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string;
-  /** Fed to stdin, then closed. */
+  /** The data for stdin, which is closed afterwards. */
   readonly input?: string | Uint8Array;
   /** A file that becomes stdin; excludes `input`. */
   readonly inputFile?: string;
@@ -34,7 +34,7 @@ export interface CommandRunner {
 /** Receives progress messages, one line at a time. */
 export type Say = (line: string) => void;
 
-/** Closed set of failures of the harness. */
+/** The error codes of the cluster harness. */
 export type ClusterErrorCode =
   | "CLUSTER_COMMAND_FAILED"
   | "CLUSTER_TIMEOUT"

@@ -1,5 +1,5 @@
-// Every version that the cluster harness builds or expects, in one place. A change here makes a new
-// folder in the caches, so the old programs stay usable for a checkout of the older commit.
+// Every version that the cluster harness builds or expects, in one place. A change here creates a
+// new cache folder, so the old programs stay usable for a checkout of the older commit.
 
 /**
  * Kubernetes; the staging modules `k8s.io/X` follow as v0.MINOR.PATCH. Every source of ready-built
@@ -10,7 +10,7 @@ export const KUBERNETES_VERSION = "v1.34.3";
 /** etcd server; the 3.6 line is the first with everything "consistent list from cache" needs. */
 export const ETCD_VERSION = "v3.6.16";
 
-/** CoreDNS; compiled here, it has only the plugins that a cluster's DNS uses. */
+/** The version of CoreDNS. A local build has only the plugins that a cluster's DNS uses. */
 export const COREDNS_VERSION = "v1.14.7";
 
 /** Prometheus, for `npm start -- --monitoring`; conda-forge has no newer one. */
@@ -22,7 +22,7 @@ export const METRICS_SERVER_VERSION = "v0.8.1";
 /** kube-router, whose policy controller enforces NetworkPolicies in test clusters. */
 export const KUBE_ROUTER_VERSION = "v2.1.0";
 
-/** Helm, where PATH has none. */
+/** The version of Helm that is fetched if PATH has none. */
 export const HELM_VERSION = "v4.2.0";
 
 /** The node image of engine `kind`; same minor version as {@link KUBERNETES_VERSION}. */

@@ -1,5 +1,5 @@
-// Waiting for conditions of the real world: poll, with a deadline, and with a message that says
-// what was last seen. There are no fixed sleeps in the harness.
+// Polls a condition until a deadline. The timeout message says what was last observed. The harness
+// has no fixed sleeps.
 import { setTimeout as delay } from "node:timers/promises";
 import { errorMessage } from "#api/base/index.ts";
 import { ClusterError } from "./run.ts";
@@ -10,7 +10,7 @@ export type Probe<T> =
 
 /** The subject, deadline and interval of a wait. */
 export interface WaitOptions {
-  /** Completes "waited N s for ...". */
+  /** The awaited event. It completes the message "waited N s for ...". */
   readonly what: string;
   readonly deadlineMs: number;
   /** Pause between two probes; 100 ms by default. */
@@ -19,7 +19,7 @@ export interface WaitOptions {
   readonly details?: () => string | Promise<string>;
 }
 
-/** The value of the first probe that is done. A probe that throws counts as "not yet". */
+/** Polls until a probe is done, and returns its value. A probe that throws counts as not done. */
 export async function waitFor<T>(probe: () => Promise<Probe<T>>, options: WaitOptions): Promise<T> {
   const startedAt = performance.now();
   for (;;) {

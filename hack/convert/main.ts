@@ -48,7 +48,7 @@ function tell(file: string, what: string, note: Note): void {
   process.stderr.write(`${file}:${note.line}: ${what}: ${path}${note.message}\n`);
 }
 
-/** Notes whose paths are those of the converted object. */
+/** Prints notes about a converted object. Their paths refer to that object. */
 function tellOfObject(
   object: Conversion["objects"][number],
   what: string,

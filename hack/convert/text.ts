@@ -15,7 +15,7 @@ export async function readText(file: string): Promise<string> {
   return decodeText(bytes, file);
 }
 
-/** The text of these bytes without its mark. Throws as {@link readText}. */
+/** Decodes the bytes and drops a byte order mark. Throws like {@link readText}. */
 export function decodeText(bytes: Uint8Array, file: string): string {
   const encoding = encodingOf(bytes);
   try {

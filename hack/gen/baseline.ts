@@ -1,5 +1,5 @@
-// The CRDs of the last release, and what has been accepted to break since. A test compares `crds/`
-// with them, so that a breaking change is a decision on record.
+// The CRDs of the last release, and the breaking changes that were accepted since. A test compares
+// `crds/` with them, so that every breaking change is a recorded decision.
 
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -13,25 +13,25 @@ import type { Schema } from "./crd/schema.ts";
 import { repositoryRoot } from "./generator.ts";
 import { yamlText } from "./yaml-text.ts";
 
-/** A change since the last release that is meant. */
+/** An intended breaking change since the last release. */
 export interface AcceptedChange {
   readonly crd: string;
   readonly path: string;
   readonly change: ChangeKind;
-  /** Why, for those who read the release notes. */
+  /** The reason for the change, for readers of the release notes. */
   readonly reason: string;
 }
 
 const BASELINE = join(import.meta.dirname, "testdata", "baseline", "crds.yaml");
 const ACCEPTED = join(import.meta.dirname, "testdata", "baseline", "accepted.yaml");
 
-/** What has changed since the last release, against what has been accepted. */
+/** The result of comparing the changes since the last release with the accepted ones. */
 export interface Verdict {
   /** Names of the CRDs of the last release. */
   readonly released: readonly string[];
-  /** Findings without an entry. */
+  /** Breaking changes that are not in the list of accepted ones. */
   readonly unaccepted: readonly CrdFinding[];
-  /** Entries that no finding answers to. */
+  /** Accepted changes that match no finding. */
   readonly stale: readonly AcceptedChange[];
 }
 
@@ -43,7 +43,7 @@ export async function compareWithRelease(): Promise<Verdict> {
   return { released: [...old.keys()], ...judge(findings, accepted) };
 }
 
-/** Matches findings with entries. */
+/** Matches the findings with the accepted changes. */
 export function judge(
   findings: readonly CrdFinding[],
   accepted: readonly AcceptedChange[],
@@ -58,7 +58,7 @@ export function judge(
   };
 }
 
-/** Makes the present CRDs the baseline, and forgets what was accepted. */
+/** Makes the current CRDs the baseline, and clears the list of accepted changes. */
 export async function recordRelease(): Promise<void> {
   const documents = parseAllDocuments(await presentCrds()).map((one) => one.toJS() as Schema);
   const bare = documents

@@ -1,4 +1,4 @@
-// Everything in config/ against the rules, and a bad manifest for each rule.
+// Checks all manifests in config/ against the lint rules, and each rule with a bad manifest.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -25,7 +25,10 @@ const files = readdirSync(folder, { recursive: true, encoding: "utf8" })
   .filter((file) => file.endsWith(".yaml"))
   .map((file) => join(folder, file));
 
-/** These mount volumes for other pods, which only root of the node can; they have their namespace. */
+/**
+ * These workloads mount volumes for other pods, which needs root on the node. They have their own
+ * namespace.
+ */
 const ROOT_OF_NODE = new RegExp(
   "^DaemonSet csi-(node|keeper): (shares a namespace of the host|volume \\w+ is a path of the host|" +
     "container \\w+: (may run as root|may gain privileges|is privileged|keeps capabilities|" +

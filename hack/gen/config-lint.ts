@@ -1,6 +1,6 @@
-// What a manifest of ours must have that kubectl does not ask for: those rules of kube-linter and
-// polaris that matter here, over plain objects.
-// Source: kubernetes Pod Security Standards (restricted).
+// Checks our manifests for requirements that kubectl does not enforce. The rules are the relevant
+// ones of kube-linter and polaris, applied to plain objects. Source: Kubernetes Pod Security
+// Standards (restricted).
 
 /** A manifest. */
 export interface Manifest {
@@ -125,7 +125,10 @@ function workloadProblems(manifest: Manifest): readonly string[] {
   ];
 }
 
-/** A wish is not kept in a rollout, whose old pods count, and a tainted node takes no pod. */
+/**
+ * Checks that replicas are spread strictly. A mere preference is not kept during a rollout, old
+ * pods must not count, and neither must tainted nodes, which take no pod.
+ */
 function spreadProblems([first]: readonly Spread[] = []): readonly string[] {
   if (first === undefined) return ["several replicas and no rule that spreads them"];
   const must: readonly (readonly [boolean, string])[] = [
@@ -209,8 +212,8 @@ function bindingProblems(manifest: Manifest): readonly string[] {
 }
 
 /**
- * Services must meet a workload, one with ports needs a policy that lets callers in where all
- * others are refused, and several replicas a budget.
+ * Checks that a Service selects a workload, that a workload with ports has a NetworkPolicy (so that
+ * callers get in under a default deny), and that several replicas have a PodDisruptionBudget.
  */
 function selectorProblems(manifest: Manifest, manifests: readonly Manifest[]): readonly string[] {
   const podsOf = (workload: Manifest): Readonly<Record<string, string>> =>
@@ -244,7 +247,7 @@ function selectorProblems(manifest: Manifest, manifests: readonly Manifest[]): r
 
 const BUDGET = "PodDisruptionBudget";
 
-/** What a PodDisruptionBudget and a NetworkPolicy say here. */
+/** The fields of a PodDisruptionBudget or a NetworkPolicy that are checked here. */
 interface Guard {
   readonly selector?: { readonly matchLabels?: Readonly<Record<string, string>> };
   readonly podSelector?: { readonly matchLabels?: Readonly<Record<string, string>> };

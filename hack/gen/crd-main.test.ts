@@ -1,4 +1,4 @@
-// The command line as a user meets it; what it prints, and its exit codes.
+// Tests the output and the exit codes of the `crd` command line.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// `npm run crd`: the CRD compiler and the check of changes for any types, without knowledge of
-// ours.
+// `npm run crd`: compiles CRDs and checks them for breaking changes. It works on any types, and
+// knows nothing of our kinds.
 
 import { execFile } from "node:child_process";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
@@ -47,13 +47,13 @@ Exit codes: 0 all is well or only possible breaks, 1 problems, 2 a command line 
 
 const run = promisify(execFile);
 
-/** What a command has to say, and how it went. */
+/** The output and the exit code of a command. */
 interface Told {
   readonly code: number;
   readonly out: string;
 }
 
-/** The command line without node and script. Never throws for what a user can do wrong. */
+/** Runs the command. `args` excludes node and the script. Never throws for a user's mistake. */
 export async function crdCommand(args: readonly string[]): Promise<Told> {
   let parsed;
   try {
@@ -183,7 +183,7 @@ export function crdsOf(text: string): Crds {
   for (const document of parseAllDocuments(text)) {
     const [problem] = document.errors;
     if (problem !== undefined) throw problem;
-    // YAML without a type; what is not there reads as empty.
+    // The YAML is untyped. Missing parts are read as empty.
     const value = (document.toJS() ?? {}) as Schema & {
       readonly kind?: unknown;
       readonly metadata?: { readonly name?: unknown };
@@ -236,13 +236,13 @@ function report(findings: readonly CrdFinding[]): Told {
   return { code: broken ? 1 : 0, out: findings.map((one) => `${findingText(one)}\n`).join("") };
 }
 
-/** A finding for people, on two lines. */
+/** Formats a finding as two readable lines. */
 export function findingText(finding: CrdFinding): string {
   const { crd, path, severity, change, problem, mend } = finding;
   return `${severity.toLowerCase()}: ${crd}: ${path}: ${problem} (${change})\n  ${mend}`;
 }
 
-/** Runs the command of this process: prints what there is to say and sets the exit code. */
+/** Runs the command that this process was given, prints its output and sets the exit code. */
 export async function runCrdProgram(args: readonly string[]): Promise<void> {
   const { code, out } = await crdCommand(args);
   (code === 2 ? process.stderr : process.stdout).write(out);
@@ -250,7 +250,7 @@ export async function runCrdProgram(args: readonly string[]): Promise<void> {
 }
 
 if (import.meta.main) {
-  // npm runs scripts in the folder of package.json; paths are meant from where the user is.
+  // npm runs scripts in the folder of package.json, but paths are relative to the user's folder.
   process.chdir(process.env["INIT_CWD"] ?? process.cwd());
   await runCrdProgram(process.argv.slice(2));
 }

@@ -7,7 +7,7 @@ import { expect, it } from "@jest/globals";
 import { crdFiles } from "./crds.ts";
 import { repositoryRoot } from "./generator.ts";
 
-/** The annotation of a client-side apply holds the whole document and may not be larger. */
+/** The size limit of the annotation in which a client-side apply stores the whole document. */
 const LAST_APPLIED_BYTES_MAX = 262_144;
 
 it("crds/ is what the types say, and fits into kubectl's annotation", async () => {

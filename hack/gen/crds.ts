@@ -19,7 +19,9 @@ const METADATA = {
 
 const HEADER = "# Generated from the types in api/ by `npm run gen`. Do not edit.\n";
 
-/** Without an ending: `kubectl apply -f crds/` takes every .yaml file for an object. */
+/**
+ * The name has no extension, because `kubectl apply -f crds/` reads each .yaml file as an object.
+ */
 const KUSTOMIZATION = "Kustomization";
 
 /** The generator of `crds/`. */

@@ -10,16 +10,16 @@ export interface GeneratedFile {
   readonly content: string;
 }
 
-/** What a run of a generator found. */
+/** The result of running a generator. */
 export interface Outcome {
-  /** Files that differed, were missing, or are left over; empty: all is up to date. */
+  /** The files that differed, were missing or are left over. Empty if all are up to date. */
   readonly stale: readonly StaleFile[];
 }
 
 /** A file that is not as generated. */
 export interface StaleFile {
   readonly path: string;
-  /** First differing lines, for people. */
+  /** The first differing lines, formatted for display. */
   readonly difference: string;
 }
 
@@ -73,7 +73,7 @@ async function readIfThere(path: string): Promise<string | undefined> {
 
 const CONTEXT_LINES = 12;
 
-/** The lines where two texts part, as `-` (tree) and `+` (generated); at most a dozen of each. */
+/** Returns the first differing lines, as `-` (tree) and `+` (generated); at most 12 of each. */
 export function firstDifference(before: string | undefined, after: string): string {
   if (before === undefined) return "is missing";
   const old = before.split("\n");

@@ -1,5 +1,6 @@
 // `npm run gen [-- --check] [NAME...]`: writes every generated file, or, with --check, writes
-// nothing and fails with the differences. `--release` makes the CRDs the baseline of the next.
+// nothing and fails with the differences. `--release` makes the CRDs the baseline for the next
+// release.
 
 import { recordRelease } from "./baseline.ts";
 import { crds } from "./crds.ts";

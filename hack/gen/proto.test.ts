@@ -1,5 +1,6 @@
-// Upstream's names and numbers, as a table of our own reading of its protos: a client or function
-// that was built for upstream must find every one of them here. Our fields live in 1000-1999.
+// Compares our protos with a table of upstream's names and numbers, which we compiled from its
+// protos. A client or function that was built for upstream must find every one of them. Our own
+// fields use the numbers 1000-1999.
 import { describe, expect, it } from "@jest/globals";
 import type { DescField, DescFile, DescMessage } from "@bufbuild/protobuf";
 import { ScalarType } from "@bufbuild/protobuf";

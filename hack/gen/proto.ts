@@ -10,7 +10,7 @@ const protoDir = join(root, "api", "proto");
 const genDir = join(root, "api", "gen");
 
 /**
- * Writes `api/gen` from `api/proto`. With `check` it writes nothing and answers the names of the
+ * Writes `api/gen` from `api/proto`. With `check` it writes nothing and returns the names of the
  * files in `api/gen` that are missing, stale or left over; an empty list means up to date. Throws
  * with the compiler's text if a proto does not compile.
  */

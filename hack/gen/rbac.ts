@@ -33,21 +33,21 @@ export interface MergedRule {
   readonly verbs: readonly string[];
 }
 
-/** One operator as RBAC sees it. */
+/** The RBAC rights of one operator. */
 export interface OperatorRights {
-  /** Of the ServiceAccount, the roles and the Lease. */
+  /** The name of the ServiceAccount, the roles and the Lease. */
   readonly name: string;
-  /** The operator's own. */
+  /** The namespace in which the operator runs. */
   readonly namespace: string;
-  /** In the operator's namespace, wherever else it works. */
+  /** Rules for the operator's own namespace, whichever namespaces it serves. */
   readonly own: readonly MergedRule[];
-  /** In each namespace that it serves. */
+  /** Rules for each namespace that the operator serves. */
   readonly served: readonly MergedRule[];
-  /** On cluster-scoped kinds. */
+  /** Rules for cluster-scoped kinds. */
   readonly cluster: readonly MergedRule[];
 }
 
-/** One rule per group, resource and name list; verbs united; sorted. */
+/** Merges rules into one per group, resource and list of names, with the union of verbs, sorted. */
 export function mergeRules(rules: readonly PermissionRule[]): readonly MergedRule[] {
   const verbs = new Map<string, Set<string>>();
   for (const rule of rules) {
@@ -66,7 +66,7 @@ export function mergeRules(rules: readonly PermissionRule[]): readonly MergedRul
   });
 }
 
-/** JSON of [group, resource, names] for every pair that the rule speaks of. */
+/** Returns the JSON of [group, resource, names] for each group and resource of the rule. */
 function keysOf(rule: PermissionRule): readonly string[] {
   const names = [...(rule.resourceNames ?? [])].sort();
   return rule.apiGroups.flatMap((group) =>
@@ -75,8 +75,8 @@ function keysOf(rule: PermissionRule): readonly string[] {
 }
 
 /**
- * All rights of an operator with these controllers; `extra` are rules of its own. Throws if a rule
- * names namespaces other than the operator's: where those are is not ours to know.
+ * Returns all rights of an operator with these controllers; `extra` are its own further rules.
+ * Throws if a rule names other namespaces than the operator's, because those are unknown here.
  */
 export function rightsOf(
   operator: Pick<OperatorRights, "name" | "namespace">,
@@ -108,12 +108,12 @@ export function rightsOf(
   };
 }
 
-/** Stands for a port: declarations are read, and nothing is run. */
+/** Returns a placeholder for a port. Only the controllers' declarations are read; none is run. */
 function undeclared<T extends object>(): T {
   const refuse = (): never => {
     throw new Error("a controller uses its port while it is declared");
   };
-  // Any use throws, so that it can stand for every type.
+  // Any use of the proxy throws, so it can stand in for any type.
   return new Proxy({}, { get: refuse }) as T;
 }
 
@@ -220,7 +220,7 @@ export function rbacFiles(operator: OperatorRights): readonly GeneratedFile[] {
   ];
 }
 
-/** What the rawstor operator needs in addition with --s3, by where it needs it. */
+/** The additional rights that the rawstor operator needs with --s3, by their scope. */
 export function s3Rights(): Readonly<Record<keyof typeof s3Permissions, readonly MergedRule[]>> {
   const { namespace } = RAWSTOR;
   const controllers = s3Controllers({ image: "", namespace }, undeclared());

@@ -1,9 +1,9 @@
-// YAML as kubectl reads it. kubectl is a reader of YAML 1.1, where `y`, `on` and `1:30` are no
-// strings; the writer must quote for it.
+// Writes YAML for kubectl. kubectl reads YAML 1.1, in which `y`, `on` and `1:30` are not strings,
+// so the writer must quote them.
 
 import { stringify } from "yaml";
 
-/** A document as text: block style, 100 columns, every string one in YAML 1.1 and 1.2. */
+/** Writes a document in block style and 100 columns. Strings stay strings in YAML 1.1 and 1.2. */
 export function yamlText(document: unknown): string {
   return stringify(document, {
     version: "1.1",

@@ -53,14 +53,14 @@ async function bundle(
   }
 }
 
-/** Native packages that the bundle imports. An import of anything else outside it is an error. */
+/** Returns the native packages that the bundle imports. Any other external import is an error. */
 function nativeImports(metafile: Metafile, source: ImageSource): readonly string[] {
   const native = new Set<string>();
   for (const output of Object.values(metafile.outputs)) {
     for (const { path, external, kind } of output.imports) {
       if (external !== true || isBuiltin(path)) continue;
       if (NATIVE_PACKAGE_NAMES.includes(path)) native.add(path);
-      // A `require` in a try block of a package that probes for an optional companion.
+      // `require` is allowed: packages use it in a try block to probe for optional dependencies.
       else if (kind !== "require-call" && kind !== "require-resolve") {
         throw new ImageError("IMAGE_BUNDLE", `${source.folder}: ${path} stays outside the bundle`);
       }

@@ -20,12 +20,12 @@ export interface StoredLayer {
 const PASSWD = "root:x:0:0:root:/:/none\nnonroot:x:65532:65532:nonroot:/tmp:/none\n";
 const GROUP = "root:x:0:\nnonroot:x:65532:\n";
 const NSSWITCH = "passwd: files\ngroup: files\nhosts: files dns\n";
-/** Loaded by name at run time where the C library is older than 2.34; absent files are skipped. */
+/** Libraries that a C library older than 2.34 loads at run time. Absent files are skipped. */
 const NAME_SERVICE = ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2"];
 
 /**
- * The base layer with the Node and the libraries of `system`, packed into `folder` unless it lies
- * there already for the same files. Throws IMAGE_BASE if the libraries cannot be found.
+ * The base layer with the Node and the libraries of `system`, packed into `folder` unless that
+ * already has a layer of the same files. Throws IMAGE_BASE if the libraries cannot be found.
  */
 export async function ensureBaseLayer(options: {
   readonly system: System;
@@ -108,7 +108,7 @@ export function parseLdd(output: string): string[] {
   return paths;
 }
 
-/** Changes when one of the files does; sizes and times are read, not contents. */
+/** Returns a cache key that changes with the files. It uses sizes and times, not contents. */
 async function keyOf(paths: readonly string[]): Promise<string> {
   const hash = createHash("sha256").update(PASSWD + GROUP + NSSWITCH);
   for (const path of paths) {

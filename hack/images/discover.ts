@@ -1,4 +1,4 @@
-// Which folders become images: those with a Dockerfile in the three places where programs live.
+// Finds the folders that become images: those with a Dockerfile in the three program folders.
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 

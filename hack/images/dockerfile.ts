@@ -1,7 +1,7 @@
 // The Dockerfile of an image folder is its declaration: ports, environment, labels, arguments. The
-// builder does what FROM, COPY and RUN stand for by itself (one shared base, one bundle), so these
-// are skipped; what would make another image than promised (another user, another program) is
-// refused. Source of the instruction syntax: the Dockerfile reference, exec forms only.
+// builder skips FROM, COPY and RUN, because it always uses one shared base and one bundle. It
+// refuses instructions that ask for another user or another program. Source of the instruction
+// syntax: the Dockerfile reference, exec forms only.
 import { ImageError } from "./model.ts";
 
 /** The runtime settings that the Dockerfile declares for the image. */
@@ -9,7 +9,7 @@ export interface ImageDeclaration {
   readonly entrypoint: readonly string[];
   readonly cmd: readonly string[];
   readonly env: readonly string[];
-  /** `8080/tcp`, sorted. */
+  /** The exposed ports, such as `8080/tcp`, sorted. */
   readonly exposedPorts: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
 }

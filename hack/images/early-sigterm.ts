@@ -22,7 +22,7 @@ function hasMissedSigterm(): boolean {
 if (process.pid === 1) {
   if (hasMissedSigterm()) process.exit(EXIT_CODE);
   process.on("SIGTERM", () => {
-    // Once the program has a listener of its own, that one decides.
+    // Once the program has its own listener, that listener handles the signal.
     if (process.listenerCount("SIGTERM") === 1) process.exit(EXIT_CODE);
   });
 }

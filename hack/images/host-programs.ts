@@ -13,8 +13,8 @@ export const PROGRAMS_LABEL = "io.rawstor.programs";
 export const PACKAGES_LABEL = "io.rawstor.packages";
 
 /**
- * The programs, under /usr/sbin, and every library of them that the system's Node does not need:
- * its own are in the base layer.
+ * Returns the programs, placed in /usr/sbin, and their libraries. Libraries that the system's Node
+ * needs are left out, because they are in the base layer.
  */
 export async function hostProgramEntries(
   names: readonly string[],

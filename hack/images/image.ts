@@ -17,7 +17,7 @@ import type { System } from "./system.ts";
 export interface Platform {
   readonly system: System;
   readonly base: StoredLayer;
-  /** Needed if the platform is not this machine's. */
+  /** The source of npm packages for another platform than this machine's. */
   readonly otherPackage?: PackageSource;
 }
 

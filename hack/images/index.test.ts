@@ -1,4 +1,4 @@
-// Builds fixtures of a few lines into a folder of their own, with a small program in Node's place.
+// Builds tiny fixtures into a temporary folder, with a small program in place of Node.
 import { execFileSync } from "node:child_process";
 import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// Public face of the image builder: every folder with a Dockerfile becomes an archive under
+// The entry point of the image builder: every folder with a Dockerfile becomes an archive under
 // .build/images. No container engine is needed; where one runs it can load the archive.
 import { mkdir, readdir, rm, stat, utimes } from "node:fs/promises";
 import { join, resolve } from "node:path";
@@ -28,7 +28,7 @@ export interface BuildOptions {
   readonly output?: string;
   /** The program at `/node`; default: the Node that runs this. */
   readonly nodePath?: string;
-  /** One line per finished image, and progress lines in between. */
+  /** Receives one line per finished image, and progress lines in between. */
   readonly say?: (line: string) => void;
 }
 
@@ -75,12 +75,14 @@ async function build(
   });
 }
 
-/** The archives to load for these images, each once. */
+/** Returns the archives that hold these images, without duplicates. */
 export function archivesOf(images: readonly BuiltImage[]): readonly string[] {
   return [...new Set(images.map((image) => image.archive))];
 }
 
-/** Path of the archive with exactly these images; its name is a digest over theirs. */
+/**
+ * Returns the path of the archive with exactly these images. Its name is a hash of their digests.
+ */
 async function ensureArchive(
   output: string,
   base: StoredLayer,

@@ -4,20 +4,22 @@ import { PlatformError } from "#api/base/index.ts";
 
 /** A folder that becomes an image. */
 export interface ImageSource {
-  /** `odgm`, `operator-oaas`, `fn-echo`: unique, and the last part of the repository. */
+  /** A unique name such as `odgm` or `fn-echo`. It is the last part of the image's repository. */
   readonly name: string;
   /** Path of the folder relative to the repository root, with `/`. */
   readonly folder: string;
 }
 
-/** An image that lies as an archive on this machine. */
+/** An image that is stored in an archive on this machine. */
 export interface BuiltImage {
   readonly name: string;
   /** `oaas-operator.local/<name>`. */
   readonly repository: string;
   /** First 12 hex digits of `digest`. The archive carries this tag and `dev`. */
   readonly tag: string;
-  /** `sha256:<hex>` of the image config, which names every layer: equal input, equal digest. */
+  /**
+   * `sha256:<hex>` of the image config, which names every layer. Equal input gives an equal digest.
+   */
   readonly digest: string;
   /**
    * Absolute path of a docker-archive that `ctr images import` and `docker load` accept. It holds

@@ -1,6 +1,6 @@
-// Packages with native code stay outside the bundle: their loaders look for binaries beside
-// themselves. Copied is what they need on this platform and nothing else: the JavaScript that the
-// bundler reaches from their entry, their manifests, and the binaries listed here.
+// Packages with native code stay outside the bundle, because their loaders look for binaries next
+// to their own files. Only the files that they need on this platform are copied: the JavaScript
+// that the bundler reaches from their entry, their manifests, and the binaries listed here.
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -11,7 +11,9 @@ import { ImageError } from "./model.ts";
 import type { LayerEntry } from "./layer.ts";
 
 interface NativePackage {
-  /** Files beside the traced JavaScript, relative to node_modules. `ARCH` is x64 or arm64. */
+  /**
+   * Files to copy besides the traced JavaScript, relative to node_modules. `ARCH` is x64 or arm64.
+   */
   readonly files: readonly string[];
   /** Native packages that it loads by a computed name, which tracing cannot see. */
   readonly loads: readonly string[];
@@ -36,7 +38,7 @@ const NATIVE_PACKAGES: Readonly<Record<string, NativePackage>> = {
       "@msgpackr-extract/msgpackr-extract-linux-ARCH/node.napi.glibc.node",
     ],
     loads: [],
-    // 3.0.4 for arm64 has none for glibc; msgpackr then reads strings in JavaScript.
+    // 3.0.4 has no arm64 binary for glibc; msgpackr then reads strings in JavaScript.
     isOptional: true,
   },
   koffi: {
@@ -59,7 +61,7 @@ const NATIVE_PACKAGES: Readonly<Record<string, NativePackage>> = {
 
 const REPOSITORY_ROOT = join(import.meta.dirname, "..", "..");
 
-/** Names that the bundler must leave alone. */
+/** The names of the packages that must not be bundled. */
 export const NATIVE_PACKAGE_NAMES: readonly string[] = Object.keys(NATIVE_PACKAGES);
 
 /** The native packages that must load on every platform. */
@@ -117,7 +119,7 @@ function packageOf(name: string): NativePackage {
   return found;
 }
 
-/** Where a file of node_modules lies on this machine. */
+/** Returns the path on this machine of a file in node_modules. */
 async function locate(file: string, otherPackage?: PackageSource): Promise<string> {
   const [name, rest] = splitPackage(file);
   const installed = join(INSTALLED_MODULES, name);

@@ -35,8 +35,8 @@ const earlySigterm: Plugin = {
 };
 
 /**
- * The OTLP exporter loads grpc-js in two ways that fail in a bundle: with a `require` of its own,
- * which esbuild does not follow, and with `import()`, which gives no named exports of CommonJS.
+ * The OTLP exporter loads grpc-js in two ways that fail in a bundle: with its own `require`, which
+ * esbuild does not follow, and with `import()`, which gives no named exports of CommonJS.
  */
 const otlpGrpc: Plugin = {
   name: "otlp-grpc",
@@ -62,7 +62,7 @@ export const PROGRAM_OPTIONS = {
   platform: "node",
   target: "node24",
   format: "esm",
-  // One character beyond Latin-1 would double the memory that V8 keeps the source in.
+  // A single character beyond Latin-1 would double the memory in which V8 keeps the source.
   charset: "ascii",
   legalComments: "eof",
   banner: { js: BANNER },

@@ -15,13 +15,15 @@ export interface System {
   readonly root: string;
   /** The system's architecture, named as in `process.arch`. */
   readonly nodeArch: string;
-  /** Where the program `/node` of the images lies on this machine. */
+  /** The path on this machine of the Node that becomes `/node` in the images. */
   readonly nodePath: string;
   /** Whether a program that an image wants but the system lacks is left out, or an error. */
   readonly missingPrograms: "leave-out" | "refuse";
   /** Returns the output of `ldd` for a program, which is given by its path on this machine. */
   readonly ldd: (program: string) => Promise<string>;
-  /** Files that say which packages these files of the system are from; none if that is unknown. */
+  /**
+   * Returns the records of the packages that own these files, or none if the packages are unknown.
+   */
   readonly packagesOf: (files: readonly string[]) => Promise<readonly LayerEntry[]>;
 }
 
@@ -43,17 +45,17 @@ export function thisMachine(nodePath: string): System {
   };
 }
 
-/** Links that are followed before they count as a circle, as in the kernel. */
+/** The most symbolic links that are followed before a path counts as a loop, as in the kernel. */
 const LINKS_MAX = 40;
 
-/** The path on this machine of a file of the system; links lead to files of the same system. */
+/** Returns the path on this machine of a file of the system. Links resolve within the system. */
 export async function pathIn(system: System, path: string): Promise<string> {
   let inside = path;
   for (let links = 0; links < LINKS_MAX; links += 1) {
     try {
       inside = resolve(dirname(inside), await readlink(join(system.root, inside)));
     } catch (cause) {
-      // EINVAL: it is no link.
+      // EINVAL means that the path is not a link.
       if ((cause as NodeJS.ErrnoException).code !== "EINVAL") throw cause;
       return join(system.root, inside);
     }

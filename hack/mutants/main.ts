@@ -27,7 +27,7 @@ const LISTS: Readonly<Record<string, readonly Mutant[]>> = {
 const JOBS = 2;
 const SIMULATION_MS_MAX = 240_000;
 
-/** A simulation, by the name of its list, and how many of its seeds. */
+/** A requested simulation: the name of its mutant list, and the number of seeds to run. */
 interface Asked {
   readonly name: string;
   readonly seeds: string;

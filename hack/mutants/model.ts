@@ -4,7 +4,10 @@
 export interface Killer {
   /** Test file, relative to the repository root. */
   readonly file: string;
-  /** Full name as Jest prints it: the names of its describe blocks and its own, by spaces. */
+  /**
+   * The full name as Jest prints it: the names of its describe blocks and its own, joined by
+   * spaces.
+   */
   readonly test: string;
 }
 

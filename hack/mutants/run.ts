@@ -19,7 +19,7 @@ const FOLDER_PROJECT = /^test\/(conformance|simulation|integration)\//;
 
 /** The exit code and output of a finished program. */
 export interface Ended {
-  /** Undefined if it had to be killed. */
+  /** The exit code; undefined if the process had to be killed. */
   readonly code: number | undefined;
   readonly output: string;
 }

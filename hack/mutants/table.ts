@@ -1,7 +1,7 @@
 // Formats the results of a run as a table.
 import type { MutantResult } from "./model.ts";
 
-/** One aligned line per mutant: id, seconds, the test that killed it, or why it lives. */
+/** One aligned line per mutant: id, seconds, the test that killed it, or why it survived. */
 export function mutantTable(results: readonly MutantResult[]): readonly string[] {
   const width = Math.max(...results.map(({ mutant }) => mutant.id.length));
   return results.map(({ mutant, verdict, elapsedMs, simulation }) => {

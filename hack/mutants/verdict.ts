@@ -37,7 +37,9 @@ export function verdictOf(report: string | undefined, killers: readonly Killer[]
   return { kind: "survived", why };
 }
 
-/** Named tests that did not pass, which is a fault of the list or of the sources. */
+/**
+ * Returns the named tests that did not pass, which means that the list or the sources are wrong.
+ */
 export function notGreen(
   report: string | undefined,
   killers: readonly Killer[],

@@ -1,4 +1,4 @@
-// A guide as a program: its files and its commands, read from the markdown that people read.
+// Reads the files and commands of a guide from its Markdown, so that they can be run.
 
 /** One fenced block. */
 export interface Block {
@@ -6,7 +6,7 @@ export interface Block {
   /** The text after the language: a file's name, or how the block is run. */
   readonly info: string;
   readonly text: string;
-  /** Heading of the section it stands in. */
+  /** The heading of the section that contains the block. */
   readonly section: string;
   /** Line of the fence in the guide, counted from 1. */
   readonly line: number;
@@ -51,7 +51,7 @@ export function stepsOf(blocks: readonly Block[]): readonly Step[] {
   });
 }
 
-/** Files of the guide by name. Throws if one is there twice. */
+/** Returns the files of the guide by name. Throws if a name occurs twice. */
 export function filesOf(blocks: readonly Block[]): ReadonlyMap<string, string> {
   const files = new Map<string, string>();
   for (const { language, info, text } of blocks) {

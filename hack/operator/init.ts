@@ -20,7 +20,7 @@ export class ScaffoldError extends Error {
   override readonly name = "ScaffoldError";
 }
 
-/** Names of the guide's own kind, in the forms in which they stand there. */
+/** The spellings in which the name of the guide's example kind occurs in the guide. */
 const FORMS: readonly ((kind: string) => string)[] = [
   (kind) => kind,
   (kind) => kind.toLowerCase(),
@@ -28,7 +28,9 @@ const FORMS: readonly ((kind: string) => string)[] = [
 ];
 const KIND = "Page";
 
-/** The files by name. Throws {@link ScaffoldError} for a kind or a folder of another form. */
+/**
+ * Returns the new files by name. Throws {@link ScaffoldError} for an invalid kind or folder name.
+ */
 export function scaffold({ guide, kind, name, clone }: Scaffold): ReadonlyMap<string, string> {
   if (!/^[A-Z][a-z0-9]{1,40}$/.test(kind)) {
     throw new ScaffoldError(`${kind}: a kind is one capitalised word here, such as Site`);

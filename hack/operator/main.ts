@@ -1,4 +1,5 @@
-// `npm run operator -- init KIND FOLDER`: a folder that builds, tests and runs an operator.
+// `npm run operator -- init KIND FOLDER`: creates a project that builds, tests and runs an
+// operator.
 
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { basename, join, relative, resolve } from "node:path";

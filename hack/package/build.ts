@@ -1,53 +1,56 @@
-// This project as an npm package for those who have no clone: JavaScript, declarations and a
-// manifest with exactly the dependencies that these files import. What belongs to it follows from
-// package.json: `exports` with whatever they import, file by file, and the programs of `bin`, each
-// as a bundle.
+// Builds this project as an npm package, for users without a clone: JavaScript, declarations and a
+// manifest with exactly the dependencies that these files import. package.json decides the content:
+// the `exports` and the files that they import are compiled one by one, and each program of `bin`
+// is bundled.
 
 import { join, relative } from "node:path";
 
 import { build } from "esbuild";
 import ts from "typescript";
 
-/** What of the repository's package.json the package is made from. */
+/** The fields of the repository's package.json from which the package is made. */
 export interface RootManifest {
   readonly name: string;
   readonly version: string;
   readonly license: string;
   /** The commands start under this Node and install the newer one that they need. */
   readonly engines: Readonly<Record<string, string>>;
-  /** Entry to TypeScript file, both beginning with `./`. */
+  /** Maps each entry point to its TypeScript file. Both begin with `./`. */
   readonly exports: Readonly<Record<string, string>>;
-  /** Command to the file that starts it. */
+  /** Maps each command to the file that starts it. */
   readonly bin: Readonly<Record<string, string>>;
   readonly dependencies: Readonly<Record<string, string>>;
   readonly devDependencies: Readonly<Record<string, string>>;
 }
 
-/** A package that `npm pack` takes as it is. */
+/** A built package, ready for `npm pack`. */
 export interface BuiltPackage {
-  /** Path in the package, with `/`, to text; `package.json` among them. */
+  /** Maps each path in the package (with `/`) to its text. Includes `package.json`. */
   readonly files: ReadonlyMap<string, string>;
 }
 
-/** What cannot be packed: types do not check, or a dependency is not among ours. */
+/** The package cannot be built: types do not check, or a dependency is not in our manifest. */
 export class PackageError extends Error {
   override readonly name = "PackageError";
 }
 
 /** Programs that commands and other programs start, without `.ts`. */
 const PROGRAMS = ["cli/main", "cli/dev/class/main", "cli/tests/hook/main", "hack/gen/crd-main"];
-/** Where they are in the package; bin/start.mjs looks there. */
+/** The folder of the bundled programs in the package. bin/start.mjs looks for them there. */
 const BUNDLES = "dist";
 
-/** Documents that merge: 46 MB for something that classes with code have no use for. */
+/**
+ * The library for mergeable documents is left out: it has 46 MB, and classes with code never use
+ * it.
+ */
 const LEFT_OUT: ReadonlySet<string> = new Set(["@automerge/automerge"]);
 
 /** Imports between units (`#api/...ts`) are not rewritten, as the manifest's `imports` do that. */
 const NOT_REWRITTEN = 2877;
 
-/** How to build. */
+/** The options of a package build. */
 export interface BuildOptions {
-  /** Types are known to be right: quicker, and nothing is refused for them. */
+  /** Skips the type check because it has been done already, which makes the build faster. */
   readonly isChecked?: boolean;
 }
 
@@ -71,7 +74,7 @@ export async function buildPackage(
   return { files };
 }
 
-/** The programs with what they share in common files, so that each loads little. */
+/** Bundles the programs. Shared code goes into common chunks, so that each program loads little. */
 async function bundlePrograms(root: string): Promise<{
   readonly files: ReadonlyMap<string, string>;
   readonly imports: readonly string[];
@@ -120,7 +123,7 @@ function emit(
     ({ code }) => code !== NOT_REWRITTEN,
   );
   if (problems.length > 0) throw new PackageError(problems.map(problemText).join("\n"));
-  // Declarations that were written by hand are no output, but what was emitted may lean on them.
+  // Hand-written declarations are not emitted, but the emitted ones may depend on them.
   for (const source of program.getSourceFiles()) {
     const path = relative(root, source.fileName);
     const isOurs = !path.startsWith("..") && !path.includes("node_modules");
@@ -130,7 +133,7 @@ function emit(
 }
 
 function compilerOptions(root: string, isChecked: boolean): ts.CompilerOptions {
-  // JSON without a type; the conversion below checks it.
+  // The JSON is untyped; the conversion below checks it.
   const read = ts.readConfigFile(join(root, "tsconfig.base.json"), (path) =>
     ts.sys.readFile(path),
   ) as { readonly config?: { readonly compilerOptions?: object }; readonly error?: ts.Diagnostic };
@@ -199,7 +202,7 @@ export function packedManifest(manifest: RootManifest, specifiers: readonly stri
   };
 }
 
-/** The package that an import names; none for our own files and Node's modules. */
+/** Returns the package that an import names, or none for our own files and Node's modules. */
 function packageOf(specifier: string): readonly string[] {
   if (/^(\.|#|node:)/.test(specifier)) return [];
   const [scope = "", name = ""] = specifier.split("/");

@@ -1,4 +1,4 @@
-// `npm run package`: this project as one file that npm installs.
+// `npm run package`: packs this project into one file that npm can install.
 
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";

@@ -1,4 +1,4 @@
-// Puts a built package into a folder, with what goes along as it is.
+// Writes a built package into a folder, with the files that are copied unchanged.
 
 import { cp, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -28,7 +28,7 @@ export async function writePackage(
   if ((await readdir(folder)).length > 0) {
     throw new PackageError(`${folder} is not empty; name a new or empty folder`);
   }
-  // JSON without a type; our own package.json.
+  // The JSON is our own package.json, so the cast is safe.
   const manifest = JSON.parse(await readFile(join(root, "package.json"), "utf8")) as RootManifest;
   const { files } = await buildPackage(root, manifest, options);
   const starters = (await readdir(join(root, STARTERS))).map((name) => `${STARTERS}/${name}`);

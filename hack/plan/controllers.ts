@@ -1,5 +1,5 @@
-// The controllers of both operators for a dry-run: with ports that lead nowhere, since members and
-// programs are not reachable from where a dry-run is made, and are never asked to act.
+// The controllers of both operators for a dry-run. Their ports connect to nothing, because a
+// dry-run cannot reach members and programs, and never asks them to act.
 
 import { VERSION } from "#api/base/index.ts";
 import { offlineRules } from "#controllers/class-runtime/port.ts";
@@ -39,7 +39,7 @@ export interface PlanSettings extends FunctionUrlSettings {
   readonly storageClass: string | undefined;
   readonly collector?: Collector | undefined;
   readonly allowedPathPrefixes: readonly string[];
-  /** The operator serves sites. */
+  /** Whether the operator runs with sites enabled. */
   readonly sites?: boolean;
 }
 

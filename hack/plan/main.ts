@@ -63,7 +63,7 @@ function command(): Command {
     .option("--ost-image <image>", "image of targets; that of the running operator by default");
 }
 
-/** Documents of YAML or JSON files, lists unfolded. Throws with file and line. */
+/** Reads the documents of YAML or JSON files, and flattens lists. Errors name the file and line. */
 async function readObjects(files: readonly string[]): Promise<readonly KubeObject[]> {
   const objects: KubeObject[] = [];
   for (const file of files) {
@@ -89,7 +89,7 @@ function unfold(value: unknown, file: string): readonly KubeObject[] {
   return [value as KubeObject];
 }
 
-/** Fills in the namespace of kinds of ours that have one. */
+/** Sets the namespace of an object that has none, unless its kind is cluster-scoped. */
 function placed(
   object: KubeObject,
   namespace: string,

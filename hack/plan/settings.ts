@@ -18,7 +18,10 @@ const OAAS = "operator-oaas";
 const RAWSTOR = "operator-rawstor";
 const DEFAULT_PREFIX = "/var/lib/rawstor/disks";
 
-/** Settings by flag, else by the flags of the operators' Deployments, else those of development. */
+/**
+ * Reads each setting from the given flags, then from the flags of the operators' Deployments, and
+ * then from the development defaults.
+ */
 export async function readSettings(
   live: LiveState,
   flags: { readonly odgmImage?: string; readonly ostImage?: string },

@@ -24,7 +24,7 @@ import { readSettings } from "./settings.ts";
 const SAYS_PLANNED = /^(Planned|Desired)\b|\b((is|are)\s+planned|(from|in)\s+the\s+spec|assumed)\b/;
 const CLUSTER_SCOPED = ["Environment", "Issuer", "OstTarget", "S3Store"];
 
-/** Fields that claim no running pod and no stored data, by the reason why. */
+/** Status fields that assert no running pod and no stored data, grouped by the reason. */
 const NO_CLAIMS: Readonly<Record<string, readonly string[]>> = {
   "what the controller has read or refused": [
     "observedGeneration",
@@ -67,7 +67,9 @@ const NO_CLAIMS: Readonly<Record<string, readonly string[]>> = {
   "what the operator knows of itself": ["Environment:operator.version", "Environment:uptime.time"],
 };
 
-/** Columns that show the spec. Each is a name or a setting, which the cluster cannot lag behind. */
+/**
+ * The printer columns that show the spec. Each is a name or a setting, so it cannot be out of date.
+ */
 const SPEC_COLUMNS: Readonly<Record<string, readonly string[]>> = {
   ClassRuntime: ["Class", "Environment"],
   Environment: ["Tier", "Cordoned"],
@@ -77,7 +79,7 @@ const SPEC_COLUMNS: Readonly<Record<string, readonly string[]>> = {
   OdgmGroup: ["Collection"],
   OPackage: ["Version"],
   OstTarget: ["Node", "Maintenance"],
-  // The spec of a map is the record that mds keeps, not a wish of a user.
+  // The spec of a map is a record that mds keeps, not a user's request.
   RawstorMap: ["Namespace", "Volume", "Stripe", "Bytes", "Epoch", "Target", "Stale", "Node"],
   RawstorVolume: ["Mode"],
   S3Bucket: ["Store"],
@@ -121,7 +123,7 @@ function samples(): readonly KubeObject[] {
     });
 }
 
-/** The statuses by kind, once the controllers have come to rest. */
+/** Returns the statuses by kind, once the controllers are idle. */
 async function statusesWithoutPods(): Promise<ReadonlyMap<string, readonly unknown[]>> {
   const { clock } = fakeWorld();
   const settings = await readSettings(snapshotState([]), {});
@@ -159,7 +161,7 @@ async function statusesWithoutPods(): Promise<ReadonlyMap<string, readonly unkno
   return new Map(statuses);
 }
 
-/** The paths of all values that assert something, unless they or a parent are called planned. */
+/** Returns the paths of all values that assert a fact, except those that are marked as planned. */
 function unplannedPaths(value: unknown, schema: Schema, path: string): readonly string[] {
   if (value === 0 || value === false || (typeof value === "string" && value.startsWith("0/")))
     return [];

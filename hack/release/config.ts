@@ -1,4 +1,4 @@
-// config/ as a release has it: rendered by kubectl's kustomize, with images of the release.
+// Renders config/ for a release with kubectl's kustomize, and inserts the release's images.
 import { parseAllDocuments } from "yaml";
 import { join } from "node:path";
 

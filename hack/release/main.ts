@@ -1,4 +1,5 @@
-// `npm run release -- [--version V] --registry R --out DIR`: everything that installs this version.
+// `npm run release -- [--version V] --registry R --out DIR`: writes all files that install this
+// version.
 import { join, resolve } from "node:path";
 
 import { Command } from "commander";

@@ -5,7 +5,7 @@ import { PATH_WORD } from "#hack/images/push/destination.ts";
 
 /** A release to write. */
 export interface ReleaseOptions {
-  /** Tag of all images; without a `v` before it, the version of the chart. */
+  /** The tag of all images. Without a leading `v`, it is also the version of the chart. */
   readonly version: string;
   /** Registry and folder of the images, without a slash at the end. */
   readonly registry: string;

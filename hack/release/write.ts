@@ -9,7 +9,7 @@ import { imagesIn, kustomize, objectsOf, ReleaseError, withImages } from "./conf
 import type { ReleaseOptions } from "./options.ts";
 import { sbomOf } from "./sbom.ts";
 
-/** Folders of config/ that a kustomization of a user's own may want. */
+/** The folders of config/ that a user's own kustomization may use as bases. */
 const BASES = [
   "aggregated-roles",
   "argocd",
@@ -25,7 +25,10 @@ const BASES = [
   "watched-namespaces",
 ];
 
-/** Files of the release by path, written into `out`. Throws ReleaseError if there are files. */
+/**
+ * Writes the files of the release into `out`, and returns them by path. Throws ReleaseError if
+ * `out` already has files.
+ */
 export async function writeRelease(
   root: string,
   options: ReleaseOptions,
@@ -80,19 +83,19 @@ async function releaseFiles(
   return files;
 }
 
-/** Images that manifests name, and those that the operators run beside their own. */
+/** Returns the images that the manifests name, and those that the operators start. */
 function imagesOf(manifests: string, { registry, version }: { registry: string; version: string }) {
   const run = ["odgm", "ost", "runner", "s3"].map((name) => `${registry}/${name}:${version}`);
   return [...new Set([...imagesIn(manifests), ...run])].sort();
 }
 
-/** `kustomize/...`: config/ and crds/ in their own arrangement. */
+/** Returns the files of `kustomize/`: copies of config/ and crds/ with their folder structure. */
 async function bases(root: string): Promise<ReadonlyMap<string, string>> {
   const files = new Map<string, string>();
   const folders = [...BASES.map((folder) => `config/${folder}`), "crds"];
   for (const folder of folders) {
     const entries = await readdir(join(root, folder), { recursive: true, withFileTypes: true });
-    // READMEs speak of this repository.
+    // READMEs are left out, because they describe this repository.
     for (const entry of entries.filter((one) => one.isFile() && !one.name.endsWith(".md"))) {
       const path = join(entry.parentPath, entry.name);
       const to = path.slice(root.length + 1).replace(/^config\//, "");

@@ -46,7 +46,7 @@ async function removeClusters(options: DownOptions): Promise<void> {
 /** Removes our objects from a cluster that we do not own. The CRDs and other namespaces stay. */
 async function uninstall(cluster: Cluster): Promise<void> {
   const remove = ["delete", "--ignore-not-found", "--wait", "--timeout=180s", "-f", "-"];
-  // The samples first: the operator that undoes them must still be there.
+  // Delete the samples first, while the operator that cleans up after them still runs.
   for (const name of SAMPLES) await cluster.kubectl(remove, { input: readSample(name) });
   await cluster.kubectl(remove, { input: await renderSystem(cluster, []) });
   say("samples, operators and gateway are gone; the kinds (CRDs) stay");

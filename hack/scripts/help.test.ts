@@ -1,4 +1,4 @@
-// The list of commands and package.json say the same.
+// Tests that the help text lists the same commands as package.json.
 import { expect, test } from "@jest/globals";
 import { COMMANDS, helpLines, scriptNames } from "./help.ts";
 

@@ -1,6 +1,6 @@
 // `npm run workload -- NAME [ARGUMENTS]`: one program without Kubernetes. This process becomes the
-// program, so that signals and exit codes are the program's own, and relative paths are meant from
-// where the command was typed.
+// program, so that signals and exit codes are the program's own, and relative paths are resolved
+// from the folder in which the command was typed.
 import { join } from "node:path";
 
 import { discoverImages } from "#hack/images/index.ts";

@@ -1,7 +1,7 @@
-// Breaches of a rule that are meant, each with its reason. An entry that matches nothing fails.
+// Intended breaches of tidy's rules, each with its reason. An entry that matches nothing fails.
 import type { TidyException } from "./model.ts";
 
-/** Sorted by path. */
+/** The accepted breaches, sorted by path. */
 export const EXCEPTIONS: readonly TidyException[] = [
   {
     rule: "twice",

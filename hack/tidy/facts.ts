@@ -11,7 +11,7 @@ import type {
   ValueFact,
 } from "./model.ts";
 
-/** Facts about the file `path` with this text; of text that does not parse, what could be read. */
+/** Returns the facts about a file. If the text does not parse, they cover the readable part. */
 export function readFacts(path: string, text: string): FileFacts {
   const lines = text.split("\n");
   if (!/\.tsx?$/.test(path)) return { path, lines };
@@ -86,7 +86,7 @@ function collectImport(node: ts.Node, file: ts.SourceFile, imports: ImportFact[]
   }
 }
 
-/** Texts that are put together with `+` are one; values in them are left out as "...". */
+/** Collects string literals. Parts joined by `+` count as one text, and values become "...". */
 function collectText(node: ts.Node, file: ts.SourceFile, texts: Located[]): void {
   if (ts.isSourceFile(node) || isSum(node.parent) || ts.isLiteralTypeNode(node.parent)) return;
   if (isSpecifier(node)) return;

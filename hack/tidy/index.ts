@@ -1,4 +1,4 @@
-// Public face of tidy: the rules of docs/STYLE.md that neither compiler nor linter sees.
+// The entry point of tidy, which checks the rules of docs/STYLE.md that compiler and linter do not.
 import { readdir, readFile } from "node:fs/promises";
 import { extname, join } from "node:path";
 
@@ -29,7 +29,7 @@ const TEXT_EXTENSIONS = new Set([
 /** Generated files, which are not checked. */
 const GENERATED = /^(api\/gen\/|package-lock\.json$)/;
 
-/** All findings in the repository at `root`, sorted by path and line, exceptions taken out. */
+/** Returns the findings in the repository at `root` that no exception covers, by path and line. */
 export async function tidyRepository(root: string): Promise<readonly Finding[]> {
   const paths = await textFiles(root, "");
   const files = await Promise.all(
@@ -41,7 +41,7 @@ export async function tidyRepository(root: string): Promise<readonly Finding[]> 
   return applyExceptions(checkFiles(files, manifest), EXCEPTIONS);
 }
 
-/** Every rule over these files. Pure. */
+/** Applies every rule to these files. Does no I/O. */
 export function checkFiles(
   files: readonly FileFacts[],
   manifest: PackageManifest,

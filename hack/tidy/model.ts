@@ -52,7 +52,7 @@ export interface SyntaxFacts {
   /** File names in string literals, such as `supervisor.ts`: programs started by their path. */
   readonly startedFiles: readonly string[];
   readonly functions: readonly FunctionFact[];
-  /** Text literals, whole where they are put together; values in them are "...". */
+  /** String literals. Concatenated parts count as one text, and values in them become "...". */
   readonly texts: readonly Located[];
   /** Dotted accesses that a rule asks about: `Date.now`, `process.env`, `it.skip`; by line. */
   readonly accesses: readonly Located[];

@@ -39,7 +39,7 @@ function errorsOf({ project, path, text }: Probe): readonly string[] {
   if (!isIncluded) return [`${relative(ROOT, probePath)} is not in ${project}`];
   const found = [
     ...ts.getPreEmitDiagnostics(program, program.getSourceFile(probePath)),
-    // Not those about outputs of other projects that were not built yet.
+    // Errors about outputs of other projects that are not built yet are ignored.
     ...program.getOptionsDiagnostics().filter(({ code }) => code === WRONG_WAY_IMPORT),
   ];
   return found.map(({ code, messageText }) => {
@@ -47,7 +47,7 @@ function errorsOf({ project, path, text }: Probe): readonly string[] {
   });
 }
 
-/** The file system with one more file, as far as reading a project's file list goes. */
+/** Returns a file system that lists one more file, for reading the file list of a project. */
 function hostOf(probePath: string): ts.ParseConfigFileHost {
   return {
     ...ts.sys,

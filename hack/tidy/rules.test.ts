@@ -11,8 +11,8 @@ const MANIFEST = {
 };
 
 /**
- * Findings in these files, but for "dead", which has its own test; each gets the opening comment that
- * another rule asks for.
+ * Returns the findings in these files, except those of the rule "dead", which has its own test.
+ * Each file gets the header comment that another rule requires.
  */
 function tidy(files: Readonly<Record<string, string>>): readonly string[] {
   const facts = Object.entries(files).map(([path, text]) => readFacts(path, `// Why.\n${text}`));
@@ -274,7 +274,7 @@ describe("calls", () => {
 });
 
 describe("comments", () => {
-  // Written in two parts, or this file would be a finding.
+  // The word is split, or tidy would report this file.
   const todo = "TO" + "DO";
 
   it.each([

@@ -21,7 +21,7 @@ const ALL: readonly Recipe[] = [...RECIPES, METRICS_SERVER, FIREWALL];
 
 const PROVIDE_DEADLINE_MS = 50 * 60_000;
 
-/** The folder that outlives checkouts: OAAS_CACHE_DIR, which the bootstrap sets. */
+/** The cache folder that all checkouts share: OAAS_CACHE_DIR, which the bootstrap sets. */
 export function cachesFolder(): string {
   const { OAAS_CACHE_DIR: own, XDG_CACHE_HOME: xdg } = process.env;
   return own ?? join(xdg ?? join(homedir(), ".cache"), "oaas-operator");
@@ -46,8 +46,8 @@ export type Program =
   | "kube-proxy";
 
 /**
- * Guarantees that the programs of these recipes are in the caches folder. Downloads run beside each
- * other, compilations one after the other in the order of the recipes.
+ * Makes sure that the programs of these recipes are in the cache folder. Downloads run in parallel,
+ * and compilations run one after the other in the order of the recipes.
  */
 export async function ensureBinaries(
   runner: CommandRunner,
@@ -60,7 +60,7 @@ export async function ensureBinaries(
   return binaries();
 }
 
-/** Paths of the programs, whether or not they are there. */
+/** Returns the paths of the programs, without checking that they exist. */
 export function binaries(): Binaries {
   return {
     path(program) {
@@ -71,7 +71,7 @@ export function binaries(): Binaries {
   };
 }
 
-/** Whether the programs of these recipes are there. */
+/** Whether the programs of these recipes are in the cache folder. */
 export function haveBinaries(names: readonly Recipe["name"][]): boolean {
   return ALL.filter((recipe) => names.includes(recipe.name)).every((recipe) =>
     existsSync(folderOf(recipe)),

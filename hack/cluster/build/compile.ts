@@ -11,7 +11,10 @@ import { renderGoMod } from "./sources.ts";
 import type { Recipe } from "./sources.ts";
 
 const BUILD_DEADLINE_MS = 40 * 60_000;
-/** Equal for all builds, which then share Go's cache. The linker would drop debugging data. */
+/**
+ * All builds use the same settings, so that they share Go's cache. Debugging data is not generated,
+ * because the linker would drop it.
+ */
 const GO_ENV = {
   CGO_ENABLED: "0",
   GOFLAGS: "-mod=mod -trimpath -buildvcs=false -gcflags=all=-dwarf=false",
@@ -44,7 +47,9 @@ async function goModOf(runner: CommandRunner, recipe: Recipe, folder: string): P
   return shared.includes(own) ? shared : shared + own;
 }
 
-/** Compiles the program to `path`, and leaves go.mod and go.sum in its existing folder. */
+/**
+ * Compiles the program to `path`, whose folder must exist. go.mod and go.sum stay in that folder.
+ */
 export async function compilePublished(
   runner: CommandRunner,
   say: Say,

@@ -1,5 +1,5 @@
-// Downloads release files: checked against their published SHA-256, through the proxy that the
-// environment names, with a limit on silence.
+// Downloads release files and checks them against their published SHA-256. Downloads use the proxy
+// from the environment, and time out when no data arrives.
 import { createHash } from "node:crypto";
 import { createWriteStream } from "node:fs";
 import { chmod, readFile } from "node:fs/promises";
@@ -12,7 +12,7 @@ import { ClusterError } from "../run.ts";
 import { checksumIn } from "./releases.ts";
 import type { ReleaseFile } from "./releases.ts";
 
-/** Time limits of a download, in milliseconds. */
+/** The timeouts of a download, in milliseconds. */
 export interface DownloadLimits {
   /** The timeout for establishing the connection. */
   readonly connectMs: number;
@@ -25,7 +25,7 @@ export interface DownloadLimits {
 const LIMITS: DownloadLimits = { connectMs: 5_000, silenceMs: 10_000, totalMs: 240_000 };
 const REDIRECTS_MAX = 5;
 
-/** Writes the program of a release file to `path`. A file that differs from its sum is refused. */
+/** Downloads a release file and writes its program to `path`. Refuses a wrong checksum. */
 export async function download(
   file: ReleaseFile,
   path: string,

@@ -1,4 +1,4 @@
-// Prometheus in the caches folder: ready built, since its own build needs more than Go.
+// Downloads a prebuilt Prometheus into the cache folder. Go alone is not enough to build it.
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
@@ -12,7 +12,9 @@ import { fetchReadyBuilt, readyBuiltPorts } from "./ready-built.ts";
 
 const DEADLINE_MS = 10 * 60_000;
 
-/** Path of the program, which is fetched once. Throws {@link ClusterError} if no source has it. */
+/**
+ * Fetches Prometheus once and returns its path. Throws {@link ClusterError} if no source has it.
+ */
 export async function ensurePrometheus(runner: CommandRunner, say: Say): Promise<string> {
   const name = `prometheus-${PROMETHEUS_VERSION}-${process.platform}-${process.arch}`;
   const folder = join(cachesFolder(), "bin", name);

@@ -1,6 +1,6 @@
 // The programs that are compiled from published Go modules against one set of dependencies. Each
-// module names other versions of client-go or of a package below it, and Go would compile those
-// once per program. With one go.mod for all, its cache serves every program after the first.
+// module names other versions of client-go or of a package below it, and Go would compile each
+// version separately. With one go.mod for all, its cache serves every program after the first.
 import { COREDNS_VERSION } from "../versions.ts";
 
 /** A program whose main package is `cmd/NAME` of a published Go module. */
@@ -27,7 +27,7 @@ export const PROVISIONER: PublishedProgram = {
 /** The controller that a cluster runs once, for the snapshots of all its CSI drivers. */
 export const SNAPSHOT_CONTROLLER = programOfSnapshotter("snapshot-controller");
 
-/** The sidecar that turns VolumeSnapshots into calls. */
+/** The sidecar that turns VolumeSnapshots into calls of the CSI driver. */
 export const SNAPSHOTTER = programOfSnapshotter("csi-snapshotter");
 
 /** The sidecars that `config/csi/controller.yaml` names, in the same versions. */
@@ -57,8 +57,8 @@ function programOfSnapshotter(name: string): PublishedProgram {
 }
 
 /**
- * The go.mod of all these programs. `provisioner` is the text of the {@link PROVISIONER}'s own. Its
- * replace lines are repeated, because those of a dependency do not count.
+ * Renders the go.mod that all these programs share. `provisioner` is the text of the go.mod of the
+ * {@link PROVISIONER}. Its replace lines are copied, because Go ignores those of a dependency.
  */
 export function renderSharedGoMod(provisioner: string): string {
   const lines = provisioner.split("\n").filter((line) => /^(go|replace k8s\.io\/\S+) /.test(line));

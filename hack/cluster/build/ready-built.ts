@@ -1,5 +1,5 @@
-// Programs that are ready built: in PATH, as files of the projects' releases, or from conda-forge.
-// Each source has a short limit, so that the next one is tried soon.
+// Finds prebuilt programs in PATH, in the projects' release files, or on conda-forge. Each source
+// has a short timeout, so that the next one is tried soon.
 import { copyFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessage } from "#api/base/index.ts";
@@ -32,7 +32,7 @@ const SOURCES: readonly Source[] = [
   { name: "conda-forge", fill: installPackages },
 ];
 
-/** The ports of this machine. */
+/** Returns the ports that use this machine's programs and make real downloads. */
 export function readyBuiltPorts(
   runner: CommandRunner,
   find: ReadyBuiltPorts["find"],
@@ -41,8 +41,8 @@ export function readyBuiltPorts(
 }
 
 /**
- * Fills an existing, empty folder with the ready-built programs of a recipe. The name of the source
- * that served; undefined if none did, and the folder is empty then.
+ * Fills an existing, empty folder with the prebuilt programs of a recipe. Returns the name of the
+ * source that had them. If no source had them, it returns undefined and the folder stays empty.
  */
 export async function fetchReadyBuilt(
   recipe: Published,
@@ -80,7 +80,7 @@ async function copyFromPath(
   for (const program of release.programs) {
     const path = find(program);
     if (path === undefined) throw new ClusterError("CLUSTER_HOST", `no ${program} there`);
-    // kubectl alone has a command instead of the flag.
+    // Only kubectl prints its version with a subcommand instead of a flag.
     const call = program === "kubectl" ? ["version", "--client"] : args;
     const seen = await runner.run([path, ...call], { timeoutMs: VERSION_DEADLINE_MS });
     if (!matches.test(`${seen.stdout}${seen.stderr}`)) {
@@ -121,7 +121,7 @@ async function installPackages(
     ),
     { timeoutMs: CONDA_DEADLINE_MS },
   );
-  // The programs are linked against the system's libraries only; the rest of the prefix can go.
+  // The programs need only the system's libraries, so the rest of the conda prefix is not kept.
   for (const program of release.programs) {
     renameSync(join(prefix, "bin", program), join(folder, program));
   }

@@ -1,5 +1,5 @@
-// Where ready-built programs of a recipe are published: files of the projects' own releases with
-// their checksums, and packages of conda-forge. Pure; ready-built.ts fetches them.
+// Lists where the prebuilt programs of a recipe are published: the projects' own release files with
+// their checksums, and packages of conda-forge. This file does no I/O; ready-built.ts fetches them.
 import {
   COREDNS_VERSION,
   ETCD_VERSION,
@@ -35,7 +35,9 @@ export interface Release {
   readonly condaPackages: readonly string[];
 }
 
-/** A program to fetch: one that a cluster needs or may have, or Helm for some tests and pages. */
+/**
+ * A program to fetch: a required or optional part of a cluster, or Helm for some tests and guides.
+ */
 export type Published = Pick<Recipe, "version"> & {
   readonly name: Recipe["name"] | "helm" | "prometheus";
 };
@@ -70,7 +72,7 @@ function helm(): Release {
   };
 }
 
-/** Debian's own build ("+ds") cannot discover the pods of a cluster. */
+/** The release of Prometheus. Debian's build ("+ds") cannot discover the pods of a cluster. */
 function prometheus(arch: string): Release {
   const version = PROMETHEUS_VERSION.slice(1);
   const base = `https://github.com/prometheus/prometheus/releases/download/${PROMETHEUS_VERSION}`;
@@ -158,7 +160,7 @@ function coredns(arch: string): Release {
   };
 }
 
-/** The SHA-256 that the text of a checksum file has for the file of this URL. */
+/** Finds the SHA-256 of this URL's file in the text of a checksum file. */
 export function checksumIn(text: string, url: string): string | undefined {
   const name = url.slice(url.lastIndexOf("/") + 1);
   const lines = text.split(/\r?\n/).filter((line) => line.trim() !== "");

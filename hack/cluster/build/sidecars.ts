@@ -23,7 +23,7 @@ export function sidecarImage({ name, version }: PublishedProgram): string {
   return `registry.k8s.io/sig-storage/${name}:${version}`;
 }
 
-/** Path of an archive with the programs, as `ctr images import` takes it; made once. */
+/** Packs the sidecars once into an archive for `ctr images import`, and returns its path. */
 export async function sidecarImages(
   runner: CommandRunner,
   say: Say,
@@ -58,7 +58,7 @@ export async function downloadModule(
   return (JSON.parse(stdout) as { readonly Dir: string }).Dir;
 }
 
-/** Path of the program; built once. */
+/** Builds the program once, and returns its path. */
 export async function buildPublished(
   runner: CommandRunner,
   say: Say,

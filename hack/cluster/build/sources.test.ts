@@ -1,4 +1,4 @@
-// The rendered go.mod and main packages.
+// Tests the rendered go.mod and main packages.
 import { expect, test } from "@jest/globals";
 import { RECIPES, renderGoMod } from "./sources.ts";
 

@@ -1,6 +1,7 @@
-// The programs that a cluster needs and that no distribution carries in the wanted version, as Go
-// sources: a main package of a few lines over published modules and the go.mod beside it. Pure:
-// compile.ts writes and compiles them where no ready-built program (releases.ts) answers.
+// Go sources of the programs that a cluster needs and that no distribution has in the wanted
+// version. Each is a short main package that imports published modules, with its go.mod. This file
+// does no I/O: compile.ts writes and compiles the sources if no prebuilt program (releases.ts) is
+// available.
 import { ETCD_VERSION, KUBERNETES_VERSION, METRICS_SERVER_VERSION } from "../versions.ts";
 import { COREDNS } from "./published.ts";
 
@@ -13,7 +14,7 @@ export interface Recipe {
   readonly module: string;
   readonly main: string;
   readonly ldflags: string;
-  /** Further names under which the same binary is found (argv[0] chooses the program). */
+  /** Additional names for the same binary, which selects its program by argv[0]. */
   readonly links: readonly string[];
   /**
    * Whether `k8s.io/X => ./staging/...` lines of the module's go.mod become version replacements.
@@ -186,8 +187,8 @@ func main() {
 /**
  * The go.mod of a recipe. `upstream` is the text of the required module's own go.mod: its \`go\`
  * line is taken over, and with \`staging\` every \`k8s.io/X => ./staging/...\` line becomes the
- * published module of the same release (v1.34.4 -> v0.34.4), because replacements of a dependency
- * do not count.
+ * published module of the same release (v1.34.4 -> v0.34.4), because Go ignores the replacements of
+ * a dependency.
  */
 export function renderGoMod(recipe: Recipe, upstream: string): string {
   const go = /^go (\S+)$/m.exec(upstream)?.[1] ?? "1.24.0";

@@ -1,4 +1,4 @@
-// The kind engine against a recorded runner: which commands it runs, in which order.
+// Tests which commands the kind engine runs and in which order, with a recording runner.
 import { expect, test } from "@jest/globals";
 import { recordedFiles, recordedRunner } from "../testing/recorded-runner.ts";
 import type { RecordedAnswer } from "../testing/recorded-runner.ts";

@@ -1,5 +1,5 @@
-// Engine `kind`: Kubernetes in Docker, where Docker runs. The same disks as engine `local` are made
-// inside the node containers, and a loop in each of them offers its disks again.
+// Engine `kind`: runs Kubernetes in Docker. The node containers get the same disks as in engine
+// `local`, and a loop in each container offers released disks again.
 import { join } from "node:path";
 import { stringify } from "yaml";
 import type { Say } from "../build/binaries.ts";
@@ -27,7 +27,9 @@ import { nodeVolumes, objectList, storageClass } from "./local/objects.ts";
 import type { KubeObject } from "./local/objects.ts";
 
 const READY_DEADLINE_MS = 120_000;
-/** Loop devices that a node container may use; Docker gives it only those that were there. */
+/**
+ * The number of loop devices for a node container. Docker passes on only those that already exist.
+ */
 const LOOP_DEVICES = 128;
 
 /** The dependencies of the kind engine. */
@@ -62,8 +64,8 @@ export function kindConfig(workers: number): string {
 }
 
 /**
- * The loop that offers one node's disks again, for sh on the node. A PV under Retain is never
- * touched, and nothing is wiped that is not a mount of its own.
+ * Returns the shell loop that runs on a node and offers its released disks again. It never touches
+ * a PV with the policy Retain, and wipes only folders that are mount points.
  */
 export function releaserScript(node: string): string {
   const row = "{.metadata.name} {.spec.persistentVolumeReclaimPolicy} {.spec.local.path}";
@@ -318,7 +320,8 @@ class Kind {
   }
 
   /**
-   * Drops everything between the node and its network; an address change would be another fault.
+   * Cuts or restores the node's network by dropping packets. The node keeps its address, because a
+   * change of address would be a different fault.
    */
   async #cable(node: string, state: "cut" | "heal"): Promise<void> {
     const rules = ["raw PREROUTING -i eth0 -j DROP", "mangle POSTROUTING -o eth0 -j DROP"].map(

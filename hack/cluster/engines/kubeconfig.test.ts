@@ -1,4 +1,4 @@
-// The kubeconfig engine against a recorded runner.
+// Tests the kubeconfig engine with a runner that records the commands.
 import { expect, test } from "@jest/globals";
 import { recordedFiles, recordedRunner } from "../testing/recorded-runner.ts";
 import type { RecordedAnswer } from "../testing/recorded-runner.ts";

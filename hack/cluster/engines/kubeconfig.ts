@@ -1,5 +1,5 @@
-// Engine `kubeconfig`: an existing cluster, only when asked for by name. Nothing is made and
-// nothing removed but our own copy of the context; images go through a registry.
+// Engine `kubeconfig`: uses an existing cluster, and is chosen only if the user names it. It
+// creates and removes only its own copy of the context. Images reach the nodes through a registry.
 import { createReadStream, existsSync } from "node:fs";
 import { join } from "node:path";
 import { extract } from "tar-stream";
@@ -19,7 +19,7 @@ export interface KubeconfigEngineOptions {
   /** Folder for the copy of the context. */
   readonly base: string;
   readonly files: StateFiles;
-  /** References in a docker archive; {@link archiveReferences} outside of tests. */
+  /** Lists the image references in a docker archive; {@link archiveReferences} outside of tests. */
   readonly references?: (archive: string) => Promise<readonly string[]>;
 }
 

@@ -1,25 +1,25 @@
-// A command runner for tests: answers from a table, and remembers what it was asked to run.
+// A command runner for tests. It returns results from a table and records the commands.
 import type { CommandOptions, CommandResult, CommandRunner } from "../run.ts";
 import type { StateFiles } from "../files.ts";
 
 /** The response to commands with a given prefix. The first match is used. */
 export interface RecordedAnswer {
-  /** The command line with single spaces, or its beginning. */
+  /** The command line that this answer matches, or a prefix of it, with single spaces. */
   readonly when: string;
   readonly stdout?: string;
   readonly stderr?: string;
   readonly code?: number;
 }
 
-/** A runner with a memory. */
+/** A command runner that records the commands that it was given. */
 export interface RecordedRunner extends CommandRunner {
   /** Command lines in order, words joined by spaces, newlines as `;`, cut after 160 characters. */
   readonly lines: string[];
-  /** Options of the same commands. */
+  /** The options of each recorded command, in the order of `lines`. */
   readonly options: CommandOptions[];
 }
 
-/** A runner that answers from `answers` and with success and no output to everything else. */
+/** Returns a runner that replies from `answers`. Other commands succeed without output. */
 export function recordedRunner(answers: readonly RecordedAnswer[]): RecordedRunner {
   const lines: string[] = [];
   const seen: CommandOptions[] = [];
@@ -40,7 +40,7 @@ export function recordedRunner(answers: readonly RecordedAnswer[]): RecordedRunn
   };
 }
 
-/** Files that are remembered instead of written. */
+/** Returns state files that record changes in memory instead of writing to disk. */
 export function recordedFiles(): StateFiles & { readonly lines: string[] } {
   const lines: string[] = [];
   return {

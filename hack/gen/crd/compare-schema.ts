@@ -12,7 +12,7 @@ interface Pair {
   readonly path: string;
 }
 
-/** Everything in `now` that could break a user of `old`. */
+/** Returns the changes in `now` that could break a user of `old`. */
 export function schemaFindings(old: Schema, now: Schema, path: string): readonly Finding[] {
   const pair = { old, now, path };
   const type = typeFinding(pair);

@@ -7,7 +7,7 @@ import type { Finding } from "./finding.ts";
 import type { Schema } from "./schema.ts";
 import { asList, asSchema } from "./schema.ts";
 
-/** Everything in `now` that could break a user of `old`, in the order of the document. */
+/** Returns the changes in `now` that could break a user of `old`, in the order of the document. */
 export function compareCrds(old: Schema, now: Schema): readonly Finding[] {
   const [oldSpec, nowSpec] = [asSchema(old["spec"]), asSchema(now["spec"])];
   const nowVersions = versionsOf(nowSpec);

@@ -189,7 +189,7 @@ interface RootMember {
   readonly isOptional: boolean;
 }
 
-/** The named type of a member of the kind, its own or inherited. */
+/** Returns the named type of a member of the kind. The member may be inherited. */
 function memberType({ kind, program }: KindInput, name: string): RootMember | undefined {
   const checker = program.getTypeChecker();
   const member = checker.getTypeAtLocation(kind).getProperty(name);

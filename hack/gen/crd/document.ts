@@ -1,5 +1,4 @@
-// The CustomResourceDefinition around the schemas of a kind's spec and status, one version or
-// several.
+// Builds a CustomResourceDefinition from the spec and status schemas of one or more versions.
 
 import { compareVersions } from "./compare.ts";
 import type { Schema } from "./schema.ts";

@@ -4,12 +4,12 @@
 export interface Place {
   /** JSON path of the field, for messages. */
   readonly path: string;
-  /** The named type in whose source the schema is written, and the members on the way to it. */
+  /** The named type that declares the schema. `trail` lists the members that lead to it. */
   readonly type: string;
   readonly trail: readonly string[];
   /** True for items of lists and values of maps: they need no description. */
   readonly item?: boolean;
-  /** True inside a member of a union of objects. */
+  /** True while inside one variant of a union of objects. */
   readonly variant?: boolean;
   /** Named types that are being inlined, outermost first. */
   readonly inside: readonly string[];
@@ -19,7 +19,7 @@ export interface Place {
   readonly isStatus: boolean;
 }
 
-/** The root of a schema. */
+/** Returns the position at the root of a schema. */
 export function rootPlace(type: string, path: "spec" | "status"): Place {
   const isStatus = path === "status";
   return { path, type, trail: [], inside: [type], correlatable: true, isStatus };

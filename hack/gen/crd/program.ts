@@ -65,7 +65,7 @@ export function createTypeProgram(options: ProgramOptions): ts.Program {
 
 function optionsOf(tsconfig: string | undefined): ts.CompilerOptions {
   if (tsconfig === undefined) return DEFAULT_OPTIONS;
-  // JSON without a type; parseJsonConfigFileContent checks it.
+  // The JSON is untyped; parseJsonConfigFileContent checks it.
   const read = ts.readConfigFile(tsconfig, (path) => ts.sys.readFile(path)) as {
     readonly config?: unknown;
     readonly error?: ts.Diagnostic;

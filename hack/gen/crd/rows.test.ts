@@ -18,7 +18,7 @@ import { structuralProblems } from "./structural-rules.ts";
 
 const folder = join(import.meta.dirname, "testdata", "rows");
 
-/** [row of the table, file without its extension, options]. */
+/** One test case: its row in the table, its file without the extension, and its options. */
 type Row = readonly [string, string, Partial<CompileOptions>?];
 
 /** Constructs that compile to a schema. */

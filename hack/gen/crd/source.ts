@@ -41,7 +41,7 @@ const BASIC_TAGS = [
   "uniqueItems",
 ] as const;
 
-/** Tags that are for readers of the source; they leave no trace in a schema. */
+/** Tags that are meant for readers of the source. They do not appear in a schema. */
 export const READER_TAGS = [
   "author",
   "deprecated",

@@ -4,7 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { Schema } from "./schema.ts";
 import { schemaProblems, structuralProblems } from "./structural-rules.ts";
 
-/** A root with one field. */
+/** Returns a root schema with one field. */
 function root(f: Schema, more: Schema = {}): Schema {
   return { type: "object", properties: { f }, ...more };
 }

@@ -339,7 +339,8 @@ export class StructuralCompiler {
   }
 
   #memberPlace(name: string, member: Schema, place: Place): Place {
-    // The innermost type that has a source; anonymous ones belong to the member that holds them.
+    // Find the innermost type with a declaration. An anonymous type belongs to the member that
+    // holds it.
     const owner = place.inside.at(-1) ?? place.type;
     const isOwn = owner === place.type || !this.#sources.has(owner);
     return {
@@ -477,7 +478,7 @@ export class StructuralCompiler {
   }
 }
 
-/** Most characters of a plain string that is the value of a map. */
+/** The maximum length of a plain string that is the value of a map. */
 const MAP_TEXT_MAX = 4096;
 
 /** The type that a member of a union refers to. */

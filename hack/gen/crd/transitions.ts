@@ -57,7 +57,8 @@ export function growOnlyRules(fields: readonly GrowingField[]): readonly Schema[
 }
 
 /**
- * `has(a) && has(a.b) ? a.b : <next>`, ending in the default. Ternaries keep CEL's size estimates.
+ * Returns the CEL expression `has(a) && has(a.b) ? a.b : <next>`, which ends in the default. It
+ * uses ternaries because they preserve CEL's size estimates.
  */
 function valueOf(held: HeldField, self: string): string {
   if (held.default === undefined) return `${self}.${held.field}`;

@@ -45,7 +45,7 @@ function literalOf(member: Schema | undefined): string | undefined {
   return Array.isArray(values) && values.length === 1 ? String(values[0]) : undefined;
 }
 
-/** A required member of all variants whose literals all differ. */
+/** Finds a member that all variants require, and whose literal differs in each variant. */
 function discriminatorOf(variants: readonly Variant[]): string | undefined {
   const [first, ...others] = variants;
   if (first === undefined) return undefined;

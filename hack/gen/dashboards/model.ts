@@ -1,4 +1,4 @@
-// Dashboards in a few words, and Grafana's JSON of them.
+// A compact description of dashboards, and its conversion to Grafana's JSON.
 
 /** One query: PromQL, and how its series are named. */
 export type Query = readonly [expr: string, legend: string];
@@ -13,7 +13,7 @@ export interface Panel {
   readonly queries: readonly Query[];
 }
 
-/** A choice of the reader: the values of a label of a metric. */
+/** A dashboard variable, which lets the reader choose among the values of a metric's label. */
 export interface Variable {
   readonly name: string;
   readonly from: string;

@@ -1,5 +1,4 @@
-// The dashboards that config/monitoring brings: one class, the disks of Rawstor, an S3 store, the
-// operators.
+// The dashboards of config/monitoring: one class, Rawstor's disks, an S3 store, and the operators.
 import type { Dashboard } from "./model.ts";
 
 const OF_CLASS = 'namespace="$namespace",class="$class"';

@@ -34,7 +34,7 @@ export const ARCHITECTURES: Readonly<Record<Architecture, ArchitectureNames>> = 
 /** The names as a list. */
 export const ARCHITECTURE_NAMES = Object.keys(ARCHITECTURES) as readonly Architecture[];
 
-/** Whether this machine runs programs of the architecture by itself. */
+/** Whether this machine runs programs of the architecture without emulation. */
 export function isOwn(architecture: Architecture): boolean {
   return ARCHITECTURES[architecture].node === process.arch;
 }

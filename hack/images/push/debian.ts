@@ -58,9 +58,9 @@ export interface DebianHost {
 const ROOT_FORMAT = "2";
 const LISTS_AGE_MS = 24 * 3_600_000;
 const LOCK_DEADLINE_MS = 20 * 60_000;
-/** Roots of one architecture that stay when a new one is made: another push may be reading. */
+/** How many older root folders of an architecture are kept. Another push may still read them. */
 const ROOTS_KEPT = 4;
-/** Folders that are links in every current Debian; packages have files under both names. */
+/** Folders that are symbolic links in current Debian releases. Packages use both paths. */
 const MERGED = ["bin", "lib", "lib64", "sbin"];
 
 /**
@@ -111,7 +111,7 @@ async function provideRoot(
 
 /** A program of a Debian package. */
 export interface DebianProgram {
-  /** Names that it has in one release or another. */
+  /** The names that the program has in different Debian releases. */
   readonly names: readonly string[];
   readonly package: string;
   readonly exclude: readonly string[];
@@ -233,7 +233,7 @@ async function runApt(
   );
 }
 
-/** Unpacks a package, links to folders left as they are, and returns the paths of its files. */
+/** Unpacks a package and returns the paths of its files. Existing links to folders are kept. */
 async function unpack(
   archive: string,
   folder: string,
@@ -270,7 +270,7 @@ async function removeOldRoots(folder: string): Promise<void> {
   await Promise.all(old.map(({ name }) => rm(join(folder, name), { recursive: true })));
 }
 
-/** A name for the content of a file with apt sources. */
+/** Returns a hash of a file with apt sources. */
 async function hashOf(sources: string): Promise<string> {
   try {
     return shortHash(await readFile(sources, "utf8"));

@@ -1,9 +1,10 @@
-// Where images go: REGISTRY/PREFIX, and the tag of all; the prefix may be empty. Source of the
-// grammar: the OCI distribution specification, and the references of the Docker command line.
+// Parses the destination of a push (REGISTRY/PREFIX, where the prefix may be empty) and the tag of
+// its images. Source of the grammar: the OCI distribution specification, and the references of the
+// Docker command line.
 import { ImageError } from "../model.ts";
 
 const HOST = /^(?:[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?|\[[0-9a-fA-F:]+\])(?::\d{1,5})?$/;
-/** One word of the path of a repository. */
+/** One component of a repository's path. */
 export const PATH_WORD = /^[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*$/;
 const TAG = /^\w[\w.-]{0,127}$/;
 
@@ -49,7 +50,7 @@ export function checkTag(tag: string): void {
   );
 }
 
-/** `REGISTRY/PREFIX/NAME:TAG`: how every image of one push is called. */
+/** Returns the reference `REGISTRY/PREFIX/NAME:TAG` of a pushed image. */
 export function referenceOf(prefix: string, name: string, tag: string): string {
   return `${prefix}/${name}:${tag}`;
 }

@@ -18,7 +18,7 @@ export interface Starter {
    * this machine. The image must have the dynamic linker where programs look for it.
    */
   readonly command: (root: string, words: readonly string[]) => readonly string[];
-  /** The same for a program that is linked against nothing. */
+  /** Like `command`, for a statically linked program. */
   readonly direct: (root: string, words: readonly string[]) => readonly string[];
   /** The command line that prints the libraries of a program, as `ldd` does. */
   readonly list: (root: string, program: string) => readonly string[];
@@ -32,7 +32,7 @@ function emulatorOf(name: string): DebianProgram {
   };
 }
 
-/** How programs of this architecture start; fetches qemu if it is needed and not in PATH. */
+/** Returns how to start programs of this architecture. Fetches qemu if needed and not in PATH. */
 export async function starterFor(architecture: Architecture, host: DebianHost): Promise<Starter> {
   const { libraries, linker, qemu } = ARCHITECTURES[architecture];
   const emulator = isOwn(architecture)
@@ -49,7 +49,7 @@ export async function starterFor(architecture: Architecture, host: DebianHost): 
     },
     direct,
     list: (root, program) => {
-      // In a package the linker is a link to an absolute path, which leads out of the folder.
+      // In a package, the linker is a link to an absolute path, which would lead out of the folder.
       const file = join(root, "lib", libraries, basename(linker));
       return direct(root, [file, ...librariesIn(root), "--list", program]);
     },
@@ -81,9 +81,9 @@ export function unpackedSystem(options: {
 }
 
 /**
- * The output of the linker with paths as the system's own programs see them. The linker itself has
- * the path at which programs look for it. A library of this machine, found because the packages
- * lack it, counts as missing.
+ * Rewrites the linker's output to the paths that the system's own programs see. The linker itself
+ * gets the path at which programs look for it. A library that was found on this machine, because
+ * the packages lack it, counts as missing.
  */
 export function insideOf(root: string, output: string): string {
   return output

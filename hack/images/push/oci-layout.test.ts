@@ -1,4 +1,4 @@
-// A layout in a folder of its own, read back as the specification says.
+// Writes OCI layouts to a temporary folder, and reads them back by the specification.
 import { mkdtemp, readdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -38,7 +38,7 @@ async function write(names: readonly string[]): Promise<readonly ImageDigests[]>
     bases.set(architecture, { digest: digestOf(data), path, sizeBytes: data.byteLength });
   }
   const images = names.map((name) => {
-    // Other than in the index, to see that its order is fixed.
+    // The order differs from that of the index, to check that the index has a fixed order.
     const platforms = new Map<Architecture, ArchivedImage>([
       ["arm64", image(name, `${name} for arm64`)],
       ["amd64", image(name, `${name} for amd64`)],

@@ -45,7 +45,7 @@ const TYPES = {
 } as const;
 const NAME = "org.opencontainers.image.ref.name";
 const HEX_DIGITS = 64;
-/** Blobs that no push has used for so long are removed. */
+/** Blobs that no push has used for this long are removed. */
 const BLOB_AGE_MS = 24 * 3_600_000;
 
 /**

@@ -1,6 +1,6 @@
-// Which Debian packages an image has files of, and under which licences. Scanners for known faults
-// read it as they do in distroless images: the release in /etc/os-release, and one file per package
-// under /var/lib/dpkg/status.d.
+// Which Debian packages an image has files of, and under which licences. Vulnerability scanners
+// read this as they do in distroless images: the release in /etc/os-release, and one file per
+// package under /var/lib/dpkg/status.d.
 import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -22,7 +22,10 @@ export async function recordPackage(
   await writeFile(join(root, LISTS, `${name}.list`), files.join("\n"));
 }
 
-/** Record and licence of each package that one of these files is from, and the release's name. */
+/**
+ * Returns the record and licence of each package that owns one of these files, and the name of the
+ * Debian release.
+ */
 export async function packageEntries(
   root: string,
   files: readonly string[],

@@ -197,7 +197,7 @@ async function removeOtherBases({ path }: StoredLayer): Promise<void> {
   await Promise.all(others.map((name) => rm(join(folder, name))));
 }
 
-/** The Node that runs this, in its build for the architecture: npm has one package for each. */
+/** Fetches the running version of Node for this architecture. npm has a package for each. */
 async function nodeFor(architecture: Architecture, workshop: Workshop): Promise<string> {
   if (isOwn(architecture)) return process.execPath;
   const name = `node-linux-${ARCHITECTURES[architecture].node}`;

@@ -9,7 +9,7 @@ import type { ImageDigests } from "./oci-layout.ts";
 
 /** An image in a registry. */
 export interface PushedImage extends ImageDigests {
-  /** `PREFIX/NAME@DIGEST`: always the same image, also after the tag was moved. */
+  /** `PREFIX/NAME@DIGEST`, which names the same image even after the tag has moved. */
   readonly reference: string;
 }
 

@@ -8,7 +8,7 @@ import { ImageError } from "../model.ts";
 
 /** How to reach a registry. */
 export interface RegistryAccess {
-  /** Host and port. */
+  /** The host and port of the registry. */
   readonly registry: string;
   /** HTTP, or HTTPS with a certificate that is not verified. */
   readonly plainHttp: boolean;

@@ -17,7 +17,7 @@ import type { Starter } from "./foreign-system.ts";
 /** The timeout of a start, long enough for an emulated program on a busy machine. */
 const START_DEADLINE_MS = 180_000;
 
-/** Loads the packages that its arguments name, as the program beside it does. */
+/** A script that loads the packages named by its arguments, in the way that the program does. */
 const LOADER = "for (const name of process.argv.slice(2)) await import(name);\n";
 
 /** Starts images of one platform in a folder; `close` removes it. */
@@ -32,7 +32,7 @@ export class StartCheck {
   #root: string | undefined;
 
   constructor(options: {
-    /** Holds the marks of images that started. */
+    /** The folder of the marker files that record which images have started. */
     readonly folder: string;
     /** A name that is unique among the checks that share the folder. */
     readonly name: string;

@@ -22,7 +22,7 @@ export const CHART = "oaas-operator";
 const FILES = join(import.meta.dirname, "files");
 const NOTES = "templates/NOTES.txt";
 
-/** Files of the chart by path. `render` answers the objects of a folder of config/. */
+/** Files of the chart by path. `render` returns the objects of a folder of config/. */
 export async function chartFiles(
   source: ImageSource,
   render: (folder: string) => Promise<readonly Manifest[]>,
@@ -67,7 +67,7 @@ function metadataOf(tag: string): object {
   };
 }
 
-/** The defaults as YAML, each under its sentence. */
+/** Renders the defaults as YAML, each below its description. */
 function valuesText(values: Group): string {
   const document = new Document(defaultsOf(values), { version: "1.1" });
   comment(document.contents, values);

@@ -1,4 +1,4 @@
-// Kubernetes objects as config/ has them, as far as a chart looks into them.
+// Types of the Kubernetes objects in config/, limited to the fields that the chart reads.
 
 /** The common fields of any Kubernetes object. */
 export interface Manifest {
@@ -13,7 +13,7 @@ export interface Manifest {
   readonly spec?: unknown;
 }
 
-/** A container, as far as values change it. */
+/** The fields of a container that chart values change. */
 export interface ContainerPart {
   readonly name: string;
   readonly image: string;
@@ -25,7 +25,7 @@ export interface ContainerPart {
   readonly volumeMounts?: readonly unknown[];
 }
 
-/** A Deployment or DaemonSet, as far as values change it. */
+/** The fields of a Deployment or DaemonSet that chart values change. */
 export interface Workload extends Manifest {
   readonly spec: {
     readonly replicas?: number;
@@ -49,7 +49,7 @@ export function isWorkload(manifest: Manifest): manifest is Workload {
   return manifest.kind === "Deployment" || manifest.kind === "DaemonSet";
 }
 
-/** Marks for items of a container's `env`, which yield something only while `when` holds. */
+/** Template marks for items of a container's `env`. They are rendered only while `when` is true. */
 export interface Variables {
   readonly when: string;
   readonly items: readonly string[];

@@ -130,7 +130,7 @@ function markIngress(text: TemplateText, spec: Spec): Spec {
   };
 }
 
-/** Lines of an object as those of an item of a list. */
+/** Formats the YAML lines of an object as an item of a list. */
 function listItem(lines: string): string {
   return `- ${lines.replaceAll("\n", "\n  ")}`;
 }
@@ -181,7 +181,7 @@ function markRules(text: TemplateText, manifest: Manifest, { groups }: RuleGroup
 /** The labels by which a Prometheus selects its monitors and rules. */
 const MONITORING_LABELS = "$.Values.monitoring.labels";
 
-/** The object with the labels of a value beside its own. */
+/** Returns the object with the labels from a chart value added to its own. */
 function withLabels(text: TemplateText, manifest: Manifest, value: string): Manifest {
   const { labels: own = {}, ...metadata } = manifest.metadata;
   const labels = { ...own, ...text.entries(value, own) } as Readonly<Record<string, string>>;

@@ -8,7 +8,7 @@ export const PRODUCTION_FILE = "values-production.yaml";
 interface StrictSetting {
   /** Path of the value. */
   readonly name: string;
-  /** A switch is on with this value. A list of peers is on with any list. */
+  /** The value that turns a switch on. A list of peers is on if it is set to any list. */
   readonly value: boolean | readonly object[];
   /** A sentence on what the setting enforces, for a comment and for the notes. */
   readonly effect: string;

@@ -11,7 +11,7 @@ export interface Value {
   readonly default: unknown;
 }
 
-/** Values by name; a misspelt one is refused. */
+/** A group of chart values by name. The schema refuses a misspelt name. */
 export interface Group {
   readonly describe: string;
   readonly values: Readonly<Record<string, Value | Group>>;
@@ -22,7 +22,7 @@ export function value(describe: string, schema: Schema, byDefault: unknown): Val
   return { describe, schema, default: byDefault };
 }
 
-/** Values under one name. */
+/** Defines a group of chart values. */
 export function group(describe: string, values: Group["values"]): Group {
   return { describe, values };
 }
@@ -32,14 +32,14 @@ export function closed(properties: Readonly<Record<string, Schema>>): Schema {
   return { type: "object", additionalProperties: false, properties };
 }
 
-/** Any text. */
+/** The schema of a string. */
 export const TEXT: Schema = { type: "string" };
-/** Yes or no. */
+/** The schema of a boolean. */
 export const SWITCH: Schema = { type: "boolean" };
-/** Texts by name, such as labels. */
+/** The schema of a map of strings, such as labels. */
 export const TEXT_MAP: Schema = { type: "object", additionalProperties: TEXT };
 
-/** A list of such items. */
+/** Returns the schema of a list of these items. */
 export function listOf(items: Schema): Schema {
   return { type: "array", items };
 }

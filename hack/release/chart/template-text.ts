@@ -4,24 +4,24 @@
 import { assert } from "#api/base/index.ts";
 import { yamlText } from "#hack/gen/yaml-text.ts";
 
-/** Template code for a place of its own lines, given the column at which these begin. */
+/** Returns template code that takes whole lines, given the column at which they begin. */
 export type Block = (column: number) => string;
 
-/** Marks of one template and their meaning. */
+/** Builds one template. Marks are placeholders in an object, which `write` replaces with code. */
 export class TemplateText {
   readonly #marks: (string | Block)[] = [];
 
-  /** A mark for a scalar or a part of one: the value of an expression. */
+  /** Returns a mark for a scalar or part of one. It is replaced by the value of the expression. */
   value(expression: string): string {
     return this.#add(`{{ ${expression} }}`);
   }
 
-  /** An entry of an object, to be spread into it, or with {@link item} an item of a list. */
+  /** Returns a mark to spread into an object. For an item of a list, use {@link item}. */
   block(code: Block): Readonly<Record<string, null>> {
     return { [this.#add(code)]: null };
   }
 
-  /** Like {@link block}, among the items of a list. */
+  /** Like {@link block}, for an item of a list. */
   item(code: Block): string {
     return this.#add(code);
   }
@@ -103,7 +103,7 @@ export class TemplateText {
   }
 }
 
-/** Lines of code that begin further right; empty ones stay empty. */
+/** Indents the lines of code by `column` spaces. Empty lines stay empty. */
 function indent(text: string, column: number): string {
   return text.replaceAll(/^(?=.)/gm, " ".repeat(column));
 }

@@ -25,7 +25,7 @@ const RAWSTOR = "$.Values.rawstor.enabled";
 const EGRESS = "($.Values.networkPolicy).egress";
 const WATCHED = "$.Values.watchNamespaces";
 
-/** File by file, in the order in which a reader wants them. */
+/** The template files, in the order in which they are best read. */
 export const PARTS: Readonly<Record<string, Part>> = {
   namespaces: { folders: ["namespaces"], when: "$.Values.namespaces.create" },
   "aggregated-roles": { folders: ["aggregated-roles"] },
@@ -87,7 +87,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   monitoring: { folders: ["optional/monitoring"], when: "$.Values.monitoring.enabled" },
 };
 
-/** Where the values of each workload are. */
+/** The path of the chart values of each workload. */
 export const WORKLOAD_VALUES: Readonly<Record<string, WorkloadValues>> = {
   "oaas-operator": { at: "$.Values.operator", hasResources: true },
   gateway: { at: "$.Values.gateway", hasResources: true },
@@ -168,7 +168,10 @@ function withAnnotation(
   return { ...manifest, metadata: { ...metadata, annotations } };
 }
 
-/** Rights in all namespaces; `-cluster` is for cluster-scoped kinds and stays. */
+/**
+ * The roles with rights in all namespaces. The `-cluster` roles cover cluster-scoped kinds and
+ * stay.
+ */
 const WIDE = ["oaas-operator", "rawstor-operator"];
 
 function conditionOf({ kind, metadata: { name } }: Manifest): string | undefined {

@@ -193,7 +193,9 @@ function withKubeletDir(text: TemplateText, workload: Workload): Workload {
   ) as Workload;
 }
 
-/** An image of ours by registry and tag, any other by the value for its container's name. */
+/**
+ * Templates the image: ours by registry and tag, any other by the value for its container's name.
+ */
 function withImage(text: TemplateText, container: ContainerPart): ContainerPart {
   const [, name] = OWN_IMAGE.exec(container.image) ?? [];
   const other = container.name === "zenoh" ? "zenoh.image" : `csi.sidecars.${container.name}`;

@@ -1,4 +1,4 @@
-// The tags of built images reach the manifests.
+// Tests that the manifests get the tags of the built images.
 import { expect, test } from "@jest/globals";
 import { deploymentsIn, substituteImages } from "./deploy.ts";
 

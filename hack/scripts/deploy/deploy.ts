@@ -36,7 +36,7 @@ export function substituteImages(
   for (const { repository, tag } of images) {
     const name = repository.slice(repository.lastIndexOf("/") + 1);
     const target = registry === undefined ? repository : `${registry.replace(/\/$/, "")}/${name}`;
-    // The name ends where a tag begins; nothing else can follow in these manifests.
+    // In these manifests, a repository name is always followed by a tag.
     result = result.replaceAll(`${repository}:dev`, `${target}:${tag}`);
   }
   return result;

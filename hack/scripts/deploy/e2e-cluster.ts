@@ -15,12 +15,12 @@ import { ensureHostPrograms, TEST_PROGRAMS } from "../../cluster/host-packages.t
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 
-/** Name of the instance. Every checkout has one of its own. */
+/** The name of the e2e cluster. Every checkout has its own. */
 export const E2E_CLUSTER = nameInCheckout("e2e");
 
 /** The number of nodes that a Raft group needs to survive the loss of one. */
 const NODES = 3;
-/** Remembers on the cluster what was installed there. */
+/** The name of the marker that records on the cluster which system is installed. */
 const MARKER = "e2e-installed";
 
 /** Where the logs of failed tests are kept, below the repository root. */
@@ -40,12 +40,12 @@ export async function prepareClusterPrograms(): Promise<void> {
   await provideFirewall(hostRunner, say);
 }
 
-/** The cluster, brought up or found up, with every node on; the system may be missing. */
+/** Starts or reuses the cluster, and switches every node on. The system may not be installed. */
 export async function openE2eCluster(): Promise<Cluster> {
   return await openCluster({ name: E2E_CLUSTER, nodes: NODES, networkPolicies: true, say });
 }
 
-/** Brings the cluster up and installs the system, unless exactly this one is installed. */
+/** Starts the cluster and installs the system, unless the same build is already installed. */
 export async function bringUpE2eCluster(): Promise<void> {
   const cluster = await openE2eCluster();
   const images = await shipImages(cluster, say);
@@ -62,7 +62,10 @@ export async function bringUpE2eCluster(): Promise<void> {
   await cluster.kubectl(["apply", "--server-side", "-f", "-"], { input: JSON.stringify(marker) });
 }
 
-/** Writes objects, events and logs of the cluster if it is up; the folder, below the root. */
+/**
+ * Writes the cluster's objects, events and logs if it is up. Returns the folder, relative to the
+ * repository root.
+ */
 export async function keepE2eLogs(name = "e2e"): Promise<string | undefined> {
   const engine = await chooseEngine({ say });
   const cluster = await engine.find({ name: E2E_CLUSTER });
@@ -74,7 +77,7 @@ export async function keepE2eLogs(name = "e2e"): Promise<string | undefined> {
   return folder;
 }
 
-/** Removes the cluster and everything that it made; fine if there is none. */
+/** Removes the cluster and everything that it made. Does nothing if there is none. */
 export async function removeE2eCluster(): Promise<void> {
   const engine = await chooseEngine({ say });
   await engine.down({ name: E2E_CLUSTER });

@@ -53,8 +53,8 @@ export async function removeSnapshots(cluster: Cluster): Promise<void> {
 }
 
 /**
- * The published Deployment names the image of the release before its own. It also waits 35 seconds
- * for CRDs, which are established here already.
+ * The published Deployment names the image of the previous release. It also waits 35 seconds for
+ * CRDs, which are already established here.
  */
 function withLocalImage(text: string): string {
   const deployment = parseDocument(text);

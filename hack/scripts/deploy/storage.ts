@@ -29,7 +29,10 @@ export async function deployStorage(
   }
 }
 
-/** `deployment/NAME` and `daemonset/NAME`; one that is updated by hand has no rollout. */
+/**
+ * Lists the workloads as `deployment/NAME` and `daemonset/NAME`. A workload that is updated by hand
+ * is left out, because it has no rollout.
+ */
 function workloadsIn(text: string): readonly string[] {
   return parseAllDocuments(text).flatMap((document) => {
     const object = document.toJS() as {

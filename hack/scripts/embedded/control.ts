@@ -15,7 +15,7 @@ const ORDER_TIMEOUT_MS = 180_000;
 /** `serve` starts `oaas dev` unless it runs, `kill` ends it by SIGKILL, `stop` ends everything. */
 export type Order = "serve" | "kill" | "stop";
 
-/** The answer to every order. */
+/** The supervisor's answer to every order. */
 export interface Status {
   readonly gateway: string;
   /** Absent if the console has not started. */

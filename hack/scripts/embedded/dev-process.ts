@@ -13,7 +13,10 @@ const ERROR_LINES = 10;
 
 /** One run of the dev process, from its start to its exit. */
 export class DevProcess {
-  /** The console's address, once the classes are served. Rejects if the process ends first. */
+  /**
+   * Resolves to the console's address once the classes are served. Rejects if the process ends
+   * first.
+   */
   readonly started: Promise<string | undefined>;
   readonly #child: ChildProcess;
 

@@ -14,7 +14,7 @@ import { pathsOf, ROOT } from "./control.ts";
 const DEFAULT_PORT = 8080;
 /** Files and folders that are left behind when the example runs in its own folder. */
 const LEFTOVERS = ["node_modules", ".oaas", ".env"];
-/** Admits the default caller of `oaas dev`, which the console is. */
+/** An access rule that admits the default caller of `oaas dev`, as which the console calls. */
 const CONSOLE_RULE = "caller.namespace == object.namespace";
 
 /** Resolves when the supervisor takes orders. An earlier copy is kept, with its edits and data. */

@@ -7,7 +7,7 @@ import { runNode } from "./run-node.ts";
 /** The projects of jest.config.mjs. */
 export type JestProject = "unit" | "conformance" | "simulation" | "integration" | "e2e";
 
-/** Projects whose files share a machine-wide thing: they never run beside each other. */
+/** Projects whose test files share a resource of the machine, and so never run in parallel. */
 const SERIAL: readonly JestProject[] = ["conformance", "integration", "e2e"];
 
 /** How long one test of a project may take before it counts as hung, in milliseconds. */
@@ -60,8 +60,8 @@ export async function runJest(
 }
 
 /**
- * The names of files that come before any option, as patterns for paths below the repository: the
- * folder that it lies in may have the same name.
+ * Turns the file names before the first option into patterns that match only below the repository
+ * root. The path of the root itself may contain the same name.
  */
 export function belowRoot(args: readonly string[], root: string = ROOT): readonly string[] {
   const first = args.findIndex((arg) => arg.startsWith("-"));

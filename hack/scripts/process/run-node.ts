@@ -22,15 +22,17 @@ export interface RunOptions {
   readonly isQuiet?: boolean;
   /** Receives the output of a quiet program when it has ended. */
   readonly onOutput?: (output: string) => void;
-  /** File that it writes last, and how long it may go on after that before it is ended. */
+  /**
+   * The file that the process writes last, and how long it may run after that before it is ended.
+   */
   readonly last?: { readonly path: string; readonly lingerMs: number };
-  /** Ends it, and everything that it has started; absent: SIGINT, SIGTERM and SIGHUP do. */
+  /** Aborting ends the process and all its children. If absent, SIGINT, SIGTERM and SIGHUP do. */
   readonly ended?: AbortSignal;
 }
 
 /**
- * Runs Node in the repository root; resolves to its exit code, 128 and its number if a signal ended
- * it. When it was told to end, nothing of its process group is left then.
+ * Runs Node in the repository root. Resolves to its exit code, or to 128 plus the number of the
+ * signal that ended it. If it was told to end, its whole process group is gone by then.
  */
 export async function runNode(
   args: readonly string[],
@@ -74,7 +76,7 @@ export async function runNode(
   }
 }
 
-/** Since it was written last; less than nothing if it is not there. */
+/** Returns the time since the file was last written, or -1 if it does not exist. */
 function ageMs(path: string): number {
   const stats = statSync(path, { throwIfNoEntry: false });
   return stats === undefined ? -1 : Date.now() - stats.mtimeMs;

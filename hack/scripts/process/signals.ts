@@ -1,10 +1,10 @@
-// One signal ends a whole run: what it has started is stopped, nothing more begins, and its exit
-// code says which signal it was.
+// A signal ends a whole run: its programs are stopped, no new ones start, and the exit code names
+// the signal.
 import { constants } from "node:os";
 
 const SIGNALS: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGHUP"];
 
-/** Listens until {@link close}. */
+/** Listens for termination signals until {@link close} is called. */
 export class Signals {
   readonly #ended = new AbortController();
   #first: NodeJS.Signals | undefined;
@@ -18,7 +18,7 @@ export class Signals {
     for (const signal of SIGNALS) process.on(signal, this.#listen);
   }
 
-  /** The signal that came, if one did. */
+  /** The first signal that was received, if any. */
   get first(): NodeJS.Signals | undefined {
     return this.#first;
   }

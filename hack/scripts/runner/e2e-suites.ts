@@ -7,7 +7,9 @@ import { PROGRAMS } from "./graph.ts";
 /** One file, `test/e2e/NAME.test.ts`. */
 export interface E2eSuite {
   readonly name: string;
-  /** Expected on two cores, with the cluster up; for a namespaced suite, beside two others. */
+  /**
+   * The expected duration on two cores with the cluster up; if namespaced, beside two other suites.
+   */
   readonly minutes: number;
   /** Entry points and folders. A change to them, or to anything they import, selects the suite. */
   readonly about: readonly string[];
@@ -34,7 +36,7 @@ const RUNBOOKS = [
 ];
 const CLASSES = ["workloads/runner", "workloads/sdk/classes"];
 
-/** Together about five minutes. The first one is part of every run. */
+/** The short suites, about five minutes in total. The first one is part of every run. */
 export const SHORT_E2E: readonly E2eSuite[] = [
   { name: "quickstart", minutes: 1.5, about: [...OPERATOR, ...GRID] },
   { name: "raft", minutes: 1.5, about: GRID },

@@ -7,7 +7,7 @@ import { parseSource, type Import, type Source } from "./source.ts";
 import type { Tree } from "./tree.ts";
 
 const CODE = /\.(tsx?|mjs)$/;
-/** Files that a folder does not stand for: documentation and unit tests. Examples ship theirs. */
+/** Documentation and unit tests do not count as part of a folder, except the tests of examples. */
 const NOT_SHIPPED = /\.md$|^(?!examples\/).*\.test\.ts$|\/(testing|testdata)\//;
 
 /** The folders of the programs that have an image. */
@@ -65,7 +65,7 @@ export class Graph {
   readonly #uses = new Map<string, Uses>();
   readonly #sources = new Map<string, Source>();
 
-  /** `changed` may name deleted files; a folder still stands for them. */
+  /** `changed` may name deleted files, which still count as part of their folder. */
   constructor(tree: Tree, changed: readonly string[] = []) {
     this.#tree = tree;
     this.#present = new Set(tree.files);
@@ -151,13 +151,16 @@ export class Graph {
     return (this.#folders.get(place) ?? []).filter((file) => !NOT_SHIPPED.test(file));
   }
 
-  /** A path is tried beside the file and below the root. A false match selects a suite too many. */
+  /**
+   * A path is tried beside the file and below the root. A false match only selects an extra suite.
+   */
   #resolvePath(file: string, name: string): readonly string[] {
     return [resolveImport(file, name), posix.normalize(name)].flatMap((path) => {
       if (this.#known.has(path)) return [path];
       // The command oaas names its programs without an extension, which differs in the package.
       if (path.endsWith("/main") && this.#known.has(`${path}.ts`)) return [`${path}.ts`];
-      // A folder that a test or a tool names stands for its data: manifests, archives, Go sources.
+      // A folder that a test or tool names counts as its data files: manifests, archives, Go
+      // sources.
       if (!/^(test|hack)\//.test(file)) return [];
       const files = this.#folders.get(path.replace(/\/$/, "")) ?? [];
       return files.filter((one) => !CODE.test(one) && !one.endsWith(".md"));

@@ -41,7 +41,7 @@ export function inputHasher(
   };
 }
 
-/** A suite that is about nothing in particular, such as a static check, depends on every file. */
+/** A suite with an empty `about`, such as a static check, depends on every file. */
 function inputsOf(suite: Suite, tree: Tree, graph: Graph): readonly string[] {
   const { about, command, harness = [], system = [] } = suite;
   if (about.length === 0) return tree.files;

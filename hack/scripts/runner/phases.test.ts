@@ -1,4 +1,4 @@
-// Whole runs with a fake clock and fake programs.
+// Tests whole runs with a fake clock and fake programs.
 import { describe, expect, it } from "@jest/globals";
 
 import { runPhases, type Outcome } from "./phases.ts";
@@ -14,7 +14,7 @@ function suite(name: string, step: string, seconds: number, more?: Partial<Selec
 
 interface Scene {
   readonly budgetSeconds?: number;
-  /** Spent on builds before the first suite. */
+  /** The time spent on builds before the first suite. */
   readonly startSeconds?: number;
   /** The factor by which every batch exceeds its expected time. */
   readonly slowdown?: number;

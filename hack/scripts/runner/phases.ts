@@ -4,9 +4,9 @@ import { batchesOf, inPhases, type Batch, type Planned } from "./schedule.ts";
 import type { Selected } from "./select.ts";
 import { closingLine, type Counts, type Skip, type StepResult } from "./tally.ts";
 
-/** The world of a run. */
+/** The clock and the programs that a run uses. */
 export interface RunPorts {
-  /** Since the run began, including the time of installing and building. */
+  /** The time since the run began, including installing and building. */
   elapsedSeconds(): number;
   /** Undefined if the shared cluster did not start. Quiet output is printed at the end. */
   run(batch: Batch, isQuiet: boolean): Promise<Counts | undefined>;

@@ -1,4 +1,4 @@
-// Series of runs over one record.
+// Tests sequences of runs that share one record of passes.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -7,7 +7,7 @@ import type { Skip } from "./tally.ts";
 
 /** Expected time to build the images, start the shared cluster and install the system. */
 export const CLUSTER_UP_SECONDS = 150;
-/** A batch that is not required is stopped when it has overrun its share of the budget by this. */
+/** A batch that is not required is stopped once it exceeds its share of the budget by this time. */
 export const OVERRUN_SECONDS = 300;
 /** Test files share a Jest process up to this expected time, which saves its start for each. */
 const BATCH_SECONDS = 120;
@@ -17,23 +17,23 @@ const OVER_BUDGET = "no time left in the budget; a later run makes it up";
 
 /** A suite with its place in the schedule. */
 export interface Planned extends Selected {
-  /** Lower ranks get time first. Required suites have the lowest. */
+  /** The suite's priority. Lower ranks get time first, and required suites have the lowest. */
   readonly rank: number;
-  /** Time is kept for it. Other suites run only if time turns out to be left. */
+  /** Whether time is reserved for the suite. Other suites run only if time is left. */
   readonly isPromised: boolean;
 }
 
 /** Lanes that run at the same time. */
 export interface Phase {
   readonly lanes: readonly (readonly Planned[])[];
-  /** The time that is promised to later phases. */
+  /** The time that is reserved for later phases. */
   readonly reservedSeconds: number;
 }
 
 /** Suites of one step that run in one process. */
 export interface Batch {
   readonly suites: readonly [Selected, ...Selected[]];
-  /** Expected, including the start of the shared cluster if it is down. */
+  /** The expected duration, including the start of the shared cluster if it is down. */
   readonly seconds: number;
   /** The batch is stopped after this time, which may be infinite. */
   readonly limitSeconds: number;
@@ -163,7 +163,7 @@ function laneSeconds(lane: readonly Selected[]): number {
   return setUp + workSeconds(lane);
 }
 
-/** The suites one after the other, except that the namespaced ones share their time. */
+/** The total time of the suites run in sequence, except that namespaced ones run in parallel. */
 function workSeconds(suites: readonly Selected[]): number {
   const secondsOf = (isNamespaced: boolean): number[] =>
     suites.filter((one) => (one.isNamespaced === true) === isNamespaced).map((one) => one.seconds);

@@ -1,4 +1,4 @@
-// The selection on the real tree.
+// Tests the selection of suites on the real source tree.
 import { describe, expect, it } from "@jest/globals";
 
 import { ODGM_MUTANTS } from "#test/mutants/odgm/index.ts";

@@ -10,7 +10,7 @@ import type { Suite } from "./suite.ts";
 import type { Skip } from "./tally.ts";
 import { isWithin } from "./tree.ts";
 
-/** A suite that the run wants. */
+/** A suite that was selected to run. */
 export interface Selected extends Suite {
   /** Whether the suite runs regardless of the time budget. */
   readonly isRequired: boolean;
@@ -25,7 +25,7 @@ export interface Reused {
 
 /** Every suite is in exactly one of the lists. */
 export interface Selection {
-  /** Most urgent first. */
+  /** The selected suites, most urgent first. */
   readonly selected: readonly Selected[];
   readonly reused: readonly Reused[];
   readonly skips: readonly Skip[];

@@ -7,7 +7,7 @@ interface Simulation {
   readonly subject: string;
   /** The name of its suite, which begins with the step. */
   readonly name: string;
-  /** Below test/simulation; the subject by default. */
+  /** The folder in test/simulation. By default it has the name of the subject. */
   readonly folder?: string;
   /** The length of the fixed range and of the new one, and the expected time of either. */
   readonly seeds: number;

@@ -8,11 +8,11 @@ export type Command =
 
 /** A test suite that the runner can select and run. */
 export interface Suite {
-  /** Unique. For a test file, its path without `test/` and `.test.ts`. */
+  /** The suite's unique name. For a test file, it is the path without `test/` and `.test.ts`. */
   readonly name: string;
   readonly step: string;
   readonly command: Command;
-  /** Expected on two quiet cores, until the record has a real duration. */
+  /** The expected duration on two idle cores. It is used until the record has a real one. */
   readonly seconds: number;
   /**
    * `quick` suites are part of every run. `regular` and `long` ones run while they are unproven;

@@ -9,7 +9,7 @@ const IGNORED = /^(\.git|\.build|node_modules|coverage|__pycache__|.*\.(tsbuildi
 
 /** Files by their path below the root, with `/` as the separator. */
 export interface Tree {
-  /** Sorted. */
+  /** The paths of all files, sorted. */
   readonly files: readonly string[];
   read(path: string): Buffer;
 }

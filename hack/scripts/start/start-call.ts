@@ -17,7 +17,7 @@ export async function postWhenRouted(
   const { answer } = await waitFor(
     async () => {
       const sent = post(url, body, headers);
-      // A rejection is thrown below, because waitFor would retry it.
+      // A rejection is thrown further down, because waitFor would retry if it were thrown here.
       const [result] = await Promise.allSettled([sent]);
       const seen = result.status === "fulfilled" ? result.value : undefined;
       return seen?.status === 404 && seen.text.includes('"NO_CLASS"')

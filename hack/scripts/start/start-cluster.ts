@@ -71,9 +71,9 @@ export async function startCluster(options: StartOptions): Promise<void> {
   if ((await chooseEngine({ ...options, say })).name === "local") assertPrivileges();
   // The image of the CSI driver takes these programs from this machine.
   if (options.storage === true) await storagePrograms();
-  // Packed while the cluster comes up.
+  // The images are built while the cluster starts.
   const images = buildImages(undefined, { say });
-  images.catch(() => undefined); // `run` awaits it
+  images.catch(() => undefined); // `run` awaits it later.
   const cluster = await openCluster({ ...options, say });
   try {
     await run(cluster, images, options);
@@ -157,7 +157,7 @@ interface GatewayEndpoint {
   readonly close: () => void;
 }
 
-/** A node's port where nodes can be reached from here, else a forwarded port. */
+/** Uses a node port if this machine can reach the nodes, and otherwise a forwarded port. */
 async function reachGateway(cluster: Cluster): Promise<GatewayEndpoint> {
   const path = '{.items[0].status.addresses[?(@.type=="InternalIP")].address}';
   const { stdout: address } = await cluster.kubectl(["get", "nodes", "-o", `jsonpath=${path}`]);

@@ -1,5 +1,6 @@
-// Calls and forms that the compiler lets through: the clock and randomness in pure layers, the
-// environment outside of the places that parse it, focused or skipped tests, default exports.
+// Finds code that the compiler accepts but the style forbids: the clock and randomness in pure
+// layers, the environment outside of the places that parse it, focused or skipped tests, and
+// default exports.
 import type { FileFacts, Finding, RuleName, SyntaxFacts } from "../model.ts";
 import { isPure, placeOf } from "./layers.ts";
 

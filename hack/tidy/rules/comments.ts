@@ -1,9 +1,9 @@
-// Comments: two markers and no others, an opening paragraph per file, a doc comment per exported
+// Checks comments: only the two allowed markers, a header per file, a doc comment per exported
 // symbol, and a reason beside everything that silences a checker.
 import type { FileFacts, Finding } from "../model.ts";
 import { isTestOnly } from "./layers.ts";
 
-/** Marker words as whole words; the two good ones begin with @ and are judged apart. */
+/** Matches marker words. The two allowed markers begin with @ and are checked separately. */
 const MARKER = /(?:^|[^\w@])(TODO|FIXME|XXX|HACK)\b(?!\w)/;
 const GOOD_TODO = /@TODO\(#\d+\)/;
 const SILENCERS = [

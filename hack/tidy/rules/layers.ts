@@ -58,7 +58,7 @@ const ALLOWED: Readonly<Record<Layer, readonly Layer[]>> = {
   "6 tools": [],
 };
 
-/** Folders of one unit that lie above each other. */
+/** The order of the folders within one unit, which limits the imports between them. */
 interface FolderOrder {
   readonly unit: string;
   /** The folders from the bottom up. A file imports only from its own folder and earlier ones. */
@@ -205,7 +205,7 @@ function isUpward(from: string, to: string, isTypeOnly: boolean): boolean {
   return heightOf(to, order) > heightOf(from, order);
 }
 
-/** Files beside the folders, and those in folders that have no place yet, are above all. */
+/** Returns the rank of a file's folder. Files outside of the listed folders rank highest. */
 function heightOf(path: string, { unit, folders }: FolderOrder): number {
   const height = folders.findLastIndex((folder) => path.startsWith(`${unit}/${folder}/`));
   return height < 0 ? folders.length : height;

@@ -55,7 +55,7 @@ function linksOf({ path, lines }: FileFacts): readonly Link[] {
   );
 }
 
-/** The path that `to` means in the file `from`. */
+/** Resolves the link target `to` relative to the file `from`. */
 function resolve(from: string, to: string): string {
   const parts = from.split("/").slice(0, -1);
   for (const part of to.split("/")) {
@@ -70,7 +70,7 @@ function foldersOf(path: string): readonly string[] {
   return parts.map((_, length) => parts.slice(0, length).join("/"));
 }
 
-/** Headings as links name them. */
+/** Returns the anchors of a file's headings. */
 function headingsOf({ lines }: FileFacts): ReadonlySet<string> {
   return new Set(
     lines.flatMap((line) => {

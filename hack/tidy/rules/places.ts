@@ -1,5 +1,5 @@
-// Names of files, and traces of one machine in what is committed: its folders, and the hosts that
-// packages were fetched from.
+// Checks file names, and finds machine-specific text in committed files: local folders, and the
+// hosts that packages were fetched from.
 import type { FileFacts, Finding } from "../model.ts";
 
 const SOURCE_FOLDERS = [
@@ -24,7 +24,7 @@ const TESTED_FOLDERS = [
   ...SUITES.map((name) => `test/${name}`),
 ];
 
-/** A path of one machine, or the host of a package index. Written so as not to match themselves. */
+/** Patterns for local paths and package index hosts. They are written not to match themselves. */
 const TRACES: readonly { readonly pattern: RegExp; readonly message: string }[] = [
   { pattern: /(^|[\s"'`(=:])\/(work|root|home\/\w+)\/\w/, message: "a path of one machine" },
   { pattern: /\/tmp\/brief\b/, message: "a path of one machine" },

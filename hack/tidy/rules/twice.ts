@@ -1,6 +1,6 @@
-// Exported values whose declarations are equal, word for word, in two files. What both planes need
-// belongs into `api`; what must exist twice, because the planes share no code, is listed as an
-// exception with its reason.
+// Exported values whose declarations are equal, word for word, in two files. Code that both planes
+// need belongs in `api`. Code that must exist twice, because the planes share no code, is listed as
+// an exception with its reason.
 import type { FileFacts, Finding } from "../model.ts";
 import { placeOf } from "./layers.ts";
 

@@ -3,9 +3,11 @@
 import type { FileFacts, Finding, Located } from "../model.ts";
 import { isTestOnly } from "./layers.ts";
 
-/** Words that name nothing, wherever they stand. */
+/** Pronouns that name no subject, in any position. */
 const UNNAMED = /\b(whoever|somebody|nobody)\b/i;
-/** A sentence that begins with one of these names nothing either, unless it is a question. */
+/**
+ * A sentence that begins with one of these words names no subject either, unless it is a question.
+ */
 const FIRST = /(?:^|[.;!]\s+)((?:who|what)\b[^.?!]*)(?:[.?!]|$)/gi;
 const MESSAGE = "name the subject of the sentence";
 

@@ -18,7 +18,7 @@ export function apiAddress(layout: ClusterLayout): string {
   return layout.nodes.length > 0 ? layout.bridgeAddress : layout.loopbackAddress;
 }
 
-/** Asks as the cluster's admin. Rejects if there is no answer within 5 s. */
+/** Sends a request as the cluster's admin. Rejects if there is no answer within 5 s. */
 export async function apiRequest(
   layout: ClusterLayout,
   path: string,

@@ -20,7 +20,7 @@ interface ImageFiles {
   readonly links: readonly { readonly name: string; readonly target: string }[];
 }
 
-/** Path of the archive with both images; made once per content. */
+/** Returns the path of the archive with both images. It is built once for each content. */
 export async function baseImages(runner: CommandRunner): Promise<string> {
   const path = ["/usr/bin/busybox", "/bin/busybox"].find(existsSync);
   if (path === undefined) throw new ClusterError("CLUSTER_HOST", "busybox is not installed");

@@ -1,5 +1,6 @@
-// Cgroups of the nodes, on hosts with version 1, 2 or both. A node's programs and pods are all
-// below one group, so switching a node off is killing everything in that group.
+// Manages the cgroups of the nodes, on hosts with cgroup version 1, 2 or both. A node's programs
+// and pods are all below one group, so a node is switched off by killing every process in that
+// group.
 import {
   existsSync,
   mkdirSync,
@@ -22,7 +23,7 @@ export interface CgroupHost {
   readonly others: readonly string[];
 }
 
-/** The hierarchies of this host from the text of /proc/mounts. Version 1 wins where both are. */
+/** Parses the cgroup hierarchies from the text of /proc/mounts. Prefers version 1 if both exist. */
 export function parseCgroupMounts(mounts: string): CgroupHost {
   const lines = mounts.split("\n").map((line) => line.split(" "));
   const of = (type: string): readonly string[] => [
@@ -39,7 +40,7 @@ export function parseCgroupMounts(mounts: string): CgroupHost {
   );
 }
 
-/** {@link parseCgroupMounts} of the running host. */
+/** Returns the cgroup hierarchies of this host. */
 export function cgroupHost(): CgroupHost {
   return parseCgroupMounts(readFileSync("/proc/mounts", "utf8"));
 }

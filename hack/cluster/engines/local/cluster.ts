@@ -10,7 +10,7 @@ import type { ClusterLayout } from "./layout.ts";
 import { kubectlTarget, nodeControl, runningNodes } from "./nodes.ts";
 import { collectLogs } from "./logs.ts";
 
-/** The handle of a running cluster. Holds no resources; any number may exist. */
+/** Returns a handle of a running cluster. A handle holds no resources, so any number may exist. */
 export function attach(
   context: LocalContext,
   layout: ClusterLayout,

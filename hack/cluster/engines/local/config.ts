@@ -1,5 +1,5 @@
-// Command lines and configuration files of the programs of a local cluster. Pure: the layout in,
-// text out. Choices that are not obvious carry their reason.
+// Command lines and configuration files of the programs of a local cluster. The functions are pure:
+// they turn a layout into text. Comments explain the choices that are not obvious.
 import { stringify } from "yaml";
 import { API_PORT } from "./layout.ts";
 import type { ClusterLayout } from "./layout.ts";
@@ -15,7 +15,7 @@ export interface ControlPlaneOptions {
 /** Names of certificate files without folder and ending. */
 type Pki = (file: string) => string;
 
-/** etcd on loopback. A throw-away cluster need not survive a power failure of the host. */
+/** The flags of etcd, on loopback. A throw-away cluster need not survive a power failure. */
 export function etcdArgs(layout: ClusterLayout): readonly string[] {
   const client = `http://${layout.loopbackAddress}:2379`;
   const peer = `http://${layout.loopbackAddress}:2380`;

@@ -5,7 +5,7 @@ import { Client, credentials } from "@grpc/grpc-js";
 const METHOD = "/runtime.v1.RuntimeService/Version";
 const DEADLINE_MS = 5_000;
 
-/** Why containerd at this socket takes no pods yet; undefined once it does. */
+/** Returns why containerd at this socket cannot run pods yet, or undefined once it can. */
 export async function runtimeRefusal(socket: string): Promise<string | undefined> {
   const client = new Client(`unix://${socket}`, credentials.createInsecure());
   const asIs = (bytes: Buffer): Buffer => bytes;

@@ -12,7 +12,7 @@ export interface LocalContext {
   readonly base: string;
 }
 
-/** The layout that belongs to a remembered state. */
+/** Returns the layout of a cluster from its stored state. */
 export function layoutOf(base: string, state: ClusterState): ClusterLayout {
   return clusterLayout({ name: state.name, slot: state.slot, nodeCount: state.nodeCount, base });
 }

@@ -1,5 +1,4 @@
-// etcd, API server, controller manager and scheduler of one local cluster, as processes of the
-// host.
+// Runs etcd, API server, controller manager and scheduler of a local cluster as host processes.
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
@@ -23,7 +22,9 @@ import { assertAlive, logTail, startDaemon } from "./processes.ts";
 
 const START_DEADLINE_MS = 90_000;
 
-/** Writes the kubeconfigs of every client and the audit policy; the admin's is the cluster's. */
+/**
+ * Writes the audit policy and each client's kubeconfig. The cluster's kubeconfig is the admin's.
+ */
 export function writeControlPlaneFiles(layout: ClusterLayout, options: ControlPlaneOptions): void {
   mkdirSync(layout.logsFolder, { recursive: true });
   const server = `https://${apiAddress(layout)}:${API_PORT}`;

@@ -2,8 +2,8 @@
 import type { DiskSpec } from "../../engine.ts";
 
 /**
- * Local PVs, eight of 256 MiB and two of 1 GiB, and two raw disks of 512 MiB; sparse, so they cost
- * what is written.
+ * Eight local PVs of 256 MiB, two of 1 GiB, and two raw disks of 512 MiB. The files are sparse, so
+ * only written data takes space.
  */
 export const DISKS_DEFAULT: Required<DiskSpec> = {
   volumes: 8,

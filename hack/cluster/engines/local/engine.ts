@@ -1,6 +1,7 @@
-// Engine `local`: a real Kubernetes from processes, network namespaces and cgroups of this machine.
-// Order of `up`: state on disk, processes, readiness, and only then phase `up`; so whatever died
-// half-way is recognised as a leftover and cleared by the next `up` or `down` of that name.
+// Engine `local`: runs a real Kubernetes with processes, network namespaces and cgroups of this
+// machine. `up` writes the state to disk, starts the processes, waits for readiness, and only then
+// sets the phase `up`. A start that died half-way is therefore recognised as a leftover, and the
+// next `up` or `down` of that name clears it.
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { binaries, cachesFolder, ensureBinaries } from "../../build/binaries.ts";
@@ -62,7 +63,7 @@ export interface LocalEngineOptions {
   readonly base?: string;
 }
 
-/** The engine that makes clusters of this machine's own parts. */
+/** Returns the engine that runs clusters as processes of this machine. */
 export function localEngine(options: LocalEngineOptions): ClusterEngine {
   const { runner, say } = options;
   const base = options.base ?? stateBase();
@@ -90,7 +91,7 @@ function downOf(context: LocalContext): (name: string) => Promise<void> {
     });
 }
 
-/** A reboot removes the guard route, but leaves the cluster's state and kubeconfig. */
+/** Restores the guard route, which a reboot removes although the state and the kubeconfig stay. */
 async function restoreGuard(context: LocalContext, state: ClusterState | undefined): Promise<void> {
   if (state !== undefined && state.nodeCount > 0) await guardSlot(context, state.slot);
 }
@@ -180,7 +181,8 @@ async function start(
     if (state.controllerManager) await startControllerManager(layout, programs);
     return;
   }
-  // Disks, namespaces and containerd need no API server, and the other way round.
+  // Disks, namespaces and containerd are prepared while the API server starts: neither needs the
+  // other.
   const prepared = prepareNodes(context, layout, state, programs);
   const controlPlane = (async (): Promise<void> => {
     await prepared.network;

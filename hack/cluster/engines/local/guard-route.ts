@@ -8,7 +8,7 @@ import { cidrsOverlap, SLOT_COUNT, slotNetwork } from "./layout.ts";
 
 /** Identifies our routes, and lets a user's route to the same /16 win. */
 const METRIC = "2147483647";
-/** Shorter prefixes stand for a default route, as the 0.0.0.0/1 of a VPN does. */
+/** A route with a shorter prefix counts as a default route, such as the 0.0.0.0/1 of a VPN. */
 const NETWORK_BITS_MIN = 8;
 
 /**

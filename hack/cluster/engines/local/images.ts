@@ -18,7 +18,7 @@ export async function importImages(
   const keyed = await Promise.all(
     [...new Set(archives)].map(async (path) => ({ path, key: await contentHash(path) })),
   );
-  // Nodes work side by side; one node takes one archive after the other.
+  // Nodes import in parallel. Each node imports its archives one after the other.
   await together(
     nodes.map(async (context) => {
       for (const { path, key } of keyed) await importOn(context, path, key);

@@ -1,4 +1,4 @@
-// Addresses and names of local clusters: nothing may be shared between two slots.
+// Tests that local clusters in different slots share no address and no name.
 import { expect, test } from "@jest/globals";
 import {
   assertClusterName,

@@ -48,13 +48,13 @@ export interface ClusterLayout {
   readonly serviceCidr: string;
   /** First address of the service range: the Service `kubernetes.default`. */
   readonly serviceAddress: string;
-  /** Loopback address of etcd and of the control plane's own ports. */
+  /** The loopback address on which etcd and the control plane's internal ports listen. */
   readonly loopbackAddress: string;
   readonly cgroup: string;
   readonly nodes: readonly NodeLayout[];
 }
 
-/** Port of every cluster's API server; the address differs. */
+/** The port of the API server. It is the same in all clusters, whose addresses differ. */
 export const API_PORT = 6443;
 
 /** Throws {@link ClusterError} unless the name can be part of file, link and cgroup names. */
@@ -69,7 +69,7 @@ export function assertClusterName(name: string): void {
 /**
  * The layout of cluster `name` in `slot` with nodes node-1 ... node-N. Per slot:
  * 10.(176+slot).0.0/16 with nodes in .0.0/24, pods in .64.0/18 (one /24 a node) and Services in
- * .128.0/17, and 127.77.slot.1 for what only the host talks to.
+ * .128.0/17, and 127.77.slot.1 for ports that only the host connects to.
  */
 export function clusterLayout(options: {
   readonly name: string;
@@ -147,8 +147,8 @@ function parseCidr(text: string): { readonly address: number; readonly bits: num
 }
 
 /**
- * The lowest slot that neither another cluster holds nor overlaps a route of the host, or nothing.
- * `routes` are destinations as `ip -4 route` prints them; `default` is ignored.
+ * Returns the lowest slot that no other cluster holds and that overlaps no route of the host, or
+ * undefined. `routes` are destinations as `ip -4 route` prints them; `default` is ignored.
  */
 export function chooseSlot(
   taken: ReadonlySet<number>,

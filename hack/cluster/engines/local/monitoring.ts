@@ -1,5 +1,5 @@
-// Prometheus and metrics-server of a local cluster, as processes of the host beside its control
-// plane. `down` ends them with everything else.
+// Runs Prometheus and metrics-server of a local cluster as host processes, like its control plane.
+// `down` ends them with the other processes.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -23,15 +23,15 @@ const PROMETHEUS_PORT = 9090;
 const METRICS_SERVER_PORT = 4443;
 const START_DEADLINE_MS = 60_000;
 
-/** The means to provide and start programs. */
+/** The dependencies that are needed to install and start the monitoring programs. */
 export interface MonitoringOptions {
   readonly runner: CommandRunner;
   readonly say: Say;
 }
 
 /**
- * Starts Prometheus unless it runs. Answers its address, which this machine and all pods reach.
- * `rules` is a rule file. Throws {@link ClusterError} for clusters of other engines.
+ * Starts Prometheus unless it is running, and returns its address, which this machine and all pods
+ * can reach. `rules` is a rule file. Throws {@link ClusterError} for clusters of other engines.
  */
 export async function startPrometheus(
   cluster: Cluster,
@@ -66,7 +66,7 @@ function localLayout(cluster: Cluster): ClusterLayout {
   throw new ClusterError("CLUSTER_UNSUPPORTED", `monitoring needs --engine local; ${advice}`);
 }
 
-/** The host as pods see it; a cluster without nodes has no network. */
+/** The host's address as pods see it. A cluster without nodes has no bridge, and uses loopback. */
 function addressOf({ nodes, bridgeAddress, loopbackAddress }: ClusterLayout): string {
   return nodes.length === 0 ? loopbackAddress : bridgeAddress;
 }

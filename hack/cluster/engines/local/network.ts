@@ -12,8 +12,9 @@ import type { ClusterLayout, NodeLayout } from "./layout.ts";
 export async function createBridge(context: LocalContext, layout: ClusterLayout): Promise<void> {
   await guardSlot(context, layout.slot);
   await ipBatch(context.runner, [
-    // Without an address of its own a bridge takes that of a port, and loses it with the port:
-    // every other node would go on talking to the old one until its neighbour table times out.
+    // A bridge without its own MAC address takes that of a port, and loses it when the port is
+    // removed. The other nodes would then use the old address until their neighbour tables time
+    // out.
     `link add ${layout.bridge} address ${macAddress(layout.slot, 1)} type bridge`,
     `addr add ${layout.bridgeAddress}/24 dev ${layout.bridge}`,
     `link set ${layout.bridge} up`,
@@ -61,7 +62,7 @@ export async function removeNodeNetwork(
   }
 }
 
-/** Removes the bridge and with it all of the host's routes into the cluster, if there. */
+/** Removes the bridge if it exists, and with it all of the host's routes into the cluster. */
 export async function removeBridge(runner: CommandRunner, layout: ClusterLayout): Promise<void> {
   if (!existsSync(`/sys/class/net/${layout.bridge}`)) return;
   await check(runner, ["ip", "link", "del", layout.bridge]);
@@ -76,7 +77,9 @@ export async function setCable(
   await check(runner, ["ip", "link", "set", node.hostLink, state]);
 }
 
-/** Routes Service addresses of the host over these nodes; without any, they are unreachable. */
+/**
+ * Routes the host's traffic to Services through these nodes. Without nodes they are unreachable.
+ */
 export async function routeServices(
   runner: CommandRunner,
   layout: ClusterLayout,

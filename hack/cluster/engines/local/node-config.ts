@@ -1,5 +1,6 @@
-// Configuration of the programs on one node, and the script that boots it. Pure. Paths are those
-// the node sees: its own /var/lib and /var/log lie over the host's, /run is new at every boot.
+// Configuration of the programs on one node, and the script that boots it. This file does no I/O.
+// Paths are as the node sees them: its own /var/lib and /var/log are mounted over the host's, and
+// /run is new at every boot.
 import { stringify } from "yaml";
 import type { DiskSpec } from "../../engine.ts";
 import type { ClusterLayout, NodeLayout } from "./layout.ts";
@@ -23,7 +24,7 @@ const LARGE_MIB = 1024;
 
 /** One size-limited file system of a node. */
 export interface Disk {
-  /** File of its image below {@link NODE_HOME}/images, without ending. */
+  /** The name of its image file in {@link NODE_HOME}/images, without the extension. */
   readonly name: string;
   readonly mountPoint: string;
   readonly mib: number;
@@ -60,7 +61,7 @@ ${lines.join("\n")}
 `;
 }
 
-/** Mounts the images of disks, for sh on the node. */
+/** Returns the shell lines that mount the disk images on the node. */
 export function mountLines(disks: readonly Disk[]): string {
   return disks
     .map(
@@ -72,9 +73,10 @@ rmdir ${disk.mountPoint}/lost+found 2>/dev/null || true`,
 }
 
 /**
- * Boots a node: runs as its first process inside fresh mount and UTS namespaces and its network
- * namespace, lays the node's folders over the host's, mounts the disks, and stays to hold it all.
- * $1 = the node's folder on the host, $2 = folder of the Kubernetes programs, $3 = node name.
+ * Returns the script that boots a node. It runs as the node's first process, in new mount and UTS
+ * namespaces and the node's network namespace. It mounts the node's folders over the host's, mounts
+ * the disks, and keeps running to hold the namespaces. $1 is the node's folder on the host, $2 the
+ * folder of the Kubernetes programs, and $3 the node's name.
  */
 export function bootScript(disks: readonly Disk[]): string {
   return `set -eu
@@ -101,7 +103,7 @@ exec sleep 2147483647
 `;
 }
 
-/** containerd on a node. `cniFolder` is where the host has the CNI plugins. */
+/** The configuration of containerd on a node. `cniFolder` holds the host's CNI plugins. */
 export function containerdConfig(cniFolder: string): string {
   return `version = 2
 root = "/var/lib/containerd"
@@ -150,7 +152,7 @@ export function cniConfig(node: NodeLayout): string {
   return `${JSON.stringify(list, undefined, 2)}\n`;
 }
 
-/** kubelet of a node. */
+/** The configuration of a node's kubelet. */
 export function kubeletConfig(layout: ClusterLayout, node: NodeLayout): string {
   return stringify({
     apiVersion: "kubelet.config.k8s.io/v1beta1",
@@ -188,7 +190,7 @@ export function kubeletConfig(layout: ClusterLayout, node: NodeLayout): string {
   });
 }
 
-/** kube-proxy of a node; conntrack limits belong to the host. */
+/** The configuration of a node's kube-proxy. It leaves the host's conntrack limits unchanged. */
 export function kubeProxyConfig(layout: ClusterLayout, node: NodeLayout): string {
   return stringify({
     apiVersion: "kubeproxy.config.k8s.io/v1alpha1",
@@ -207,7 +209,7 @@ export function kubeProxyConfig(layout: ClusterLayout, node: NodeLayout): string
 }
 
 /**
- * The cluster's DNS server, a process of the host. Names of the outside go to the host's servers.
+ * The configuration of CoreDNS, a host process. It forwards external names to the host's servers.
  */
 export function corefile(layout: ClusterLayout, options: { readonly forward: boolean }): string {
   const lines = [

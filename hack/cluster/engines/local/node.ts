@@ -141,7 +141,9 @@ export async function startAgents(context: NodeContext): Promise<void> {
   ]);
 }
 
-/** Power off: every process and mount of the node is gone, its network too; its folder stays. */
+/**
+ * Powers the node off: ends its processes, and removes its mounts and network. Its folder stays.
+ */
 export async function haltNode(context: NodeContext): Promise<void> {
   const { runner, layout, node } = context;
   // The last process with the node's mounts flushes their file systems as it exits. The CSI driver
@@ -152,7 +154,7 @@ export async function haltNode(context: NodeContext): Promise<void> {
   await disksReleased(context);
 }
 
-/** Runs a program in the node's namespaces to its end. Throws if the node is off. */
+/** Runs a program in the node's namespaces and waits for it. Throws if the node is off. */
 export async function execOnNode(
   context: NodeContext,
   argv: readonly string[],
@@ -161,7 +163,7 @@ export async function execOnNode(
   return await context.runner.run([...enter(context), ...argv], options);
 }
 
-/** A path of the node as the host reaches it, while the node is on. */
+/** Translates a path on the node into a path on the host, which is valid while the node is on. */
 export function nodePath(context: NodeContext, path: string): string {
   return `/proc/${holderPid(context)}/root${path}`;
 }
@@ -201,7 +203,7 @@ function holderPid(context: NodeContext): number {
   throw new ClusterError("CLUSTER_STATE", `${context.node.name} is switched off`);
 }
 
-/** A command line that first moves itself into the node's cgroup; the pid stays the same. */
+/** Wraps a command so that it first moves itself into the node's cgroup. The pid stays the same. */
 function inCgroup(node: NodeLayout, argv: readonly string[]): readonly string[] {
   const files = systemProcsFiles(cgroupHost(), node.cgroup);
   const script = `${files.map((file) => `echo $$ > ${file}`).join("\n")}\nexec "$@"`;
@@ -225,9 +227,7 @@ async function waitForContainerd(context: NodeContext): Promise<void> {
   );
 }
 
-/**
- * Waits until no loop device holds an image: mounting it again before would give it two writers.
- */
+/** Waits until no loop device holds a disk image. Mounting it earlier would give it two writers. */
 async function disksReleased(context: NodeContext): Promise<void> {
   const folder = join(context.node.folder, "lib", "oaas-node", "images");
   if (!existsSync(folder)) return;

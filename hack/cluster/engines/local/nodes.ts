@@ -41,7 +41,7 @@ export interface PreparedNodes {
   readonly nodes: Promise<void>;
 }
 
-/** Begins to make bridge and nodes. Both promises must be awaited. */
+/** Starts creating the bridge and the nodes. The caller must await both promises. */
 export function prepareNodes(
   context: LocalContext,
   layout: ClusterLayout,
@@ -65,8 +65,8 @@ export function prepareNodes(
 }
 
 /**
- * Starts agents, DNS and the releaser, applies the first objects; returns when all is Ready.
- * `dnsProgram` resolves when the DNS server's program is there.
+ * Starts the agents, DNS and the releaser, applies the initial objects, and returns when all are
+ * Ready. `dnsProgram` resolves when the DNS server's program is available.
  */
 export async function bringUpNodes(
   context: LocalContext,
@@ -91,13 +91,13 @@ export async function bringUpNodes(
   if (state.networkPolicies === true) await together(contexts.map(startFirewall));
 }
 
-/** Switches off and removes every node that the layout or the leftovers on this host name. */
+/** Switches off and removes every node that is in the layout or is left over on this host. */
 export async function removeNodes(context: LocalContext, layout: ClusterLayout): Promise<void> {
   await together(contextsOf(context, layout).map(haltNode));
   await killCgroup(cgroupHost(), layout.cgroup);
 }
 
-/** Removes bridge, routes and whatever network namespaces still carry the cluster's name. */
+/** Removes the bridge, the routes and any network namespaces that still have the cluster's name. */
 export async function removeNetwork(context: LocalContext, layout: ClusterLayout): Promise<void> {
   const prefix = `oaas-${layout.name}-node-`;
   const folder = "/run/netns";
@@ -174,7 +174,7 @@ function awayOf(context: LocalContext, layout: ClusterLayout): ClusterState["awa
   return readState(context.base, layout.name)?.away ?? {};
 }
 
-/** Notes why a node is away and routes Services of the host around it. */
+/** Records why a node is down, and routes the host's traffic to Services through other nodes. */
 async function remember(
   context: LocalContext,
   layout: ClusterLayout,
@@ -237,7 +237,7 @@ export async function startSupervisor(context: LocalContext, layout: ClusterLayo
   await startDaemon(layout, { name: "supervisor", argv, env });
 }
 
-/** kubectl of the caches folder for a layout. */
+/** Returns the command and environment that run the cached kubectl against this cluster. */
 export function kubectlTarget(
   context: LocalContext,
   layout: ClusterLayout,
@@ -247,7 +247,7 @@ export function kubectlTarget(
   readonly kubeconfigPath: string;
   readonly env: Readonly<Record<string, string>>;
 } {
-  // A proxy of the environment would carry requests for the API server off this machine.
+  // A proxy from the environment would send requests for the API server off this machine.
   const direct = [process.env["NO_PROXY"] || process.env["no_proxy"], layout.bridgeAddress];
   return {
     env: { NO_PROXY: direct.filter(Boolean).join(",") },

@@ -1,4 +1,5 @@
-// Certificates of one throw-away cluster: one CA, one service-account key, one leaf per program.
+// Creates the certificates of a throw-away cluster: a CA, a service-account key, and one leaf
+// certificate per program.
 import "reflect-metadata";
 import * as x509 from "@peculiar/x509";
 import { randomBytes, webcrypto } from "node:crypto";
@@ -15,7 +16,7 @@ export interface Leaf {
   readonly key: string;
 }
 
-/** The file pair of the leaf called `name`. */
+/** Returns the paths of the certificate and the key of the leaf called `name`. */
 export function leafFiles(layout: ClusterLayout, name: string): Leaf {
   return {
     cert: join(layout.pkiFolder, `${name}.crt`),
@@ -149,7 +150,7 @@ function pem(label: string, data: ArrayBuffer): string {
 }
 
 function serial(): string {
-  // Positive and without a leading zero byte, as DER wants it.
+  // DER requires a serial number to be positive and to have no leading zero byte.
   return `4${randomBytes(8).toString("hex").slice(1)}`;
 }
 

@@ -1,6 +1,6 @@
-// Long-running programs of a cluster. Each runs in its own session with a log file, and leaves a
-// record {pid, start time}; a pid alone could belong to another program by now. A program whose
-// record was never written (we died in between) is found by a mark in its environment.
+// Manages the long-running programs of a cluster. Each runs in its own session with a log file, and
+// gets a record of its pid and start time, because a pid alone may have been reused. If the harness
+// died before it wrote the record, the program is found by a marker in its environment.
 import { spawn } from "node:child_process";
 import {
   closeSync,
@@ -36,7 +36,7 @@ export interface ProcessFolders {
   readonly processesFolder: string;
 }
 
-/** One program to start. `name` is the log's and the record's name. */
+/** One program to start. Its log and its record are named after `name`. */
 export interface Daemon {
   readonly name: string;
   readonly argv: readonly string[];
@@ -89,7 +89,7 @@ export function logTail(folders: ProcessFolders, name: string, lines = 15): stri
   }
 }
 
-/** Records of all programs that were started and not forgotten, alive or not. */
+/** Returns the records of all started programs that are still on file, whether alive or not. */
 export function processRecords(folders: ProcessFolders): readonly ProcessRecord[] {
   let names: readonly string[];
   try {
@@ -103,7 +103,7 @@ export function processRecords(folders: ProcessFolders): readonly ProcessRecord[
     .map((text) => JSON.parse(text) as ProcessRecord);
 }
 
-/** Whether exactly this program still runs. */
+/** Whether the recorded process still runs. Both pid and start time must match. */
 export function isAlive(record: ProcessRecord): boolean {
   return startTimeOf(record.pid) === record.startTime;
 }
@@ -158,11 +158,11 @@ export async function killAll(pids: ReadonlyMap<number, string>): Promise<void> 
   );
 }
 
-/** Start time of a live process; nothing for a dead one or a zombie. */
+/** Returns the start time of a live process, or undefined for a dead one or a zombie. */
 export function startTimeOf(pid: number): string | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-    // The name in parentheses may hold anything, so fields are counted from its end.
+    // The process name in parentheses may contain any character, so fields are counted after it.
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     return fields[0] === "Z" || fields[0] === "X" ? undefined : fields[19];
   } catch {

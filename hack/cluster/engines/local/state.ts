@@ -28,7 +28,9 @@ export interface ClusterState {
   readonly audit: boolean;
   readonly networkPolicies?: boolean;
   readonly disks: Required<DiskSpec>;
-  /** `starting` until everything was ready once; such a folder after a crash is a leftover. */
+  /**
+   * `starting` until all parts have been ready once. After a crash, that phase marks a leftover.
+   */
   readonly phase: "starting" | "up";
   /** Nodes that were switched off or unplugged on purpose. */
   readonly away: Readonly<Record<string, "stopped" | "cut">>;
@@ -68,7 +70,7 @@ export function clustersOf(base: string, owner: string): readonly string[] {
   return clusterNames(base).filter((name) => readState(base, name)?.owner === owner);
 }
 
-/** The slot of cluster `name`; takes a free one if it has none. */
+/** Returns the slot of cluster `name`, and allocates a free one if it has none. */
 export async function allocateSlot(
   runner: CommandRunner,
   base: string,
@@ -103,8 +105,8 @@ export function slotOf(base: string, name: string): number | undefined {
 }
 
 /**
- * Removes the folder of a cluster that has neither a state nor a slot. In a base that the user has
- * named, such a folder may be the user's own: throws unless it is empty.
+ * Removes the folder of a cluster that has neither a state nor a slot. In a base folder that the
+ * user has chosen, it may hold the user's own files, so this throws unless it is empty.
  */
 export function removeUnrecorded(base: string, name: string): void {
   const folder = join(base, name);
@@ -116,7 +118,7 @@ export function removeUnrecorded(base: string, name: string): void {
   rmSync(folder, { recursive: true, force: true });
 }
 
-/** Gives the slot of `name` back and removes the folder; the last act of `down`. */
+/** Frees the slot of `name` and removes its folder. This is the last step of `down`. */
 export async function forget(base: string, name: string): Promise<void> {
   await withLock("slots", { deadlineMs: 30_000 }, async () => {
     rmSync(join(base, name), { recursive: true, force: true });
