@@ -107,7 +107,7 @@ function targetOf(peer: string, { keyed, callers }: Load): Target | undefined {
   return keyed === true ? atLeastTimes(3) : undefined;
 }
 
-/** The line of a peer has the ratio of ours to it, round by round. */
+/** Reports one line per server. A peer's line has the ratio of our server to it in each round. */
 function report(
   load: Load & Pick<RoundOptions, "members">,
   all: ReadonlyMap<Server, readonly Run[]>,

@@ -8,7 +8,9 @@ import { tail } from "#hack/cluster/run.ts";
 import { cpuSeconds } from "#test/bench/operator/proc.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-/** `add` increments a counter, `steps` does so after three steps, and all answer its value. */
+/**
+ * `add` increments a counter, `steps` does so after three steps, and all methods return its value.
+ */
 export type CounterMethod = "add" | "steps" | "read";
 
 const START_MS = 180_000;

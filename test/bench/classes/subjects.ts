@@ -165,7 +165,9 @@ createServer(restate.createEndpointHandler({ services })).listen(${port}, "127.0
 `;
 }
 
-/** The configuration of one node. A cluster stores each record on two nodes, as a Raft group does. */
+/**
+ * The configuration of one node. A cluster stores each record on two nodes, as a Raft group does.
+ */
 function restateConfig(nodes: readonly RestatePorts[], own: RestatePorts): string {
   const addresses = JSON.stringify(nodes.map(({ node }) => `http://127.0.0.1:${node}`));
   const cluster = [

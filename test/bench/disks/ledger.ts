@@ -9,7 +9,7 @@ export type WriteBlock = (block: number, version: number) => Promise<void>;
 
 /** The versions that a volume or a snapshot may hold. */
 export interface Expected {
-  /** The oldest acceptable version of each block; 0 if absent. */
+  /** The oldest acceptable version of each block. A block without an entry may have version 0. */
   readonly oldest: ReadonlyMap<number, number>;
   readonly newest: number;
 }
@@ -35,7 +35,7 @@ export function acceptedVersionOf(
   return isInRange && contentOf(block, version).equals(bytes) ? version : undefined;
 }
 
-/** Versions count the writes to all blocks together. */
+/** The record of all writes. One counter numbers the versions of all blocks. */
 export class Ledger {
   /** The last acknowledged version of each block. */
   readonly acknowledged = new Map<number, number>();

@@ -27,7 +27,9 @@ export async function burst(
   return (count * 1000) / (performance.now() - startedAtMs);
 }
 
-/** Writes on a fixed schedule. Writes that a stall has delayed are made up afterwards. */
+/**
+ * A load that writes on a fixed schedule. Writes that a stall has delayed are made up afterwards.
+ */
 export class SteadyLoad {
   acknowledged = 0;
   longestWriteMs = 0;

@@ -27,7 +27,7 @@ PHASE is one of ${[...PHASES.keys()].join(", ")}; all by default.
 Exit code 1: data was lost. 2: a phase failed, or bad usage. A missed aim is only reported.`;
 /** The time limit for preparing, measuring and verifying. `--timeout-seconds` is added to it. */
 const PHASE_LIMIT_MS = 480_000;
-/** Set for the process of a phase. */
+/** The environment variable that tells a child process which phase to run. */
 const PHASE_VARIABLE = "DISKS_PHASE";
 
 const { values, positionals } = parseCommandLine();

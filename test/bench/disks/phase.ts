@@ -15,5 +15,5 @@ export interface Result extends Verified {
   readonly figures: Readonly<Record<string, unknown>>;
 }
 
-/** A phase leaves its processes running; they end with the process of the phase. */
+/** Runs one phase. It need not stop its processes, which end with the phase's own process. */
 export type Phase = (settings: Settings) => Promise<readonly Result[]>;

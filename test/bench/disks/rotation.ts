@@ -23,7 +23,7 @@ interface Kept {
   readonly expected: Expected;
 }
 
-/** A snapshot that takes longer than the interval delays the next one. */
+/** Takes and deletes the snapshots. One that takes longer than the interval delays the next. */
 export class Rotation {
   readyCount = 0;
   readonly #subject: Subject;

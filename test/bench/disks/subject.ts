@@ -107,7 +107,7 @@ export class Subject {
     await Promise.all(this.bed.targets.map(({ disk }) => disk.setSpeed({ syncMs: 0, readMs: 0 })));
   }
 
-  /** Whether all replicas became current before a reading of `performance.now`. */
+  /** Whether all replicas became current before the deadline, a value of `performance.now`. */
   async becomesWhole(deadlineAtMs: number): Promise<boolean> {
     while (!this.isWhole && performance.now() < deadlineAtMs) await delay(50);
     return this.isWhole;

@@ -8,7 +8,7 @@ import { verify } from "./verify.ts";
 const SMALL_BYTES = 512 * 2 ** 20;
 const AIM_RATIO = 0.5;
 const ROUNDS = 3;
-/** The counts bound the disk space that a run takes. */
+/** The warm-up load. The counts of writes limit the disk space that a run takes. */
 const WARM_UP = { depth: 32, count: 16_000, forMs: 5_000 };
 const LOADS = [
   { depth: 32, count: 6_000, forMs: 2_000 },

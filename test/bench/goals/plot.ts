@@ -1,4 +1,5 @@
-// The samples as an SVG: a row for each scenario, with load, replicas, latency and errors over time.
+// The samples as an SVG: a row for each scenario, with load, replicas, latency and errors over
+// time.
 import type { Sample } from "#test/e2e/support/goals/subject.ts";
 import { SAMPLE_SECONDS } from "#test/e2e/support/goals/subject.ts";
 

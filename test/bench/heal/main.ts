@@ -7,7 +7,7 @@ import { REPAIR_CAPACITY } from "#workloads/mds/repair-queue.ts";
 import type { Healing } from "./scenario.ts";
 import { heal } from "./scenario.ts";
 
-/** The first run has this many times fewer volumes. */
+/** The small run has fewer volumes than the large one by this factor. */
 const FACTOR = 4;
 /** A cost per volume may be this much higher in the large run. A quadratic cost gives FACTOR. */
 const GROWTH_MAX = 1.5;

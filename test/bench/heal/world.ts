@@ -24,7 +24,9 @@ const ANY_PORT = "127.0.0.1:0";
 /** The heap flag that the images of both programs also use. */
 const HEAP_FLAG = "--max-semi-space-size=4";
 const MS_PER_TICK = 10;
-/** Longer than the operator waits before it replaces a target. */
+/**
+ * How long the target is reported as down, which is longer than the operator waits to replace it.
+ */
 const LOST_SINCE_MS = 600_000;
 
 /** The target that gets a copy of nearly every volume and is then lost. */
@@ -37,7 +39,7 @@ export interface Usage {
   readonly peakMiB: number;
 }
 
-/** Started with {@link World.start}; `stop` ends everything, also after a failed start. */
+/** The processes of the scenario. See {@link World.start}; `stop` also cleans up a failed start. */
 export class World {
   readonly targets = new Map<string, { readonly ost: OstProcess; readonly dataDir: string }>();
   readonly #scratch = new Scratch();

@@ -93,7 +93,7 @@ export class Bed {
     return new Bed(grid, await startGatewayProgram(args, env, await bundle("gateway")));
   }
 
-  /** Gives the member its rules, or takes them away. */
+  /** Turns the member's access rules on or off. */
   async switchTo(side: Side): Promise<void> {
     const spec = this.#grid.spec(2, {
       functions: [{ name: "view", builtin: "Get" }],

@@ -11,7 +11,7 @@ import type { Bed, User } from "./bed.ts";
 import { pathOf, signIn } from "./bed.ts";
 import { OBJECT_JSON } from "./pairs.ts";
 
-/** The shape of the flood. */
+/** The options of the flood. */
 export interface FloodOptions {
   readonly provider: OidcProvider;
   /** Good callers, whose tokens are cached before the flood starts. */
@@ -24,7 +24,7 @@ export interface FloodOptions {
 const NEWCOMERS = 100;
 /** Calls of good callers in flight. */
 const GOOD_CONCURRENCY = 4;
-/** Keeping 100,000 of these tokens would take more than this. */
+/** The allowed growth of memory. Keeping 100,000 of these tokens would take more. */
 const GROWTH_MB_MAX = 64;
 
 /** The statuses and latencies of one group of callers. */

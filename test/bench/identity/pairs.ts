@@ -11,7 +11,7 @@ import { scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 import type { Bed, Side, User } from "./bed.ts";
 import { pathOf } from "./bed.ts";
 
-/** The shape of the load. */
+/** The options of the load. */
 export interface PairOptions {
   readonly users: readonly User[];
   readonly pairs: number;

@@ -1,5 +1,5 @@
-// The store's engine beside LMDB alone, in the same run and on the same disk: rounds of both take
-// turns, ratios are medians of the pairs. One JSON line per figure.
+// Compares the store's engine with plain LMDB, in the same run and on the same disk. Their rounds
+// alternate, and ratios are medians over the pairs. Prints one JSON line per figure.
 //   npm run bench -- kv [--seconds 2] [--pairs 3] [--objects 1000000] [--dir FOLDER]
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";

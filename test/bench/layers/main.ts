@@ -1,4 +1,4 @@
-// What a snapshot costs the writes that follow it, on one ost over loopback.
+// Measures how much a snapshot slows the writes that follow it, on one ost over loopback.
 //   npm run bench -- layers [--pairs 3] [--mebibytes 512]
 // Each pair makes the same writes to a full object without a snapshot and right after one. No block
 // is written twice, so every write after the snapshot has to copy, which is the worst case. A JSON
@@ -16,7 +16,9 @@ interface Load {
   readonly order: "random" | "sequential";
   readonly blockBytes: number;
   readonly depth: number;
-  /** Enough to fill half of the journal, so that a checkpoint competes with the writes. */
+  /**
+   * The number of writes. They fill half of the journal, so that a checkpoint competes with them.
+   */
   readonly count: number;
 }
 

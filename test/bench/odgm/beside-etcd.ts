@@ -1,5 +1,5 @@
-// A Raft shard beside etcd, three members each, on the same disk and the same cores: durable writes
-// in turns, and how long nothing is acknowledged when the leader is killed.
+// Compares a Raft shard with etcd, three members each, on the same disk and cores. Measures durable
+// writes in alternating runs, and the outage after the leader is killed.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
@@ -16,7 +16,7 @@ import { GridSubject } from "./subject.ts";
 import { valueOf } from "./ycsb.ts";
 
 const REPLICAS = 3;
-/** Connections of etcd's client, all to the leader, as ours has one stream to it. */
+/** The number of connections of etcd's client. All go to the leader, as our one stream does. */
 const ETCD_CONNECTIONS = 8;
 const WARM_UP_SECONDS = 5;
 
@@ -28,7 +28,7 @@ export interface BesideEtcdOptions {
   readonly keys: number;
   readonly seconds: number;
   readonly pairs: number;
-  /** Leaders killed, of each. */
+  /** How many times the leader of each system is killed. */
   readonly kills: number;
   readonly say: (line: string) => void;
 }
@@ -40,7 +40,7 @@ interface Run {
   readonly p99Ms: number;
 }
 
-/** Writes in turns: etcd, ours, etcd, ours, and so on; both run all the time. */
+/** Measures writes on etcd and on our shard in alternating runs. Both stay up all the time. */
 export async function besideEtcd(options: BesideEtcdOptions, reporter: Reporter): Promise<void> {
   const ours = await GridSubject.start(options.main, "Raft", REPLICAS);
   const etcd = await EtcdSubject.start(options.say);
@@ -62,7 +62,7 @@ export async function besideEtcd(options: BesideEtcdOptions, reporter: Reporter)
   await etcd.end();
 }
 
-/** Kills the leader of each again and again. */
+/** Measures failover by repeatedly killing the leader of each system. */
 export async function failover(options: BesideEtcdOptions, reporter: Reporter): Promise<void> {
   const ours = await GridSubject.start(options.main, "Raft", REPLICAS);
   const etcd = await EtcdSubject.start(options.say);
@@ -153,7 +153,7 @@ async function writeEtcd(etcd: EtcdSubject, load: WriteLoad): Promise<Run> {
   return { perSecond: operations / seconds, perCpuSecond: operations / cpuSeconds, p50Ms, p99Ms };
 }
 
-/** Acknowledged writes before a kill, so that it meets a subject under load. */
+/** The number of acknowledged writes before a kill, so that the kill happens under load. */
 const BEFORE_KILL = 50;
 /**
  * The timeout after which an unanswered write is retried at another member. The etcd probe uses it
@@ -188,7 +188,7 @@ async function outageOfOurs(ours: GridSubject): Promise<number> {
   return ms;
 }
 
-/** Writes one after the other, each at the next member if the last did not answer. */
+/** Sends writes in sequence, and moves to the next member when one does not answer. */
 function probeOurs(ours: GridSubject, acknowledged: number[]): { stop(): Promise<void> } {
   const requests = new RecordRequests(COLLECTION, valueOf(100));
   const clients = ours.members.map(({ odgm }) => new RecordClient([odgm.at("grpc")], requests));
@@ -217,7 +217,7 @@ function probeOurs(ours: GridSubject, acknowledged: number[]): { stop(): Promise
   };
 }
 
-/** Waits until writes are acknowledged again for a while, then answers how long they were not. */
+/** Waits until writes have been acknowledged again for a while, and returns the outage's length. */
 async function outageIn(acknowledged: readonly number[], killedAtMs: number): Promise<number> {
   const since = acknowledged.length;
   await whenAcknowledged(acknowledged, since + BEFORE_KILL);

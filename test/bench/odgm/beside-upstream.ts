@@ -1,7 +1,7 @@
-// Ours beside upstream's gateway and grid, which speak the same REST and gRPC: calls by the same
-// native tools in turns, while both run. Upstream's programs are not ours to start; whoever has them
-// running says where. Ours writes to a disk before it answers. Upstream encrypts nothing between its
-// programs, so ours do not either here.
+// Compares our gateway and grid with upstream's, which speak the same REST and gRPC. The same
+// native tools call them in alternating runs, while both are up. The benchmark does not start
+// upstream's programs; the user passes their addresses. Our grid writes to a disk before it
+// answers. Upstream does not encrypt traffic between its programs, so ours do not either here.
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
 
@@ -15,9 +15,9 @@ import { failuresText, valueOf } from "./ycsb.ts";
 
 /** The addresses of the upstream programs. */
 export interface Upstream {
-  /** host:port of its gateway. */
+  /** host:port of upstream's gateway. */
   readonly gateway: string;
-  /** host:port of its grid. */
+  /** host:port of upstream's grid. */
   readonly odgm: string;
   /** An upstream class with one partition. */
   readonly cls: string;
@@ -46,9 +46,9 @@ interface Comparison {
   readonly flags: Kind;
   /** The upstream operation to compare with, if it is of a different kind. */
   readonly reference?: Kind;
-  /** Ours over `oaas.DataStream`, where many calls share a message. */
+  /** Calls our grid over `oaas.DataStream`, where many calls share a message. */
   readonly isBatched?: boolean;
-  /** The target: at least this many times the calls of upstream. */
+  /** The target: our rate of calls must be at least this multiple of upstream's. */
   readonly target: number;
 }
 

@@ -1,5 +1,6 @@
-// Two replicas of an Mst shard that differ in d of n objects: bytes and rounds until they are equal.
-// Only the core runs, no network and no disk; messages are counted as they would be on the wire.
+// Two replicas of an Mst shard that differ in d of n objects: bytes and rounds until they are
+// equal. Only the core runs, no network and no disk; messages are counted as they would be on the
+// wire.
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { Documents, ObjectState } from "#workloads/core/grid/merge/index.ts";
@@ -21,7 +22,7 @@ import { below, exactly } from "./report.ts";
 
 const NODES = ["a", "b"] as const;
 const EPOCH_MS = STAMP_EPOCH_MS + 1_000_000;
-/** Passes after which the two are not going to become equal. */
+/** The number of passes after which the replicas are taken not to converge. */
 const PASSES_MAX = 10_000;
 
 /** The cost of converging. A round is one request with its answer. */
@@ -37,7 +38,7 @@ export interface Converged {
 interface Side {
   readonly node: string;
   readonly replica: MstReplica;
-  /** Objects that are not as {@link Pair} founded them. */
+  /** The objects that have changed since {@link Pair} created them. */
   readonly own: Map<string, Uint8Array>;
 }
 
@@ -52,7 +53,7 @@ function assertNone(): never {
   throw new Error("there are no documents");
 }
 
-/** Two replicas with the same n objects. Founding them is the long part. */
+/** Two replicas with the same n objects. Creating them takes most of the time. */
 export class Pair {
   readonly #sides: readonly [Side, Side];
   readonly #count: number;
@@ -75,7 +76,7 @@ export class Pair {
     }
   }
 
-  /** The first side writes d objects that lie evenly among all; then the other one pulls. */
+  /** One replica writes d evenly spread objects, and then the other replica pulls them. */
   converge(differing: number): Converged {
     const [writer, reader] = this.#sides;
     let objectBytes = 0;
@@ -158,7 +159,7 @@ function count(told: { requests: number; bytes: number }, message: MstMessage): 
   if (message.kind === "root" || message.kind === "fetch") told.requests += 1;
 }
 
-/** Keys of a page on average. */
+/** The average number of keys in a page. */
 const FANOUT = 16;
 /**
  * The bytes on the wire for a page on the path to a differing key, including its request. Such a
@@ -168,8 +169,8 @@ const FANOUT = 16;
 const PAGE_BYTES = 2048;
 
 /**
- * Bytes beside the objects themselves that O(d log n) allows for d differing keys of n: one page per
- * level and key. Without a difference: two messages with a root.
+ * The overhead in bytes, excluding the objects, that O(d log n) allows for d differing keys of n:
+ * one page per level and key. Equal replicas exchange two messages with a root.
  */
 export function overheadBound(objects: number, differing: number): number {
   const levels = Math.ceil(Math.log(Math.max(objects, FANOUT)) / Math.log(FANOUT)) + 1;
@@ -184,7 +185,7 @@ export interface ConvergeOptions {
   readonly say: (line: string) => void;
 }
 
-/** A pair of replicas for each number of objects. */
+/** Measures one pair of replicas for each number of objects. */
 export function converge(options: ConvergeOptions, reporter: Reporter): void {
   const { valueBytes } = options;
   for (const objects of options.objects) {

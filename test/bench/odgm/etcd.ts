@@ -34,8 +34,8 @@ interface EtcdMember {
 }
 
 /**
- * Three members, as etcd is by default: every write on the disks of two before it is answered. There
- * is mutual TLS between them, as between ours and in every cluster.
+ * Three etcd members with default settings: a write is on two disks before it is answered. They use
+ * mutual TLS, as our members and those of every cluster do.
  */
 export class EtcdSubject {
   readonly #program: string;
@@ -182,7 +182,7 @@ async function end(child: ChildProcess): Promise<void> {
   await ended;
 }
 
-/** Ids as the JSON gateway writes them. Throws while the member does not answer. */
+/** Returns a member's status, with ids as etcd's JSON gateway writes them. Throws if it is down. */
 async function statusOf(
   client: string,
 ): Promise<{ readonly leader: string; readonly member: string }> {

@@ -7,7 +7,7 @@ import { LatencyRecorder } from "./latency.ts";
 describe("a recorder", () => {
   it("knows percentiles of any size to 1.6 %, never too small", () => {
     const { next } = seededRng(1);
-    // From 10 microseconds to 100 seconds, evenly over the powers of ten.
+    // Latencies from 10 microseconds to 100 seconds, spread evenly on a logarithmic scale.
     const all = Array.from({ length: 20_000 }, () => 10 ** (next() * 7 - 2)).sort((a, b) => a - b);
     const recorder = new LatencyRecorder();
     for (const ms of all) recorder.record(ms);

@@ -2,10 +2,10 @@
 // few kilobytes, and a percentile is at most 1.6 % off.
 
 const STEPS = 64;
-/** Buckets up to 2^36 microseconds, about 19 hours. */
+/** The number of buckets, which reach up to 2^36 microseconds, about 19 hours. */
 const BUCKETS = STEPS * 32;
 
-/** Takes latencies in milliseconds. */
+/** A histogram of latencies, which are given in milliseconds. */
 export class LatencyRecorder {
   readonly #counts = new Uint32Array(BUCKETS);
   #count = 0;
@@ -41,7 +41,7 @@ export class LatencyRecorder {
   }
 }
 
-/** Below 64 microseconds one each; then 64 between every power of two and the next. */
+/** There is one bucket per microsecond below 64, and then 64 buckets per power of two. */
 function bucketOf(micros: number): number {
   const whole = Math.max(0, Math.floor(micros));
   if (whole < STEPS) return whole;

@@ -4,7 +4,7 @@ import type { Execute, OperationSource, Outcome } from "./load.ts";
 import { runLoad } from "./load.ts";
 import type { Operation } from "./mixes.ts";
 
-/** Records counted up from 0. */
+/** An operation source that numbers its records from 0 upwards. */
 class Counting implements OperationSource {
   readonly acknowledged: number[] = [];
   begun = 0;
@@ -59,7 +59,7 @@ describe("a closed loop", () => {
       nowMs: () => subject.nowMs,
     });
     expect(subject.mostInFlight).toBe(4);
-    // 4 are in flight when 100 ms are over; each takes its turn of 1 ms.
+    // Four operations are in flight after 100 ms, and each takes its turn of 1 ms.
     expect(result.operations).toBe(source.begun);
     expect(result.operations).toBe(103);
     expect(result.seconds).toBeCloseTo(0.103, 6);

@@ -1,7 +1,7 @@
-// Drives one subject for a while and takes the time of every operation. Closed loop: so many
-// operations in flight, the next when one ends; open loop: so many begin per second whatever the
-// subject does, and time counts from when an operation was due, so that a pause of the subject is
-// seen by all that it held up.
+// Puts load on one system for a while and times every operation. A closed loop keeps a fixed number
+// of operations in flight. An open loop starts a fixed number per second however the system
+// responds, and times each from when it was due, so that a pause shows in all operations that it
+// delayed.
 import { assertNever } from "#api/base/index.ts";
 
 import { LatencyRecorder } from "./latency.ts";
@@ -55,7 +55,7 @@ export interface LoadOptions {
   readonly nowMs?: () => number;
 }
 
-/** Runs to the end of its last operation. */
+/** Runs the load until its last operation has ended. */
 export function runLoad(options: LoadOptions): Promise<LoadResult> {
   return new Promise((resolve) => new Run(options, resolve).start());
 }

@@ -1,6 +1,7 @@
-// `npm run bench -- odgm`: what the object data grid does and what it costs. JSON lines on stdout,
-// progress on stderr; docs/benchmarks/odgm.md tells how to read them. Exit code 1 if a target was
-// missed. The load generator is this process; the subject's costs are counted without it.
+// `npm run bench -- odgm`: measures the performance and the resource use of the object data grid.
+// JSON lines on stdout, progress on stderr; docs/benchmarks/odgm.md tells how to read them. Exit
+// code 1 if a target was missed. The load generator is this process; the subject's costs are
+// counted without it.
 import { parseArgs } from "node:util";
 
 import { hostRunner } from "#hack/cluster/run-host.ts";

@@ -1,4 +1,4 @@
-// Many small objects in one collection: loading them, memory, starting again, listing all.
+// Measures one collection with many small objects: load time, memory, restart and a full listing.
 import { readFileSync } from "node:fs";
 
 import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
@@ -10,7 +10,7 @@ import type { ShardType } from "./subject.ts";
 import { GridSubject } from "./subject.ts";
 import { load, valueOf } from "./ycsb.ts";
 
-/** Largest page of a listing. */
+/** The largest page size of a listing. */
 const PAGE = 1024;
 const LOAD_CONCURRENCY = 256;
 /** The number of objects from which the targets apply. */

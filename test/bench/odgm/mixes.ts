@@ -13,11 +13,11 @@ export interface Operation {
   readonly kind: Kind;
   /** The record to operate on. For an insert, this is the new record. */
   readonly record: number;
-  /** Most records that a scan answers; 0 for others. */
+  /** The most records that a scan returns; 0 for other operations. */
   readonly length: number;
 }
 
-/** Shares in percent; together 100. */
+/** The share of each operation in percent. The shares of a mix add up to 100. */
 export const MIXES: Readonly<Record<MixName, readonly (readonly [Kind, number])[]>> = {
   A: [
     ["read", 50],
@@ -47,13 +47,13 @@ export const SCAN_LENGTH_MAX = 100;
 
 /**
  * The operations of one run. Inserted records become known in order, once they and all before them
- * are acknowledged, as in YCSB; nothing else is asked for.
+ * are acknowledged, as in YCSB. Only known records are requested.
  */
 export class Operations {
   readonly #shares: readonly (readonly [Kind, number])[];
   readonly #draw: Draw;
   readonly #keys: KeyChooser;
-  /** Records that are known to exist: all below. */
+  /** All records with a number below this one are known to exist. */
   #known: number;
   #next: number;
   readonly #early = new Set<number>();
@@ -97,7 +97,7 @@ export class Operations {
   }
 }
 
-/** The id of a record: in byte order as in number. */
+/** Returns the id of a record. Ids sort bytewise in the order of their numbers. */
 export function recordId(record: number): string {
   return `user${String(record).padStart(12, "0")}`;
 }

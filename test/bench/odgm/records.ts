@@ -1,6 +1,7 @@
-// The calls of a run over oaas.DataStream, as an outside client makes them: what is begun in one
-// event-loop turn leaves in one message, each call is acknowledged by itself. Requests are put
-// together from parts that were encoded once, so that the generator costs little beside the subject.
+// Makes the calls of a run over oaas.DataStream, as an outside client does. Calls that start in one
+// event-loop turn are sent in one message, and each is acknowledged separately. Requests are
+// assembled from parts that were encoded once, so that the generator uses little CPU compared with
+// the grid.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { status } from "@grpc/grpc-js";
 
@@ -58,7 +59,7 @@ export class RecordRequests {
     return withId(this.#get, GET_ID_TAG, id);
   }
 
-  /** A page that begins behind `after`; from the start without. */
+  /** Requests the page after the id `after`, or the first page if that is undefined. */
   list(after: string | undefined, limit: number): Uint8Array {
     const message = create(ListObjectsRequestSchema, { clsId: this.#cls, limit });
     if (after !== undefined) message.cursor = encodeCursor({ kind: "objects" }, after);

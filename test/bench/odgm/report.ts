@@ -8,7 +8,7 @@ export interface Line {
   readonly of?: Readonly<Record<string, string | number>>;
   readonly value: number;
   readonly unit: string;
-  /** Median of ours by the reference, over the pairs. */
+  /** The median over all pairs of our figure divided by the reference's. */
   readonly ratio?: number;
   /** The smallest and the largest of the ratios. */
   readonly ratioSpread?: readonly [number, number];
@@ -41,7 +41,7 @@ export function exactly(wanted: number): Target {
   return { text: `= ${wanted}`, ok: ({ value }) => value === wanted };
 }
 
-/** Prints lines, and knows afterwards whether every target was met. */
+/** Prints result lines, and tracks whether every target was met. */
 export class Reporter {
   readonly #name: string;
   readonly #write: (text: string) => void;
@@ -94,7 +94,7 @@ export class Reporter {
   }
 }
 
-/** The middle of a list, NaN if it is empty. */
+/** Returns the median of a list, or NaN if it is empty. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   const half = sorted.length >> 1;
@@ -104,8 +104,8 @@ export function median(values: readonly number[]): number {
 
 /**
  * The longest time without an acknowledged write that ends after the leader was killed, in the unit
- * of its arguments; undefined while nothing has been acknowledged since. It begins with the last
- * acknowledgement before, so it is never shorter than from the kill to the next one.
+ * of its arguments; undefined while nothing has been acknowledged since. The outage begins at the
+ * preceding acknowledgement, so it is never shorter than the time from the kill to the next one.
  */
 export function outage(acknowledgedAt: readonly number[], killedAt: number): number | undefined {
   let longest: number | undefined;

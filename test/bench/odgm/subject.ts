@@ -1,5 +1,5 @@
-// The grid that is measured: real members on loopback with mutual TLS between them, started from
-// the bundle that the image has, and what the kernel knows about them.
+// The grid under test: real members on loopback with mutual TLS, started from the same bundle as in
+// the image. Their CPU time and memory are read from the kernel.
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
@@ -18,7 +18,7 @@ export type ShardType = "Basic" | "Mst" | "Raft";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 
-/** Bundles of this run; native packages are found from there. */
+/** The folder for the bundles of this run. Native packages can be resolved from it. */
 const BUNDLES = join(ROOT, ".build", `bench-odgm-${process.pid}`);
 
 /** Removes what {@link bundle} has made. */
@@ -29,7 +29,7 @@ export function removeBundles(): void {
 /** A workload that has an image, named by its folder below `workloads`. */
 type Workload = "odgm" | "gateway" | "sdk/samples/echo";
 
-/** A workload's program as its image has it; the path of its main file. */
+/** Bundles a workload's program as for its image, and returns the path of its main file. */
 export async function bundle(workload: Workload): Promise<string> {
   const outdir = join(BUNDLES, workload);
   await build({
@@ -62,8 +62,8 @@ export class GridSubject {
   }
 
   /**
-   * Starts empty members that serve; `main` as {@link bundle} has made it. `isPlain`: without the
-   * mutual TLS that they have on a cluster.
+   * Starts empty members and waits until they serve. `main` is the result of {@link bundle}.
+   * `isPlain` turns off the mutual TLS that members use on a cluster.
    */
   static async start(
     main: string,
@@ -96,7 +96,7 @@ export class GridSubject {
     return this.#grid.pods;
   }
 
-  /** Every replica answers, and one leads if there is to be a leader. */
+  /** Waits until every replica answers and, if the shard type has a leader, one of them leads. */
   async whenReady(): Promise<void> {
     const ready = async ({ admin }: MemberPod): Promise<boolean> =>
       (await admin.getStatus({}, options)).shards[0]?.state === ShardState.READY;
@@ -161,7 +161,7 @@ export class GridSubject {
     await odgm.ended;
   }
 
-  /** SIGTERM; fails if it ends otherwise than in order. */
+  /** Sends SIGTERM, and throws unless the member exits cleanly. */
   async stop({ odgm }: MemberPod): Promise<void> {
     odgm.kill("SIGTERM");
     const { code, log } = await odgm.ended;
@@ -179,7 +179,7 @@ export class GridSubject {
     ]);
   }
 
-  /** Ends all of it; `clearAll` removes its folders at the end of the program. */
+  /** Ends all members. `clearAll` removes their folders at the end of the program. */
   async end(): Promise<void> {
     this.#grid.close();
     for (const { odgm } of this.members) odgm.kill("SIGKILL");

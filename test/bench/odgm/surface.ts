@@ -32,9 +32,9 @@ export interface Flags {
   /** Calls in flight. */
   readonly concurrency?: number;
   readonly seconds?: number;
-  /** gRPC only: instead of a closed loop. */
+  /** gRPC only: sends calls at this fixed rate instead of in a closed loop. */
   readonly rate?: number;
-  /** gRPC only: every key once, however long it takes. */
+  /** gRPC only: calls every key once, however long that takes. */
   readonly all?: boolean;
 }
 
@@ -66,7 +66,7 @@ export async function runTool(tool: string, address: string, flags: Flags): Prom
   const argv =
     flags.protocol === "rest" ? restArgv(address, flags) : grpcArgv(tool, address, flags);
   const { stdout } = await check(hostRunner, argv);
-  // JSON without a type; our own program or script writes it, as the last line.
+  // The last line is JSON from our own program or script, so the cast is safe.
   const told = JSON.parse(stdout.trimEnd().split("\n").at(-1) ?? "") as Told;
   if (told.failed > 0) {
     throw new Error(`${told.failed} calls failed${told.firstError ? `: ${told.firstError}` : ""}`);
@@ -89,7 +89,7 @@ function restArgv(address: string, flags: Flags): string[] {
   return ["wrk", ...load, `http://${address}`, "--", ...records];
 }
 
-/** The tools; the one for gRPC is compiled at its first use. */
+/** Provides the load tools. The one for gRPC is compiled on first use. */
 export async function buildTool(say: (line: string) => void): Promise<string> {
   await ensureHostPrograms(hostRunner, say, [WRK]);
   const module = join(import.meta.dirname, "go");
@@ -97,9 +97,9 @@ export async function buildTool(say: (line: string) => void): Promise<string> {
 }
 
 /**
- * What answers the calls of any client: a Basic shard with a gateway before it, in processes of
- * their own; and the native tools that call them, or others that speak the same: go/unary for gRPC,
- * wrk for REST, which leaves more of the cores to what is measured than a client in Go.
+ * The public API under test: a Basic shard behind a gateway, each in its own process. Also runs the
+ * native load tools against them, or against other servers with the same API: go/unary for gRPC,
+ * and wrk for REST, which leaves more CPU to the servers than a Go client.
  */
 export class Surface {
   readonly #grid: GridSubject;
@@ -120,8 +120,8 @@ export class Surface {
   }
 
   /**
-   * Starts an empty shard and a gateway; `functions` are those of its class, `isPlain`: without the
-   * mutual TLS that there is between the two on a cluster.
+   * Starts an empty shard and a gateway. `functions` are the functions of its class. `isPlain`
+   * turns off the mutual TLS that the two use on a cluster.
    */
   static async start(
     programs: { readonly odgm: string; readonly gateway: string },

@@ -1,6 +1,6 @@
-// What one call costs on the surface that any client can use, by a native load tool (go/unary): gRPC
-// and REST, at odgm itself and through the gateway, and a stateless function called directly and
-// through the gateway. Direct and gateway take turns, so that their ratio is of neighbouring runs.
+// Measures the cost of one call on the public API with a native load tool (go/unary): gRPC and
+// REST, at odgm and through the gateway, and a stateless function called directly and through the
+// gateway. Direct and gateway runs alternate, so that each ratio compares neighbouring runs.
 import { FUNCTION_ENV } from "#api/workload/oaas/programs/function.ts";
 import { startProgram } from "#test/conformance/gateway/support/process.ts";
 
@@ -11,7 +11,7 @@ import type { CountedRun, Run } from "./surface.ts";
 import { buildTool, runTool, Surface } from "./surface.ts";
 
 const WARM_UP_SECONDS = 1;
-/** The target for a stateless echo is at this rate. */
+/** The rate of calls at which the target for a stateless echo applies. */
 const ECHO_PER_SECOND = 500;
 const ECHO = "echo";
 
@@ -35,7 +35,7 @@ interface Subjects {
   readonly echo: string;
 }
 
-/** The ways of a call: to odgm itself, and through the gateway over both protocols. */
+/** The routes of a call: directly to odgm, or through the gateway over either protocol. */
 const PATHS = ["direct", "gateway", "gateway-rest"] as const;
 type Path = (typeof PATHS)[number];
 

@@ -26,7 +26,7 @@ export interface YcsbOptions {
 
 /** Operations in flight while records are loaded. */
 const LOAD_CONCURRENCY = 128;
-/** Unmeasured at first, so that the compiler has seen the paths of the mix. */
+/** The unmeasured time at the start, in which the JIT compiles the code paths of the mix. */
 const WARM_UP_SECONDS = 1;
 
 /** Loads the records, then runs the mixes one after the other; those that insert come last. */
@@ -75,12 +75,12 @@ export async function load(
   throw new Error(`${result.operations} of ${records} records loaded: ${failuresText(result)}`);
 }
 
-/** A value without pattern, the same in every run. */
+/** Returns a pseudo-random value that is the same in every run. */
 export function valueOf(bytes: number): Uint8Array {
   return seededRng(bytes).bytes(bytes);
 }
 
-/** Failures by reason, for people. */
+/** Formats the failures by reason for display. */
 export function failuresText({ failures }: LoadResult): string {
   return [...failures].map(([reason, count]) => `${count} ${reason}`).join(", ");
 }

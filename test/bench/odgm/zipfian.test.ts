@@ -66,7 +66,7 @@ describe("ranks", () => {
   });
 
   it("of ten billion items have the sum that they should have", () => {
-    // A part summed up, the rest by Euler-Maclaurin.
+    // Sum the first terms directly, and approximate the rest with Euler-Maclaurin.
     const from = 1_000_000;
     const rest =
       (SCATTERED_ITEMS ** (1 - THETA) - from ** (1 - THETA)) / (1 - THETA) +

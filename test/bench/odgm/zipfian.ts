@@ -3,17 +3,17 @@
 
 /** YCSB's skew: the most popular of n items is asked for in 1/zeta(n) of all cases. */
 export const THETA = 0.99;
-/** YCSB scatters ranks of this many items over the keys, whatever their number. */
+/** YCSB hashes the ranks of this many items onto the keys, however many keys there are. */
 export const SCATTERED_ITEMS = 1e10;
-/** zeta(10^10) at {@link THETA}; YCSB has the same constant, the test sums it up. */
+/** zeta(10^10) at {@link THETA}. YCSB has the same constant, and the test recomputes it. */
 export const SCATTERED_ZETA = 26.46902820178302;
 
 /** Draws a number in [0, 1). */
 export type Draw = () => number;
 
 /**
- * Ranks from 0, the smaller the more popular (Gray et al., "Quickly generating billion-record
- * synthetic databases", SIGMOD 1994). The number of items may grow.
+ * Draws ranks from 0 upwards; smaller ranks are more popular (Gray et al., "Quickly generating
+ * billion-record synthetic databases", SIGMOD 1994). The number of items may grow.
  */
 export class Zipfian {
   #items = 0;
@@ -56,13 +56,13 @@ export class Zipfian {
   }
 }
 
-/** Says which record, from 0, the next operation is about. */
+/** Chooses the record of the next operation. Records are numbered from 0. */
 export interface KeyChooser {
-  /** `records`: how many exist. */
+  /** `records` is the number of records that exist. */
   next(records: number): number;
 }
 
-/** Popular records lie anywhere among all: ranks of {@link SCATTERED_ITEMS}, hashed. */
+/** Spreads the popular records over all keys, by hashing ranks of {@link SCATTERED_ITEMS} items. */
 export function scattered(draw: Draw): KeyChooser {
   const ranks = new Zipfian({ items: SCATTERED_ITEMS, draw, zeta: SCATTERED_ZETA });
   return { next: (records) => mixed(ranks.next()) % records };
@@ -79,7 +79,7 @@ export function latest(draw: Draw, records: number): KeyChooser {
   };
 }
 
-/** A rank below 2^53 as 32 bits without pattern (the finalizer of MurmurHash3, of both halves). */
+/** Hashes a rank below 2^53 to 32 bits, with the finalizer of MurmurHash3 on both halves. */
 export function mixed(rank: number): number {
   const high = finalized(Math.floor(rank / 2 ** 32) + 0x9e3779b9);
   return finalized((rank ^ high) >>> 0);

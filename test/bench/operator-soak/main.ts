@@ -1,7 +1,8 @@
-// `npm run bench -- operator-soak`: our operator under churn for a long time: edits, deletions with
-// recreation, and foreign changes of children, at a steady rate. What must stay flat: memory,
-// descriptors, connections. In the end every object and child is compared with what was asked for.
-// JSON lines on stdout, progress on stderr; exit code 1 if something grew or is wrong.
+// `npm run bench -- operator-soak`: runs our operator under a long, steady churn of edits,
+// deletions with recreation, and foreign changes of children. Memory, descriptors and connections
+// must not grow. At the end every object and child is compared with the desired state. Prints JSON
+// lines on stdout and progress on stderr. The exit code is 1 if a resource grew or an object is
+// wrong.
 //   --n 5000 --minutes 20 --rate 15   objects, length, operations per second
 
 import { mkdirSync } from "node:fs";
@@ -26,7 +27,7 @@ const WORKERS = 16;
 const SAMPLE_MS = 10_000;
 /** Usage counts as flat if it grows by at most this factor from the first third to the end. */
 const GROWTH_MAX = 1.05;
-/** A connection that is being replaced is there twice. */
+/** The allowed growth in descriptors. A connection that is being replaced counts twice. */
 const DESCRIPTORS_MORE_MAX = 4;
 
 interface Sample {
@@ -36,7 +37,7 @@ interface Sample {
   readonly sockets: number;
 }
 
-/** Everything that the user wants, changed by the churn and compared in the end. */
+/** The desired state of all objects. The churn changes it, and it is compared at the end. */
 class Churn {
   readonly texts: string[];
   readonly tookMs: number[] = [];
@@ -58,7 +59,7 @@ class Churn {
     const pauseMs = (1000 * WORKERS) / ratePerSecond;
     for (let turn = 0; performance.now() < untilMs; turn++) {
       const startedAtMs = performance.now();
-      // A large odd step visits all objects of the share in an order that no cache likes.
+      // A large odd step visits all objects of the share in an order that defeats caching.
       const index = ((turn * 7919) % Math.floor(this.texts.length / WORKERS)) * WORKERS + share;
       await this.#one(index, turn);
       const restMs = pauseMs - (performance.now() - startedAtMs);
@@ -184,7 +185,7 @@ async function churnAndSample(churn: Churn, pid: number): Promise<readonly Sampl
   return samples;
 }
 
-/** Prints the lines; true if everything is flat and right. */
+/** Prints the results. Returns true if no resource has grown and all objects are correct. */
 function report(
   churn: Churn,
   samples: readonly Sample[],
@@ -244,7 +245,7 @@ function report(
   return lines.every((line) => !("ok" in line) || line.ok);
 }
 
-/** Least squares, in MB per hour. */
+/** Returns the least-squares slope of the memory, in MB per hour. */
 function slopeOf(samples: readonly Sample[]): number {
   const count = samples.length;
   const meanX = samples.reduce((sum, one) => sum + one.atSeconds, 0) / count;

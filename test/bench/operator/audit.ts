@@ -1,10 +1,10 @@
-// Requests as the API server has logged them, per user: neither subject counts its own.
+// Counts requests per user from the API server's audit log, so neither operator counts its own.
 
 import { closeSync, openSync, readSync, statSync } from "node:fs";
 
 /** Requests of one user in one stretch of the audit log. */
 export interface Requests {
-  /** Without Events and Leases, by `VERB resource` or `VERB resource/subresource`. */
+  /** Requests by `VERB resource` or `VERB resource/subresource`, without Events and Leases. */
   readonly byVerb: Readonly<Record<string, number>>;
   /** POST, PUT, PATCH, DELETE without Events and Leases. */
   readonly writes: number;
@@ -13,7 +13,7 @@ export interface Requests {
   readonly watches: number;
   readonly events: number;
   readonly leases: number;
-  /** Answered 409 Conflict. */
+  /** The number of requests that were answered with 409 Conflict. */
   readonly conflicts: number;
 }
 

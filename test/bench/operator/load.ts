@@ -9,7 +9,7 @@ const FIELD_MANAGER = "bench-load";
 /** If no pending work finishes for this long, the operator under test has lost some work. */
 const STALL_MS = 90_000;
 
-/** When each object was sent, and how long it took to be seen done. */
+/** When each object was sent, and how long it took until the watch showed it as done. */
 export interface Finished {
   /** The time from the first request until the last object is done. */
   readonly allMs: number;
@@ -26,10 +26,8 @@ interface Waiting {
 }
 
 /**
- * The user of the benchmark: creates, edits and deletes Sites, and sees through a watch of its own
- * when each of them is done.
- *
- * One namespace.
+ * The benchmark's client. It creates, edits and deletes Sites in one namespace, and uses its own
+ * watch to see when each change is done.
  */
 export class Load {
   readonly #client: Client;
@@ -38,7 +36,7 @@ export class Load {
   readonly #waiting = new Map<string, Waiting>();
   #closed = false;
   #watch: WatchResponse | undefined;
-  /** Up to where the watch has told. */
+  /** The last resource version that the watch has delivered. */
   #version = "";
   #progressAtMs = performance.now();
   readonly #stallCheck = setInterval(() => this.#checkProgress(), 5_000);
@@ -57,7 +55,7 @@ export class Load {
     return load;
   }
 
-  /** Creates `count` Sites as fast as 16 connections do and waits until all are Ready. */
+  /** Creates `count` Sites as fast as 16 connections allow, and waits until all are Ready. */
   create(count: number): Promise<Finished> {
     const options = { fieldManager: FIELD_MANAGER };
     return this.#each(
@@ -76,7 +74,7 @@ export class Load {
     );
   }
 
-  /** Creates one Site; milliseconds until it is Ready. */
+  /** Creates one Site, and returns the milliseconds until it is Ready. */
   async createOne(index: number, text: string): Promise<number> {
     const name = siteName(index);
     const startedAtMs = performance.now();
@@ -86,7 +84,7 @@ export class Load {
     return (await done) - startedAtMs;
   }
 
-  /** Deletes one Site; milliseconds until it is gone. */
+  /** Deletes one Site, and returns the milliseconds until it is gone. */
   async deleteOne(index: number): Promise<number> {
     const name = siteName(index);
     const startedAtMs = performance.now();
@@ -95,11 +93,11 @@ export class Load {
     return (await done) - startedAtMs;
   }
 
-  /** Edits one Site; milliseconds until its status says that the edit is done. */
+  /** Edits one Site, and returns the milliseconds until its status shows the edit. */
   async edit(index: number, text: string): Promise<number> {
     const name = siteName(index);
     const startedAtMs = performance.now();
-    // The status may come before the answer to the edit: the text tells which edit it is about.
+    // The status may arrive before the response to the edit, so the edit is identified by its text.
     const done = this.#when(name, (object) => object.spec.text === text && isReady(object));
     const object = site(this.#namespace, name, text);
     await this.#client.apply(SITE, object, { fieldManager: FIELD_MANAGER });
@@ -142,7 +140,7 @@ export class Load {
     const end = new Promise<number>((resolve, reject) => {
       this.#waiting.set(name, { judge, resolve, reject });
     });
-    // A request that fails is reported first; its end is then of no interest.
+    // If the request fails, that failure is reported and the outcome of `end` no longer matters.
     end.catch(() => undefined);
     return end;
   }
@@ -173,7 +171,9 @@ export class Load {
     return watch;
   }
 
-  /** An API server ends watches that do not keep up; the next one goes on where it ended. */
+  /**
+   * Follows the watch. The API server ends slow watches, so a new one resumes where the last ended.
+   */
   async #follow(first: WatchResponse): Promise<void> {
     try {
       await this.#read(first);

@@ -1,11 +1,12 @@
-// `npm run bench -- operator`: one operator on our runtime and the same on controller-runtime, on a
-// real kube-apiserver, in turns. JSON lines on stdout, progress on stderr. Exit code 1 if a target
-// is missed.
+// `npm run bench -- operator`: compares one operator on our runtime with the same operator on
+// controller-runtime, in alternating runs on a real kube-apiserver. Prints JSON lines on stdout and
+// progress on stderr. The exit code is 1 if a target is missed.
 //   --n 100,1000   objects; 10,000 takes about twenty minutes a pair
 //   --runs 3       pairs per count; what is judged is the median of the pairs' ratios
 //   --rest 60      seconds watched at rest
 //   --only ours    one subject alone: no ratios, nothing is judged
-//   --no-pin       wherever the kernel wants, instead of a core for the subject and one for the rest
+//   --no-pin       wherever the kernel wants, instead of a core for the subject and one for the
+//                  rest
 //   --raw FILE     adds every run as a JSON line to FILE, and reports all runs that are in it
 //   --runs 0       with --raw: reports only
 //   --plot FILE    the report as an SVG

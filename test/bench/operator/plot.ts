@@ -1,6 +1,6 @@
 // The report as a picture: one panel per figure, one pair of bars per count, ours above the
-// reference, each with its value. Plain SVG, drawn here because a chart library would be larger than
-// what it draws.
+// reference, each with its value. Plain SVG, drawn here because a chart library would be larger
+// than what it draws.
 
 import type { ReportLine } from "./report.ts";
 

@@ -2,13 +2,13 @@
 
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 
-/** USER_HZ of /proc: 100 on every Linux that Node runs on. */
+/** USER_HZ, the unit of times in /proc. It is 100 on every Linux that Node runs on. */
 const TICKS_PER_SECOND = 100;
 
 /** CPU seconds of all threads since the start, user and kernel. */
 export function cpuSeconds(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-  // The name in parentheses may hold anything, so fields are counted from its end.
+  // The process name in parentheses may contain any character, so fields are counted after it.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
 }
@@ -46,7 +46,7 @@ export function descriptors(pid: number): { readonly all: number; readonly socke
   };
 }
 
-/** Undefined for one that was closed since the folder was read. */
+/** Returns a descriptor's target, or undefined if it was closed after the folder was read. */
 function targetOf(path: string): string | undefined {
   try {
     return readlinkSync(path);

@@ -1,9 +1,9 @@
-// The few numbers that are read from /metrics of both subjects, which share the names.
+// Reads a few metrics from /metrics. Both operators use the same metric names.
 
 /** A scrape of one subject. */
 export interface Scrape {
   readonly leading: boolean;
-  /** Passes that ended well. */
+  /** The number of reconciles that succeeded. */
   readonly succeeded: number;
   readonly failed: number;
   /** Keys waiting or being worked on. */

@@ -44,7 +44,7 @@ function lineOf(results: readonly RunResult[], bench: string): ReportLine {
 }
 
 describe("report", () => {
-  // A machine that grows slower from pair to pair: only neighbours may be compared.
+  // The machine gets slower from pair to pair, so only neighbouring runs are comparable.
   const drifting = [
     run("ours", { readySeconds: 9 }),
     run("controller-runtime", { readySeconds: 10 }),

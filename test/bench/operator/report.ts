@@ -10,7 +10,7 @@ import type { Subject } from "./subject.ts";
 export interface ReportLine {
   readonly bench: string;
   readonly n: number;
-  /** Median of ours. */
+  /** The median of our operator's runs. */
   readonly value: number;
   readonly unit: string;
   /** Median of the reference. */
@@ -33,7 +33,7 @@ interface Figure {
 
 interface Target {
   readonly text: string;
-  /** Judged at this count only, if given. */
+  /** If set, the target applies only at this number of objects. */
   readonly n?: number;
   readonly ok: (value: number, ratio: number) => boolean;
 }
@@ -175,7 +175,7 @@ function lineOf(
   };
 }
 
-/** The middle of a list, NaN if it is empty. */
+/** Returns the median of a list, or NaN if it is empty. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   const half = sorted.length >> 1;

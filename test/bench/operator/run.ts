@@ -13,7 +13,7 @@ import { namespace, openTestbed } from "./testbed.ts";
 /** Options of one benchmark run. */
 export interface RunOptions {
   readonly count: number;
-  /** Core of the subject; wherever the kernel wants if not given. */
+  /** The core to which the operator is pinned; undefined leaves the choice to the kernel. */
   readonly core: number | undefined;
   /** How long the idle operator is observed. */
   readonly restSeconds: number;
@@ -42,21 +42,21 @@ export interface RunResult {
   readonly restartRequests: Requests;
   readonly restartPeakMb: number;
   readonly restartSettledMb: number;
-  /** An edit at rest, and one while all objects wait for their first pass after a restart. */
+  /** The latency of an edit when idle, and of one while all objects are queued after a restart. */
   readonly idleEditSeconds: number;
   readonly backlogEditSeconds: number;
-  /** Objects that had had their first pass when that edit was done. */
+  /** The number of objects that had been reconciled once when that edit was done. */
   readonly passesBeforeEdit: number;
   readonly deleteSeconds: number;
 }
 
 const NAMESPACE = "bench";
-/** A subject that has had nothing to do for this long has told all its Events. */
+/** An operator that has been idle for this long has sent all its Events. */
 const QUIET_MS = 1_000;
 
 /**
- * One run of one subject: from an empty API server to N Ready objects, at rest, restarted, edited
- * in the middle of its backlog, and emptied.
+ * Runs one operator once. It creates N objects on an empty API server until all are Ready, idles,
+ * restarts the operator, edits an object during the backlog, and deletes all objects.
  */
 export async function runOnce(subject: Subject, options: RunOptions): Promise<RunResult> {
   const testbed = await openTestbed([subject.name]);
@@ -177,7 +177,7 @@ class Run {
     };
   }
 
-  /** Edits the object that was created last once the first pass of any object is over. */
+  /** Edits the most recently created object, as soon as any object has been reconciled. */
   async #backlogEdit(running: RunningSubject) {
     const { count } = this.#options;
     await this.#passes(running, 1);

@@ -1,4 +1,4 @@
-// The two operators as programs: how each is built, started on a core of its own, and ended.
+// Builds each of the two operators, starts it on its own core, and stops it.
 
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
@@ -49,7 +49,7 @@ function imageFlags(): readonly string[] {
   return (JSON.parse(entrypoint) as readonly string[]).slice(1, -1);
 }
 
-/** Our operator, bundled and started as an image's program is. `nodeFlags` for experiments. */
+/** Bundles our operator like the program of an image. `nodeFlags` are for experiments. */
 export async function buildOurs(nodeFlags: readonly string[]): Promise<Subject> {
   const outdir = join(ROOT, ".build", "bench-operator", "app");
   rmSync(outdir, { recursive: true, force: true });
@@ -94,11 +94,11 @@ export async function buildTheirs(say: (line: string) => void): Promise<Subject>
   };
 }
 
-/** A subject that runs. */
+/** A running operator. */
 export interface RunningSubject {
   readonly pid: number;
   readonly metrics: string;
-  /** SIGTERM; resolves when it has ended, fails if it ended badly. */
+  /** Sends SIGTERM and waits for the exit. Rejects unless the exit was clean. */
   stop(): Promise<void>;
   /** Throws if the subject's process has exited unexpectedly. */
   assertAlive(): void;
@@ -132,7 +132,7 @@ export async function startSubject(
     throw new Error(`${subject.name} has ended, see ${options.log}`);
   };
   return {
-    // taskset becomes the subject: it calls exec.
+    // taskset calls exec, so its pid is the operator's.
     pid: child.pid ?? 0,
     metrics,
     assertAlive,
@@ -145,7 +145,7 @@ export async function startSubject(
   };
 }
 
-/** Resolves once the subject leads. */
+/** Resolves once the operator has won the leader election. */
 export async function whenLeading(running: RunningSubject): Promise<void> {
   for (;;) {
     running.assertAlive();

@@ -36,7 +36,7 @@ export interface SubjectAccess {
 export interface Testbed {
   readonly cluster: Cluster;
   readonly auditLog: string;
-  /** The load's user and connections. */
+  /** The client of the load generator, with its own user and connections. */
   readonly client: Client;
   readonly transport: Transport;
   readonly apiserverPid: number;
@@ -110,7 +110,10 @@ export async function openTestbed(
   };
 }
 
-/** A bench that is broken off leaves no API server behind. Returns how to stop listening. */
+/**
+ * Cleans up on a signal, so that an interrupted benchmark leaves no API server behind. Returns a
+ * function that removes the listeners.
+ */
 function onSignals(clear: () => Promise<void>): () => void {
   const signals = ["SIGINT", "SIGTERM"] as const;
   const end = (): void => {
@@ -160,7 +163,7 @@ async function install(cluster: Cluster, accounts: readonly string[]): Promise<v
   await waitForCrds(cluster, ["sites.bench.example.io"]);
 }
 
-/** The first requests of a kind cost an API server far more than all later ones. */
+/** Warms up the API server, because the first requests for a kind cost far more than later ones. */
 async function warmUp(client: Client): Promise<void> {
   for (let round = 0; round < 200; round++) {
     await client.apply(SITE, site(SYSTEM_NAMESPACE, "warm-up", String(round)), {
@@ -175,7 +178,7 @@ export function namespace(name: string): KubeObject {
   return { apiVersion: "v1", kind: "Namespace", metadata: { name } };
 }
 
-/** The same rights for every subject. */
+/** Returns RBAC objects that give every operator the same rights. */
 function rights(accounts: readonly string[]): readonly KubeObject[] {
   const read = ["get", "list", "watch"];
   const write = ["create", "update", "patch", "delete"];

@@ -1,8 +1,9 @@
-// How fast one ost is with one client, over loopback, page cache warm: one JSON line per figure.
+// Measures the speed of one ost with one client, over loopback and with a warm page cache. Prints
+// one JSON line per figure.
 //   npm run bench -- ost [--seconds 3] [--spin 0] [--data DIR] [--beside HOST:PORT]
-// 1 MiB at depth 32 must not fail. With --beside, another server of the published protocol that runs
-// on these cores takes turns with ours, and the ratios are printed: medians of interleaved pairs,
-// above 1 where ours is faster. An object is made there and released.
+// 1 MiB at depth 32 must not fail. With --beside, another server of the published protocol that
+// runs on these cores takes turns with ours, and the ratios are printed: medians of interleaved
+// pairs, above 1 where ours is faster. An object is made there and released.
 import { spawn } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -38,7 +39,7 @@ const compared: readonly Load[] = (["read", "write"] as const).flatMap((operatio
 ]);
 const PAIRS = 5;
 
-/** Random aligned I/O at a fixed depth for a while. */
+/** Runs random aligned I/O at a fixed queue depth for the given time. */
 async function run(object: RemoteObject, load: Load, seconds: number) {
   const { operation, blockBytes, depth } = load;
   const data = Buffer.alloc(blockBytes, 7);
@@ -91,7 +92,7 @@ async function startServer(dataDir: string, spin: string) {
   return { child, port };
 }
 
-/** An object full of data on a server, made anew. */
+/** Creates a new object on a server and fills it with data. */
 async function prepare(address: { readonly host: string; readonly port: number }) {
   const client = new OstClient({ address });
   await client.release(id);

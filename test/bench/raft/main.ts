@@ -1,8 +1,8 @@
-// What the Raft core itself costs: three members in one process, instant disks, frames encoded and
-// decoded, no waiting for anything. One JSON line per figure; seconds are CPU seconds of all three
-// members together, so that a busy machine changes little.
+// Measures the cost of the Raft core alone: three members in one process, with instant disks, real
+// encoding of frames, and no waiting. Prints one JSON line per figure. Seconds are the CPU seconds
+// of all three members together, so that a busy machine has little effect.
 //   npm run bench -- raft [--seconds 2] [--bytes 100]
-// A real group adds its disk and its network; these figures say what is left when they are free.
+// A real group adds its disk and its network; these figures show the cost without them.
 import { parseArgs } from "node:util";
 
 import { joined } from "#api/base/index.ts";
@@ -26,7 +26,7 @@ import {
 
 const MEMBERS = ["n1", "n2", "n3"] as MemberId[];
 const [LEADER] = MEMBERS as [MemberId];
-/** Entries after which every member compacts. */
+/** Every member compacts its log after this many entries. */
 const KEEP_ENTRIES = 5000;
 
 /** Three nodes with the same groups; n1 leads all of them. */
@@ -140,7 +140,7 @@ function tell(figure: Readonly<Record<string, string | number>>): void {
   console.log(JSON.stringify(figure));
 }
 
-/** Proposals in turns of `batch`, spread over the groups, until the time is over. */
+/** Proposes entries in batches of `batch`, spread over the groups, until the time is over. */
 function proposals(
   options: { readonly groups: number; readonly batch: number; readonly usesBytes: boolean },
   limits: { readonly seconds: number; readonly entryBytes: number },
@@ -150,7 +150,7 @@ function proposals(
   trio.applied = 0;
   const started = cpuSeconds();
   let id = 0;
-  // The clock of the CPU costs microseconds itself.
+  // Reading the CPU clock takes microseconds, so it is read only every 64 turns.
   for (let turn = 0; turn % 64 !== 0 || cpuSeconds() - started < limits.seconds; turn += 1) {
     for (let at = 0; at < options.batch; at += 1) {
       id += 1;
@@ -168,7 +168,7 @@ function proposals(
   });
 }
 
-/** Linearizable reads, all of a turn confirmed by one round. */
+/** Measures linearizable reads. One round of messages confirms all reads of a batch. */
 function reads(batch: number, seconds: number): void {
   const trio = new Trio(1, { usesBytes: true });
   const started = cpuSeconds();

@@ -18,7 +18,7 @@ const run = promisify(execFile);
 interface GarageNode {
   readonly pid: number;
   readonly port: number;
-  /** id@address */
+  /** The node's name, as id@address. */
   readonly name: string;
   command(...args: readonly string[]): Promise<string>;
 }

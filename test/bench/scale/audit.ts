@@ -37,7 +37,7 @@ export class Audit {
     this.#seen = new Uint8Array(population.objects);
   }
 
-  /** Checks one record, in the form that it has in a backup. */
+  /** Checks one record, which is given in the form that it has in a backup. */
   take({ key, value }: SeedRecord): void {
     const whole = storeKeyOf(key);
     const { id, kind, entryKey } = parseKey(whole);
@@ -49,7 +49,7 @@ export class Audit {
     }
   }
 
-  /** Reports the records that never came. */
+  /** Reports the expected records that were never seen. */
   finish(): void {
     const { objects, expired } = this.#population;
     for (let number = expired; number < objects; number += 1) {

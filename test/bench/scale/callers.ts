@@ -11,9 +11,11 @@ import type { MethodName } from "./objects.ts";
 import { objectIdOf } from "./objects.ts";
 
 const TICK_MS = 10;
-/** Calls that wait at the same time. Further ones are left out. */
+/** The most calls in flight. Further calls are skipped. */
 const IN_FLIGHT_MAX = 256;
-/** A prime, so that consecutive calls go to objects that lie far apart and reach all of them. */
+/**
+ * A prime step, so that consecutive calls go to objects that lie far apart and reach all of them.
+ */
 const STRIDE = 10_007;
 /** In the mix `churn`, one in this many calls creates an object. */
 const VISIT_EVERY = 4;

@@ -1,4 +1,5 @@
-// Three members, a gateway and a runner as processes on loopback, and the operator's part.
+// Three members, a gateway and a runner as processes on loopback. This file also plays the
+// operator.
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, rm } from "node:fs/promises";
@@ -45,7 +46,7 @@ export interface ClusterOptions {
   readonly programs: Programs;
   readonly kept: Kept;
   readonly state: KeptState;
-  /** The limit of each wait. */
+  /** The timeout of each wait. */
   readonly deadlineMs: number;
   /** Ends the run. It is called if a process ends by itself or a call fails for good. */
   readonly fail: (cause: unknown) => void;

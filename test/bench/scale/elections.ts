@@ -8,7 +8,7 @@ export type ByGroup = Readonly<Record<string, number>>;
 export class Elections {
   readonly #terms = new Map<number | "meta", { readonly first: bigint; last: bigint }>();
 
-  /** A group counts from the first report in which it has a leader. */
+  /** Records the members' terms. A group counts from the first report in which it has a leader. */
   observe(statuses: readonly MemberStatus[]): void {
     for (const { meta, shards } of statuses) {
       this.#observe("meta", meta);
@@ -16,7 +16,7 @@ export class Elections {
     }
   }
 
-  /** The terms that have begun since. A transfer of leadership begins one, too. */
+  /** The number of terms begun since the first report. A leadership transfer also begins one. */
   get count(): number {
     return Object.values(this.byGroup).reduce((sum, count) => sum + count, 0);
   }

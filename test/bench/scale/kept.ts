@@ -28,7 +28,7 @@ export interface Layout {
 export interface KeptState {
   readonly population: Population;
   layout: Layout;
-  /** Three for each member. Generations name them, so they must not change. */
+  /** Three ports for each member. Generations name them, so they must not change. */
   readonly ports: readonly number[];
   /** The counters when the benchmark last ended; absent: all are 0. */
   counters?: Ranges;

@@ -41,7 +41,7 @@ export class Ledger {
     this.#high = ranges?.high.slice() ?? new Array<number>(this.size).fill(0);
   }
 
-  /** A copy. */
+  /** Returns a copy of the counters' ranges. */
   get ranges(): Ranges {
     return { low: this.#low.slice(), high: this.#high.slice() };
   }
@@ -67,7 +67,9 @@ export class Ledger {
     this.observe(this.objectAt(index), value, faults);
   }
 
-  /** Checks the counter of any object while it has no call. From then on it must have this value. */
+  /**
+   * Checks the counter of any object that has no call in flight. Later checks expect this value.
+   */
   observe(object: number, value: number, faults: Faults): void {
     const index = (object - this.#first) / this.#step;
     const [low, high] = [this.#low[index] ?? 0, this.#high[index] ?? 0];

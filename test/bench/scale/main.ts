@@ -114,7 +114,8 @@ async function runPhases(): Promise<void> {
   if (results.length > 0) console.error(renderResults(results));
   await clearAll();
   removeBundles();
-  // After a failure the callers still run, so the state is saved last, in the turn of the exit.
+  // After a failure the callers still run, so the state is saved last, in the same tick as the
+  // exit.
   if (values.keep !== undefined) run?.save();
   process.exit();
 }

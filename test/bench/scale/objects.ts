@@ -7,7 +7,7 @@ const DIGITS = 9;
 const PREFIX = "o-";
 const TEXT_LENGTH = 200;
 const ALARM_EVERY = 10;
-/** Much larger than the window of gzip, so that backups do not shrink to nothing. */
+/** A pool of random bytes. It is much larger than gzip's window, so that backups stay large. */
 const POOL = createHash("shake256", { outputLength: 3 * 2 ** 20 }).digest("base64url");
 
 /** The largest size that ids can number. */

@@ -35,13 +35,13 @@ export interface Outcome {
 
 /** A benchmark phase, which measures one operation. */
 export interface Phase {
-  /** The class that it needs newly loaded. Absent: it works on the class that is there. */
+  /** The class that the phase needs newly loaded. If absent, the phase uses the current class. */
   readonly needs?: "empty" | "basic" | "expiring";
   /** The calls that run meanwhile; absent: none. */
   readonly mix?: Mix;
   /** The class is out of service by design, so the pause has no aim. */
   readonly isOffline?: boolean;
-  /** Runs before the calls begin, and is not measured. */
+  /** A step that runs before the calls begin, and is not measured. */
   prepare?(session: Session): Promise<void>;
   run(session: Session, context: PhaseContext): Promise<Outcome>;
 }

@@ -16,7 +16,10 @@ function probe(): void {
   const collectGarbage = runInNewContext("gc") as () => void;
   const socket = connect(Number(process.env["BENCH_PROBE_PORT"]), "127.0.0.1").unref();
   let [ticks, turnMs] = [0, 0];
-  /** Set by each tick, and after a requested collection, which is no turn of the program. */
+  /**
+   * The time of the last tick. Also set after a requested collection, so that it counts as no
+   * delay.
+   */
   let tickedMs: number | undefined;
   const tick = (): void => {
     const nowMs = performance.now();

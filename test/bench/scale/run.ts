@@ -26,7 +26,7 @@ export interface RunOptions extends MeasureSettings {
 /** The phases of one invocation of the benchmark. */
 export class Run {
   readonly #options: RunOptions;
-  /** Set once the members run. */
+  /** The session, which is set once the members run. */
   #session: Session | undefined;
   /** The state of a class that is loaded completely; undefined while there is none. */
   #loaded: KeptState | undefined;

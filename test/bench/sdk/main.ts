@@ -1,6 +1,6 @@
-// A method of a class in TypeScript beside the same function written by hand: real programs on this
-// machine, calls from here through odgm, both Exclusive. One JSON line each, with calls per second
-// of processor time of the function and of everything that serves the call.
+// Compares a TypeScript class method with the same function written by hand. Both are real programs
+// on this machine, both are Exclusive, and this process calls them through odgm. Prints one JSON
+// line each, with calls per CPU second of the function and of all programs that serve the call.
 //   npm run bench -- sdk [--seconds 5] [--rounds 3] [--objects 1000] [--callers 32]
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";

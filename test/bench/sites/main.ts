@@ -1,5 +1,6 @@
-// What sites cost, with real members and relays and 100 ms between any two sites. One JSON line per
-// figure; the first two are ratios within this run, with their targets.
+// Measures the cost of several sites, with real members and relays and 100 ms between any two
+// sites. Prints one JSON line per figure. The first two are ratios within this run, with their
+// targets.
 //   npm run bench -- sites [--only raft|mst|snapshot|log] [--calls 100] [--megabytes 8]
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
@@ -13,12 +14,12 @@ import type { Content, Site } from "#test/conformance/peers/sites.ts";
 import { Sites } from "#test/conformance/peers/sites.ts";
 import { clearAll } from "#test/conformance/odgm/support/odgm-process.ts";
 
-/** Crossed four times in a round trip. */
+/** The delay of an uplink. A round trip crosses uplinks four times. */
 const UPLINK = { oneWayMs: 25 };
 const VALUE = { text: "v".repeat(200) };
-/** A local call is short, so it is measured this many times as often. */
+/** A local call is short, so it is measured more often by this factor. */
 const MST_FACTOR = 20;
-/** Calls of one subject before the other has its turn. */
+/** The number of calls of one subject before the benchmark switches to the other. */
 const MST_BLOCK = 50;
 
 function positive(text: string): number {

@@ -1,5 +1,5 @@
-// How fast mounted volumes are, in turns with a file, a plain loop device and a mirror by QEMU on the
-// same disk. As root, with fio:
+// How fast mounted volumes are, in turns with a file, a plain loop device and a mirror by QEMU on
+// the same disk. As root, with fio:
 //   npm run bench -- volume [--seconds 2] [--rounds 5] [--warm-up 3] [--data DIR]
 //     [--only qemu,twoCopies]
 // Each load first runs unmeasured on every device, so that code is compiled and caches are warm.
@@ -179,7 +179,7 @@ try {
   for (const name of names) {
     places.push({ name, path: await PLACES[name](folder, (end) => ends.push(end)) });
   }
-  // Full of data: a hole is read and first written at another speed.
+  // Fill the devices first, because holes are read and first written at a different speed.
   for (const { name, path } of places) {
     console.error(`filling ${name}: ${path}`);
     const what = ["if=/dev/urandom", `of=${path}`, "bs=1M", `count=${SIZE_MIB}`];

@@ -47,7 +47,7 @@ export default class Job extends OaaSObject {
 }
 `;
 
-/** The size of a run. */
+/** The size of one run of the benchmark. */
 export interface Load {
   readonly calls: number;
   readonly waitMs: number;

@@ -1,5 +1,5 @@
-// One suite, run on the fake API server and on a real kube-apiserver with its controller manager: the
-// two conversations must be the same, word by word.
+// Runs one suite on the fake API server and on a real kube-apiserver with its controller manager.
+// The two transcripts must be identical.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { openCredentials } from "#controllers/runtime/client/credentials.ts";

@@ -100,7 +100,7 @@ export const READ_CASES: readonly Case[] = [
     async run(s) {
       const { metadata } = await make(s, "a");
       const resourceVersion = String(Number(metadata.resourceVersion) + 1_000_000);
-      // The server accepts it, and does not say that it has nothing to tell.
+      // The server accepts this watch, and gives no sign that it will deliver no events.
       await s.watch(s.gizmo(), { resourceVersion, allowWatchBookmarks: "true" }, 0, async () => {
         await make(s, "b");
         let looks = 10;

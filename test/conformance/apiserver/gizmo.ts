@@ -2,8 +2,8 @@ import type { KindId } from "#api/meta/index.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 
 /**
- * The custom kind of the suite: lists and maps under the names that mean the same list or map in
- * Kubernetes' own kinds, because the fake server tells them apart by name.
+ * The custom kind of the suite. Its lists and maps have the same names as their counterparts in
+ * Kubernetes' own kinds, because the fake server recognises them by name.
  */
 export const GIZMO: KindId = {
   group: "conformance.example.io",

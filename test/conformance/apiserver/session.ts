@@ -37,9 +37,9 @@ const SETTLE_ROUNDS = 100;
 const LEFT_OUT = /^(time|message|deprecated.*)$/;
 
 /**
- * One conversation with an API server, fake or real, written down in a form in which both can be
- * compared: uids, versions, times and generated names are replaced by what they mean. Texts of
- * refusals are left out, which no program may read; status, reason, details and causes are not.
+ * Records the requests to a fake or real API server and their responses, in a form that can be
+ * compared: uids, versions, times and generated names are replaced by placeholders. Error messages
+ * are left out, because no program may depend on them. Status, reason, details and causes are kept.
  */
 export class Session {
   /** The normalised log of the session's exchanges with the API server. */
@@ -54,7 +54,7 @@ export class Session {
     this.namespace = namespace;
   }
 
-  /** Path of the kind that the suite brings along. */
+  /** Returns a path of the suite's custom kind. */
   gizmo(name = "", subresource = ""): string {
     const base = `/apis/conformance.example.io/v1/namespaces/${this.namespace}/gizmos`;
     return [base, name, subresource].filter((part) => part !== "").join("/");
@@ -66,7 +66,7 @@ export class Session {
     return name === "" ? base : `${base}/${name}`;
   }
 
-  /** Sends a request and writes the answer down; fails unless it has this status. */
+  /** Sends a request and records the response. Throws unless it has the expected status. */
   async call(
     status: number,
     method: ApiRequest["method"],
@@ -95,7 +95,9 @@ export class Session {
     return answer.body as Document;
   }
 
-  /** Watches while `deed` is done, until as many lines have come, and writes them down. */
+  /**
+   * Watches while `deed` runs, until the expected number of lines has arrived, and records them.
+   */
   async watch(
     path: string,
     query: Readonly<Record<string, string>>,
@@ -127,7 +129,7 @@ export class Session {
     stop.abort();
     response.close();
     await reading.catch((cause: unknown) => {
-      // The end that we have made ourselves.
+      // Ignore the error that our own abort has caused.
       if (!stop.signal.aborted) throw cause;
     });
     assert(lines.length === count, `watch ${path}: ${lines.length} lines instead of ${count}`);
@@ -154,7 +156,7 @@ export class Session {
     return path.replace(this.namespace, "NS");
   }
 
-  /** The same value gets the same word, in the order in which they come up. */
+  /** Returns a placeholder for a value. Equal values get the same one, numbered by first use. */
   #word(sort: string, value: string): string {
     const key = `${sort} ${value}`;
     const known = this.#names.get(key);
@@ -180,7 +182,7 @@ export class Session {
     return Object.fromEntries(entries);
   }
 
-  /** A field, or a step of a set of fields, which may hold a uid. */
+  /** Normalises a field name or an element of a field set's path, which may contain a uid. */
   #plainStep(name: string): string {
     const [, uid] = /^k:\{"uid":"(.+)"\}$/.exec(name) ?? [];
     return uid === undefined ? name : `k:{"uid":"${this.#word("uid", uid)}"}`;
@@ -203,7 +205,7 @@ export class Session {
   }
 }
 
-/** The server sorts by time, which is not compared. */
+/** Orders entries by manager, because the server sorts them by time, which is not compared. */
 function byManager(a: unknown, b: unknown): number {
   return managerText(a) < managerText(b) ? -1 : 1;
 }

@@ -42,7 +42,7 @@ export interface SeenRequest {
   readonly atMs: number;
 }
 
-/** An answer instead of the server's own. */
+/** A response that is sent in place of the server's own. */
 export interface Refusal {
   readonly status: number;
   readonly retryAfterSeconds?: number;
@@ -58,7 +58,9 @@ export class FaultServer {
   readonly kubeconfigPath: string;
   /** TLS handshakes so far. */
   handshakes = 0;
-  /** Asked before every request; undefined lets it through. May change the cluster meanwhile. */
+  /**
+   * Called before every request; returning undefined lets it through. It may change the cluster.
+   */
   intercept: (request: SeenRequest) => Refusal | undefined = () => undefined;
   /** Whether the CRD is installed yet. */
   isServed = true;
@@ -120,10 +122,10 @@ export class FaultServer {
     return this.requests.filter((one) => one.query["watch"] === "true");
   }
 
-  /** The connection of every open watch is reset. */
+  /** Resets the connection of every open watch. */
   resetWatches(): void {
     for (const { socket } of this.#watches) {
-      // The raw connection under the TLS one: only it can be reset.
+      // Only the TCP connection below the TLS socket can be reset.
       this.#connections.get(socket?.remotePort ?? 0)?.resetAndDestroy();
     }
   }
@@ -138,14 +140,14 @@ export class FaultServer {
     for (const response of this.#watches) response.write(`${JSON.stringify(line)}\n`);
   }
 
-  /** A user's `kubectl apply`. */
+  /** Applies a widget, as a user does with `kubectl apply`. */
   apply(name: string, spec: object, namespace = "default"): void {
     const metadata = { name, namespace };
     const object = { apiVersion: apiVersionOf(WIDGET), kind: WIDGET.kind, metadata, spec };
     this.api.userApply(WIDGET, object);
   }
 
-  /** A user's `kubectl delete`. */
+  /** Deletes a widget, as a user does with `kubectl delete`. */
   delete(name: string, namespace = "default"): void {
     this.api.userDelete(WIDGET, { name, namespace });
   }

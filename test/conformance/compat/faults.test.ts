@@ -1,6 +1,6 @@
-// One operator's source on the package and on controllers/compat, under the same faults of a server
-// on loopback. Each test asserts both sides: what the package does (1.3.9, the newest that can be
-// installed) and what ours does.
+// Runs the same operator source on the original package and on controllers/compat, under the same
+// faults of a server on loopback. Each test asserts the behaviour of both: the package (1.3.9, the
+// newest that can be installed) and ours.
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -33,7 +33,7 @@ afterAll(async () => {
   await sample.remove();
 });
 
-/** The sample on this side, started anew if its process has ended. */
+/** Returns the running sample of this side, and restarts it if its process has ended. */
 async function start(side: Side): Promise<RunningSample> {
   const known = running[side];
   if (known?.isOver === false) return known;
@@ -92,7 +92,7 @@ async function expectOnlyOursLives(): Promise<void> {
 }
 
 describe("faults of the connection", () => {
-  // After many faults in a row ours would wait longer and longer, and the test with it.
+  // After many consecutive faults our backoff would keep growing, and slow the tests down.
   beforeEach(async () => {
     await running.ours?.kill();
     await Promise.all(SIDES.map(start));
@@ -164,7 +164,7 @@ describe("faults of the connection", () => {
       server.delete("forgotten");
       server.api.compact();
     });
-    // A list has no order of events: ours may see the marker first.
+    // A list does not keep the order of events, so our side may see the marker first.
     await running.ours?.untilSeen("DELETED", "forgotten");
     await barrier();
     expect(running.theirs?.seen("forgotten")).toEqual(["ADDED forgotten"]);
@@ -237,7 +237,7 @@ describe("writes", () => {
       facts(side, "edited").find((fact) => fact["status"] !== undefined)?.["set"];
     expect(first("theirs")).toBe(false);
     expect(first("ours")).toBe(true);
-    // Other objects do not wait for this one, so a marker says nothing about its second write.
+    // Objects are handled independently, so a marker does not prove that the second write is done.
     await waitUntil(() => servers.ours.read("edited")?.status?.["seen"] === 2, {
       what: "the newest generation in the status",
       deadlineMs: 20_000,

@@ -9,7 +9,7 @@ import { join } from "node:path";
 
 import ts from "typescript";
 
-/** On which package the sample runs. */
+/** The package on which the sample runs: the original or ours. */
 export type Side = "theirs" | "ours";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
@@ -115,7 +115,10 @@ export class RunningSample {
       .map((fact) => `${String(fact["saw"])} ${String(fact["name"])}`);
   }
 
-  /** Waits until `holds`, judged after every fact; fails when the process ends or after a minute. */
+  /**
+   * Waits until `holds` is true, checking after each fact. Fails if the process ends or after a
+   * minute.
+   */
   async until(what: string, holds: (facts: readonly Fact[]) => boolean): Promise<void> {
     const deadline = AbortSignal.timeout(WAIT_MS);
     while (!holds(this.facts)) {

@@ -1,4 +1,4 @@
-// A certificate for 127.0.0.1 that is its own authority, for servers of tests.
+// Creates a self-signed certificate for 127.0.0.1, for test servers.
 import "reflect-metadata";
 
 import { webcrypto } from "node:crypto";
@@ -7,7 +7,7 @@ import * as x509 from "@peculiar/x509";
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 
-/** PEM of the key and of the certificate, good for an hour. */
+/** Returns the key and the certificate as PEM. They are valid for an hour. */
 export async function makeServerCertificate(): Promise<{
   readonly key: string;
   readonly certificate: string;

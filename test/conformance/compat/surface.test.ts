@@ -15,7 +15,7 @@ import type { Side } from "./sample.ts";
 
 const PACKAGE = "@dot-i/k8s-operator";
 
-/** Members that a subclass uses. Private ones of the package are its own affair. */
+/** The members that a subclass uses. The package's private members are not compared. */
 const MEMBERS = [
   "start",
   "stop",
@@ -83,7 +83,7 @@ function problemsOf(side: Side): readonly string[] {
     .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, "\n"));
 }
 
-/** Names that the sample's import brings, and the members of its class with their signatures. */
+/** Returns the names that the sample's import provides, and its class's members with signatures. */
 function faceOf(side: Side): {
   readonly exports: readonly string[];
   readonly members: Readonly<Record<string, string>>;

@@ -14,7 +14,7 @@ import type { FrontHandlers } from "#workloads/gateway/serve/shared-port.ts";
 import { startFront } from "#workloads/gateway/serve/shared-port.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
-/** More than the kernel takes for a client that does not read. */
+/** Larger than the kernel's socket buffers, so that it backs up if the client does not read. */
 const EVENT = Buffer.alloc(30_000_000);
 
 async function overHttp1(url: string): Promise<Readable> {

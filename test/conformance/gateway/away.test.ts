@@ -1,5 +1,5 @@
-// The real gateway before real members of a class with one replica, one of which is deleted and
-// comes back: what an outside client sees meanwhile.
+// Tests what an outside client sees while a member is deleted and comes back. The gateway and the
+// members are real, and the class has one replica.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -21,7 +21,7 @@ let folder: Awaited<ReturnType<typeof makeFolder>>;
 let grid: Grid;
 let gateway: GatewayProgram;
 
-/** Starts it again where the others and the gateway expect it. */
+/** Restarts a member at the address where the other members and the gateway expect it. */
 async function restart(ordinal: number): Promise<void> {
   const { ports } = grid.pod(ordinal).odgm;
   await grid.start(ordinal, [
@@ -56,7 +56,7 @@ afterAll(async () => {
   await folder.remove();
 }, 30_000);
 
-/** Every slot from 2048 on is that of member 1. */
+/** Member 1 owns every slot from 2048 on. */
 const idsOf = (ordinal: number): readonly string[] =>
   Array.from({ length: 64 }, (_, at) => `o-${at}`).filter(
     (id) => (slotOf(xxh3, id) < 2048 ? 0 : 1) === ordinal,

@@ -1,5 +1,5 @@
-// The real gateway tells anonymous callers apart by address, on each protocol. The clients connect
-// from different loopback addresses.
+// Tests that the real gateway distinguishes anonymous callers by address, on each protocol. The
+// clients connect from different loopback addresses.
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { get } from "node:http";

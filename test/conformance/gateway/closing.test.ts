@@ -7,10 +7,10 @@ import { GrpcFailure, silentLogger, startGrpcServer } from "#workloads/platform/
 import { addExchange, StreamClient } from "#workloads/platform/stream/index.ts";
 
 const ROUNDS = 20;
-/** Failures that say: not carried out. */
+/** The error codes which guarantee that the call was not executed. */
 const NOT_DONE = new Set(["LINK_DOWN", "SHUTTING_DOWN"]);
 
-/** Calls that follow each other while the server closes; answers how they ended. */
+/** Makes consecutive calls while the server closes, and returns how often each outcome occurred. */
 async function round(): Promise<Readonly<Record<string, number>>> {
   const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (services) => {
     addExchange(services, "DataStream", (_call, respond) => {

@@ -53,7 +53,7 @@ afterAll(async () => {
   await folder.remove();
 });
 
-/** Unlike `fetch`, this can set Host. */
+/** Sends a request. Unlike `fetch`, this can set the Host header. */
 async function send(port: number, headers: Headers, method = "POST", path = CALL) {
   const sent = request({ host: "127.0.0.1", port, method, path, headers, agent: false }).end();
   const [response] = (await once(sent, "response")) as [IncomingMessage];

@@ -1,5 +1,5 @@
-// The figures of functions as Prometheus reads them from a real gateway: each call once, under the
-// outcome that its caller saw.
+// Tests the function metrics that Prometheus reads from a real gateway. Each call must be counted
+// once, under the outcome that its caller saw.
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
@@ -52,7 +52,7 @@ afterAll(async () => {
   await folder.remove();
 }, 30_000);
 
-/** Figures of a function: ok, function_error, system_error, in flight, over its goal. */
+/** Returns a function's metrics: ok, function_error, system_error, in flight, and over its goal. */
 async function figures(fn: string): Promise<readonly (number | undefined)[]> {
   const text = await (await fetch(`${gateway.healthUrl}/metrics`)).text();
   const labels = `namespace="team-a",class="shop.Cart",function="${fn}"`;

@@ -90,7 +90,10 @@ function call(more: Partial<FunctionCall> = {}): Promise<string> {
 }
 
 const BACKLOG = 16;
-/** Listens without accepting until it reads a port. Then it passes its connections on to that. */
+/**
+ * A script that listens without accepting until it reads a port number. It then forwards its
+ * connections to that port.
+ */
 const DEAF = `
 const [fs, net] = [require("node:fs"), require("node:net")];
 const text = Buffer.alloc(5);
@@ -106,7 +109,7 @@ server.listen({ port: 0, host: "127.0.0.1", backlog: ${BACKLOG} }, () => {
   if (port === 0) process.exit();
 });`;
 
-/** A port at which connections are neither made nor refused, as at a pod that has just gone. */
+/** Opens a port at which connection attempts hang, as they do at a pod that has just gone. */
 async function startDeaf(): Promise<{ readonly port: number; forwardTo(server: Server): void }> {
   const child = spawn(process.execPath, ["-e", DEAF], { stdio: ["pipe", "pipe", "inherit"] });
   deafProcess = child;
@@ -124,7 +127,7 @@ async function startDeaf(): Promise<{ readonly port: number; forwardTo(server: S
   };
 }
 
-/** Own ports of connections to this port that have no answer yet. */
+/** Returns the local ports of the connections to this port that are still being established. */
 function beingMade(port: number): readonly string[] {
   const to = `:${port.toString(16).toUpperCase().padStart(4, "0")} 02 `;
   const lines = readFileSync("/proc/net/tcp", "utf8").split("\n");

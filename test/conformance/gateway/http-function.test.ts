@@ -1,5 +1,5 @@
-// Functions in plain HTTP: a server of Python's own library behind the real programs. Calls on
-// objects go by odgm, those of stateless functions from the gateway.
+// Tests functions that speak plain HTTP, with a server from Python's standard library behind the
+// real programs. Calls on objects go through odgm, and stateless calls come from the gateway.
 import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -12,7 +12,7 @@ import { Http1Server } from "#workloads/gateway/serve/http1-server.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 const BODY_BYTES_MAX = 1_000_000;
-/** More than the kernel takes for a client that does not read. */
+/** Larger than the kernel's socket buffers, so that it backs up if the client does not read. */
 const LARGE = Buffer.alloc(20_000_000);
 const HOST = "host: a\r\n";
 const LAST = "connection: close\r\n";
@@ -22,7 +22,7 @@ let server: Http1Server;
 let port = 0;
 let handle: (exchange: Exchange) => void;
 let faults: unknown[];
-/** The server's side of the last connection. */
+/** The server's socket of the most recent connection. */
 let taken: Socket;
 let clients: Socket[];
 
@@ -64,7 +64,7 @@ function dial(): Socket {
   return client;
 }
 
-/** Everything that comes until `until` is in it or the connection ends. */
+/** Returns all data received until it contains `until` or the connection ends. */
 function hear(client: Socket, until = "never"): Promise<string> {
   return new Promise((resolve) => {
     let said = "";
@@ -78,7 +78,7 @@ function hear(client: Socket, until = "never"): Promise<string> {
   });
 }
 
-/** Sends the pieces in turn; everything that came until the server has closed. */
+/** Sends the pieces in order, and returns all data received until the server closes. */
 function talk(...pieces: readonly string[]): Promise<string> {
   const client = dial();
   const send = (at: number): void => {
@@ -102,7 +102,9 @@ const until = (what: string, isSo: () => boolean): Promise<unknown> =>
     intervalMs: 5,
   });
 
-/** Sends a request and reads nothing; answers when a part of the answer waits at the server. */
+/**
+ * Sends a request and reads nothing. Resolves once part of the response is queued at the server.
+ */
 async function askWithoutReading(request = GET): Promise<Socket> {
   const accepted = new Promise((resolve) => server.once("connection", resolve));
   const client = dial().pause();

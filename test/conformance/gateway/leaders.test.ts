@@ -1,6 +1,6 @@
-// A gateway before partitions with a leader: it follows hints,
-// retries only what is safe within the deadline, and never doubles a write. The members are
-// scripted: they behave as the replicas of a Raft partition do.
+// Tests a gateway in front of partitions that have a leader: it follows leader hints, retries only
+// safe calls within the deadline, and never duplicates a write. The members are scripted: they
+// behave as the replicas of a Raft partition do.
 import { join } from "node:path";
 
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
@@ -31,13 +31,17 @@ let folder: Awaited<ReturnType<typeof makeFolder>>;
 let members: Trio;
 let gateway: GatewayProgram;
 let routesFile: string;
-/** No class is used twice: the gateway remembers leaders and sessions. */
+/**
+ * The classes not used yet. None is used twice, because the gateway remembers leaders and sessions.
+ */
 const unused: Record<"Raft" | "Basic", string[]> = { Raft: [], Basic: [] };
 let cls = "";
 
 const EMPTY = new Uint8Array(0);
 
-/** Classes of one partition on all three members, the first of them its owner by the table. */
+/**
+ * Writes classes with one partition on all three members. The table names the first as the owner.
+ */
 async function writeClasses(): Promise<void> {
   const replicas = members.map(({ address }, at) => {
     return { member: BigInt(at + 1), linkAddress: address };
@@ -69,7 +73,7 @@ function follower(leader: ScriptedMember): Script {
 
 const leader: Script = (_call, respond) => respond.ok([EMPTY]);
 
-/** Sessions are opened, everything else is the script's. */
+/** Wraps a script so that requests for sessions succeed. The script handles all other calls. */
 function withSessions(script: Script): Script {
   return (call, respond) =>
     call.method === Method.OPEN_SESSION ? respond.ok([EMPTY]) : script(call, respond);
@@ -87,7 +91,7 @@ function memberAt(index: number): ScriptedMember {
   return member;
 }
 
-/** Calls that were not about sessions. */
+/** Returns the calls that a member has received, except those about sessions. */
 function work(index: number): readonly WireCall[] {
   return memberAt(index).calls.filter(({ method }) => method !== Method.OPEN_SESSION);
 }
@@ -202,7 +206,7 @@ describe("a write whose answer is lost", () => {
     for (const member of members) (member.calls as unknown[]).length = 0;
   });
 
-  /** Takes the write, and then the link is lost. */
+  /** A script that accepts the write, and then drops the link without an answer. */
   function takesAndDies(index: number, next: Script) {
     const taken: WireCall[] = [];
     const restarted = new Promise<void>((resolve, reject) => {

@@ -1,7 +1,7 @@
-// Links and calls of functions over a network that cuts and halts connections at any byte, to a
-// server that comes and goes, by callers that cancel, give up and close at any time: every call ends
-// once, none runs twice, and what is said not to have left has not run. Seeded, but the sockets have
-// a time of their own: a seed that fails once may pass the next time.
+// Tests links and function calls under random faults: the network cuts and stalls connections at
+// any byte, the server restarts, and callers cancel, time out and close at any time. Every call
+// must end once, none may run twice, and a call reported as not sent must not have run. The faults
+// are seeded, but socket timing is not, so a seed that fails once may pass the next time.
 import { once } from "node:events";
 import type { ServerHttp2Session } from "node:http2";
 import { createServer } from "node:http2";
@@ -33,7 +33,7 @@ const SEEDS = [1, 2, 3, 4];
 const ROUNDS = 150;
 const PATH = "/test.Function/Call";
 const ID_BYTES = 4;
-/** Answered never; 1 = late; any other = at once. */
+/** The kind of a call that is never answered. Kind 1 is answered late, and any other at once. */
 const NEVER = 0;
 const LATE = 1;
 
@@ -135,7 +135,9 @@ class World {
     await this.#startServer();
   }
 
-  /** Begins one, which may be given up at any time, and may begin others when it ends. */
+  /**
+   * Starts a call, which may be abandoned at any time, and may start further calls when it ends.
+   */
   #call(): void {
     const id = this.#told.length;
     const told: Told = { ends: [], mustNotRun: false };
@@ -156,7 +158,9 @@ class World {
     if (this.#below(5) === 0) setTimeout(cancel, this.#below(40));
   }
 
-  /** The next call opens another one, also while this one tells of its calls. */
+  /**
+   * Closes the link. The next call opens a new one, even while this one still reports its calls.
+   */
   #closeLink(): void {
     const link = this.#link;
     this.#link = undefined;

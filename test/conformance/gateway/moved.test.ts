@@ -1,5 +1,5 @@
-// Links to a peer that comes back under another address: a pod keeps its name when its node returns,
-// and nothing else.
+// Tests links to a peer that comes back at another address. When its node returns, a pod keeps only
+// its name.
 import dns from "node:dns";
 
 import { afterEach, expect, it, jest } from "@jest/globals";
@@ -15,7 +15,7 @@ import {
 } from "#workloads/platform/index.ts";
 
 const NAME = "member-0.example";
-/** Members have to find each other again well within this, or writes wait for them. */
+/** Members must reconnect well within this time, because writes wait for them. */
 const FOUND_MS = 5_000;
 
 afterEach(() => {
@@ -49,7 +49,7 @@ it("finds a peer whose name has got another address since it was lost", async ()
   try {
     expect(await ask()).toBe("127.0.0.1");
     await server.close(0);
-    // The name still stands for the old address when it is looked up first.
+    // At the first lookup, the name still resolves to the old address.
     await expect(ask()).rejects.toMatchObject({ code: "LINK_DOWN" });
     address = "127.0.0.2";
     server = await serveAt(address, port);

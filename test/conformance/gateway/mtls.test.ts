@@ -1,5 +1,5 @@
-// Everything between our own programs is mTLS: the operator's own RoutingService and certificates
-// before a real gateway, members with and without the right identity.
+// Tests mutual TLS between our own programs: a real gateway with the operator's RoutingService and
+// certificates, and members with and without the right identity.
 import { mkdir, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -45,7 +45,7 @@ let gateway: GatewayProgram;
 let operator: { server: RoutingServer; port: number } | undefined;
 let routesFile: string;
 
-/** A route source that the test writes. */
+/** A route source whose content the test sets. */
 class Source implements RouteSource {
   #table: ClsRoutingTable | undefined;
   readonly #listeners = new Set<() => void>();
@@ -67,7 +67,7 @@ class Source implements RouteSource {
 
 const source = new Source();
 
-/** Writes a set of certificates as a mounted Secret appears: complete, by one rename. */
+/** Writes a set of certificates atomically with one rename, as the kubelet mounts a Secret. */
 async function writeTls(path: string, ca: string, identity: string): Promise<void> {
   const leaf = await issueLeaf(authority, identity, policy, Date.now());
   await mkdir(path, { recursive: true });
@@ -203,7 +203,7 @@ describe("routes and links over mTLS", () => {
     const call = (headers: Record<string, string>) =>
       fetch(`${gateway.url}/api/class/p.Two/0/objects/a`, { method: "DELETE", headers });
     expect((await call({ "x-oprc-caller": credential })).status).toBe(204);
-    // The package is in two namespaces: members are told in which the caller is.
+    // The package exists in two namespaces, so members are told the caller's namespace.
     const said = member.calls.at(-1)?.headers["x-oprc-caller"] ?? "";
     const reader = new CallerCredentials(memberTls, systemClock);
     expect(reader.read(said)).toMatchObject({ cls: "demo/p.New", signers: [GATEWAY] });
@@ -247,7 +247,7 @@ describe("routes and links over mTLS", () => {
     });
     await writeTls(folders.member, next.certificatePem, MEMBER);
     await memberTls.refresh();
-    // A new member so that there is a new connection: it knows the new authority only.
+    // A new member forces a new connection. It trusts only the new authority.
     const other = await startMember({
       service: "Link",
       tls: { folder: memberTls, admit: [GATEWAY] },

@@ -1,5 +1,5 @@
-// One class in two namespaces: each is reached by its full address, over REST and gRPC, and a call
-// for one never comes to the other's members.
+// Tests one class in two namespaces. Each is reached by its full address, over REST and gRPC, and a
+// call for one never reaches the other's members.
 import { join } from "node:path";
 
 import { create, toBinary } from "@bufbuild/protobuf";
@@ -39,7 +39,7 @@ const owner = (): ClassInit =>
 const other = (): ClassInit =>
   explicitClass(`prod/${CLASS}`, prod.address, { namespace: "prod", functions });
 
-/** How many calls have come to staging and to prod since the last look. */
+/** Returns how many calls have reached staging and prod since the previous check. */
 function counts(): readonly [number, number] {
   const found = [staging.calls.length, prod.calls.length] as const;
   for (const member of [staging, prod]) (member.calls as unknown[]).length = 0;

@@ -76,7 +76,7 @@ describe("over HTTP/2", () => {
   });
 
   it("every line of a header counts", async () => {
-    // Node sends a list as lines of their own.
+    // Node sends each item of a list as a separate header line.
     const accept = ["text/plain", "application/json"] as unknown as string;
     const { headers } = await http2Request(gateway.url, OBJECT, { headers: { accept } });
     expect(headers["content-type"]).toBe("application/json");

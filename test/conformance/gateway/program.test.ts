@@ -1,4 +1,5 @@
-// The program itself: usage, refusals, drain, gRPC details on raw connections, functions' Services.
+// Tests the gateway as a process: usage, refusals, draining, gRPC details on raw connections, and
+// the Services of functions.
 import { connect as connectHttp2 } from "node:http2";
 import { connect as connectTcp } from "node:net";
 import { join } from "node:path";
@@ -26,7 +27,7 @@ let functions: FunctionServer;
 let routesFile: string;
 let gates: (() => void)[] = [];
 
-/** Waits until the test lets it go or its caller gives up. */
+/** A handler that waits until the test releases it or its caller gives up. */
 function held(call: { readonly signal: AbortSignal }): Promise<object> {
   return new Promise((resolve) => {
     gates.push(() => resolve({}));

@@ -1,6 +1,6 @@
-// The real gateway before three real replicas of a Raft partition, all over mutual TLS: what an
-// outside client sees when the leader dies, and when a majority is gone. The version of an object
-// counts the writes that were carried out, so that one lost or doubled write shows.
+// Tests what an outside client sees when the Raft leader dies, and when the majority is gone. The
+// gateway and three replicas are real, and use mutual TLS. An object's version counts the executed
+// writes, so a single lost or duplicated write shows.
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
@@ -48,7 +48,7 @@ async function kill(ordinal: number): Promise<void> {
   await pod(ordinal).odgm.ended;
 }
 
-/** Starts it again where the others and the gateway expect it. */
+/** Restarts a member at the address where the other members and the gateway expect it. */
 async function restart(ordinal: number): Promise<void> {
   const { ports } = pod(ordinal).odgm;
   await grid.start(ordinal, [
@@ -243,7 +243,7 @@ describe("without a majority", () => {
 });
 
 describe("when the leader dies under an exclusive invocation from outside", () => {
-  /** Adds one to the entry, as the function does that was given this token. */
+  /** Increments the entry, acting as the function that received this token. */
   async function count(id: string, { token }: Begun): Promise<void> {
     const mine = { "x-oprc-exclusive": token };
     const [, before] = await read(id, mine);
@@ -284,7 +284,7 @@ describe("when the leader dies under an exclusive invocation from outside", () =
     held.begun.length = 0;
     const invoke = (headers: Record<string, string>) =>
       fetch(`${url("nested")}/invokes/enter`, { method: "POST", headers, body: "p" });
-    /** Calls the same object out of this call, and counts there. */
+    /** Calls the same object again from within this call, and increments it in the nested call. */
     const comeBack = async (from: Begun, nth: number): Promise<void> => {
       const back = invoke(handedOn(from));
       const begun = await held.whenBegun(nth);

@@ -1,4 +1,5 @@
-// A gateway with a routing table before scripted members: routing, refusals, retries, cancellation.
+// Tests a gateway with a routing table and scripted members: routing, refusals, retries and
+// cancellation.
 import { join } from "node:path";
 
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";

@@ -1,5 +1,6 @@
-// The stored calls of an open class on a real member, where they meet rules: through the real
-// gateway to a protected package of the same namespace, and at a function that expects rules.
+// Tests the stored calls of an open class on a real member when they meet access rules: at a
+// protected package of the same namespace through the real gateway, and at a function that expects
+// rules.
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";

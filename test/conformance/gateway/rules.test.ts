@@ -411,7 +411,7 @@ describe("an outside caller", () => {
 });
 
 describe("rate limits", () => {
-  /** Twenty calls at once, so that a refill cannot admit them all. */
+  /** Sends twenty calls at once, so that refilling the rate limit cannot admit them all. */
   function burst(request: string, headers: Fields): Promise<readonly Response[]> {
     return Promise.all(Array.from({ length: 20 }, () => rest(request, headers)));
   }

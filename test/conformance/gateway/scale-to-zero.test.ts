@@ -1,4 +1,5 @@
-// Calls that wait for a function's first pod, and the reports from which the operator learns of them.
+// Calls that wait for a function's first pod, and the reports from which the operator learns of
+// them.
 import { createServer } from "node:http";
 
 import { create, toBinary } from "@bufbuild/protobuf";

@@ -1,5 +1,5 @@
-// Links over a network that goes silent without ending a connection, as when a pod's network goes
-// before the last packet of its program: TCP itself notices after minutes.
+// Tests links over a network that goes silent without closing the connection, as when a pod loses
+// its network before its program's last packet. TCP would notice only after minutes.
 import type { Socket } from "node:net";
 import { connect, createServer } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
@@ -21,9 +21,9 @@ import {
   StreamClient,
 } from "#workloads/platform/index.ts";
 
-/** Passes bytes between a client and a server until the connections so far are told to be silent. */
+/** A proxy between a client and a server, which can silence its existing connections. */
 class SilentNetwork {
-  /** New connections are accepted and nothing more. */
+  /** If set, new connections are accepted but carry no data. */
   swallowNew = false;
   #isHeld = false;
   readonly #pairs: [Socket, Socket | undefined][] = [];
@@ -64,7 +64,7 @@ class SilentNetwork {
     }
   }
 
-  /** The process runs again. */
+  /** Resumes the traffic, as if the paused process ran again. */
   release(): void {
     this.#isHeld = false;
     for (const [client, server] of this.#pairs) if (server !== undefined) pass(client, server);
@@ -134,7 +134,7 @@ afterEach(async () => {
 const ask = (timeoutMs: number, canFailOver = false): Promise<readonly Uint8Array[]> =>
   link.request({ method: Method.GET, request: Buffer.from("ping"), timeoutMs, canFailOver });
 
-/** The limit is the test's own. */
+/** Waits until a call is answered. Only the test's own timeout limits the wait. */
 async function untilAnswered(): Promise<void> {
   for (;;) {
     const [result] = await Promise.allSettled([ask(500)]);
@@ -159,7 +159,8 @@ describe("a link", () => {
     network.silence();
     await expect(ask(60_000)).rejects.toMatchObject({ code: "LINK_LOST" });
     expect(link.isAway).toBe(true);
-    // Longer than a call waits for a connection: who has a choice never sees it come back.
+    // The timeout exceeds a call's wait for a connection. The link must stay marked as away
+    // meanwhile, so that callers with a choice avoid it.
     const tried = ask(60_000);
     const seen: boolean[] = [];
     const watch = setInterval(() => seen.push(link.isAway), 20);
@@ -206,7 +207,7 @@ describe("a process that does not get to run", () => {
     await relink(2_000);
     network.hold();
     const answer = ask(20_000, true);
-    // Long enough for the peer to be asked for a sign of life.
+    // Wait long enough for the link to send the peer a ping.
     await delay(1_000);
     network.release();
     stall(1_500);

@@ -20,7 +20,10 @@ import { serverCertificate } from "./support/server-certificate.ts";
 
 const MIB = 1024 * 1024;
 const POD_BYTES = 512 * MIB;
-/** The young generation of the image, and the old one that Node chooses under that limit. */
+/**
+ * The heap flags of a pod: the image's young generation, and the old generation that Node chooses
+ * under the pod's memory limit.
+ */
 const POD_HEAP = "--max-semi-space-size=16 --max-old-space-size=256";
 const ENTRY = "/api/class/p.Thing/0/objects/a/entries/k";
 const GRPC = { ":path": "/oprc.DataService/Set", "content-type": "application/grpc" };

@@ -1,5 +1,5 @@
-// The programs as on a laptop: odgm alone, the gateway before it, the sample functions behind both.
-// Upstream's black-box scenarios and the defects of its gateway, each by name.
+// Runs the programs as on a laptop: a standalone odgm, a gateway in front of it, and the sample
+// functions. Tests upstream's black-box scenarios, and each known defect of its gateway by name.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 

@@ -57,7 +57,7 @@ function openClient(queueBytesMax?: number): StreamClient {
   });
 }
 
-/** A caller that speaks the protocol by hand. */
+/** A client that writes and reads the protocol's frames directly. */
 class RawStream {
   readonly frames: Buffer[] = [];
   readonly stream: ClientDuplexStream<Buffer, Buffer>;
@@ -150,7 +150,7 @@ describe("control and bulk", () => {
     }
     const control = { method: Method.GET, request: Buffer.from("now"), lane: "control" as const };
     expect(await client.request({ ...control, timeoutMs: 20_000 })).toEqual([Buffer.from("now")]);
-    // The peer holds 16 MiB of requests and leaves the rest on the wire.
+    // The peer buffers 16 MiB of requests and stops reading the rest.
     expect(stuck.length - before).toBeLessThan(24);
     client.close();
   });

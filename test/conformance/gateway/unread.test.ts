@@ -14,7 +14,7 @@ import { startFront } from "#workloads/gateway/serve/shared-port.ts";
 import { Http2Exchange } from "#workloads/gateway/serve/http2-exchange.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-/** More than the kernel takes for a client that does not read. */
+/** Larger than the kernel's socket buffers, so that it backs up if the client does not read. */
 const ANSWER = Buffer.alloc(10_000_000);
 const CLIENTS = 10;
 const wait = { deadlineMs: 20_000, intervalMs: 20 };

@@ -1,5 +1,6 @@
-// The real gateway before the real odgm: weak spots of upstream on this path (those of Mst shards are
-// in workloads/core/grid/mst/weak-spots.test.ts), and retries and read-your-writes of outside clients.
+// Tests the real gateway in front of the real odgm for upstream's weak spots on this path (those of
+// Mst shards are in workloads/core/grid/mst/weak-spots.test.ts), and retries and read-your-writes
+// of outside clients.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -112,7 +113,8 @@ describe("weak spot gateway gRPC DataService", () => {
     async (_, method) => {
       const channel = openGrpcJs(gateway.address);
       const fields = { clsId: CLASS, objectId: "grpc", deleteKeys: ["none"] };
-      // The same numbers mean class and object in every request but a few, which are refused.
+      // Nearly all requests use the same field numbers for class and object. The others are
+      // refused.
       const request = toBinary(
         BatchSetValuesRequestSchema,
         create(BatchSetValuesRequestSchema, fields),

@@ -24,7 +24,10 @@ let closed: GatewayProgram;
 /** Receives the result that the page reports. */
 let told: (text: string) => void = () => undefined;
 
-/** Writes an object with a header that a browser asks about first, and reads it with its version. */
+/**
+ * A script that writes an object with a header that needs a preflight, and reads it with its
+ * version.
+ */
 const script = (target: string): string => `
   const tell = (text) => fetch("/told", { method: "POST", body: text });
   const run = async () => {

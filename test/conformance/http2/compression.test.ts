@@ -32,7 +32,7 @@ import { clearAll, startStandalone } from "../odgm/support/odgm-process.ts";
 
 const TO = { clsId: "example.record", partitionId: 0, objectId: "one" };
 const SET = methodPath(DataService.method.set);
-/** grpc-js' flag of a message that stays as it is, though its call compresses. */
+/** The grpc-js flag that leaves one message uncompressed in a call that uses compression. */
 const NO_COMPRESS = 2;
 
 let odgm: OdgmProcess;

@@ -30,7 +30,7 @@ let listed = 0;
 async function start(): Promise<void> {
   server = new Server();
   server.addService(serviceDefinition(DataService), {
-    /** Answers as the id says. */
+    /** The id in the request selects the response. */
     get: (
       { request, metadata }: { request: SingleObjectRequest; metadata: Metadata },
       done: (error: object | null, response?: object) => void,
@@ -47,7 +47,7 @@ async function start(): Promise<void> {
         done(null, create(ObjectResponseSchema, { objectVersion: BigInt(etag) }));
       }
     },
-    /** Sends as much as the client takes. */
+    /** Sends as fast as the client reads. */
     listValues: (call: ServerWritableStream<ListValuesRequest, Partial<ValueEnvelope>>) => {
       listing = call;
       listed = 0;

@@ -52,7 +52,7 @@ afterAll(async () => {
 /** Calls that are never answered. */
 let stuck = 0;
 
-/** Answers GET, and nothing else. */
+/** Starts a server that implements only GET. */
 function start(): Promise<GrpcServer> {
   const listen = { host: "127.0.0.1", port: 0 };
   return startGrpcServer({ listen, tls: { folder, admit: [MEMBER] } }, (services) =>

@@ -1,5 +1,6 @@
-// Our HPACK against nghttp2, which is in Node: its client sends requests to a server that knows only
-// frames. What the client compressed is read by our decoder, and sent back to it by our encoder.
+// Tests our HPACK against nghttp2, which is part of Node. Node's client sends requests to a minimal
+// server that handles only frames. Our decoder reads the client's headers, and our encoder sends
+// them back.
 import { once } from "node:events";
 import type { ClientHttp2Session } from "node:http2";
 import { connect } from "node:http2";
@@ -32,7 +33,7 @@ function frame(type: number, flags: number, stream: number, payload: Uint8Array)
   return Buffer.concat([header, payload]);
 }
 
-/** One connection: answers each request with its own fields, but for those of HTTP itself. */
+/** One connection, which echoes each request's header fields, except those of HTTP itself. */
 class Echo {
   readonly #socket: Socket;
   readonly #decoder: HpackDecoder;
@@ -96,7 +97,7 @@ class Echo {
 }
 
 interface Connection {
-  /** The table's size that the server announces, and the one that the client does. */
+  /** The header table sizes that the server and the client announce. */
   readonly serverTable: number;
   readonly clientTable: number;
   /** Fields of each request, without those of HTTP itself. */

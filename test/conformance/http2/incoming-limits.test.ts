@@ -1,5 +1,5 @@
-// Deadlines and shares of unfinished requests, on real sockets. The tests make the sweeps, each of
-// which stands for a second.
+// Deadlines and shares of unfinished requests, on real sockets. The tests trigger each sweep
+// themselves; one sweep represents one second.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { ClientHttp2Stream, IncomingHttpHeaders } from "node:http2";

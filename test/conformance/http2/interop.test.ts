@@ -1,5 +1,5 @@
-// Node's own HTTP/2 client, which is nghttp2, against our server: large bodies both ways, many streams
-// at once, answers that come early, and a close while there is work.
+// Tests Node's HTTP/2 client (nghttp2) against our server: large bodies in both directions, many
+// concurrent streams, early responses, and a close during work.
 import { once } from "node:events";
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from "node:http2";
 import { connect, constants } from "node:http2";
@@ -18,7 +18,7 @@ const OK = encodeFields([":status", "200"]);
 const BIG_BYTES = 20 * 1024 * 1024;
 const PATTERN = Buffer.from(Array.from({ length: 251 }, (_, at) => at));
 
-/** The byte at this place of every large body. */
+/** Whether a chunk has the bytes that every large body has at this offset. */
 function isRight(chunk: Uint8Array, at: number): boolean {
   const [first, last] = [chunk[0], chunk[chunk.length - 1]];
   return first === at % 251 && last === (at + chunk.length - 1) % 251;
@@ -45,14 +45,14 @@ const SERVED: Readonly<Record<string, (stream: Stream, fields: FieldList) => Str
       gone: () => undefined,
     };
   },
-  /** Sends much at once, and says in a trailer how much it was. */
+  /** Sends a large body at once, and gives its size in a trailer. */
   "/down": (stream) => {
     stream.sendFields(OK, false);
     stream.send(Buffer.alloc(BIG_BYTES, PATTERN));
     stream.sendFields(encodeFields(["x-bytes", String(BIG_BYTES)]), true);
     return IDLE;
   },
-  /** Wants nothing that is large. */
+  /** Responds early, without accepting a large request body. */
   "/early": (stream) => {
     stream.sendFields(encodeFields([":status", "413"]), false);
     stream.send(Buffer.from("too large"), true);
@@ -67,7 +67,7 @@ const SERVED: Readonly<Record<string, (stream: Stream, fields: FieldList) => Str
     stream.sendFields(encodeFields([":status", "200", "content-length", "12"]), true);
     return IDLE;
   },
-  /** Answers when all of the streams that are awaited are there. */
+  /** Responds once the expected number of streams is open. */
   "/together": (stream, fields) => {
     together.push(stream);
     if (together.length === Number(fieldOf(fields, "x-count"))) {
@@ -95,7 +95,7 @@ interface Answer {
   readonly body: Buffer;
 }
 
-/** Reads an answer to its end, a chunk each time `pace` lets it. */
+/** Reads a response to its end. `pace` decides when each chunk is read. */
 async function answerTo(
   stream: ClientHttp2Stream,
   pace: () => Promise<void> = () => Promise.resolve(),

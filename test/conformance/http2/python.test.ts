@@ -58,6 +58,6 @@ it("a function may compress its answers", async () => {
 it("a caller's metadata may end with a space", async () => {
   const run = promisify(execFile);
   const { stdout } = await run("python3", [PROGRAM, String(server.port)], { env });
-  // SERVING
+  // The bytes encode the status SERVING.
   expect(stdout.trim()).toBe("0801");
 });

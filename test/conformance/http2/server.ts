@@ -5,16 +5,16 @@ import { createServer } from "node:net";
 import type { OnStream } from "#workloads/platform/http2/index.ts";
 import { Http2Connections } from "#workloads/platform/http2/index.ts";
 
-/** A small server on our HTTP/2, for clients that are not ours. */
+/** A small server on our HTTP/2 implementation, for tests with third-party clients. */
 export interface SmallServer {
   readonly port: number;
-  /** Lets each connection go with its last stream. */
+  /** Closes each connection gracefully, after its last stream has ended. */
   leave(): void;
   /** Closes the server and all open connections. */
   close(): Promise<void>;
 }
 
-/** Listens on a port of this host alone. */
+/** Starts the server on a loopback port. */
 export async function startServer(onStream: OnStream): Promise<SmallServer> {
   const connections = new Http2Connections(250);
   const sockets = new Set<Socket>();

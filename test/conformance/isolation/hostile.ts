@@ -107,7 +107,7 @@ export function hostileVariants(base: Manifest, classPath: Path): fc.Arbitrary<M
       edit(["allow", "call"], expression("caller.id")),
       edit(["functions", 0, "condition"], expression("object.id")),
       edit(["functions", 0, "defaultArgs"], fc.array(options, { maxLength: 1 })),
-      // Many of these edits get the document refused, so some documents have none.
+      // Many of these edits make the document invalid, so some documents get none of them.
       fc.oneof(fc.constant([]), fc.array(anyEdit, { maxLength: 2 })),
     )
     .map(([rule, condition, defaults, others]) => ({

@@ -1,5 +1,5 @@
-// A real kube-apiserver with our CRDs, and plain requests to it: every answer is what a user would
-// read, with the names of the fields.
+// A real kube-apiserver with our CRDs, and plain requests to it. Responses are returned as a user
+// would read them, including the field names in errors.
 
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -76,7 +76,7 @@ export class ApiServer {
     this.#agent = agent;
   }
 
-  /** Brings it up, applies `crds/` and waits until every kind is served. */
+  /** Starts the API server, applies `crds/` and waits until every kind is served. */
   static async open(name = "kinds"): Promise<ApiServer> {
     const cluster = await openControlPlane(name, false);
     await cluster.kubectl(["apply", "--server-side", "-k", join(repositoryRoot, "crds")]);

@@ -144,7 +144,7 @@ describe("samples", () => {
   });
 });
 
-/** Members of one type that is embedded in several places count once. */
+/** Normalises a field's path, so that a type that is embedded in several places counts once. */
 function sharedType(field: string): string {
   return field
     .replace(/\.(classes|functions\.provision)\.code\.scale\./, ".functions.scale.")
@@ -154,7 +154,7 @@ function sharedType(field: string): string {
     .replace(/\.probes\.(readiness|liveness|startup)\./, ".probes.*.");
 }
 
-/** Embedded types whose members the samples of another kind show. */
+/** Embedded types whose members are covered by the samples of another kind. */
 const SHOWN_ELSEWHERE: Readonly<Record<string, RegExp>> = {
   ClassRuntime:
     /^spec\.((resolvedClass|functions|requirements|constraints|enforcement|telemetry)\.|collection\.(assignments|group))/,
@@ -173,7 +173,7 @@ describe("converted documents of upstream", () => {
     const { objects } = convert(text);
     expect(objects.length).toBeGreaterThan(0);
     for (const object of objects) {
-      // The name alone: namespaces of the document do not exist here.
+      // Use only the name, because the document's namespace does not exist here.
       const { name } = object.metadata;
       const sample = { ...object, metadata: { name } } as unknown as Manifest;
       const answer = await api.create(sample, { dryRun: true });
@@ -191,7 +191,7 @@ describe("immutable fields", () => {
         manifest(held.kind, spec, `${name}-${suffix}`);
       const refused = expect.stringContaining(`spec.${held.field}`);
 
-      // Set: stays as it is, takes no other value, cannot be unset.
+      // Once the field is set, it can keep its value, but cannot change or be unset.
       expect((await api.create(make(held.set, "set"), { dryRun: false })).ok).toBe(true);
       expect((await api.update(make(held.set, "set"), { dryRun: true })).ok).toBe(true);
       expect(await api.update(make(held.other, "set"), { dryRun: true })).toEqual({

@@ -1,4 +1,4 @@
-// The samples as documents, and which fields of a schema a set of documents uses.
+// Loads the samples as documents, and finds which fields of a schema a set of documents uses.
 
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { parseAllDocuments } from "yaml";
 import { repositoryRoot } from "./api-server.ts";
 import type { Manifest } from "./api-server.ts";
 
-/** A sample. */
+/** One document from `config/samples`. */
 export interface Sample {
   readonly file: string;
   readonly manifest: Manifest;

@@ -14,7 +14,7 @@ export interface HeldField {
   /** Dotted path below spec, as the message must name it. */
   readonly field: string;
   readonly base: object;
-  /** Spec with a value, and with another. */
+  /** A spec that sets the field, and a spec with a different value. */
   readonly set: object;
   readonly other: object;
   /**
@@ -286,7 +286,7 @@ export const heldFields: readonly HeldField[] = [
 export interface GrowingField {
   readonly kind: "OdgmCollection" | "OstTarget" | "RawstorVolume" | "S3Store";
   readonly field: string;
-  /** Specs from small to large, in different spellings. */
+  /** Specs in order of increasing size, with the quantity in different spellings. */
   readonly small: object;
   readonly large: object;
   /** If the field can be unset, the meaning of the unset field lies between the two values. */

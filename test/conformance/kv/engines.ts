@@ -1,4 +1,4 @@
-// The engines that the suite runs on, each with a place that outlives the engine.
+// The engines that the suite runs on. Each has storage that survives closing the engine.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -35,13 +35,13 @@ export function clearFolders(): void {
   for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
 }
 
-/** The engine of an opening that must have gone well. */
+/** Returns the engine from the outcome of an open, which must have succeeded. */
 export function wellOpened(opened: OpenOutcome): KvEngine {
   if (opened.kind === "damaged") throw new Error(opened.message);
   return opened.engine;
 }
 
-/** Everything that a KvEngine must do. */
+/** The engines that must fulfil the whole contract of KvEngine. */
 export const ENGINES: readonly EngineUnderTest<KvEngine>[] = [
   {
     name: "segment log over LMDB",
@@ -79,14 +79,14 @@ export const STORES: readonly EngineUnderTest<Store>[] = [
 
 /** Encodes text with one byte per character. */
 export const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
-/** The inverse. */
+/** Decodes bytes as text. */
 export const text = (data: Uint8Array | undefined): string | undefined =>
   data === undefined ? undefined : Buffer.from(data).toString("latin1");
-/** A write. */
+/** Returns an operation that writes a key. */
 export const put = (key: string, value: string, index = 1) => {
   return { key: bytes(key), value: bytes(value), index };
 };
-/** A removal. */
+/** Returns an operation that removes a key. */
 export const remove = (key: string, index = 1) => {
   return { key: bytes(key), value: undefined, index };
 };

@@ -1,4 +1,4 @@
-// LMDB's file as a layer under newer values.
+// Tests LMDB's file as the layer below newer values, which hide its entries.
 import { join } from "node:path";
 
 import { afterAll, expect, test } from "@jest/globals";

@@ -1,5 +1,5 @@
-// The program that the power test records: commits batches to an engine with a log so small that it
-// turns over all the time, and says of each when it was durable.
+// The program that the power test records. It commits batches to an engine whose log is so small
+// that it rotates constantly, and reports when each batch is durable.
 import { openLogStore } from "#workloads/platform/kv/index.ts";
 
 const [folder = "", rounds = "0"] = process.argv.slice(2);

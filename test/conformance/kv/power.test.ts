@@ -1,6 +1,6 @@
-// Power loss under an engine whose log turns over and whose checkpoint is written all the time: the
-// folder is rebuilt as of many moments, with what was not synced dropped, reordered and torn. What is
-// found is what the first n batches leave, and n counts everything that was acknowledged by then.
+// Tests power loss while the engine constantly rotates its log and writes checkpoints. The folder
+// is rebuilt as of many moments, with unsynced writes dropped, reordered and torn. It must hold the
+// state after the first n batches, where n includes every batch acknowledged by then.
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 
@@ -24,7 +24,7 @@ afterAll(async () => {
   clearFolders();
 });
 
-/** Key -> batch that wrote it, after the first n batches. */
+/** Maps each key to the batch that last wrote it, after the first n batches. */
 function stateAfter(count: number): ReadonlyMap<string, number> {
   const state = new Map<string, number>();
   for (let n = 1; n <= count; n += 1) {
@@ -108,7 +108,7 @@ describe("power loss under an engine", () => {
   it("keeps a prefix of the batches with everything that was acknowledged", async () => {
     const { recording, acked } = await record();
     const names = recording.journal.names.filter(({ kind }) => kind === "unlink");
-    expect(names.length).toBeGreaterThan(3); // Segments have been removed: checkpoints were made.
+    expect(names.length).toBeGreaterThan(3); // Removed segments show that checkpoints were made.
     const problems: string[] = [];
     for await (const image of recording.crashImages(SEED, IMAGES)) {
       const problem = await problemOf(image.folder, acked, image.cutAtMs);

@@ -105,7 +105,7 @@ describe.each(STORES)("a store: $name", ({ place }) => {
   });
 });
 
-/** Engines with everything in the log, and with everything in the checkpoint. */
+/** Each engine is tested with all data in its log, and with all data in its checkpoint. */
 const WAYS = ENGINES.flatMap((engine) => [
   { ...engine, where: "the log", settle: () => Promise.resolve() },
   { ...engine, where: "the checkpoint", settle: (store: KvEngine) => store.checkpoint() },
@@ -347,7 +347,7 @@ async function collect(snapshot: StoreSnapshot, from?: number): Promise<Uint8Arr
   return new Uint8Array(Buffer.concat(chunks));
 }
 
-/** Uneven pieces, as a link would deliver them. */
+/** Splits the stream into uneven chunks, as a link would deliver them. */
 async function* chunksOf(stream: Uint8Array): AsyncGenerator<Uint8Array> {
   await Promise.resolve();
   for (let at = 0; at < stream.byteLength; at += 70_001) yield stream.slice(at, at + 70_001);

@@ -46,7 +46,7 @@ function resume({ attachmentNumber: number = 0 }: OpenedVolume): AttachRequest {
   return { kind: "resume", number };
 }
 
-/** Another replica of mds. */
+/** Starts another replica of mds. */
 async function serve(maps: OneMapStore): Promise<string> {
   const listen = { host: "127.0.0.1", port: 0 };
   const server = await startGrpcServer({ listen }, (services) => addMds(services, { maps, keyOf }));

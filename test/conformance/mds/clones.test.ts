@@ -115,7 +115,7 @@ function instance(onProgress?: OnProgress): CloneFiller {
   return new CloneFiller({ maps, keyOf, optionsOf, log, checkpointMs: 0, peerTimeoutMs: 1_000 });
 }
 
-/** Opens the clone as a user does. */
+/** Opens the clone as a client would, and runs `use` on it. */
 async function using<T>(use: (device: BlockDevice) => Promise<T>): Promise<T> {
   const repair = new Repair(clone, { keyOf, node: "a", log });
   const { checkMap: _, ...options } = repair.optionsOf(CLONE);
@@ -205,7 +205,10 @@ describe("a restored map of a clone that has left its first copy behind", () => 
   const used = Buffer.from(content).fill(7, 0, MIB);
   let newest: RawstorMap;
 
-  /** The clone is filled and used on t2. The map is from before, and names `targets` as current. */
+  /**
+   * Simulates a restore: the clone is filled and used on t2, but the map is an older one that names
+   * `targets` as current.
+   */
   async function restore(targets: readonly number[]): Promise<void> {
     const before = clone.map;
     await instance().run(before);

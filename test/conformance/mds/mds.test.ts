@@ -104,7 +104,7 @@ it("is asked over a new connection when a replica falls silent, as on a lost nod
   const { port } = way.address() as AddressInfo;
   const other = new MdsClient({ address: `127.0.0.1:${port}`, volumeId: ID, holder: "h" });
   expect(await other.get()).toBeDefined();
-  // Neither side hears of the other, and no side is told.
+  // Stop forwarding in both directions, without closing either side.
   for (const socket of taken) socket.unpipe().pause();
   await expect(other.get()).rejects.toThrow();
   expect(await other.get()).toBeDefined();

@@ -1,5 +1,5 @@
-// mds and its clients with certificates as the operator makes them; clients of older versions, which
-// speak clear text, on the same port.
+// mds and its clients with certificates as the operator makes them; clients of older versions,
+// which speak clear text, on the same port.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

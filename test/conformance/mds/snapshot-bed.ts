@@ -38,7 +38,7 @@ import { ID, keyOf, Target } from "./volume-bed.ts";
 /** The size of a chunk of a striped volume. */
 export const CHUNK_BYTES = 1 << 20;
 
-/** Waits for a condition, as long as a loaded machine may need. */
+/** Waits for a condition, with a timeout that suits a loaded machine. */
 export function until<T>(what: string, look: () => T | Promise<T>): Promise<unknown> {
   return waitUntil(look, { what, deadlineMs: 90_000 });
 }
@@ -82,7 +82,7 @@ export class Stripe {
     });
   }
 
-  /** Changes the layers of a copy behind the back of the client that holds the lease. */
+  /** Changes the layers of a copy without the knowledge of the client that holds the lease. */
   async changeLayers(
     copy: number,
     change: (layers: TargetLayers, id: ObjectId) => Promise<unknown>,
@@ -133,7 +133,7 @@ export interface SnapshotBed {
   readonly folder: string;
   readonly stripes: readonly [Stripe, ...Stripe[]];
   readonly maps: MapStore;
-  /** host:port */
+  /** The address of mds, as host:port. */
   readonly mds: string;
   /** Opens the volume as a node does. `stop` closes it. */
   open(options?: Partial<OpenVolumeOptions>): Promise<OpenedVolume>;
@@ -146,7 +146,7 @@ export interface SnapshotBed {
   stop(): Promise<void>;
 }
 
-/** Resolves when the volume is made. */
+/** Starts the bed, and resolves once the volume has been created. */
 export async function startSnapshotBed(
   sizeBytes: number,
   count = 1,

@@ -1,4 +1,5 @@
-// One volume on real targets behind the real mds, with its worker; all in this process, on loopback.
+// One volume on real targets behind the real mds, with its worker; all in this process, on
+// loopback.
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -131,11 +132,11 @@ export interface VolumeBedOptions extends TargetOptions {
 
 /** The parts that {@link startVolumeBed} has started. */
 export interface VolumeBed {
-  /** Empty but for the targets' disks. */
+  /** A folder that contains only the targets' disks. */
   readonly folder: string;
   readonly targets: readonly Target[];
   readonly store: OneMapStore;
-  /** host:port */
+  /** The address of mds, as host:port. */
   readonly mds: string;
   spec(): RawstorMapSpec;
   /** Revokes the attachment as the operator does, and waits until mds has fenced its node. */
@@ -143,7 +144,7 @@ export interface VolumeBed {
   stop(): Promise<void>;
 }
 
-/** Resolves when the volume is made. */
+/** Starts the bed, and resolves once the volume has been created. */
 export async function startVolumeBed(
   copies: number,
   sizeBytes: number,

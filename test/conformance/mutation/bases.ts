@@ -14,7 +14,7 @@ import { repositoryRoot } from "../kinds/api-server.ts";
 import type { Manifest } from "../kinds/api-server.ts";
 import { samples } from "../kinds/samples.ts";
 
-/** A spec to start from. */
+/** A valid spec from which mutations start. */
 export interface Base {
   readonly name: string;
   readonly manifest: Manifest;
@@ -114,7 +114,7 @@ interface Code {
   readonly volumes: readonly object[];
 }
 
-/** The class of the shop that brings its code, with every field of it. */
+/** The shop's class that includes its code, with every field set. */
 const BASKET = (
   document("opackage/testdata/full.yaml").spec as {
     readonly classes: readonly { readonly name: string; readonly code?: Code }[];
@@ -122,8 +122,8 @@ const BASKET = (
 ).classes.filter(({ code }) => code !== undefined);
 
 /**
- * A function with that code, once for each volume. Only the first element of a list is mutated, so
- * every kind of variable and volume comes first in one of them.
+ * One function with that code for each volume. Only the first element of a list is mutated, so
+ * every kind of variable and volume comes first in one of these functions.
  */
 const CODED = BASKET.flatMap(({ code }) =>
   (code?.volumes ?? []).map((_volume, index) => {
@@ -143,7 +143,7 @@ const BUNDLED = testBundle("export default class Cart {}");
 const BUNDLE_CODE = { bundle: { ...BUNDLED.bundle, methodTimeoutMs: 120_000 } };
 const BUNDLE_FUNCTIONS = [{ name: "cart", provision: { code: BUNDLE_CODE } }];
 
-/** The list from this element on, and then those before it. */
+/** Rotates the list so that it begins at the index `from`. */
 function turned(list: readonly object[], from: number): readonly object[] {
   const at = list.length === 0 ? 0 : from % list.length;
   return [...list.slice(at), ...list.slice(0, at)];
@@ -169,7 +169,7 @@ const RELATED = {
   ],
 };
 
-/** A bucket shows only in a class with a File key. */
+/** The bucket setting has an effect only in a class with a File key. */
 const FILED = {
   keys: [{ name: "photo", type: "File" }],
   files: {
@@ -266,7 +266,7 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
       functions: [MAKE],
       resolvedClass: RELATED,
     }),
-    // The output class of a function shows only if its binding names none.
+    // A function's output class has an effect only if its binding names none.
     base("making", sample("sample-minimal", "ClassRuntime"), {
       functions: [MAKE],
       resolvedClass: { ...RELATED, functions: [{ name: "make" }] },
@@ -288,7 +288,7 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
   ],
   OdgmCollection: [
     base("orders", document("odgm-collection/testdata/full.yaml")),
-    // A function that stands by is not stateless.
+    // A standby function cannot be stateless.
     base("prices", document("odgm-collection/testdata/full.yaml"), {
       routes: [{ name: "prices", stateless: true, url: "http://prices.shop.svc:80" }],
     }),
@@ -350,7 +350,9 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
   S3Key: [base("writer", sample("photos-writer", "S3Key"))],
 };
 
-/** Packages that go to the environments of the first base only because of where those are. */
+/**
+ * Packages that are placed in the environments of the first base only because of their location.
+ */
 const PLACED: readonly KubeObject[] = [
   { name: "by-region", locality: { regions: ["eu-north"] } },
   { name: "by-zone", locality: { zones: ["eu-north-1a"] } },

@@ -66,7 +66,7 @@ export function withoutNeighbours(
   return found;
 }
 
-/** The document with each of these parts in its place, one at a time. */
+/** Returns one variant of the document for each part, with that part's value set at its path. */
 export function withParts(
   document: Json,
   parts: readonly { readonly steps: readonly Step[]; readonly value: Json }[],
@@ -112,9 +112,9 @@ export function placeOf(steps: readonly Step[]): string {
   );
 }
 
-/** True if the message names this place, or complains about one that it is inside of as a whole. */
+/** Whether the message names this field, or refuses an enclosing field as a whole. */
 export function namesPlace(message: string, steps: readonly Step[]): boolean {
-  // A rule about two places is told at one of them: the other is named by its end.
+  // A rule about two fields is reported at one of them, and names the other by the end of its path.
   if (steps.length > 2 && message.includes(steps.slice(-2).join("."))) return true;
   for (let depth = steps.length; depth > 0; depth -= 1) {
     const place = placeOf(steps.slice(0, depth)).replace("spec.", "");

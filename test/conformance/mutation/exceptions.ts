@@ -88,7 +88,7 @@ export const VALUES: ByProperty<readonly unknown[]> = {
 const FOR_PEOPLE = "for people";
 const PACE = "paces changes that follow from measurements";
 
-/** Properties of which nothing shows, and why that is right. */
+/** Properties that have no visible effect, each with the reason why that is correct. */
 export const SILENT: ByProperty<string> = {
   Issuer: {
     allowHttp: "only decides which url the API server accepts",
@@ -125,7 +125,7 @@ export const SILENT: ByProperty<string> = {
 const NEVER_LOWERED = "a plan never lowers the number of data pods";
 const SINCE_WHEN = "the generation says since when a member has held its replica";
 
-/** Properties whose former value is remembered when they are taken away, and why that is right. */
+/** Properties whose former value stays in effect after their removal, each with the reason. */
 export const REMEMBERED: ByProperty<string> = {
   OPackage: {
     "classes[].storage.class": "a StatefulSet keeps the class of its claims",
@@ -148,7 +148,7 @@ export const REMEMBERED: ByProperty<string> = {
   },
 };
 
-/** Properties that decide once: each value is tried on a new object. */
+/** Properties that take effect only once, so each value is tried on a new object. */
 export const CHOSEN_ONCE: ByProperty<string> = {
   OPackage: {
     "classes[].partitioning": "a collection keeps it, by a rule of its own kind",
@@ -169,7 +169,7 @@ export const CHOSEN_ONCE: ByProperty<string> = {
 
 const BEHIND_GATEWAYS = "it needs gateways that answer; the tests in controllers/s3 have those";
 
-/** Kinds whose objects this world does not run; only their wrong values are tried. */
+/** Kinds that the simulated world does not reconcile. Only their invalid values are tried. */
 export const NOT_PLAYED: Readonly<Record<string, string>> = {
   OdgmGroup: "its fields show in members of several clusters; test/simulation/sites has those",
   S3Store: BEHIND_GATEWAYS,

@@ -1,7 +1,7 @@
-// Every property of every kind is set, changed and taken away on the real controllers: children and
-// status must follow, or the object must say that and where it cannot be served; afterwards all is
-// as it was. Wrong values are refused by a real API server, by name. Source of the idea: Acto
-// (SOSP 2023).
+// Sets, changes and removes every property of every kind on the real controllers. The children and
+// the status must follow, or the object must report which field cannot be served. Afterwards the
+// original state must be back. A real API server must refuse invalid values, and name the field.
+// Source of the idea: Acto (SOSP 2023).
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { ApiServer, KINDS } from "../kinds/api-server.ts";

@@ -12,13 +12,13 @@ import { legalValues } from "./values.ts";
 /** The change that the test applies to one property. */
 export interface Mutation {
   readonly base: Base;
-  /** Specs that differ in the property alone: with a value, with another one. */
+  /** Specs that differ only in the value of the property. */
   readonly values: readonly unknown[];
-  /** The same without it; absent if it cannot be taken away. */
+  /** The same spec without the property; absent if the property cannot be removed. */
   readonly without?: unknown;
   /** The value in the base, if it is a string. Other fields may refer to it. */
   readonly name?: string;
-  /** The property cannot change any more once the object is there. */
+  /** Whether the property is immutable once the object exists. */
   readonly isHeld: boolean;
 }
 
@@ -65,9 +65,9 @@ function* surroundings(
   }
 }
 
-/** Bases that set the property come first, of the others the smallest. */
+/** Orders the bases: those that set the property first, then the others from the smallest up. */
 function inOrder(bases: readonly Base[], { steps, path }: Property): readonly Base[] {
-  // Few bases have a place for the scale of code, and trying all others first takes long.
+  // Few bases can take the scale settings of code, and trying all others first would be slow.
   const place = path.includes("provision.code.scale.") ? steps.slice(0, -1) : steps;
   const sets = (base: Base): boolean => valueAt(base.manifest.spec, place) !== undefined;
   return [...bases.filter(sets), ...bases.filter((base) => !sets(base)).toReversed()];

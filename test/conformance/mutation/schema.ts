@@ -1,4 +1,4 @@
-// Every property of a kind's spec, from its CRD: none can be forgotten.
+// Lists every property of a kind's spec from its CRD, so that none can be forgotten.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -26,12 +26,14 @@ export interface Schema {
   readonly "x-kubernetes-int-or-string"?: boolean;
 }
 
-/** A step from a value to one inside it: a member by name, or the one element that is looked at. */
+/**
+ * One step of a path into a value: a member's name, or "[]" for the list element that is tested.
+ */
 export type Step = string | "[]";
 
-/** A property without properties of its own: a plain value, a list of such, or a map. */
+/** A leaf property: a plain value, a list of plain values, or a map. */
 export interface Property {
-  /** Below spec, as a user would write it: `classes[].keys[].type`. */
+  /** The path below spec, as a user would write it: `classes[].keys[].type`. */
   readonly path: string;
   readonly steps: readonly Step[];
   readonly schema: Schema;
@@ -75,7 +77,7 @@ export function schemaAt(schema: Schema, steps: readonly Step[]): Schema {
   }, schema);
 }
 
-/** `a.b[].c` */
+/** Formats steps as a path such as `a.b[].c`. */
 export function pathText(steps: readonly Step[]): string {
   return steps.reduce<string>(
     (text, step) => (step === "[]" ? `${text}[]` : text === "" ? step : `${text}.${step}`),

@@ -59,7 +59,7 @@ export function snapshotOf(
     .filter(({ metadata }) => metadata.ownerReferences?.some(({ name }) => name === of.key.name))
     .toSorted((a, b) => generationOf(a) - generationOf(b))
     .at(-1);
-  // Each run is a Job of its own; the last one is of the spec as it is.
+  // Each run has its own Job. The newest one belongs to the current spec.
   if (newest !== undefined) children["Job"] = text(newest.spec);
   for (const spec of of.committed) {
     const { resolvedClassJson, ...told } = spec;

@@ -27,7 +27,7 @@ const EMBEDDED: Readonly<Record<string, readonly (readonly [readonly Step[], Sou
   ],
 };
 
-/** Types that stand side by side under several names. */
+/** Groups of sibling fields that have the same type under different names. */
 const ALIKE: readonly (readonly string[])[] = [
   ["deployment", "knative"],
   ["readiness", "liveness", "startup"],
@@ -86,7 +86,9 @@ function valuesIn(kind: string, steps: readonly Step[]): readonly unknown[] {
     .filter((value) => typeof value === "object" && value !== null);
 }
 
-/** The same steps, and those in which one name is another of its like. */
+/**
+ * Returns the path, and its variants in which one name is replaced by a sibling of the same type.
+ */
 function spellings(steps: readonly Step[]): readonly (readonly Step[])[] {
   const others = steps.flatMap((step, index) =>
     ALIKE.filter((names) => names.includes(step)).flatMap((names) =>

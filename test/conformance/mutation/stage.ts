@@ -13,7 +13,7 @@ import { MutationWorld } from "./world.ts";
 
 /** The result of a mutation. */
 export interface Outcome {
-  /** Breaches of rules that hold for every property. */
+  /** The violations of rules that apply to every property. */
   readonly problems: readonly string[];
   /** The places in which the property's values make a difference. */
   readonly shows: readonly string[];
@@ -44,8 +44,8 @@ export class Stage {
   }
 
   /**
-   * Plays them until one shows, or the first only; tells the first if none does. Throws if there is
-   * none to play.
+   * Runs the mutations until one has a visible effect, or only the first one. If none has an
+   * effect, it reports the first. Throws if there is no mutation to run.
    */
   async play(
     mutations: AsyncGenerator<Mutation, string>,
@@ -111,7 +111,7 @@ export class Stage {
     return { problems, shows: [...judged.shows, ...shown(seen)], residue };
   }
 
-  /** A new object for each value: the property cannot be edited. */
+  /** Creates a new object for each value, because the property cannot be edited. */
   async #afresh(mutation: Mutation, steps: readonly Step[]): Promise<Outcome> {
     const { base } = mutation;
     const seen: Seen[] = [];
@@ -144,7 +144,10 @@ export class Stage {
   }
 }
 
-/** A refusal names the property; and one value at least is served, or the field is Unsupported. */
+/**
+ * Checks that a refusal names the property, and that at least one value is served unless the field
+ * is Unsupported.
+ */
 function judge(
   seen: readonly Seen[],
   of: {

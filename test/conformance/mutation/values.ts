@@ -2,7 +2,7 @@
 // and illegal ones.
 import type { Schema } from "./schema.ts";
 
-/** For each pattern of a string in our CRDs, a short text of it and how to make a long one. */
+/** For each string pattern in our CRDs: a short matching text, and how to make a long one. */
 const SAMPLES: Readonly<Record<string, readonly [string, (length: number) => string]>> = {
   "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\\.[A-Za-z_][A-Za-z0-9_-]*$": [
     "p.C",
@@ -77,7 +77,9 @@ const SAMPLES: Readonly<Record<string, readonly [string, (length: number) => str
     () => "0195f6c2-7a1e-7c3d-9b40-5e2f10a4c6d9",
   ],
 };
-/** Longest text that is tried: names are joined into others that have limits of their own. */
+/**
+ * The longest text that is tried. Names become part of other names, which have their own limits.
+ */
 const LENGTH_MAX = 63;
 const INTEGER_MAX = 2 ** 31 - 1;
 
@@ -85,7 +87,9 @@ function long(letter: string, length: number): string {
   return letter.repeat(Math.max(1, Math.min(length, LENGTH_MAX)));
 }
 
-/** Two legal values that differ, the smaller or shorter first. Throws for a pattern not known here. */
+/**
+ * Two legal values that differ, the smaller or shorter first. Throws for a pattern not known here.
+ */
 export function legalValues(schema: Schema): readonly [unknown, unknown] {
   if (schema["x-kubernetes-int-or-string"] === true) return quantities(schema);
   switch (schema.type) {
@@ -135,7 +139,10 @@ export interface WrongValue {
   readonly value: unknown;
 }
 
-/** Values of another type, out of range, of no enum, empty, too long, against the pattern. */
+/**
+ * Returns invalid values: of the wrong type, out of range, outside the enum, empty, too long, or
+ * not matching the pattern.
+ */
 export function wrongValues(schema: Schema): readonly WrongValue[] {
   const found: WrongValue[] = [];
   const add = (how: string, value: unknown): void => void found.push({ how, value });

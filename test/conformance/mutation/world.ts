@@ -100,7 +100,7 @@ class Members implements CollectionPort {
       .find((committed) => committed !== undefined);
   }
 
-  /** The volume of the pod at this host is gone. */
+  /** Simulates the loss of the volume of the pod at this host. */
   lose(host: string): void {
     for (const address of this.stores.keys()) {
       if (address.startsWith(`${host}:`)) this.stores.delete(address);
@@ -122,7 +122,7 @@ class Members implements CollectionPort {
   }
 
   forget(): void {
-    // Nothing is held per collection.
+    // This port keeps no state per collection.
   }
 
   trust(): { readonly clusterUid: string; readonly bundle: string; readonly issuer: string } {
@@ -320,9 +320,10 @@ class Targets implements TargetPort {
 }
 
 /**
- * All our controllers on the framework's API server, with what a cluster would do around them: pods
- * that run, members and disks that answer. Everything outside answers at once and rightly; here it
- * is specs that go wrong. As by default, sites are switched off, and their fields are refused.
+ * Runs all our controllers on the framework's API server, and simulates the rest of a cluster: pods
+ * run, and members and disks answer. Everything external answers at once and correctly, because
+ * these tests are about wrong specs. Sites are switched off, as by default, so their fields are
+ * refused.
  */
 export class MutationWorld {
   readonly #clock = new FakeClock({ settleTurns: 2 });
@@ -379,7 +380,7 @@ export class MutationWorld {
     this.#running = manager.run(this.#stop.signal);
   }
 
-  /** A user's apply. */
+  /** Applies an object as a user would. */
   put(object: KubeObject): void {
     const kind = [...OWN_KINDS, KINDS.Node, KINDS.ConfigMap].find(
       (one) => one.kind === object.kind,
@@ -392,7 +393,7 @@ export class MutationWorld {
     this.#server.userPatch(kind, { namespace, name }, { status }, "status", "kubelet");
   }
 
-  /** Lets everything happen until nothing happens any more. */
+  /** Runs the controllers until nothing changes any more. */
   async settle(): Promise<void> {
     for (let round = 0; round < ROUNDS_MAX; round += 1) {
       const before = this.#server.storage.version;
@@ -404,7 +405,7 @@ export class MutationWorld {
     throw new Error("nothing comes to rest");
   }
 
-  /** Long enough for everything that looks again by itself. */
+  /** Lets enough time pass for all periodic requeues to run. */
   async pause(): Promise<void> {
     await this.#clock.advance(PAUSE_MS);
     await this.settle();
@@ -428,7 +429,7 @@ export class MutationWorld {
     };
   }
 
-  /** The condition that says why nothing can be done, if there is one. */
+  /** Returns the condition that says why the object is stalled, if there is one. */
   stalled(kind: string, key: ObjectKey): Condition | undefined {
     const own = OWN_KINDS.find((one) => one.kind === kind);
     const live = own === undefined ? undefined : this.#server.storage.get(own, key)?.object;

@@ -247,7 +247,7 @@ it.each([
     await between();
   }
   await restart();
-  // Until the targets have stored their new boot, each takeover would find the loss anew.
+  // Until the targets have stored their new boot, each takeover would detect the loss again.
   await until("the new boot to be stored", isBootStored);
   const loss = bed.spec().export?.lostWritesEpoch ?? 0;
   await restart();

@@ -13,7 +13,7 @@ export function integer(bytes: number, value: number | bigint): Buffer {
   return Buffer.from(value.toString(16).padStart(2 * bytes, "0"), "hex");
 }
 
-/** An option with its head. */
+/** Encodes an option with its header. */
 export function optionMessage(option: number, data: Buffer = Buffer.alloc(0)): Buffer {
   return Buffer.concat([
     Buffer.from("IHAVEOPT"),
@@ -23,7 +23,7 @@ export function optionMessage(option: number, data: Buffer = Buffer.alloc(0)): B
   ]);
 }
 
-/** The data of INFO and GO. */
+/** Encodes the data of the options INFO and GO. */
 export function nameData(name: string): Buffer {
   return Buffer.concat([integer(4, name.length), Buffer.from(name), integer(2, 0)]);
 }

@@ -1,6 +1,6 @@
-// The client against a scripted target: the scenarios for "another
-// client". Where ours differs on purpose the name says so: a refusal is an answer, not a reason to
-// connect again.
+// Tests the client against a scripted target, with the scenarios for "another client". Where our
+// client differs on purpose, the test's name says so: it treats a refusal as an answer, not as a
+// reason to reconnect.
 import { createServer } from "node:net";
 import type { AddressInfo, Server, Socket } from "node:net";
 
@@ -69,7 +69,7 @@ function answer(request: OstRequest, result: number, more: Partial<OstResponse> 
   return encodeResponse({ command, cid, result, hash: 0n, ...more });
 }
 
-/** Binds, and reacts to everything else as told. */
+/** Returns a script that accepts `set-object`, and handles other requests with the given script. */
 const after =
   (script: Script): Script =>
   (request, connection) =>

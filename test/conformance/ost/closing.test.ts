@@ -1,4 +1,4 @@
-// A target that closes lets go of its disk only when no request works on it any more.
+// Tests that a closing target releases its disk only after all requests on it have ended.
 import { mkdtemp, rm } from "node:fs/promises";
 import { Server } from "node:net";
 import { tmpdir } from "node:os";

@@ -1,5 +1,4 @@
-// Each defect of the published server that a target can have, as a test
-// of ours named after it.
+// Tests that our target has none of the published server's defects. Each test is named after one.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 

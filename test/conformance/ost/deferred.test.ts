@@ -32,7 +32,9 @@ import {
 jest.setTimeout(300_000);
 
 const SIZE_BYTES = at(512);
-/** Longer than any test, so that an answer proves that it has not waited for the disk. */
+/**
+ * A sync time longer than any test, so that an answer proves that it has not waited for the disk.
+ */
 const FOREVER = { syncMs: 600_000 };
 /** Reads stay fast, so that a request which did not wait would overtake a deferred write. */
 const SLOW = { syncMs: 400 };

@@ -29,7 +29,7 @@ export async function enableDeferring(object: TargetObject, dataDir: string): Pr
   await object.flush();
 }
 
-/** The first byte of a region as the target serves it. */
+/** Returns the first byte of a region, as the target serves it. */
 export async function byteOf(object: Pick<TargetObject, "read">, region: number) {
   return (await object.read(at(region), 4096))[0];
 }

@@ -34,7 +34,7 @@ async function formatted(...args: readonly string[]): Promise<string> {
   return dataDir;
 }
 
-/** Ends with this refusal, says it by name, and leaves the folder as it was. */
+/** Expects that the target exits with this refusal, names it, and leaves the folder unchanged. */
 async function expectRefused(options: StartOptions, name: keyof typeof ostExitCodes) {
   const before = existsSync(options.dataDir) ? readdirSync(options.dataDir) : undefined;
   const { code, stderr } = await runOst(options);

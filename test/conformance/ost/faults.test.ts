@@ -43,7 +43,7 @@ describe("a failing disk", () => {
     expect(
       (await Promise.all(waiting)).map((each) => (typeof each === "number" ? each : each.result)),
     ).toEqual([-5, -5]);
-    // Injected only once: a second sync would work, and would lie.
+    // The fault is injected only once. A second sync would succeed although the data may be lost.
     expect(await peer.result({ command: "flush" })).toBe(-5);
     expect((await peer.write(4096, Buffer.from("more"))).result).toBe(-5);
     expect(await peer.result({ command: "release", id })).toBe(-5);

@@ -8,14 +8,16 @@ import type { Copy } from "./layer-copy.ts";
 import { deletionsEnded, ID, openLayer } from "./layer-copy.ts";
 
 const BLOCK = 4096;
-/** Two groups, the second one short. */
+/** The initial size: two groups, of which the second is incomplete. */
 export const START_BYTES = (2 << 20) + 100 * BLOCK;
 const GROWTH_BYTES = 30 * BLOCK;
-/** Changes stay behind this offset, so that they meet often and cross the border of the groups. */
+/**
+ * Changes stay at or after this offset, so that they often overlap and cross the group boundary.
+ */
 const BUSY_FROM = (2 << 20) - 100 * BLOCK;
 const WRITERS = 4;
 
-/** A layer that was asked for. Times are milliseconds since the epoch, rounded to the safe side. */
+/** A requested layer. Times are milliseconds since the epoch, rounded to the safe side. */
 interface Known {
   readonly name: string;
   readonly sequence: number;
@@ -107,7 +109,9 @@ export class LayerHistory {
     layer.completeAtMs = Date.now() + 1;
   }
 
-  /** Inserts a layer above a random one, and fills it with content of its own, as a rebuild does. */
+  /**
+   * Inserts a layer above a random one, and fills it with content of its own, as a rebuild does.
+   */
   async #rebuild({ layers }: Copy): Promise<void> {
     const kept = this.#kept();
     const below = kept[this.#below(kept.length)];

@@ -21,7 +21,9 @@ jest.setTimeout(600_000);
 const SEED = Number(process.env["SEED"] ?? 20261227);
 /** The share of all steps at which the power is cut. `POWER_CUTS=1` takes every one. */
 const SHARE = Number(process.env["POWER_CUTS"] ?? 0.1);
-/** A small disk has the smallest journal, so that the history causes checkpoints. */
+/**
+ * The disk's capacity. A small disk has the smallest journal, so the history causes checkpoints.
+ */
 const CAPACITY = "128Mi";
 
 const scratch = new Scratch();

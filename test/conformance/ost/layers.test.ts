@@ -1,5 +1,6 @@
-// Layers against the real process: each promise of workloads/core/rawstor/ost/volumes/layer-port.ts.
-// Crashes are in layer-power.test.ts, damage and full disks in layer-faults.test.ts.
+// Layers against the real process: each promise of
+// workloads/core/rawstor/ost/volumes/layer-port.ts. Crashes are in layer-power.test.ts, damage and
+// full disks in layer-faults.test.ts.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 

@@ -1,5 +1,5 @@
-// Random reads, writes, discards and restarts against a plain buffer: the target must be one.
-// Ranges cluster around block and group borders, where the mistakes are.
+// Compares the target with a plain buffer under random reads, writes, discards and restarts. Ranges
+// cluster around block and group boundaries, where bugs are most likely.
 import { afterEach, describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -114,7 +114,7 @@ describe("an object", () => {
   it("is the same however its reads and writes overlap in flight", async () => {
     const { peer } = await serve(scratch.folder());
     const lanes = Array.from({ length: 24 }, async (_, lane) => {
-      // Lanes share blocks at their borders: 5,000 bytes each, over a group border.
+      // Each lane has 5,000 bytes, so neighbours share a block. The lanes cross a group boundary.
       const offset = GROUP - 60_000 + lane * 5000;
       for (let round = 1; round <= 40; round++) {
         const data = Buffer.alloc(5000, (lane * 40 + round) % 251);

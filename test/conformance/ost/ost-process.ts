@@ -15,7 +15,7 @@ const ROOT = join(import.meta.dirname, "..", "..", "..");
 /** The program as `npm run workload -- ost` runs it. */
 export const OST_MAIN = join(ROOT, "workloads", "ost", "main.ts");
 
-/** Gives the program the deliberate bug of a run of hack/mutants. */
+/** The Node arguments that load the current mutant of hack/mutants into the program. */
 export const MUTANT_NODE_ARGS: readonly string[] =
   (process.env["OAAS_MUTANT"] ?? "") === ""
     ? []
@@ -80,7 +80,7 @@ function spawnOst(options: StartOptions): {
   command.push("--listen", "127.0.0.1:0", ...args);
   const [program = "", ...rest] = command;
   const child = spawn(program, rest, {
-    // With the size of its pool given, the program need not execute itself again.
+    // If the size of the thread pool is set, the program need not re-execute itself.
     env: { UV_THREADPOOL_SIZE: String(ostPoolThreads), ...process.env, ...disk?.envOf(dataDir) },
     stdio: ["ignore", "ignore", "pipe", disk === undefined ? "ignore" : "ipc"],
   });
@@ -105,7 +105,7 @@ export function failing(path: string, fault: string): readonly string[] {
   return ["strace", "-f", "-qq", "-o", "/dev/null", "-P", path, "-e", `inject=${fault}`];
 }
 
-/** The program itself, also behind a wrapper: a killed strace lets go of it and it lives on. */
+/** Signals the program itself, even behind a wrapper. Killing strace would leave it running. */
 function signalProgram(child: ChildProcess, signal: NodeJS.Signals): void {
   const wrapper = child.spawnfile !== process.execPath;
   const inner = wrapper ? childrenOf(child.pid ?? 0) : [];
@@ -118,7 +118,7 @@ function childrenOf(pid: number): readonly number[] {
   return text.trim().split(" ").filter(Boolean).map(Number);
 }
 
-/** Starts it and resolves when it serves; rejects with its log if it ends instead. */
+/** Starts ost and resolves when it serves. Rejects with its log if it exits instead. */
 export async function startOst(options: StartOptions): Promise<OstProcess> {
   const { child, ended, lines } = spawnOst(options);
   const port = await new Promise<number>((resolve, reject) => {
@@ -147,13 +147,13 @@ export function runOst(options: StartOptions): Promise<Ended> {
   return spawnOst(options).ended;
 }
 
-/** SIGTERM, and its end. */
+/** Sends SIGTERM, and waits for the exit. */
 export async function stopOst(ost: OstProcess): Promise<Ended> {
   ost.kill("SIGTERM");
   return ost.ended;
 }
 
-/** Folders of a test and processes that it left; call in afterEach. */
+/** Tracks the folders and processes of a test. Clear it in afterEach. */
 export class Scratch {
   readonly #folders: string[] = [];
 
@@ -174,7 +174,7 @@ export class Scratch {
   }
 }
 
-/** Everything that the target lists. */
+/** Returns all object ids that the target lists. */
 export async function allIds(client: OstClient): Promise<readonly ObjectId[]> {
   const ids: ObjectId[] = [];
   for await (const id of client.listAll()) ids.push(id);

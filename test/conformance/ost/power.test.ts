@@ -1,4 +1,4 @@
-// Power loss under load: the disk is rebuilt as of many moments, with what was not synced dropped,
+// Power loss under load: the disk is rebuilt as of many moments, with unsynced writes dropped,
 // reordered and torn, and served again. Nothing acknowledged as durable may be lost, no object that
 // was acknowledged may be missing, and no READ may fail: torn blocks are sealed, never served as
 // damage. The same check must fail when fdatasync does nothing.
@@ -53,7 +53,7 @@ const spare = (n: number) =>
 /** Date.now() is rounded down, so an acknowledgement counts from the next millisecond. */
 const nowMs = () => Date.now() + 1;
 
-/** Every sector says which block and version it is of. */
+/** Returns a block in which every sector holds the block's index and version. */
 function block(index: number, version: number): Buffer {
   const buffer = Buffer.alloc(BLOCK, (index * 31 + version) & 0xff);
   for (let at = 0; at < BLOCK; at += SECTOR) {
@@ -67,7 +67,7 @@ function block(index: number, version: number): Buffer {
 async function work(peer: RawPeer, worker: number, history: History): Promise<void> {
   const unsynced: Sent[] = [];
   for (let n = 1; n <= BLOCKS * ROUNDS; n++) {
-    // Blocks of a worker lie apart, so that groups and checksum pages are shared with others.
+    // The blocks of the workers are interleaved, so that they share groups and checksum pages.
     const index = (n % BLOCKS) * WORKERS + worker;
     const sync = n % 3 === 0;
     const { result } = await peer.write(index * BLOCK, block(index, n), sync);
@@ -97,7 +97,7 @@ async function churn(peer: RawPeer, history: History): Promise<void> {
   }
 }
 
-/** A formatted target under load, recorded, then killed. */
+/** Records a formatted target under load, and then kills it. */
 async function recordLoad(
   stub?: readonly "fdatasync"[],
 ): Promise<{ readonly recording: Recording; readonly history: History }> {
@@ -135,7 +135,7 @@ async function recordLoad(
   return { recording, history };
 }
 
-/** Everything that is wrong with the target on this image, in words. */
+/** Describes each fault of the target on this crash image. */
 async function problemsOf(image: CrashImage, history: History): Promise<readonly string[]> {
   const settings = { dataDir: image.folder, listen: "127.0.0.1:0" };
   const parsed = parseOstSettings(settings);

@@ -33,7 +33,7 @@ async function bound(sizeBytes: number): Promise<RawPeer> {
 
 afterEach(() => scratch.clear());
 
-/** Request, and the exact answer. */
+/** Each example has a request and the exact response. */
 const examples: readonly { name: string; send: string; want: string }[] = [
   {
     name: "SET_OBJECT of a missing object",

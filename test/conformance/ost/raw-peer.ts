@@ -7,7 +7,7 @@ import type { OstCall, OstResponse } from "#workloads/core/rawstor/ost/index.ts"
 import { encodeRequest, ResponseDecoder } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-/** Every call gets a cid of its own and is answered whenever the server does. */
+/** A raw protocol client. Each call gets its own cid, and responses may arrive in any order. */
 export class RawPeer {
   readonly #socket: Socket;
   readonly #decoder = new ResponseDecoder();
@@ -29,7 +29,7 @@ export class RawPeer {
       if (reject !== undefined) throw new Error(`the server sent garbage: ${reject}`);
       for (const response of frames) this.#take(response);
     });
-    socket.on("error", () => undefined); // "close" follows.
+    socket.on("error", () => undefined); // A "close" event follows.
     this.closed = new Promise((resolve) => {
       socket.once("close", () => {
         resolve();
@@ -51,7 +51,7 @@ export class RawPeer {
     this.#socket.write(bytes);
   }
 
-  /** Asks with the next cid; the response comes whenever the server sends it. */
+  /** Sends a request with the next cid, and resolves with its response. */
   call(call: OstCall): Promise<OstResponse> {
     const cid = this.#nextCid;
     this.#nextCid += 1;
@@ -62,7 +62,7 @@ export class RawPeer {
     return response;
   }
 
-  /** `call`, and the result of its response. */
+  /** Like `call`, but returns only the result field of the response. */
   async result(call: OstCall): Promise<number> {
     return (await this.call(call)).result;
   }

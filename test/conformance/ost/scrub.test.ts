@@ -33,7 +33,7 @@ async function peerOf(ost: OstProcess): Promise<RawPeer> {
   return peer;
 }
 
-/** A stopped disk with one object, whose bytes at these offsets have rotted. */
+/** Returns a stopped disk with one object, whose bytes at these offsets are corrupted. */
 async function diskWith(sizeBytes: number, rotten: readonly number[]): Promise<string> {
   const dataDir = scratch.folder();
   const ost = await start(dataDir, 0);

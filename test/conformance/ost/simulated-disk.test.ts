@@ -49,7 +49,7 @@ describe("a simulated disk", () => {
     await disk.setSpeed({ hasColdHoles: true, readMs: 50, syncMs: 50 });
     expect(await coldReadsOf(100)).toBe(1);
     await disk.dropCache();
-    // Lower bounds hold on a machine of any speed.
+    // Only lower bounds are checked, because they hold on a machine of any speed.
     const start = performance.now();
     await Promise.all(Array.from({ length: BLOCKS }, (_, index) => read(index)));
     const afterReads = performance.now();

@@ -42,7 +42,10 @@ export class Callers {
     );
   }
 
-  /** Waits until each site has had a write acknowledged that began from now on; answers how long. */
+  /**
+   * Waits until each site has acknowledged a write that began after now, and returns the time
+   * taken.
+   */
   async writesAt(sites: readonly Site[]): Promise<number> {
     const sinceMs = performance.now();
     let lastMs = sinceMs;
@@ -102,7 +105,7 @@ export class Callers {
         this.#acknowledged.push({ site, key, begunMs, toldMs: performance.now() });
       } catch (cause: unknown) {
         if (!(cause instanceof GrpcFailure)) throw cause;
-        // A read that failed says nothing, and a write that was surely not done is none.
+        // A failed read tells nothing, and a write that certainly did not happen is left out.
         if (input.kind === "write" && !isNotDone(cause.code)) this.#history.push(asked);
         await delay(BACKOFF_MS);
       }

@@ -40,7 +40,8 @@ export async function catchUp(
   const leading = () =>
     waitUntil(async () => (await (await sites.leader(others)).shard())?.raft, soon("its status"));
   behind.uplink.cut();
-  // Later writes are not sent to it at all, and so cannot wait in the cut.
+  // Once the leader notices, it stops sending writes to the follower, so none queue up in the cut
+  // link.
   const isNoticed = async () => (await leading()).members.some(({ active }) => !active);
   await waitUntil(isNoticed, soon("the leader to notice the cut"));
   const written = await writeLarge(await sites.leader(others), bytes);

@@ -79,7 +79,7 @@ export class TestCluster {
     return path;
   }
 
-  /** Such a folder, opened for a client or server in this process. */
+  /** Like `secret`, but opens the folder for a client or server in this process. */
   async open(identity: string, signer = this.authority): Promise<TlsFolder> {
     // `setPeers` refreshes it; a poll at the same time could bring the earlier document back.
     const options = { log: silentLogger, pollMs: 3_600_000 };

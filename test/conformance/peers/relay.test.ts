@@ -31,7 +31,7 @@ async function listen(onSocket: (socket: Socket) => void): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** An echo server, the ClientHello that names it, and how many have connected to it. */
+/** Starts an echo server. Returns the ClientHello that names it and its count of connections. */
 async function member() {
   const seen = { connections: 0 };
   const port = await listen((socket) => {

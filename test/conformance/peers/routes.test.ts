@@ -135,7 +135,7 @@ async function operatorWith(peers: readonly Peer[]) {
 }
 
 describe("the credential of a function", () => {
-  /** Calls a function; answers the status, and the credential that the function got. */
+  /** Calls a function, and returns the status and the credential that the function received. */
   async function invoke(fn: string, credential?: string) {
     const count = workload.begun.length + 1;
     const headers = credential === undefined ? {} : { "x-oprc-caller": credential };

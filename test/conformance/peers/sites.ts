@@ -1,6 +1,6 @@
 // Sites in clusters of their own, as real processes on loopback: each has a CA, one member, a relay
-// and an uplink. Whatever two sites say to each other crosses both uplinks and the receiver's relay.
-// Site 0 is the hub; the generation is written by hand.
+// and an uplink. All traffic between two sites crosses both uplinks and the receiver's relay. Site
+// 0 is the hub; the generation is written by hand.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { create } from "@bufbuild/protobuf";
 
@@ -93,7 +93,7 @@ export class Site {
     this.#running = { odgm, relay: await startRelayProgram(listed, this.at("relay").port) };
   }
 
-  /** Ends both as a power cut does. */
+  /** Kills the member and the relay abruptly, like a power cut. */
   async kill(): Promise<void> {
     const running = this.#running;
     this.#running = undefined;
@@ -137,7 +137,7 @@ export interface Content {
 export class Sites {
   readonly all: Site[] = [];
 
-  /** Starts them and rolls the generation out. `uplink` is crossed four times in a round trip. */
+  /** Starts the sites and rolls out the generation. A round trip crosses `uplink` four times. */
   async start(count: number, uplink: LinkShape, content: Content): Promise<CollectionSpec> {
     for (let number = 0; number < count; number += 1) {
       const cluster = await TestCluster.make(`cluster-${number}`);
@@ -184,7 +184,10 @@ export class Sites {
     await site.cluster.setPeers(await Promise.all(peers));
   }
 
-  /** Each operator formats its own store; the hub's proposes, and applies through the relays. */
+  /**
+   * Each site's operator formats its own store. The hub's operator proposes the generation, and
+   * applies it through the relays.
+   */
   async #rollOut(content: Content): Promise<CollectionSpec> {
     const incarnations: string[] = [];
     for (const site of this.all) {

@@ -1,5 +1,6 @@
-// Which certificates count between clusters, with real TLS through the real relay: a CA vouches only
-// for the names of its own cluster, and a revoked cluster is shut out without a restart.
+// Tests which certificates are trusted between clusters, with real TLS through the real relay: a CA
+// vouches only for the names of its own cluster, and a revoked cluster is shut out without a
+// restart.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -25,14 +26,14 @@ import { startRelayProgram, TestCluster } from "./cluster.ts";
 
 const CALL = { timeoutMs: 60_000 };
 
-/** The server is in `home`; its relay is that of `hub` too, so that a server can pose as the hub's. */
+/** The server is in `home`. `hub` uses the same relay, so that a server can pose as the hub's. */
 let home: TestCluster;
 let hub: TestCluster;
 let edge: TestCluster;
 let relay: RelayProgram;
 let port: number;
 let server: GrpcServer | undefined;
-/** The names for which the server was asked whether it admits them: it believed them. */
+/** The names that passed certificate verification, and so reached the server's admission check. */
 const believed = new Set<string>();
 const expelled = new Set<string>();
 const clients: GrpcClient<typeof Health>[] = [];

@@ -2,7 +2,8 @@
 // must agree about role, term, vote, leader, commit index, configuration and log of every member.
 // Where the designs differ on purpose, the difference is named here or in pair.ts:
 // - votes tell what is committed (left out of our messages);
-// - an old leader is told of a newer term whatever the options are (left out if the port would not);
+// - an old leader is told of a newer term whatever the options are (left out if the port would
+//   not);
 // - changes of members wait for an entry of the own term, and take effect at commit (proposed only
 //   when both take them, applied at once);
 // - after "unreachable" nothing is sent before the next answer (not part of the traces);

@@ -1,7 +1,7 @@
-// The same trace on two clusters of three: ours, and one of the published port of etcd's core. Links
-// are queues that are emptied as a whole, so that the two may differ in how many messages they need.
-// Everything is done at once: writes, applies, changes of members. What is compared after each step
-// is what the protocol is about: role, term, vote, leader, commit index, configuration and log.
+// Runs the same trace on two clusters of three members: ours, and one of the published port of
+// etcd's core. Each link is a queue that is delivered as a whole, so the two may need different
+// numbers of messages. Writes, applies and membership changes complete at once. After each step the
+// protocol state is compared: role, term, vote, leader, commit index, configuration and log.
 
 import { assert } from "#api/base/index.ts";
 import type {
@@ -47,7 +47,7 @@ export interface Seen {
   readonly log: string;
 }
 
-/** The members of both. */
+/** The member ids, which are the same in both clusters. */
 export const MEMBERS = ["n1", "n2", "n3"] as MemberId[];
 const ELECTION_TICKS = 5;
 const HEARTBEAT_TICKS = 1;
@@ -60,13 +60,13 @@ export interface Side {
   transfer(id: MemberId, to: MemberId): void;
   changeLearner(id: MemberId, member: MemberId, add: boolean): void;
   compact(id: MemberId): void;
-  /** Delivers all that is on its way from one to the other. */
+  /** Delivers all messages that are in flight from one member to another. */
   deliver(from: MemberId, to: MemberId): void;
   drop(from: MemberId, to: MemberId): void;
   seen(id: MemberId): Seen;
 }
 
-/** The options both are made with. */
+/** The options with which both clusters are created. */
 export interface PairOptions {
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
@@ -105,7 +105,7 @@ export class OurSide implements Side {
         ...options,
         electionTicks: ELECTION_TICKS,
         heartbeatTicks: HEARTBEAT_TICKS,
-        // Levels are ours alone.
+        // Only our core has feature levels.
         supports: 1,
         forwardProposals: false,
       };
@@ -208,7 +208,7 @@ export class OurSide implements Side {
     this.links.take(from, to);
   }
 
-  /** True if a change of members would be taken by both: ours asks for more. */
+  /** Whether both cores would accept a membership change. Ours has stricter conditions. */
   mayChange(id: MemberId): boolean {
     const { role, committed, last, term, transferee } = this.group(id).status();
     const isQuiet = role === "leader" && committed === last && transferee === undefined;

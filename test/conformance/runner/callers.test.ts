@@ -1,4 +1,4 @@
-// The runner as a program, with a protected class.
+// Tests the runner as a process, with a protected class.
 import { join } from "node:path";
 
 import { afterAll, beforeAll, beforeEach, expect, it } from "@jest/globals";

@@ -1,4 +1,4 @@
-// The suite of classes under `oaas dev`, run from this repository.
+// Runs the shared suite of classes under `oaas dev`, from this repository.
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

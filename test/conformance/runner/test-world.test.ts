@@ -1,4 +1,4 @@
-// The suite of classes in TestWorld.
+// Runs the shared suite of classes in TestWorld.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// The health port of an operator as the kubelet and Prometheus meet it: on a real socket, before
+// Tests an operator's health port on a real socket, as the kubelet and Prometheus use it: before
 // the caches are filled, while this process leads, and while it stands by.
 
 import { afterEach, describe, expect, it } from "@jest/globals";

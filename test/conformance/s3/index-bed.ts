@@ -23,7 +23,10 @@ import type { Index } from "#workloads/s3/index/port.ts";
 
 const ORDINALS = [0, 1, 2];
 
-/** The members, and the part of the operator. The grid's GATEWAY is the admitted client. */
+/**
+ * The members of the index. The bed acts as their operator, and only the grid's GATEWAY is
+ * admitted.
+ */
 export class IndexBed {
   readonly grid: Grid;
   readonly #options: Readonly<Record<string, string>>;

@@ -1,5 +1,5 @@
 // Three real targets and the real mds with its worker, in this process. The Kubernetes API and the
-// operator are played: a RawstorVolume gets a map with a copy on every target.
+// operator are simulated: a RawstorVolume gets a map with a copy on every target.
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 
@@ -33,7 +33,7 @@ export class SegmentBed {
   readonly volumes = new Map<string, SegmentVolume>();
   /** The ids of the maps whose RawstorVolumes were deleted with the policy Delete. */
   readonly destroyed: string[] = [];
-  /** host:port */
+  /** The address of mds, as host:port. */
   mds = "";
   readonly #maps = new Map<string, OneMapStore>();
   readonly #listeners = new Set<(id: string) => void>();

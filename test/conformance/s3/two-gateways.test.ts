@@ -38,7 +38,7 @@ const REFUSED = "PreconditionFailed";
 
 const etagOf = (text: string): string => `"${createHash("md5").update(text).digest("hex")}"`;
 
-/** The state is the object's ETag. */
+/** The model of a register whose state is the object's ETag. */
 const REGISTER: Model<string, Input, string> = {
   initial: NONE,
   keyOf: (state) => state,

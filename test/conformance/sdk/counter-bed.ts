@@ -74,7 +74,7 @@ export class CounterBed {
   readonly heard: string[] = [];
   /** The reason of each call that has ended as "failed". */
   readonly reasons: string[] = [];
-  /** The mock answers when this has ended. */
+  /** The mock waits for this callback before it answers. */
   onHear: () => Promise<void> = () => Promise.resolve();
   readonly #port: number;
   #runner: Program | undefined;

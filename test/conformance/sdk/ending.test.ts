@@ -1,4 +1,4 @@
-// The end of a function's pod: a call that is under way keeps the time that it was given.
+// Tests that a running call keeps its full timeout when the function's pod shuts down.
 import { join } from "node:path";
 
 import { expect, it } from "@jest/globals";

@@ -30,7 +30,7 @@ const MEMBER = "spiffe://c/ns/prod/odgm/cart";
 /** `stranger` is a member of another namespace; `foreign` has a gateway's name from another CA. */
 export type Signer = "gateway" | "member" | "stranger" | "foreign";
 
-/** The surroundings of one function. */
+/** The certificates and services that the function under test needs. */
 export interface ProtectedClass {
   readonly folder: string;
   readonly config: Required<Omit<FunctionConfig, "callTimeoutMs">>;

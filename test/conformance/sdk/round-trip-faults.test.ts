@@ -1,5 +1,5 @@
-// A counter with many callers through a power loss, a leader change, a slot move, a conversion and a
-// rollback. No two callers may get the same count, and the counter must show the highest one that
+// A counter with many callers through a power loss, a leader change, a slot move, a conversion and
+// a rollback. No two callers may get the same count, and the counter must show the highest one that
 // was answered.
 import { join } from "node:path";
 

@@ -1,4 +1,4 @@
-// A function program with one function, which says that it has begun and takes 11 s.
+// A function program with one function, which reports that it has started and then takes 11 s.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { runFunctions } from "#workloads/sdk/index.ts";

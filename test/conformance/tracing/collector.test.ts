@@ -54,7 +54,9 @@ afterAll(async () => {
   await clearAll();
 });
 
-/** Each span of a trace as the names from its root down to it; undefined while one lacks a parent. */
+/**
+ * Each span of a trace as the names from its root down to it; undefined while one lacks a parent.
+ */
 function pathsOf(traceId: string): readonly string[] | undefined {
   const spans = collector.spans().filter((span) => span.traceId === traceId);
   const byId = new Map(spans.map((span) => [span.spanId, span]));

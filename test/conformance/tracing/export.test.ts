@@ -20,7 +20,7 @@ registerHooks({ resolve(name, context, next) {
   if (name.startsWith("@opentelemetry/") && name !== "@opentelemetry/api") throw new Error("SDK " + name);
   return next(name, context);
 } });`;
-/** Loading the SDK throws. The API package is left alone, because prom-client imports it. */
+/** Makes loading the SDK throw. The API package is left alone, because prom-client imports it. */
 const WITHOUT_SDK = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(HOOK)}` };
 
 afterAll(clearAll);

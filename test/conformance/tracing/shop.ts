@@ -73,7 +73,7 @@ export interface ShopOptions {
   readonly samplingRatios: Readonly<Record<string, number>>;
 }
 
-/** The gateway as its image has it, where only native packages can be found beside the bundle. */
+/** Bundles the gateway as for its image, where only native packages exist beside the bundle. */
 async function bundledGateway(): Promise<string> {
   const root = join(import.meta.dirname, "..", "..", "..");
   const source = { name: "gateway", folder: "workloads/gateway" };

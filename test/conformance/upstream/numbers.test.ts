@@ -1,6 +1,6 @@
-// Upstream's published Python client that knows objects and entries by numbers only (oprc-py 0.3.5),
-// with the real odgm over a Zenoh router: what it writes is there, what others write it reads, and
-// functions that it serves are told their object.
+// Tests upstream's published Python client (oprc-py 0.3.5), which names objects and entries only by
+// numbers, with the real odgm over a Zenoh router. Its writes must be stored, it must read the
+// writes of others, and the functions that it serves must receive their object.
 import type { ChildProcess } from "node:child_process";
 import { execFileSync, spawn } from "node:child_process";
 import { join } from "node:path";
@@ -23,7 +23,7 @@ const CLS = "example.record";
 /** Above 2^53. */
 const LARGE = "9223372036854775809";
 
-/** The package has been built for these alone. */
+/** Whether the package has a build for this platform. */
 function isBuiltForHere(): boolean {
   if (process.platform !== "linux" || process.arch !== "x64") return false;
   try {
@@ -58,7 +58,7 @@ class OlderClient {
     return JSON.parse(value) as unknown;
   }
 
-  /** `object` is a number in the text of the request: JavaScript has none of 64 bits. */
+  /** `object` is written into the request as a number, because JavaScript has no 64-bit numbers. */
   ask(what: Readonly<Record<string, unknown>>, object: string): Promise<unknown> {
     const text = JSON.stringify({ cls: CLS, partition: 1, ...what });
     this.#child.stdin?.write(`${text.slice(0, -1)},"object":${object}}\n`);
@@ -97,7 +97,7 @@ afterAll(async () => {
 describe("a request over gRPC that names its object by number", () => {
   it("is answered with the numbers of its entries", async () => {
     await client.set("42", { "5": "five", name: "x" });
-    // Field 3, which our messages have no name for, is its id.
+    // The id is in field 3, which our messages do not declare.
     const request = create(SingleObjectRequestSchema, { clsId: CLS, partitionId: 1 });
     request.$unknown = [{ no: 3, wireType: 0, data: Uint8Array.of(42) }];
     const { obj } = await client.raw.get(request, { timeoutMs: 10_000 });

@@ -1,4 +1,5 @@
-// Damage in a volume that no client has open: mds mends it on real targets, or tries only once.
+// Tests damage in a volume that no client has open: mds repairs it on real targets, or tries only
+// once.
 import { mkdir, mkdtemp, open, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -122,7 +122,7 @@ it("mds rebuilds a copy without the key, and regardless of the limits", async ()
 it("a limit in the map holds requests up until it is removed", async () => {
   await bed.store.change(ID, { kind: "qos", qos: { bytesPerSecond: 4096 } });
   const volume = await open(KEYS);
-  // This write uses up the next 17 minutes.
+  // This write uses up the bandwidth limit for the next 17 minutes.
   await volume.write(0, Buffer.alloc(4 << 20));
   let isRead = false;
   const reading = volume.read(0, 4096).then(() => (isRead = true));

@@ -119,7 +119,7 @@ it("is written on while a target is away, which is filled when it is back", asyn
   await waitUntil(() => statesNow() === "Current,Current", { what, deadlineMs: 60_000 });
   await volume.flush();
 
-  // Only the copy that was away is left now, and it has everything.
+  // Now only the copy that was down is left, and it must have all data.
   await disks.a.stop();
   expect(await volume.read(0, 64 << 10)).toEqual(block(2));
   expect(await volume.read(4 << 20, 64 << 10)).toEqual(block(3));
@@ -148,7 +148,7 @@ it("follows targets to new addresses, and fills an empty disk while it is idle",
   const { epoch } = store.map.spec;
   await disks.a.makeAgain("a", "same");
   await disks.b.makeAgain("b", "empty");
-  // Left out, joined, filled: three epochs.
+  // The copy is left out, rejoins and is filled, which takes three epochs.
   const isFilled = () => store.map.spec.epoch >= epoch + 3 && statesNow() === "Current,Current";
   await waitUntil(isFilled, { what: "the empty disk to be filled", deadlineMs: 25_000 });
   await disks.a.stop();

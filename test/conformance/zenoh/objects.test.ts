@@ -42,7 +42,7 @@ beforeAll(async () => {
   const route = (stateless: boolean) => ({ url: held.url, stateless });
   const invocations = { fn_routes: { measure: route(false), convert: route(true) } };
   odgm = await startStandalone([{ name: CLS, partition_count: 3, invocations }], {
-    // The first does not answer.
+    // The first peer in the list does not answer.
     env: { OPRC_ZENOH_PEERS: `tcp/127.0.0.1:1, tcp/127.0.0.1:${port}`, ODGM_LOG: "debug" },
   });
   client = new DataClient(odgm.at("grpc"), CLS, 1);
@@ -66,7 +66,7 @@ function bytes<D extends DescMessage>(schema: D, init: MessageInitShape<D>): Uin
 const objectOf = (entries: Record<string, string>) =>
   bytes(ObjDataSchema, { entries: values(entries) });
 
-/** Waits until the router has heard of the program. */
+/** Waits until the router knows the keys that the program serves. */
 async function served(by: ZenohNode): Promise<void> {
   const asked = async () => (await by.get(`${ROOT}/objects/nobody`)).length > 0;
   await waitUntil(asked, { what: "a reply", deadlineMs: 20_000 });

@@ -33,7 +33,7 @@ describe.each(["Raft", "Mst"])("%s replicas", (shardType) => {
     const incarnations = await grid.format();
     const { members } = grid.spec(1);
     const founders = shardType === "Raft" ? incarnations : [];
-    // Each is led by another member, and objects are found wherever they are.
+    // Each partition has a different leader, and objects must be found in all of them.
     const partitions = [0, 1, 2].map((partition) => {
       const order = [1n, 2n, 3n, 1n, 2n].slice(partition, partition + 3);
       return { partition, members: order, founded: 1n, founders: [...founders] };
@@ -88,7 +88,7 @@ describe.each(["Raft", "Mst"])("%s replicas", (shardType) => {
     return (await Promise.all(sets)).every(([reply]) => reply instanceof Buffer);
   }
 
-  /** Publishes two values to each object, and answers when the later ones are there. */
+  /** Publishes two values to each object, and resolves once the later values are stored. */
   async function publish(values: readonly [string, string], client?: DataClient): Promise<void> {
     for (const x of values) {
       for (const id of IDS) await node.put(`${ROOT}/objects/${id}`, objectOf({ x }));
@@ -102,7 +102,7 @@ describe.each(["Raft", "Mst"])("%s replicas", (shardType) => {
 
   it("carry out a publication once", async () => {
     await waitUntil(isServed, { what: "a leader of every partition", deadlineMs: 60_000 });
-    // Unless all three hear of publications nothing is proved.
+    // The test proves nothing unless all three members receive publications.
     const all = async () => (await node.get(`${ROOT}/objects/a-1`, undefined, true)).length === 3;
     await waitUntil(all, { what: "replies of all replicas", deadlineMs: 20_000 });
     await waitUntil(isSettled, { what: "the leaders", deadlineMs: 60_000 });

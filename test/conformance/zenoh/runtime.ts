@@ -1,5 +1,4 @@
-// Zenoh's own runtime: its Python package, which has all of it, as routers and clients that are
-// processes of their own.
+// Runs routers and clients of Zenoh's own runtime as separate processes, using its Python package.
 import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
 import { join } from "node:path";
@@ -29,7 +28,10 @@ export class ZenohNode {
     this.#ended = new Promise((resolve) => child.once("close", () => resolve()));
   }
 
-  /** Starts one that is ready: a router that listens on this port, or a client of that router. */
+  /**
+   * Starts a router that listens on this port, or a client of that router, and waits until it is
+   * ready.
+   */
   static async start(role: "router" | "client", port: number): Promise<ZenohNode> {
     const folder = await pythonPackages(REQUIREMENTS);
     const child = spawn("python3", [PROGRAM, role, String(port)], {
@@ -56,8 +58,8 @@ export class ZenohNode {
   }
 
   /**
-   * Every reply to a query: bytes, or the text of an error. The network asks the best of those who
-   * serve the key, or `all`.
+   * Every reply to a query: bytes, or the text of an error. The query goes to the best node that
+   * serves the key, or with `all` to every such node.
    */
   async get(key: string, payload?: Uint8Array, all = false): Promise<readonly (Buffer | string)[]> {
     const replies = await this.#ask({ do: "get", key, payload, all });

@@ -61,7 +61,7 @@ it.each([
   const isWritten = async () =>
     (await node?.get(`${key}/set`, objectOf("0")))?.[0] instanceof Buffer;
   await waitUntil(isWritten, soon("an acknowledged write"));
-  // Unless all of the network hear publications, nothing is proved.
+  // The test proves nothing unless all sites on this network receive publications.
   const isHeard = async () => (await node?.get(key, undefined, true))?.length === serving;
   await waitUntil(isHeard, soon("a reply of every member in the network"));
   const version = async () => Number(await sites[0]?.data.version(`from-${at}`));

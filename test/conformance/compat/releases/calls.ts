@@ -19,7 +19,7 @@ export const CALLS_SHAPE = {
   objectIds: "Exact",
 } as const;
 
-/** Gives every function of the served collection this address, and the member its present ones. */
+/** Points every function of the collection at this URL, and updates the member's own addresses. */
 export async function moveFunctions(grid: Grid, url: string): Promise<bigint> {
   const { admin, odgm } = grid.pod(0);
   const { spec } = await admin.getServed({}, options);
@@ -59,7 +59,8 @@ export async function recordCalls(root: string): Promise<string> {
 
     const report = await bed.run({ kind: "folder", path: join(folder, "backup") }, { keep: 1 });
     assert(report.kind === "done", "the backup succeeds");
-    // When the store is opened again, the function's port may belong to another program.
+    // Change the URL, because the function's port may belong to another program when the store is
+    // reopened.
     await moveFunctions(bed.grid, "http://127.0.0.1:1");
     await bed.grid.kill(0);
     cpSync(bed.grid.pod(0).dataDir, join(folder, "store"), { recursive: true });

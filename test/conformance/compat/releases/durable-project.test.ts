@@ -1,5 +1,5 @@
-// A project that `oaas dev` of 28b0dd5a served, with tables and a pending durable call, under today's
-// `oaas dev`. Its method `pay` fails until `confirm` has been called on the same object.
+// A project that `oaas dev` of 28b0dd5a served, with tables and a pending durable call, under
+// today's `oaas dev`. Its method `pay` fails until `confirm` has been called on the same object.
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -21,7 +21,7 @@ import { recordS3 } from "./s3.ts";
 import { connectVolume, VOLUME, VOLUME_WRITE } from "./volume.ts";
 import { recordWholeVolume } from "./whole-volumes.ts";
 
-/** A clean stop lies between the two series of writes, and SIGKILL after the second. */
+/** Writes two series of objects, with a clean stop between them and SIGKILL after the second. */
 async function fill(bed: BackupBed): Promise<void> {
   const objects = Object.entries(RECORDED);
   await bed.data.set("object-7", { text: "deleted" });

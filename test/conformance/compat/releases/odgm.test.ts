@@ -36,7 +36,7 @@ async function expectStore(
     for (const [partition, contents] of partitions.entries()) {
       const client = new DataClient(odgm.at("grpc"), collection, partition);
       opened.push(client);
-      // Only errors are waited out, while a leader is elected. The first answer has to be right.
+      // Retry only errors, which occur while a leader is elected. The first answer must be right.
       const found = await waitUntil(() => readAll(client), { what: "a list", deadlineMs: 30_000 });
       expect(found).toEqual({ ...contents, ...written });
       expect(await client.get("object-7")).toBeUndefined();

@@ -20,7 +20,7 @@ const SINGLE = {
 /** Every object by its key, in the order of a listing. */
 export const OBJECTS: Readonly<Record<string, Buffer>> = { ...SINGLE, parts: Buffer.concat(PARTS) };
 
-/** Serves the folder on loopback while `use` runs. */
+/** Serves the store in this folder on loopback while `use` runs. */
 export async function withStore(
   start: typeof Standalone.startStandalone,
   folder: string,

@@ -20,7 +20,7 @@ let address: string;
 
 afterEach(() => bed.stop());
 
-/** Replaces the disk and the map of a new bed by the recorded ones. */
+/** Starts a new bed, with the recorded disk and map in place of its own. */
 async function serve(release: Release, name: string): Promise<void> {
   bed = await startVolumeBed(1, SIZE_BYTES);
   address = bed.spec().copies[0]?.address ?? "";

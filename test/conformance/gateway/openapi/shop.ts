@@ -1,4 +1,4 @@
-// The project that Schemathesis runs against, and the objects, files and calls that it finds there.
+// The project that Schemathesis runs against, with its prepared objects, files and calls.
 import type { CallPage } from "#api/workload/oaas/calls/call-inspection.ts";
 
 /** The class. Its inputs are recursive at the root and in a definition. */

@@ -6,13 +6,10 @@ import type { Rng } from "#api/base/index.ts";
 /** On average, one in this many chunks of data suffers a fault. */
 const TROUBLE_EVERY = 60;
 const DELAY_MS_MAX = 30;
-/** Longer than the tests' clients take for silence. */
+/** The longest stall. It exceeds the time after which the tests' clients consider a peer silent. */
 const HALT_MS_MAX = 700;
 
-/**
- * A network between a client and a server on real sockets that delays, halts and cuts connections at
- * any byte, as its random numbers say.
- */
+/** A proxy on real sockets that randomly delays, stalls and cuts connections at any byte. */
 export class BadNetwork {
   /** The port to which connections are forwarded. Undefined if no server listens. */
   port: number | undefined;
@@ -26,7 +23,7 @@ export class BadNetwork {
     this.#rng = rng;
   }
 
-  /** Answers where to connect to. */
+  /** Starts listening, and returns the address to connect to. */
   listen(): Promise<string> {
     return new Promise((resolve) => {
       this.#server.listen(0, "127.0.0.1", () => {

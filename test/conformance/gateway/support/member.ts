@@ -1,4 +1,4 @@
-// A member whose answers the test writes: oaas.Link on loopback, in the test's own process.
+// A scripted member, which serves oaas.Link on loopback in the test's own process.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { GrpcFailure, startGrpcServer } from "#workloads/platform/grpc/index.ts";
 import type { Responder, WireCall } from "#workloads/platform/stream/index.ts";
@@ -17,7 +17,7 @@ export interface ScriptedMember {
   close(): Promise<void>;
 }
 
-/** Fails a call as a member does. */
+/** Fails a call in the way that a real member does. */
 export function refuse(
   respond: Responder,
   code: number,

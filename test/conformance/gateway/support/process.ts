@@ -16,16 +16,16 @@ export interface Program {
   readonly fields: Readonly<Record<string, unknown>>;
   /** The lines that the process has logged so far, each a JSON document. */
   readonly lines: readonly string[];
-  /** SIGTERM; resolves with the exit code. */
+  /** Sends SIGTERM, and resolves with the exit code. */
   stop(): Promise<number>;
-  /** SIGKILL. */
+  /** Sends SIGKILL. */
   kill(): Promise<void>;
   readonly exited: Promise<number>;
 }
 
 /**
- * Starts `workloads/<name>/main.ts`, or another build of it, and waits for the JSON log line with this
- * message. Throws with everything that was logged if the program ends before.
+ * Starts `workloads/<name>/main.ts`, or another build of it, and waits for the JSON log line with
+ * this message. Throws with everything that was logged if the program ends before.
  */
 export async function startProgram(
   name: string,
@@ -78,7 +78,7 @@ export interface GatewayProgram extends Program {
   readonly healthUrl: string;
 }
 
-/** Starts a gateway on free ports; `main`: another build of it than its sources. */
+/** Starts a gateway on free ports. `main` names a build to run instead of the sources. */
 export async function startGatewayProgram(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
@@ -101,7 +101,7 @@ export async function startGatewayProgram(
   };
 }
 
-/** A folder of its own for a test file; `remove` at the end. */
+/** Creates a temporary folder for a test file. Call `remove` at the end. */
 export async function makeFolder(): Promise<{
   readonly path: string;
   remove(): Promise<void>;

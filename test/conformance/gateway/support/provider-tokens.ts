@@ -9,9 +9,9 @@ export interface ProviderShape {
   readonly header: Claims;
   /** The claims of a user whom the guide's rule admits, without the times. */
   readonly claims: Claims & { readonly iss: string; readonly sub: string };
-  /** Changes that make it a user whom the rule refuses. */
+  /** The changes of the claims that make it a user whom the rule refuses. */
   readonly unprivileged: Claims;
-  /** Changes that make it a token for another application. */
+  /** The changes of the claims that make it a token for another application. */
   readonly foreign: Claims;
   readonly discoveryUrl: string;
   readonly keysUrl: string;

@@ -1,4 +1,4 @@
-// routes.json as the operator writes it.
+// Writes routes.json in the operator's format.
 import { writeFile } from "node:fs/promises";
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
@@ -9,7 +9,7 @@ import { ClsRoutingTableSchema, Partitioning } from "#api/gen/oprc-route_pb.ts";
 /** One class in a routing table. */
 export type ClassInit = NonNullable<MessageInitShape<typeof ClsRoutingTableSchema>["clss"]>[number];
 
-/** Two halves of the slots, one for each of two members. */
+/** Returns a hashed class whose slots are split evenly between two members. */
 export function hashedClass(
   name: string,
   members: readonly [string, string],
@@ -46,7 +46,7 @@ export function explicitClass(
   };
 }
 
-/** Writes the table. */
+/** Writes the routing table with these classes. */
 export async function writeRoutes(path: string, clss: readonly ClassInit[]): Promise<void> {
   const table = create(ClsRoutingTableSchema, { clss: [...clss] });
   await writeFile(path, toJsonString(ClsRoutingTableSchema, table));

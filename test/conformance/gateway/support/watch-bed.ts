@@ -66,7 +66,7 @@ export function pathOf(object: string): string {
   return `/api/class/${COLLECTION}/objects/${object}`;
 }
 
-/** The programs. Those that are started again keep their ports. */
+/** The gateway, runner and data pods of the test. A restarted program keeps its ports. */
 export class WatchBed {
   grid!: Grid;
   gateway!: GatewayProgram;

@@ -33,7 +33,7 @@ export class WatchStream {
   /** The values of the results. Of an array, only the first item is kept. */
   readonly values: unknown[] = [];
   error: unknown;
-  /** The gateway has ended the response in good order. */
+  /** Whether the gateway has ended the response cleanly. */
   isEnded = false;
   readonly close: () => void;
 
@@ -53,7 +53,7 @@ export class WatchStream {
     body.on("error", (cause) => (this.error ??= cause));
   }
 
-  /** Waits until this is the last value. */
+  /** Waits until the last value received equals this one. */
   async shows(value: unknown): Promise<void> {
     const what = `the result ${JSON.stringify(value)}`;
     const isShown = (): boolean => {

@@ -1,4 +1,4 @@
-// Bad backups and restores.
+// Invalid backups and restores, which the API server must refuse.
 import type { Refusal } from "./row.ts";
 
 const claim = { claim: { name: "backups" } };
@@ -9,7 +9,7 @@ const restore = {
   collections: ["cart"],
 };
 
-/** Bad backups. */
+/** Invalid OdgmBackup documents. */
 export const odgmBackupRefusals: readonly Refusal[] = [
   { name: "no target", spec: { collections: ["cart"] }, field: "spec.target" },
   { name: "no collections", spec: { target: claim }, field: "spec.collections" },
@@ -75,7 +75,7 @@ export const odgmBackupRefusals: readonly Refusal[] = [
   },
 ];
 
-/** Bad restores. */
+/** Invalid OdgmRestore documents. */
 export const odgmRestoreRefusals: readonly Refusal[] = [
   { name: "no backup", spec: {}, field: "spec", says: "set exactly one of backup, source" },
   {

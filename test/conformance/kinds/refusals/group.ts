@@ -1,4 +1,4 @@
-// Bad groups.
+// Invalid groups, which the API server must refuse.
 import type { Refusal } from "./row.ts";
 
 const site = { environment: "north", collection: "cart" };
@@ -8,7 +8,7 @@ function withSite(change: object): object {
   return { ...group, sites: [{ ...site, ...change }] };
 }
 
-/** Bad groups. */
+/** Invalid OdgmGroup documents. */
 export const odgmGroupRefusals: readonly Refusal[] = [
   { name: "no collection", spec: { sites: [site] }, field: "spec.collection" },
   { name: "no sites", spec: { collection: "shop.Cart" }, field: "spec.sites" },

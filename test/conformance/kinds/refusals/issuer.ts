@@ -1,4 +1,4 @@
-// Bad issuers.
+// Invalid issuers, which the API server must refuse.
 import type { Refusal } from "./row.ts";
 
 const valid = { url: "https://id.example.com", audiences: ["shop"], namespaces: ["prod"] };
@@ -7,7 +7,7 @@ function row(name: string, change: object, field: string, says = ""): Refusal {
   return { name, spec: { ...valid, ...change }, field: `spec.${field}`, says };
 }
 
-/** Bad issuers. */
+/** Invalid Issuer documents. */
 export const issuerRefusals: readonly Refusal[] = [
   row("an unknown field", { audience: "shop" }, "audience"),
   row("no URL", { url: undefined }, "url"),

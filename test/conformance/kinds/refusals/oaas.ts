@@ -1,10 +1,10 @@
-// Bad environments, runtimes and collections.
+// Invalid environments, runtimes and collections, which the API server must refuse.
 import type { Refusal } from "./row.ts";
 
 const runtime = { class: "shop.Cart" };
 const collection = { collection: "shop.Cart" };
 
-/** Bad environments. */
+/** Invalid Environment documents. */
 export const environmentRefusals: readonly Refusal[] = [
   { name: "an unknown field", spec: { cluster: "a" }, field: "spec.cluster" },
   { name: "an unknown tier", spec: { tier: "edge" }, field: "spec.tier" },
@@ -60,7 +60,7 @@ export const environmentRefusals: readonly Refusal[] = [
   { name: "text for a boolean", spec: { cordoned: "yes" }, field: "spec.cordoned" },
 ];
 
-/** Bad runtimes. */
+/** Invalid ClassRuntime documents. */
 export const classRuntimeRefusals: readonly Refusal[] = [
   { name: "no class", spec: {}, field: "spec.class" },
   { name: "a class without a package", spec: { class: "Cart" }, field: "spec.class" },
@@ -142,7 +142,7 @@ export const classRuntimeRefusals: readonly Refusal[] = [
   },
 ];
 
-/** Bad collections. */
+/** Invalid OdgmCollection documents. */
 export const odgmCollectionRefusals: readonly Refusal[] = [
   { name: "no name", spec: {}, field: "spec.collection" },
   { name: "a name with a slash", spec: { collection: "a/b" }, field: "spec.collection" },

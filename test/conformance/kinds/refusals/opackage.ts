@@ -1,4 +1,4 @@
-// Bad packages.
+// Invalid packages, which the API server must refuse.
 import type { Refusal } from "./row.ts";
 
 const image = "registry.example.com/f:1";
@@ -25,7 +25,7 @@ const fn = "spec.functions[0]";
 const container = `${fn}.provision.deployment`;
 const deployment = "spec.deployments[0]";
 
-/** Bad packages. */
+/** Invalid OPackage documents. */
 export const opackageRefusals: readonly Refusal[] = [
   { name: "an unknown field", spec: { classez: [] }, field: "spec.classez" },
   { name: "upstream's snake_case", spec: inClass({ state_spec: {} }), field: `${cls}.state_spec` },

@@ -1,11 +1,11 @@
-// Bad targets and volumes.
+// Invalid targets and volumes, which the API server must refuse.
 import type { Refusal } from "./row.ts";
 
 const target = { nodeName: "node-1" };
 const path = "/var/lib/rawstor/disks/a";
 const volume = { size: "1Gi" };
 
-/** Bad targets. */
+/** Invalid OstTarget documents. */
 export const ostTargetRefusals: readonly Refusal[] = [
   { name: "no node", spec: { path }, field: "spec.nodeName" },
   { name: "no disk", spec: target, field: "spec", says: "exactly one of path, device" },
@@ -48,7 +48,7 @@ export const ostTargetRefusals: readonly Refusal[] = [
   { name: "an unknown field", spec: { ...target, path, replicas: 2 }, field: "spec.replicas" },
 ];
 
-/** Bad volumes. */
+/** Invalid RawstorVolume documents. */
 export const rawstorVolumeRefusals: readonly Refusal[] = [
   { name: "no size", spec: {}, field: "spec.size" },
   { name: "a size that is none", spec: { size: "ten" }, field: "spec.size" },

@@ -1,4 +1,4 @@
-// Bad stores, buckets and keys.
+// Invalid stores, buckets and keys, which the API server must refuse.
 import type { Refusal } from "./row.ts";
 
 const target = { claim: { name: "backups" } };
@@ -6,7 +6,7 @@ const store = "main";
 const rule = { allowedOrigins: ["*"], allowedMethods: ["GET"] };
 const photos = { name: "photos", access: "Read" };
 
-/** Bad stores. */
+/** Invalid documents of S3 stores. */
 export const s3StoreRefusals: readonly Refusal[] = [
   { name: "no gateway", spec: { replicas: 0 }, field: "spec.replicas" },
   { name: "TLS without a Secret", spec: { tls: {} }, field: "spec.tls.secretRef" },
@@ -47,7 +47,7 @@ export const s3StoreRefusals: readonly Refusal[] = [
   },
 ];
 
-/** Bad buckets. */
+/** Invalid documents of S3 buckets. */
 export const s3BucketRefusals: readonly Refusal[] = [
   { name: "no store", spec: {}, field: "spec.store" },
   { name: "a URL as the store", spec: { store: "http://main" }, field: "spec.store" },
@@ -85,7 +85,7 @@ export const s3BucketRefusals: readonly Refusal[] = [
   },
 ];
 
-/** Bad keys. */
+/** Invalid documents of S3 keys. */
 export const s3KeyRefusals: readonly Refusal[] = [
   { name: "no store", spec: { buckets: [photos] }, field: "spec.store" },
   {

@@ -43,7 +43,7 @@ beforeAll(async () => {
   const credentials = new CallerCredentials(await grid.tls(GATEWAY), systemClock);
   const as = (cls: string | undefined): DataClient => {
     const headers = cls === undefined ? {} : { "x-oprc-caller": credentials.issue(cls) };
-    // The first member hands half of the objects on.
+    // The first member forwards the calls for half of the objects.
     return new DataClient(grid.pod(0).odgm.at("grpc"), COLLECTION, 0, headers);
   };
   clients = {

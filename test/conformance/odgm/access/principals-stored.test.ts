@@ -132,7 +132,7 @@ it(
     );
     expander.start();
     await waitUntil(() => expander.isDone, soon("two partitions"));
-    // The other move of this expansion has no records at all.
+    // The expansion's other move has no records at all, which covers the empty case.
     const id = movingId("moving");
     await new LinkCaller(grid, ALICE).storeCalls(id);
     expander.want({ partitions: 4 });

@@ -217,7 +217,7 @@ describe("a class that gets rules", () => {
       expect(["null", undefined]).toContain(principal);
     }
     expect([THE_CLASS, undefined]).toContain(alarm);
-    // These two cannot begin before the rules.
+    // These two calls cannot begin before the rules are in force.
     expect([steps[1], await principalOn(target, "planted")]).toEqual(["null", "null"]);
   }, 90_000);
 });

@@ -203,7 +203,7 @@ it("every registered gRPC method and every stream method has a requirement", () 
     }
   }
   const [data, link] = [new Recorded(), new Recorded()];
-  // Registration only stores these two.
+  // Registration only stores these two arguments, so empty ones suffice.
   const [member, context] = [{} as Member, {} as ServiceContext];
   addDataPort(data, member, context, { reflection: true });
   addLinkPort(link, member, context);
@@ -486,7 +486,8 @@ describe("while rules are being added", () => {
     const codes = await Promise.all(outcomes);
     expect(new Set(codes)).toEqual(new Set(["served", "RULES_PENDING"]));
     const remote = IDS[codes.indexOf("RULES_PENDING")] ?? "";
-    // Both wait for the first member's next generation, and are then judged by it.
+    // Both calls wait for the first member's next generation, and are then checked against its
+    // rules.
     const forged = failureOf(send(open.stream, setOf(remote, { forged: "1" }), CHECKED));
     const own = send(open.stream, setOf(remote, { own: "1" }), open.own);
     // The stream keeps its order, so both have arrived once this is answered.

@@ -84,7 +84,7 @@ it("histories in one folder never prune each other, and a restore has to choose"
     basic.run(target, { keep: 1 }).then(done),
     basic.run(target, { keep: 1, owner: { ...OWNER, namespace: "staging" } }).then(done),
   ]);
-  // The same OdgmBackup after its collection was created again.
+  // Back up with the same OdgmBackup, before and after its collection is created again.
   const first = done(await raft.run(target, { keep: 1 }));
   const second = done(await raft.run(target, { keep: 1 }));
   expect(second.history).toBe(first.history);

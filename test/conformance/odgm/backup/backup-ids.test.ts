@@ -1,4 +1,5 @@
-// Backups carry the rule for object ids. The operator's own plan changes the rule of an empty class.
+// Backups carry the rule for object ids. The operator's own plan changes the rule of an empty
+// class.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -29,7 +30,7 @@ async function started(shape: Partial<BedShape>): Promise<BackupBed> {
   return bed;
 }
 
-/** One pass of the operator, as far as ids are concerned. */
+/** Runs the part of an operator's reconcile that concerns object ids. */
 async function reconcile({ grid }: BackupBed): Promise<void> {
   const status = await grid.pod(0).admin.getStatus({}, options);
   const { committed } = status;

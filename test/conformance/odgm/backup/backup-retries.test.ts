@@ -40,7 +40,7 @@ it("a retry ignores newer backups, and never reports a backup that it has not lo
   expect(await bed.run(target, job)).toEqual(old);
   expect(await bed.data.get("a")).toEqual({ value: "old" });
 
-  // The retry finds another backup all the same, as it can when clocks differ.
+  // The retry finds another backup anyway, which can happen when clocks differ.
   expect(await bed.run(target, { restore: 1 })).toMatchObject({ refusal: "NotEmpty" });
   expect(await bed.run(target, { restore: 1, replace: true })).toEqual(newer);
   expect(await bed.data.get("a")).toEqual({ value: "new" });

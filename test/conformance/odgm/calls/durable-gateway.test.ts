@@ -110,7 +110,7 @@ describe.each([
     expect([ofClass, ofClient]).toEqual([true, false]);
   });
 
-  /** Makes a dead letter on an object that will move. */
+  /** Creates a dead letter on an object whose slot will move. */
   async function failBeforeMove(): Promise<StoredCall> {
     const headers = { prefer: "respond-async" };
     await fetch(bed.url(`/${movingId("dead")}/invokes/plain`), { method: "POST", headers });
@@ -124,7 +124,9 @@ describe.each([
     return (await listed.finally(() => client.close())).calls;
   }
 
-  /** The letter is listed once, in its new partition, and its old id still names it. */
+  /**
+   * Checks that the dead letter is listed once, in its new partition, and that its old id works.
+   */
   async function retryAfterMove({ id, objectId, partition }: StoredCall): Promise<void> {
     expect((await deadLetters()).map((one) => one.partition === partition)).toEqual([false]);
     fn.onAttempt = (attempt) => attempt.answer();

@@ -1,6 +1,6 @@
-// Invocations with an id on a Basic partition of a real process: repeated ones are answered from
-// memory, and those without a waiting caller are carried out. The writes of an exclusive one happen
-// once, with its result, wherever the process dies.
+// Tests invocations with an id on a Basic partition of a real process. Repeated ones get the stored
+// result, and those without a waiting caller still run. An exclusive one commits its writes once,
+// together with its result, wherever the process dies.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "@jest/globals";
 import { fromBinary } from "@bufbuild/protobuf";
 import { status } from "@grpc/grpc-js";
@@ -46,7 +46,7 @@ function callOf(objectId: string, text: string, fnId = "alone") {
 
 const textOf = (payload: Uint8Array | undefined): string => Buffer.from(payload ?? []).toString();
 
-/** Adds one to the number of an object, as a function does that was given this token. */
+/** Increments an object's number, acting as the function that received this token. */
 async function count(objectId: string, { token }: Begun): Promise<number> {
   const mine = { ...options, headers: { "x-oprc-exclusive": token } };
   const { value } = await member.client.raw.getValue(

@@ -1,4 +1,4 @@
-// A durable call keeps its object, on real members. The test plays the runner.
+// Tests on real members that a durable call holds its object. The test acts as the runner.
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 
 import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
@@ -28,7 +28,7 @@ import { clearAll } from "../support/odgm-process.ts";
 
 jest.setTimeout(90_000);
 
-/** The next attempt comes only when the test asks for it. */
+/** Settings under which a call is retried only when the test asks for it. */
 const PAUSED = { retryDelayMs: 3_600_000 };
 
 describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
@@ -81,7 +81,7 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
     }
   }
 
-  /** Expects that an ordinary call runs as the object's `count`-th. */
+  /** Expects that an ordinary call runs, as call number `count` of the object. */
   async function expectFree(object: string, count: number): Promise<void> {
     const called = shop.call(object, { fn: "method", key: "free" });
     const attempt = await shop.fn.attempt(object, count);

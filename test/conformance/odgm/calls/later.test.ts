@@ -1,5 +1,5 @@
-// Calls that a write queues, on a real process: they are there with the write, survive its death,
-// and happen once.
+// Tests calls that a write queues, on a real process. They are stored with the write, survive a
+// crash, and run once.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { ObjectClient } from "#workloads/sdk/index.ts";
@@ -33,7 +33,7 @@ describe.each(["Basic", "Raft"])("a %s partition", (shardType) => {
     objects = new ObjectClient({ address, headers: { "x-oprc-caller": caller } });
   }
 
-  /** Every call is answered at once. */
+  /** Makes the function answer every call at once. */
   async function answerAll(): Promise<void> {
     for (let count = 1; ; count += 1) (await held.whenBegun(count)).answer();
   }

@@ -1,5 +1,5 @@
-// Exactly once on a Basic partition of a real process: requests with an idempotency key,
-// and exclusive calls with their tokens.
+// Tests exactly-once execution on a Basic partition of a real process: requests with an idempotency
+// key, and exclusive calls with their tokens.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";
 
@@ -24,7 +24,7 @@ function keyed(key: string) {
   return { ...options, headers: { "idempotency-key": key } };
 }
 
-/** A write that holds only if the object has this version. */
+/** A conditional write, which succeeds only if the object has this version. */
 function guarded(objectId: string, text: string, expected: number) {
   return {
     ...member.client.to(objectId),

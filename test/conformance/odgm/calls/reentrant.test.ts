@@ -38,7 +38,7 @@ beforeAll(async () => {
     { name: "open", url },
   ];
   await grid.rollOut(0n, grid.spec(2, { members, functions }));
-  // The first member hands half of the objects on.
+  // The first member forwards the calls for half of the objects.
   const address = grid.pod(0).odgm.at("grpc");
   client = new DataClient(address, COLLECTION);
   invoker = createGrpcClient(OprcFunction, { address });

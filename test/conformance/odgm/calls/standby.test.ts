@@ -43,7 +43,10 @@ afterAll(async () => {
   await clearAll();
 });
 
-/** Calls a function, "spare" without an object, at one of the members; answers how that ended. */
+/**
+ * Calls a function at one of the members, and returns the outcome. "spare" is called without an
+ * object.
+ */
 async function call(fnId: string, ordinal = 1): Promise<string> {
   const client = createGrpcClient(OprcFunction, { address: grid.pod(ordinal).odgm.at("grpc") });
   const request = { clsId: COLLECTION, fnId, objectId: "a", payload: Buffer.from("p") };

@@ -88,7 +88,9 @@ class Inspector {
     await waitUntil(isEmpty, eventually(`no calls of ${objectId}`));
   }
 
-  /** Retries a failing call until it has failed so often. Its pause then takes many seconds. */
+  /**
+   * Retries a failing call until it has failed this many times. Its backoff is then many seconds.
+   */
   async failOften(objectId: string, attempts: number): Promise<StoredCall> {
     let call = await this.one(objectId, "failing");
     while (call.attempts < attempts) {

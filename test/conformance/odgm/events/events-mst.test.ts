@@ -1,5 +1,5 @@
-// Events of an Mst partition on two real processes: the replica that was written to hands them out,
-// merges call nothing.
+// Tests the events of an Mst partition on two real processes. The replica that took the write
+// delivers them, and merges trigger none.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { waitUntil } from "#test/support/wait.ts";

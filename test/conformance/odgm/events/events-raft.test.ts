@@ -46,7 +46,7 @@ async function leader(among: readonly number[]): Promise<number> {
     async () => {
       for (const ordinal of among) {
         const { shards } = await grid.pod(ordinal).admin.getStatus({}, options);
-        // 0 is an answer, too.
+        // Ordinal 0 is a valid result too.
         if (shards[0]?.raft?.role === RaftRole.LEADER) return { ordinal };
       }
       return undefined;

@@ -1,5 +1,6 @@
-// Events whose function is away while the slots of their objects move to new partitions and members of
-// both ends are killed: once it is back it is told of everything, in order.
+// Tests events whose function is down while their objects' slots move to new partitions, and
+// members on both sides of the move are killed. Once the function is back, it must receive all
+// events in order.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
@@ -11,7 +12,7 @@ import { Bed, movingId, PATIENT, read, soon } from "../support/slot-bed.ts";
 
 const MOVING = [1, 2, 3, 4, 5, 6].map((at) => movingId(`moving${at}`));
 const IDS = [...MOVING, "still-0", "still-1", "still-2"];
-/** Writes of each object before its slot moves, and after. */
+/** The number of writes to each object before its slot moves, and again afterwards. */
 const EACH = 5;
 
 const CLASS = {
@@ -24,7 +25,7 @@ const CLASS = {
   ],
 };
 
-/** Each write makes another entry, so that its event tells which one it was. */
+/** Each write creates a new entry, so that an event identifies its write. */
 async function write(bed: Bed, from: number): Promise<void> {
   for (let at = from; at < from + EACH; at += 1) {
     const answers = IDS.map(async (id) => {
@@ -88,7 +89,7 @@ describe.each<readonly [Shape["shardType"], number, number, object]>([
       // An event whose completion was not recorded when its member was killed is delivered again
       // under the same name.
       const told = [...new Set(target.about("watch", id).map(({ info }) => info?.key))];
-      // Between replicas that all take writes there is no order.
+      // Mst replicas all accept writes, so their events have no order.
       expect([id, shardType === "Mst" ? told.sort() : told]).toEqual([id, keys]);
     }
     const names = new Set(target.told.map(({ headers }) => headers["idempotency-key"]));

@@ -1,5 +1,5 @@
-// Triggers of a class and of objects on a real process: what fires, what does not, in which order,
-// and that nothing is lost when the process or the function dies.
+// Tests the triggers of a class and of objects on a real process: which changes fire them, in which
+// order, and that no event is lost when the process or the function dies.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "@jest/globals";
 
 import { Events } from "#api/gen/oaas-events_pb.ts";
@@ -176,7 +176,7 @@ describe("triggers of a class", () => {
     await waitUntil(isGone, { what: "the end of an entry", deadlineMs: 10_000 });
     await client.setValue("i", "brief", "2");
     await client.deleteValue("i", "brief");
-    // In order: an event of the end would be the second one.
+    // Events arrive in order, so an event for the entry's expiry would come second.
     expect(await told("brief", 3)).toEqual(["3 brief", "3 brief", "5 brief"]);
   });
 });
@@ -209,7 +209,7 @@ describe("events", () => {
 
   it("come again to a function that said it could not, until it can", async () => {
     let left = 2;
-    // The timer's calls are others.
+    // The timer calls another function, which never fails.
     target.answer = ({ fn }) => {
       if (fn === "watch") left -= 1;
       return fn === "watch" && left >= 0 ? ResponseStatus.APP_ERROR : ResponseStatus.OKAY;

@@ -22,7 +22,7 @@ const CLASS = {
     { name: "zone", type: "Json", default: '{"a": 1}' },
   ],
 };
-/** Too long for the object's own record. */
+/** An entry that is too long to be stored in the object's own record. */
 const LONG = { long: "x".repeat(3_000) };
 const DEFAULTS = { amount: "7", blob: "hi", zone: '{"a": 1}' };
 
@@ -158,9 +158,9 @@ describe.each(["Basic", "Mst", "Raft"])("a class on %s shards", (shardType) => {
     expect(await client.listValues("short")).toEqual([]);
     await client.set("short", { title: "again" });
     expect(await client.get("short")).toEqual({ ...DEFAULTS, title: "again" });
-    // An Mst shard lets go of them with its tombstones, when all replicas have acknowledged them.
+    // An Mst shard drops them with its tombstones, once all replicas have acknowledged those.
     if (shardType === "Mst") return;
-    // The other tests' objects go, too.
+    // The objects of the other tests are removed too.
     await waitUntil(async () => (await client.counts())[0]?.[1] === 0n, soon("room"));
   });
 });

@@ -1,6 +1,6 @@
-// oprc.DataService against the real program: every rpc as upstream's clients know
-// it, without its defects. Run once with objects whose entries lie in
-// their record and once with objects that have outgrown it.
+// Tests oprc.DataService against the real program: every rpc must behave as upstream's clients
+// expect, without upstream's defects. The suite runs once with objects whose entries fit in their
+// record, and once with objects that have outgrown it.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";
 
@@ -42,7 +42,7 @@ const shapes = [
 describe.each(shapes)("$name", ({ given }) => {
   const fillers = Object.keys(given).length;
 
-  /** An object of this shape; answers its id. */
+  /** Creates an object of the shape under test, and returns its id. */
   async function make(entries: Record<string, string>): Promise<string> {
     const id = fresh();
     await client.set(id, { ...given, ...entries });

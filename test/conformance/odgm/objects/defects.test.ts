@@ -1,4 +1,5 @@
-// Upstream's defects that lie in the member, by number, each as the behaviour of ours. 6 to 8 (replication) are in raft.test.ts and mst.test.ts, 14 is standby.
+// Tests that our member does not have upstream's defects, which are listed by number. Defects 6 to
+// 8 (replication) are in raft.test.ts and mst.test.ts, and 14 concerns standby functions.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";
 
@@ -166,7 +167,7 @@ describe("upstream's defect", () => {
       stringIds: true,
       stringEntryKeys: true,
       granularEntryStorage: true,
-      // Events come later; until then nothing says otherwise, whatever the environment asks for.
+      // Upstream's event pipeline is reported as present, whatever the environment asks for.
       eventPipelineV2: true,
     });
   });

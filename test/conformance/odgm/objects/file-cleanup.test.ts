@@ -96,14 +96,14 @@ it("deletes only unused blobs through growth, conversion and the loss of a leade
     expect((await fetch(bed.url(`/user-${at}/entries/picture`), request)).status).toBe(200);
     used.push(name);
   }
-  // A copy of these disks in another namespace has issued this one.
+  // This blob owner belongs to a copy of these disks in another namespace.
   const copied = blobOwnerOf("identity-1", `${MEMBER}-copy`);
   const kept = [...used, await oldBlob("user-0", copied, LONG_AGO_MS - 1000)].toSorted();
   await bucket.touch(seriesKeyOf(OWNER, { sinceMs: LONG_AGO_MS, lastMs: Date.now() }));
   const expectPassDuring = async (change: () => Promise<void>): Promise<void> => {
     const state = { isChanging: true };
     const changed = change().finally(() => (state.isChanging = false));
-    // Every pass removes the marks of the blobs that it finds in use.
+    // Every cleanup pass removes the marks of the blobs that it finds in use.
     const marking = waitUntil(
       async () => {
         await Promise.all(kept.map(mark));

@@ -200,7 +200,7 @@ it("a program deletes the blobs that two scans have not found, and no others", a
   };
   const keysOnDay = async (day: number, bucketDay = day): Promise<readonly string[]> => {
     [time.aheadMs, bucketAheadMs] = [day * DAY_MS, bucketDay * DAY_MS];
-    // A failed pass is repeated with every look, so one look is enough to see it fail.
+    // A failed pass is repeated at every check, so one check is enough to see it fail.
     for (let hour = 0; hour < (day === bucketDay ? 24 : 1); hour += 1) {
       const { look } = time;
       time.look = undefined;

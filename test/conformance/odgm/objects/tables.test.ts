@@ -165,7 +165,7 @@ async function termsOf({ grid }: Bed): Promise<string> {
 describe("a busy object of 100,000 rows on Raft", () => {
   const id = movingId("history");
   let bed: Bed;
-  /** The object has the rows from `first` on and below `next`. */
+  /** The object has the rows from `first` up to, but not including, `next`. */
   const window = { first: 0, next: ROWS_MAX };
 
   /** Appends a row and deletes the oldest one. */

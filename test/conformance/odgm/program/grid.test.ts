@@ -1,4 +1,4 @@
-// The classes of a grid on real members: they share processes and stores, and nothing else.
+// Tests the classes of a grid on real members. They must share only processes and stores.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -43,7 +43,7 @@ function kept<T extends { close(): void }>(client: T): T {
   return client;
 }
 
-/** Members of one grid, and the operator's side of them. */
+/** The members of one grid. The bed also acts as their operator. */
 class Bed {
   readonly grid: Grid;
   readonly #shardType: string;

@@ -1,4 +1,4 @@
-// The program as a program: its command line, its folder, its end.
+// Tests odgm as a process: its command line, its data folder and its shutdown.
 import { chmodSync, existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 

@@ -1,4 +1,5 @@
-// The benchmark `scale` at a small size. Only the data is judged: a shared machine decides the times.
+// The benchmark `scale` at a small size. Only the data is judged: a shared machine decides the
+// times.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 

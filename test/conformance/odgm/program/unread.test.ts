@@ -32,7 +32,7 @@ afterAll(async () => {
   await clearAll();
 });
 
-/** Takes nothing of any answer. */
+/** Opens a connection that never reads any response. */
 function dial(): ClientHttp2Session {
   const session = connect(`http://${odgm.at("grpc")}`, { settings: { initialWindowSize: 0 } });
   return session.on("error", () => undefined);

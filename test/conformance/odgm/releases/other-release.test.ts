@@ -1,5 +1,5 @@
-// Members of one partition change to this release one by one, and back: each reads what the others
-// and its own disk have, and nothing that was acknowledged is missing.
+// Upgrades the members of one partition to this release one by one, and rolls them back. Each must
+// read the data of the others and of its own disk, and no acknowledged write may be missing.
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";

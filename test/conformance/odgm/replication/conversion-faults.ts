@@ -24,7 +24,7 @@ function crash(point: string): void {
   process.kill(process.pid, "SIGKILL");
 }
 
-/** The methods before they are replaced. */
+/** The original methods, before this file replaces them. */
 const original = {
   commit: Reflect.get(LogEngine.prototype, "commit"),
   raise: Reflect.get(DataDir.prototype, "allowExtendedFormat"),

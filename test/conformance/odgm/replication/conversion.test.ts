@@ -1,5 +1,5 @@
-// The conversion of one Basic partition to Raft in a real process: what starts it, what blocks it,
-// and what becomes of the calls that are running.
+// Tests the conversion of one Basic partition to Raft in a real process: when it starts, when it is
+// blocked, and how running calls end.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 

@@ -269,7 +269,7 @@ describe("fixed members", () => {
       await ours.client(1, "plain", 1).set("a", { of: "ours" });
       await ours.kill(2);
 
-      // Node 1 cannot answer, so the foreign store has no reason not to serve.
+      // Node 1 cannot answer, so nothing stops the foreign store from serving.
       ours.node(1).kill("SIGSTOP");
       await theirs.start([2]);
       await theirs.serve(2);

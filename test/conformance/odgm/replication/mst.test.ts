@@ -1,5 +1,5 @@
-// Three replicas of an Mst partition as real processes with mutual TLS: every one takes writes, and
-// they become equal, over deaths and a replaced disk.
+// Tests three replicas of an Mst partition, as real processes with mutual TLS. Each accepts writes,
+// and they converge despite crashes and a replaced disk.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import * as Automerge from "@automerge/automerge";
 

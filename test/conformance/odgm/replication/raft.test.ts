@@ -20,7 +20,9 @@ import type { MemberPod } from "../support/members.ts";
 import { COLLECTION, GATEWAY, Grid, MEMBER, options } from "../support/members.ts";
 import { clearAll } from "../support/odgm-process.ts";
 
-/** Entries of the log before it is cut: a member that was away needs a snapshot soon. */
+/**
+ * The log is compacted after this many entries, so a member that was down soon needs a snapshot.
+ */
 const LOG_ENTRIES = 60;
 const CALL = { timeoutMs: 3_000 };
 
@@ -90,7 +92,7 @@ function soon(what: string) {
   return { what, deadlineMs: 20_000 };
 }
 
-/** The shard of a member as it tells the operator; undefined while it cannot be asked. */
+/** Returns the shard status that a member reports to the operator, or undefined if it is down. */
 async function shardOf(ordinal: number): Promise<ShardStatus | undefined> {
   try {
     return (await pod(ordinal).admin.getStatus({}, CALL)).shards[0];
@@ -223,7 +225,7 @@ const down = new Set<number>();
 /** Clients that write and read three keys at any member until they are told to stop. */
 class Clients {
   readonly history: History = [];
-  /** When writes that were acknowledged had been begun and were told. */
+  /** The start time and the acknowledgement time of each acknowledged write. */
   readonly acknowledged: { readonly begunMs: number; readonly toldMs: number }[] = [];
   private readonly prefix: string;
   private clock = 0;
@@ -247,7 +249,7 @@ class Clients {
     await waitUntil(isThere, soon(`${count} more writes`));
   }
 
-  /** Milliseconds from then until a write that was begun later was acknowledged. */
+  /** Returns the milliseconds from `sinceMs` until a write that began after it was acknowledged. */
   async gapAfter(sinceMs: number): Promise<number> {
     const next = () => this.acknowledged.find(({ begunMs }) => begunMs >= sinceMs);
     await waitUntil(() => Promise.resolve(next() !== undefined), soon("the next write"));
@@ -283,7 +285,7 @@ class Clients {
       return true;
     } catch (cause: unknown) {
       if (!(cause instanceof GrpcFailure)) throw cause;
-      // A read that failed says nothing; a write that was surely not done is none.
+      // A failed read tells nothing, and a write that certainly did not happen is left out.
       if (asked.input.kind === "write" && !isNotDone(cause.code)) this.history.push(asked);
       return false;
     }
@@ -303,7 +305,7 @@ class Clients {
     return value === undefined ? "" : Buffer.from(value.data).toString();
   }
 
-  /** Fails with the best order that there is, if none is right. */
+  /** Throws, with the best order found, if the history is not linearizable. */
   check(): void {
     const verdict = checkRegisters(this.history);
     if (verdict.kind === "violation") throw new Error(tellViolation(verdict).join("\n"));

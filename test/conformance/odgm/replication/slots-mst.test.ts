@@ -1,5 +1,5 @@
-// More partitions of a Hashed collection whose replicas all take writes, under load from outside
-// through the real gateway, while members of a source and of a target are killed.
+// Adds partitions to a Hashed Mst collection, under outside load through the real gateway, while
+// members of a source and of a target partition are killed.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";

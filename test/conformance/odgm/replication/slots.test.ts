@@ -1,5 +1,5 @@
-// More partitions of a Hashed collection, under load from outside through the real gateway: slots
-// move to the new partitions while clients write, read and list. The last column of the table says
+// Adds partitions to a Hashed collection, under outside load through the real gateway: slots move
+// to the new partitions while clients write, read and list. The last column of the table says
 // whether the leaders of a source and of a target are killed on the way.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
@@ -80,7 +80,7 @@ class Load {
 
   /** Checks that there is one history, and that each key's version matches its number of writes. */
   async check(): Promise<void> {
-    // Whose answer was lost with a member that was killed; nothing else may fail.
+    // Only calls whose answer was lost with a killed member may fail.
     const isLost = (text: string): boolean => text.includes("OUTCOME_UNKNOWN");
     expect(this.failures.filter((text) => !isLost(text))).toEqual([]);
     expect(this.failures.length).toBeLessThanOrEqual(this.#bed.strikes * CLIENTS);

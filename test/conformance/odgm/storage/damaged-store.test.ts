@@ -1,5 +1,5 @@
-// A member of a Raft collection whose log has lost an acknowledged write: it learns everything anew
-// from the others, under the identity it had, and nothing is missing anywhere.
+// Tests a Raft member whose log has lost an acknowledged write. It must copy all data from the
+// other members again and keep its identity, and no member may lack any data.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { RaftRole, ShardState } from "#api/gen/oaas-admin_pb.ts";
@@ -107,7 +107,7 @@ describe("a Raft member whose log is damaged", () => {
       expect(text).toBe(`precious-${at}`);
     }
     reader.close();
-    // Remembered no longer: the next start is an ordinary one.
+    // The damage is no longer on record, so the next start is an ordinary one.
     await stopOdgm(pod(2).odgm);
     const again = await grid.start(2);
     expect(again.odgm.log()).not.toMatch(/damaged/);

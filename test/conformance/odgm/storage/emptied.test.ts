@@ -1,6 +1,6 @@
-// A member of a Basic collection whose store is gone and whose loss is accepted, or expected because
-// it was in memory: it begins anew and serves all that the generation gives to it, also slots that had
-// come to it from other partitions.
+// Tests a member of a Basic collection whose store is gone, where the loss was accepted or, for a
+// store in memory, expected. The member starts empty and serves all slots that the generation
+// assigns to it, including those that had moved to it from other partitions.
 import { rmSync } from "node:fs";
 
 import { create } from "@bufbuild/protobuf";

@@ -1,4 +1,5 @@
-// A store on the disk of another machine: LMDB maps its file, which such disks do not keep true.
+// Tests a store on a network file system. LMDB maps its file into memory, and such file systems do
+// not keep the mapping coherent.
 import { afterAll, expect, test } from "@jest/globals";
 
 import { silentLogger } from "#workloads/platform/log/index.ts";

@@ -102,7 +102,7 @@ function objectOf(state: GroupState, id: string): FoundObject {
   return { value, version: String(version ?? 0) };
 }
 
-/** Entries are kept as they came: encoded oprc.ValData. */
+/** Entries are stored as they were received, as encoded oprc.ValData. */
 function textOf(value: Uint8Array): string {
   return Buffer.from(fromBinary(ValDataSchema, value).data).toString();
 }

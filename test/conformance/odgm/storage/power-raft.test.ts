@@ -1,7 +1,7 @@
-// Power loss of a member of a Raft group under load. One of three is gone, so that nothing is
-// acknowledged and nobody elected without the member whose disk is recorded: each rebuilt disk must
-// hold its vote and every write that a client was told of by then. The same check must fail when
-// fdatasync does nothing.
+// Tests the power loss of a Raft member under load. One of three members is down, so no write is
+// acknowledged and no leader is elected without the member whose disk is recorded. Each rebuilt
+// disk must hold its vote and every write that was acknowledged by then. The same check must fail
+// when fdatasync does nothing.
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -78,7 +78,7 @@ async function ready(pods: readonly Pick<MemberPod, "admin">[]): Promise<void> {
   }, soon("every replica to be ready"));
 }
 
-/** Starts the member again where the others expect it, under the recorder. */
+/** Restarts the member under the disk recorder, at the address where the others expect it. */
 async function recorded(grid: Grid, stub: readonly "fdatasync"[]): Promise<RunningRecording> {
   const { dataDir, odgm } = grid.pod(RECORDED);
   odgm.kill("SIGTERM");
@@ -106,7 +106,7 @@ async function recorded(grid: Grid, stub: readonly "fdatasync"[]): Promise<Runni
   return running;
 }
 
-/** The first leader without member 0: one that needed the recorded member's vote. */
+/** Returns the first leader elected without member 0, which needed the recorded member's vote. */
 async function elected(pods: readonly Pick<MemberPod, "admin">[]): Promise<Promised> {
   let promised: Promised | undefined;
   await waitUntil(async () => {
@@ -121,7 +121,7 @@ async function elected(pods: readonly Pick<MemberPod, "admin">[]): Promise<Promi
   return promised;
 }
 
-/** A member's disk under load, with all that it has promised. */
+/** Records a member's disk under load, with the votes and writes that it has acknowledged. */
 async function recordLoad(stub: readonly "fdatasync"[] = []): Promise<{
   readonly recording: Recording;
   readonly history: History;

@@ -1,4 +1,4 @@
-// Power loss under write load: the folder is rebuilt as of many moments, with what was not synced
+// Power loss under write load: the folder is rebuilt as of many moments, with unsynced writes
 // dropped, reordered and torn, and served again. Nothing acknowledged may be lost; the same check
 // must fail when fdatasync does nothing.
 import { afterEach, describe, expect, it } from "@jest/globals";
@@ -34,7 +34,7 @@ afterEach(async () => {
   await clearAll();
 });
 
-/** A formatted store under load, recorded, then killed. */
+/** Records a formatted store under load, and then kills its process. */
 async function recordLoad(
   stub?: readonly "fdatasync"[],
 ): Promise<{ readonly recording: Recording; readonly history: History }> {
@@ -45,7 +45,7 @@ async function recordLoad(
     command,
     dataDir,
     env: { LOG_FORMAT: "plain" },
-    // Readers and the writer of this process meet there; it is made anew after a crash.
+    // The lock file only coordinates LMDB's readers and writer, and is recreated after a crash.
     ignore: (path) => path === "store.mdb-lock",
     ...(stub === undefined ? {} : { stub }),
   });
@@ -70,7 +70,7 @@ async function recordLoad(
   return { recording, history: load.history };
 }
 
-/** Serves the image in this process and looks at every object. */
+/** Serves the crash image in this process, and checks every object. */
 async function problemsOfImage(image: CrashImage, history: History): Promise<readonly string[]> {
   const parsed = parseOdgmEnv({ ODGM_DATA_DIR: image.folder, ODGM_LISTEN: "127.0.0.1:0" });
   if (parsed.kind !== "ok") throw new Error(parsed.problems.join());

@@ -33,7 +33,7 @@ import {
 
 afterAll(clearAll);
 
-/** Changes one byte of this text wherever it lies in the file. */
+/** Changes one byte of each occurrence of this text in the file. */
 function damage(path: string, text: string): void {
   const content = readFileSync(path);
   const fd = openSync(path, "r+");
@@ -57,7 +57,7 @@ function filesOf(dataDir: string): ReadonlyMap<string, string> {
   return new Map(kept.map((name) => [name, readFileSync(join(dataDir, name), "latin1")]));
 }
 
-/** A stopped program's folder with these objects. */
+/** Stores these objects, stops the program, and returns its folder. */
 async function stopped(objects: Readonly<Record<string, string>>): Promise<string> {
   const dataDir = scratch();
   const odgm = await startStandalone([{ name: cls }], { dataDir });
@@ -133,7 +133,8 @@ describe("a program on a bad disk", () => {
   it("ends when a commit fails, says so, and is refused at the next start", async () => {
     const dataDir = scratch();
     await stopOdgm(await startStandalone([{ name: cls }], { dataDir }));
-    // The fifth sync of any thread fails once; the kernel forgets the pages then.
+    // The fifth sync of any thread fails once. After such a failure the kernel drops the dirty
+    // pages.
     const wrapper = ["-f", "-qq", "-o", "/dev/null", "-e", "trace=fdatasync"];
     const inject = ["-e", "inject=fdatasync:error=EIO:when=5+"];
     const failing = launch({

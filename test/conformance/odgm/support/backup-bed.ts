@@ -46,10 +46,10 @@ export type RunOf =
   | Omit<Extract<BackupJob, { kind: "restore" }>, Common>;
 type Common = "kind" | "collections" | "target";
 
-/** The OdgmBackup of the runs. */
+/** The OdgmBackup that owns the backup runs. */
 export const OWNER = { cluster: "c", namespace: "shop", name: "nightly" };
 
-/** The members of one collection, and runs against them. */
+/** The members of one collection, with methods that run backups and restores against them. */
 export class BackupBed {
   readonly grid: Grid;
   readonly data: DataClient;

@@ -72,7 +72,7 @@ export class DataClient {
     await this.raw.deleteValue({ ...this.to(objectId), key }, this.#options);
   }
 
-  /** Key -> text of the value; undefined if NOT_FOUND. */
+  /** Returns an object's entries as text by key, or undefined on NOT_FOUND. */
   async get(objectId: string): Promise<Record<string, string> | undefined> {
     try {
       const { obj } = await this.raw.get(this.to(objectId), this.#options);
@@ -152,7 +152,7 @@ export async function failureOf(call: Promise<unknown>): Promise<GrpcFailure> {
   throw new Error("the call did not fail");
 }
 
-/** Texts as encoded values. */
+/** Encodes text entries as the values of a request. */
 export function values(entries: Record<string, string>) {
   return Object.fromEntries(
     Object.entries(entries).map(([key, text]) => [

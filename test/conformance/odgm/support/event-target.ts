@@ -28,7 +28,7 @@ export interface Told {
   readonly object: string | undefined;
   readonly options: Readonly<Record<string, string>>;
   readonly payload: Uint8Array;
-  /** If the payload is JSON of a event. */
+  /** Set if the payload is the JSON of an event. */
   readonly info: EventInfoJson | undefined;
   readonly headers: Readonly<Record<string, string>>;
 }
@@ -50,7 +50,7 @@ export class EventTarget {
     return `http://127.0.0.1:${this.#port}`;
   }
 
-  /** Serves, after the first time at the same address. */
+  /** Starts serving. A restart uses the same address. */
   async start(): Promise<void> {
     const server = new Server();
     const handle = (

@@ -35,7 +35,7 @@ export interface Shape {
   readonly objectIds?: "Exact";
   /** Default 1. */
   readonly callFormat?: number;
-  /** Ordinals that shall hold nothing any more. */
+  /** The ordinals of the members that are to give up all their replicas. */
   readonly leaving?: readonly number[];
 }
 
@@ -54,7 +54,7 @@ export class Expander {
   committed: CollectionSpec | undefined;
   groups: readonly GroupSeen[] = [];
 
-  /** `onGeneration` hears of each one after it was committed and handed out. */
+  /** `onGeneration` is called for each generation after it was committed and distributed. */
   constructor(
     grid: Grid,
     incarnations: readonly string[],
@@ -83,7 +83,7 @@ export class Expander {
     this.#shape = { ...this.#shape, ...change };
   }
 
-  /** Every partition is there, nothing is on its way, and who shall hold nothing does not. */
+  /** Whether all partitions exist, no move is in progress, and the leaving members hold nothing. */
   get isDone(): boolean {
     const { committed, groups } = this;
     const { partitions, replicas, leaving = [] } = this.#shape;
@@ -107,7 +107,7 @@ export class Expander {
       try {
         await this.#pass();
       } catch (cause: unknown) {
-        // A member that was just killed; the next pass sees it.
+        // A member that was just killed fails the call. The next pass notices that.
         if (!(cause instanceof GrpcFailure)) throw cause;
       }
       await delay(passMs);

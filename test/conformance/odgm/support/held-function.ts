@@ -12,7 +12,7 @@ export interface Begun {
   /** The token of an exclusive call. Empty for other calls. */
   readonly token: string;
   readonly header: (name: string) => string;
-  /** The payload comes back if no other text is given. */
+  /** Ends the call with this text, or with its own payload by default. */
   answer(text?: string): void;
   fail(code: number, message: string): void;
 }
@@ -25,9 +25,7 @@ export function handedOn({ header }: Begun): Record<string, string> {
 
 type Call = ServerUnaryCall<ObjectInvocationRequest, InvocationResponse>;
 
-/**
- * A function whose calls begin when they come and end when the test says so.
- */
+/** A function that holds each call until the test ends it. */
 export class HeldFunction {
   readonly begun: Begun[] = [];
   readonly #server = new Server();
@@ -58,7 +56,7 @@ export class HeldFunction {
     return this.#url;
   }
 
-  /** The call that began as the `count`-th, once it has. */
+  /** Waits for call number `count` to begin, and returns it. */
   async whenBegun(count: number): Promise<Begun> {
     for (;;) {
       const call = this.begun[count - 1];

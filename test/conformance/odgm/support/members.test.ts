@@ -1,5 +1,5 @@
-// Two members of a hashed collection with mutual TLS: life of a store, generations, forwarding,
-// functions, and who is let in.
+// Tests two members of a hashed collection with mutual TLS: the lifecycle of a store, generations,
+// forwarding, functions, and which clients are admitted.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 

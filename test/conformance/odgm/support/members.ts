@@ -1,4 +1,4 @@
-// Members of one collection as real processes with mutual TLS, and the operator's side of them.
+// Runs the members of one collection as real processes with mutual TLS, and acts as their operator.
 import { join } from "node:path";
 
 import { create } from "@bufbuild/protobuf";
@@ -25,7 +25,7 @@ export const COLLECTION = "shop.Cart";
 /** URI SAN of every member. */
 export const MEMBER = "spiffe://c/ns/shop/odgm/cart";
 
-/** One member: its folders stay over restarts of its process. */
+/** One member. Its folders survive restarts of its process. */
 export interface MemberPod {
   readonly ordinal: number;
   readonly dataDir: string;
@@ -80,7 +80,7 @@ export class Grid {
     return folder;
   }
 
-  /** An identity that is not among the usual ones, or one of another authority. */
+  /** Issues a certificate for an unknown identity, or from another authority. */
   async stranger(uri: string, authority?: Authority): Promise<TlsFolder> {
     const folder = join(scratch(), "tls");
     await writeLeaf(folder, {
@@ -100,7 +100,7 @@ export class Grid {
     return found;
   }
 
-  /** Ends its process as a power cut does, and waits until it is gone. */
+  /** Kills the member's process abruptly, like a power cut, and waits until it is gone. */
   async kill(ordinal: number): Promise<void> {
     const { odgm } = this.pod(ordinal);
     odgm.kill("SIGKILL");
@@ -148,7 +148,7 @@ export class Grid {
     return client;
   }
 
-  /** Formats every member that is empty; answers incarnations by ordinal. */
+  /** Formats every empty member, and returns the incarnations by ordinal. */
   async format(): Promise<readonly string[]> {
     const incarnations: string[] = [];
     for (const { admin, ordinal } of this.pods) {
@@ -158,7 +158,9 @@ export class Grid {
     return incarnations;
   }
 
-  /** Content for these members as they are: `partitions` shared out over them in turn. */
+  /**
+   * Returns a generation's spec for the current members, with `partitions` assigned round-robin.
+   */
   spec(
     partitions: number,
     more: MessageInitShape<typeof CollectionSpecSchema> = {},
@@ -188,7 +190,7 @@ export class Grid {
     });
   }
 
-  /** Proposes at ordinal 0 and applies everywhere; answers the generation. */
+  /** Proposes a generation at member 0, applies it on all members, and returns it. */
   async rollOut(expectedGeneration: bigint, wanted: CollectionSpec): Promise<bigint> {
     const voter = this.pods.find((pod) => pod.ordinal === 0);
     if (voter === undefined) throw new Error("no ordinal 0");

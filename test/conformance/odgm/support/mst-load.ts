@@ -15,13 +15,13 @@ const KEYS = 6;
 /** A client's knowledge of one of its own keys. */
 export interface Own {
   readonly id: string;
-  /** Newest value that was acknowledged, and newest that was asked for. */
+  /** The newest value that was acknowledged, and the newest that was sent. */
   told: number;
   asked: number;
   isDeleted: boolean;
 }
 
-/** Clients that write keys of their own, and delete some for good. */
+/** Clients that each write their own keys, and delete some of them permanently. */
 export class Load {
   readonly owned: Own[] = [];
   readonly failures: string[] = [];
@@ -35,7 +35,7 @@ export class Load {
     this.#runs = Array.from({ length: CLIENTS }, (_, client) => this.#run(client));
   }
 
-  /** Failures of calls whose link has not broken: a member that is there has said no. */
+  /** The failures that a running member returned, as opposed to those of a broken link. */
   get refusals(): readonly string[] {
     return this.failures.filter((text) => !text.includes("OUTCOME_UNKNOWN"));
   }

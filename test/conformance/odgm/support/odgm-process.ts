@@ -41,7 +41,7 @@ export interface OdgmProcess {
 const started = new Set<ChildProcess>();
 const folders: string[] = [];
 
-/** A new empty folder, removed by {@link clearAll}. */
+/** Creates an empty folder, which {@link clearAll} removes. */
 export function scratch(): string {
   const folder = mkdtempSync(join(tmpdir(), "odgm-"));
   folders.push(folder);
@@ -64,7 +64,7 @@ export interface LaunchOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Command to put in front, for example strace. */
   readonly wrapper?: readonly string[];
-  /** Another build of the program than its sources. */
+  /** A build of the program to run instead of its sources. */
   readonly main?: string;
   /** The flags for Node itself. */
   readonly nodeArgs?: readonly string[];
@@ -103,7 +103,7 @@ export function portsIn(log: string): Ports | undefined {
   return { grpc: port("grpc"), link: port("link"), admin: port("admin"), health: port("health") };
 }
 
-/** Starts it and resolves when it serves; rejects with its log if it ends instead. */
+/** Starts odgm and resolves when it serves. Rejects with its log if it exits instead. */
 export async function startOdgm(options: LaunchOptions): Promise<OdgmProcess> {
   const { child, ended, log } = launch(options);
   const ports = await new Promise<Ports>((resolve, reject) => {

@@ -59,7 +59,7 @@ export class OneMember {
     return this.#clients.results;
   }
 
-  /** SIGKILL and a new process on the same folder; `prepare` runs before clients connect to it. */
+  /** Kills the member and restarts it on the same folder. `prepare` runs before clients connect. */
   async restart(prepare?: () => Promise<unknown>): Promise<void> {
     this.#disconnect();
     await this.grid.kill(0);

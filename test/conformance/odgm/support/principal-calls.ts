@@ -59,7 +59,7 @@ export function encoded<T extends DescMessage>(schema: T, fields: MessageInitSha
   return toBinary(schema, create(schema, fields));
 }
 
-/** A request whose payload names its object. */
+/** Returns a request whose payload is the name of its object. */
 export function requestOf(fnId: string, objectId: string, more: object = {}): Uint8Array {
   const payload = Buffer.from(JSON.stringify({ id: objectId }));
   const fields = { clsId: COLLECTION, fnId, objectId, payload, ...more };
@@ -74,12 +74,14 @@ export function callOn(target: EventTarget, object: string): Promise<Told> {
   });
 }
 
-/** The principal of that call. */
+/** Returns the principal of the first call on this object. */
 export async function principalOn(target: EventTarget, object: string) {
   return (await callOn(target, object)).headers[PRINCIPAL];
 }
 
-/** Calls member 0 for one principal; undefined sends none, as for an open class. */
+/**
+ * Calls member 0 on behalf of one principal. With undefined it sends none, as for an open class.
+ */
 export class LinkCaller {
   readonly #grid: Grid;
   readonly #headers: Readonly<Record<string, string>>;

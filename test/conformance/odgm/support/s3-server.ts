@@ -1,5 +1,5 @@
-// A bucket in memory that speaks as much of S3 as backups use: objects, uploads in parts, listings of
-// two entries a page. Requests that are signed with another key are refused.
+// A bucket in memory that speaks as much of S3 as backups use: objects, uploads in parts, listings
+// of two entries a page. Requests that are signed with another key are refused.
 import { createHash } from "node:crypto";
 import { createServer } from "node:http";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
@@ -137,7 +137,7 @@ function hasChecksum({ headers }: IncomingMessage, body: Buffer): boolean {
   return headers["content-md5"] === createHash("md5").update(body).digest("base64");
 }
 
-/** Keys whose session token tells which proof of identity they were given for. */
+/** Returns temporary keys whose session token shows which proof of identity was presented. */
 function temporaryKeys(tokenField: string, proof = ""): Readonly<Record<string, string>> {
   return {
     AccessKeyId: S3_KEYS.accessKeyId,

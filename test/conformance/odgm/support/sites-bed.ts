@@ -20,7 +20,10 @@ import { COLLECTION, OPERATOR } from "./members.ts";
 import type { OdgmProcess } from "./odgm-process.ts";
 import { scratch, startOdgm } from "./odgm-process.ts";
 
-/** Call options. The first Mst generation makes a member load its library for documents. */
+/**
+ * The options of calls. The timeout is long, because a member loads its library for documents with
+ * the first Mst generation.
+ */
 export const options = { timeoutMs: 60_000 };
 
 /** Environment variables of a member. */
@@ -69,7 +72,7 @@ export class Site {
     return firstOrdinalOf(this.number);
   }
 
-  /** CollectionMember.id */
+  /** The member's `CollectionMember.id`. */
   get id(): bigint {
     return BigInt(this.number + 1);
   }

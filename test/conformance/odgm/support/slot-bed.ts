@@ -18,7 +18,7 @@ import type { MemberProgram } from "./members.ts";
 import { COLLECTION, GATEWAY, Grid } from "./members.ts";
 import { clearAll } from "./odgm-process.ts";
 
-/** Objects that lie still: each is listed once, always. */
+/** Objects that are never changed, so every listing must contain each exactly once. */
 export const STILL = Array.from({ length: 120 }, (_, at) => `still-${String(at).padStart(3, "0")}`);
 
 /** The header for a timeout that is long enough on a machine busy with other tests. */
@@ -27,7 +27,7 @@ export const PATIENT = { "x-oprc-timeout-ms": "25000" };
 /** Wait options with a deadline that is long enough for a busy machine. */
 export const soon = (what: string) => ({ what, deadlineMs: 120_000, intervalMs: 20 });
 
-/** Members, a gateway before them, and the operator's part. */
+/** Members with a gateway in front of them. The bed also acts as their operator. */
 export class Bed {
   readonly grid: Grid;
   readonly folder: Awaited<ReturnType<typeof makeFolder>>;
@@ -35,7 +35,7 @@ export class Bed {
   readonly expander: Expander;
   readonly generations: CollectionSpec[] = [];
   gateway: GatewayProgram | undefined;
-  /** Members that were killed. */
+  /** How many times a member was killed. */
   strikes = 0;
   /** Runs whenever a generation was handed out. */
   hook: (spec: CollectionSpec) => Promise<void> | void = () => undefined;
@@ -94,7 +94,7 @@ export class Bed {
     return this.expander.groups.find((group) => group.partition === partition)?.leader;
   }
 
-  /** Ends a member as a power cut does, and starts it again where it was. */
+  /** Kills a member abruptly, like a power cut, and restarts it at the same address. */
   async strike(ordinal: number): Promise<void> {
     this.strikes += 1;
     const { ports } = this.grid.pod(ordinal).odgm;
@@ -153,7 +153,7 @@ async function listStill(bed: Bed, failures: string[]): Promise<readonly string[
   return ids;
 }
 
-/** Lists over and over. */
+/** A client that lists the collection repeatedly. */
 export class Lister {
   readonly #bed: Bed;
   readonly #running: Promise<void>;
@@ -187,7 +187,7 @@ export function movingId(prefix: string): string {
   }
 }
 
-/** Every object lies where its slot is, and nowhere else. */
+/** Checks that every object is stored in the partition that owns its slot, and in no other. */
 export async function checkPlaces(bed: Bed, ids: readonly string[]): Promise<void> {
   const spec = bed.expander.committed;
   const made = makeSlotTable(spec?.slots ?? [], 4);

@@ -1,8 +1,8 @@
-// Damage to the log of a member that does not run.
+// Corrupts the log of a stopped member.
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** Spoils this text in the log of a stopped member, as often as it is there. */
+/** Corrupts every occurrence of this text in the log of a stopped member. */
 export function spoil(dataDir: string, text: string): number {
   let count = 0;
   for (const name of readdirSync(join(dataDir, "log"))) {

@@ -13,13 +13,13 @@ export interface SentWrite {
   ackedAtMs: number;
 }
 
-/** Id -> its writes. */
+/** The writes of each object, by its id. */
 export type History = Map<string, SentWrite[]>;
 
 /** Pads values, so that some objects outgrow their record. */
 const FILLER = "#".repeat(700);
 
-/** Writers over one client. */
+/** Concurrent writers that share one client. */
 export class Load {
   readonly history: History = new Map();
   readonly #client: DataClient;
@@ -88,8 +88,8 @@ function entriesOf(id: string, value: string): Record<string, string> {
 }
 
 /**
- * Everything that is wrong with the store behind this client as of `cutAtMs`, in words: an
- * acknowledged write that is gone, a state that no prefix of the writes leads to.
+ * Describes each fault of the store behind this client as of `cutAtMs`: an acknowledged write that
+ * is missing, or a state that no prefix of the writes leads to.
  */
 export async function problemsOf(
   client: DataClient,
