@@ -1,14 +1,15 @@
 // `node first-violation.main.ts SIMULATION SEEDS`: runs seeds of a simulation until one violates an
-// invariant, and says which and how. Under hack/mutants/hook.mjs: whether it sees a deliberate bug.
+// invariant, and prints the seed and the violation. Under hack/mutants/hook.mjs, this shows whether
+// the simulation detects a mutant.
 import { errorMessage } from "#api/base/index.ts";
 import { loadSuite } from "#test/simulation/run/suite.ts";
 
-/** Longer runs than the seeds would be: nearly every bug is seen in a few of them. */
+/** These runs are longer than a seed's default, so that a few of them find nearly every bug. */
 const STEPS: Readonly<Record<string, number>> = { operators: 15 };
 const [name = "", count = "8"] = process.argv.slice(2);
 const seeds = Number(count);
 
-/** How the first seed fails that does, if one does. */
+/** Returns how the first failing seed fails, or undefined if all pass. */
 async function firstViolation(): Promise<string | undefined> {
   const suite = await loadSuite(name);
   const steps = STEPS[name];

@@ -1,7 +1,7 @@
-// Names tests shortly.
+// A shorthand for naming the tests that must kill a mutant.
 import type { Killer } from "#hack/mutants/model.ts";
 
-/** Makes killers of tests of one file. */
+/** Returns a function that makes a {@link Killer} from the name of a test in this file. */
 export function testsOf(file: string): (test: string) => Killer {
   return (test) => ({ file, test });
 }

@@ -1,9 +1,9 @@
-// Deliberate bugs in what a member stores for a call, and in when it answers.
+// Deliberate bugs in the records that a member stores for a call, and in the timing of its answer.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { story } from "./story.ts";
 
-/** Commits, letters, sends and receipts in the member. */
+/** Mutants of commits, dead letters, sends and receipts in the member. */
 export const COMMITS_MUTANTS: readonly Mutant[] = [
   {
     id: "error-before-commit",

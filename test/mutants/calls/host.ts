@@ -3,7 +3,7 @@ import type { Mutant } from "#hack/mutants/model.ts";
 
 import { story } from "./story.ts";
 
-/** Nested calls and steps in the runner. */
+/** Mutants of nested calls and steps in the runner. */
 export const HOST_MUTANTS: readonly Mutant[] = [
   {
     id: "refusal-unsealed",

@@ -6,7 +6,7 @@ import { COMMITS_MUTANTS } from "./commits.ts";
 import { HOST_MUTANTS } from "./host.ts";
 import { TURNS_MUTANTS } from "./turns.ts";
 
-/** Each removes one safeguard of the contract of calls. */
+/** All mutants of calls. Each removes one safeguard of the contract. */
 export const CALLS_MUTANTS: readonly Mutant[] = [
   ...TURNS_MUTANTS,
   ...HOST_MUTANTS,

@@ -3,7 +3,7 @@ import type { Mutant } from "#hack/mutants/model.ts";
 
 import { story } from "./story.ts";
 
-/** Turns, cycles and holds. */
+/** Mutants of turns, cycles and holds. */
 export const TURNS_MUTANTS: readonly Mutant[] = [
   {
     id: "waiter-dies",

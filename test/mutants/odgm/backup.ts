@@ -1,4 +1,4 @@
-// Bugs of long readers: snapshots of the store, and the digest of a conversion.
+// Deliberate bugs in long-running reads: snapshots of the store, and the digest of a conversion.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -7,7 +7,7 @@ const KV = "workloads/platform/kv";
 const inSnapshots = testsOf(`${KV}/snapshots.test.ts`);
 const ONE_MOMENT = inSnapshots("copies the range as of one moment while checkpoints change it");
 
-/** What is read over many turns while writes go on. */
+/** Mutants of reads that span many event-loop turns while writes go on. */
 export const BACKUP_MUTANTS: readonly Mutant[] = [
   {
     id: "snapshot-sees-later-writes",

@@ -1,4 +1,4 @@
-// Bugs in the defence against wrong system clocks.
+// Deliberate bugs in the defence against wrong system clocks.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -21,7 +21,7 @@ const SEEDS = inGrid(
   "a grid of whole shard groups stamps nothing in the future while the clock of a leader jumps",
 );
 
-/** The member's clock, and the time of partitions. */
+/** Mutants of the member's clock and of the time of partitions. */
 export const CLOCK_MUTANTS: readonly Mutant[] = [
   {
     id: "clock-step-followed",

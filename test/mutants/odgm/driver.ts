@@ -1,5 +1,5 @@
-// Bugs of what stands around the cores: the driver of Raft groups, its commit, its snapshots, the
-// state machine of a partition. Seeds of whole groups see them.
+// Deliberate bugs in the code around the Raft core: the driver of groups, its commit, its
+// snapshots, and a partition's state machine. Simulations of whole groups detect them.
 import type { Killer, Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -33,7 +33,7 @@ const REMAINS: Killer = testsOf(`${SHARDS}/mst/mst-remains.test.ts`)(
   "data newer than the cut is restored once the resync is complete",
 );
 
-/** Everything in workloads/odgm that Raft shards rest on. */
+/** Mutants of the code in workloads/odgm that Raft shards depend on. */
 export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     id: "commit-told-before-it-is-durable",

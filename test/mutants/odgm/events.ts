@@ -1,4 +1,5 @@
-// Bugs of events: what comes of a change, what an outbox keeps, and who is handed out next.
+// Deliberate bugs in events: which events a change causes, which ones an outbox keeps, and which is
+// delivered next.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -8,7 +9,7 @@ const inEvents = testsOf(`${EVENTS}/events.test.ts`);
 const inQueue = testsOf(`${EVENTS}/queue.test.ts`);
 const inRaft = testsOf("workloads/odgm/shards/raft/raft-events.test.ts");
 
-/** What comes of a write, and when it is handed out. */
+/** Mutants of the creation and delivery of events. */
 export const EVENTS_MUTANTS: readonly Mutant[] = [
   {
     id: "event-of-nothing",

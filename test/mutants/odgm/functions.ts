@@ -1,4 +1,4 @@
-// Bugs of what a class says about its functions, and about who uses the entries of its objects.
+// Deliberate bugs in how a class's settings for functions and for access to entries are enforced.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -8,7 +8,7 @@ const LINE = "workloads/platform/functions/line.ts";
 const inEntries = testsOf("workloads/core/grid/entries/entries.test.ts");
 const inLine = testsOf("workloads/platform/functions/line.test.ts");
 
-/** Access of entries, limits of calls. */
+/** Mutants of the access to entries and of the limits of calls. */
 export const FUNCTION_MUTANTS: readonly Mutant[] = [
   {
     id: "private-entry-deleted",

@@ -1,5 +1,5 @@
-// Deliberate bugs in the object data grid. `npm run mutants -- odgm` shows for each
-// which test sees it.
+// Deliberate bugs in the object data grid. `npm run mutants -- odgm` shows for each which test
+// detects it.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { BACKUP_MUTANTS } from "./backup.ts";
@@ -22,7 +22,7 @@ import { SEND_MUTANTS } from "./sends.ts";
 import { SITE_MUTANTS } from "./sites.ts";
 import { STORED_KEY_MUTANTS } from "./stored-keys.ts";
 
-/** All of them. */
+/** All mutants of the object data grid. */
 export const ODGM_MUTANTS: readonly Mutant[] = [
   ...BACKUP_MUTANTS,
   ...CLOCK_MUTANTS,

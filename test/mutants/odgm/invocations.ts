@@ -1,5 +1,5 @@
-// Bugs of invocations that a partition remembers: which attempt counts, for how long its result does,
-// and what it leaves.
+// Deliberate bugs in stored invocations: which attempt counts, how long its result is kept, and
+// which records it leaves.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -22,7 +22,7 @@ const LEAVES = inMachine(
     "attempt and token alone",
 );
 
-/** Everything in workloads/core/grid/invocations, and who runs it. */
+/** Mutants of workloads/core/grid/invocations and of the code that runs it. */
 export const INVOCATION_MUTANTS: readonly Mutant[] = [
   ...LEASE_MUTANTS,
   {

@@ -1,4 +1,5 @@
-// Bugs of the store's engine: what makes commits durable, and what tells damage from a torn tail.
+// Deliberate bugs in the store's engine: in the durability of commits, and in distinguishing damage
+// from a torn tail.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -16,7 +17,7 @@ const ROT = inFaults(
   "bit rot in any byte of an acknowledged frame is found, the store never opens as whole",
 );
 
-/** Everything in workloads/platform/kv. */
+/** Mutants of workloads/platform/kv. */
 export const KV_MUTANTS: readonly Mutant[] = [
   {
     id: "log-never-synced",

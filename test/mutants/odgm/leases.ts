@@ -1,4 +1,5 @@
-// Bugs of the conditions under which a method commits, and of the records that they read.
+// Deliberate bugs in the conditions under which a method commits, and in the records that they
+// read.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -11,7 +12,7 @@ const DEPOSED = inLeases(
   "a Raft leader neither confirms nor commits a lease of a term that it has lost",
 );
 
-/** Leases, holders and receipts. */
+/** Mutants of leases, holders and receipts. */
 export const LEASE_MUTANTS: readonly Mutant[] = [
   {
     id: "lease-outlives-its-term",

@@ -1,5 +1,5 @@
-// Bugs of the way from the gateway to a partition: who is asked, what is sent again, what a read and
-// a repeated write are recognised by.
+// Deliberate bugs between the gateway and a partition: which member is asked, which requests are
+// retried, and how reads and repeated writes are recognised.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -12,7 +12,7 @@ const inPieces = testsOf("workloads/platform/stream/pieces.test.ts");
 const inTokens = testsOf("workloads/odgm/shards/basic/exclusive.test.ts");
 const inTurns = testsOf("workloads/odgm/invoke/turns/turns.test.ts");
 
-/** Links, retries and exactly once. */
+/** Mutants of links, retries and exactly-once execution. */
 export const LINKS_MUTANTS: readonly Mutant[] = [
   {
     id: "write-sent-again-without-identity",

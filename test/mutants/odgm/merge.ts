@@ -1,4 +1,4 @@
-// Bugs of values that merge.
+// Deliberate bugs in mergeable values.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -11,7 +11,7 @@ const LAWS = inMerge(
   "laws of the join is commutative, associative and idempotent on every state that writes can reach",
 );
 
-/** Cells, objects and local writes. */
+/** Mutants of cells, objects and local writes. */
 export const MERGE_MUTANTS: readonly Mutant[] = [
   {
     id: "register-earlier-wins",

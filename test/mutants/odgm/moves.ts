@@ -1,4 +1,4 @@
-// Bugs of slot moves: what the two ends remember of a move, and what the copy between them holds.
+// Deliberate bugs in slot moves: in the state that source and target keep, and in the copied data.
 import type { Killer, Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -14,7 +14,7 @@ const FULL = "serves the slots again if the target is full after the cut-over an
 const ORDER: Killer = inMoves("a ledger takes parts of the newest attempt only, in their order");
 const AGAIN: Killer = inMoves("a move of slots sends again what is written behind the copy");
 
-/** Everything in workloads/core/grid/moves, and who may run it. */
+/** Mutants of workloads/core/grid/moves and of the checks on which member may run a move. */
 export const MOVES_MUTANTS: readonly Mutant[] = [
   {
     id: "slots-served-without-all-parts",

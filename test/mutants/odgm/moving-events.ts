@@ -1,4 +1,4 @@
-// Bugs of the waiting events that a slot move mirrors.
+// Deliberate bugs in how a slot move mirrors undelivered events.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -10,7 +10,7 @@ const QUEUE = inMover(
   `${MIRRORS} neither sends nor deletes a queue of events while the slots are closed`,
 );
 
-/** Events that are written, delivered or left behind during a move. */
+/** Mutants of events that are written, delivered or left behind during a move. */
 export const MOVING_EVENT_MUTANTS: readonly Mutant[] = [
   {
     id: "new-event-not-mirrored",

@@ -1,4 +1,4 @@
-// Bugs of trees, pulls, clocks and cuts.
+// Deliberate bugs in the trees, pulls, clocks and cuts of Mst replication.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -19,7 +19,7 @@ const PURGES = inGroup(
 );
 const COMINGS = inGroup("members that come and go lose nothing and bring nothing back");
 
-/** Everything in workloads/core/grid/mst. */
+/** Mutants of workloads/core/grid/mst. */
 export const MST_MUTANTS: readonly Mutant[] = [
   {
     id: "page-hash-kept",

@@ -1,4 +1,5 @@
-// Bugs in what a replica owes the others: the lease of its leader, and the same sessions and keys.
+// Deliberate bugs in a replica's guarantees to the others: it respects its leader's lease, and
+// keeps the same sessions and keys.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -6,7 +7,7 @@ import { testsOf } from "../killer.ts";
 const RAFT = "workloads/core/grid/raft";
 const SHARD = "workloads/odgm/shards/raft";
 
-/** Leases of leaders, and the order of sessions and keys. */
+/** Mutants of leader leases and of the order of sessions and keys. */
 export const PROMISE_MUTANTS: readonly Mutant[] = [
   {
     id: "campaigns-within-a-lease",

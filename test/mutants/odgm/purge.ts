@@ -1,4 +1,4 @@
-// Bugs of the purge of tombstones and tokens, and of the floors that replace them.
+// Deliberate bugs in the purge of tombstones and tokens, and in the floors that replace them.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -13,7 +13,7 @@ const SEEDS = testsOf("test/simulation/odgm/grid.test.ts")(
   "a grid that purges repeats no version and no token",
 );
 
-/** Purges on Basic and Raft shards. */
+/** Mutants of purges on Basic and Raft shards. */
 export const PURGE_MUTANTS: readonly Mutant[] = [
   {
     id: "new-object-ignores-the-floor",

@@ -1,4 +1,4 @@
-// Bugs of Raft and of exactly-once sessions.
+// Deliberate bugs in Raft and in exactly-once sessions.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -29,7 +29,7 @@ const READ = inPaper(
   "clients (8) a read waits for the leader's own term and for a majority's answers",
 );
 
-/** Everything in workloads/core/grid/raft. */
+/** Mutants of workloads/core/grid/raft. */
 export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     id: "acknowledges-before-the-disk",

@@ -1,4 +1,4 @@
-// Bugs of calls that carry their object, and that begin before the last write is synced.
+// Deliberate bugs in calls that carry their object, and that begin before the last write is synced.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -8,7 +8,7 @@ const UNSYNCED = "workloads/sdk/classes/host/unsynced.ts";
 const inRoundTrip = testsOf("test/conformance/sdk/round-trip.test.ts");
 const whileUnsynced = (test: string) => inRoundTrip(`while a write is not synced ${test}`);
 
-/** The member's side and the runner's. */
+/** Mutants on the member's side and on the runner's side of a call. */
 export const RUNNER_CALL_MUTANTS: readonly Mutant[] = [
   {
     id: "answer-shows-unsynced-write",

@@ -1,4 +1,4 @@
-// Bugs of sends, receipts and the scheduler of stored calls.
+// Deliberate bugs in sends, receipts and the scheduler of stored calls.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -7,7 +7,7 @@ const INVOKE = "workloads/odgm/invoke";
 const inQueue = testsOf(`${INVOKE}/durable/queue.test.ts`);
 const inReceipts = testsOf(`${INVOKE}/sends/receipts.test.ts`);
 
-/** What keeps sends in order and single, and stored calls moving. */
+/** Mutants of the code that delivers sends once and in order, and that schedules stored calls. */
 export const SEND_MUTANTS: readonly Mutant[] = [
   {
     id: "send-position-forgotten",

@@ -1,4 +1,4 @@
-// Bugs of members whose generation has sites. The simulation of sites sees them.
+// Bugs of members whose generation has sites. The simulation of sites detects them.
 import type { Killer, Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -8,7 +8,7 @@ const inSimulation = (test: string): Killer =>
 const PROBATION = inSimulation("returns leadership after 30 healthy seconds");
 const HISTORY = inSimulation("takes in no store of another history");
 
-/** Leadership, histories and restarts across sites. */
+/** Mutants of leadership, histories and restarts across sites. */
 export const SITE_MUTANTS: readonly Mutant[] = [
   {
     id: "probation-not-restarted",

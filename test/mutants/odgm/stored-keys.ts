@@ -1,4 +1,4 @@
-// Bugs of the idempotency keys that a Raft partition reads from its store.
+// Deliberate bugs in the idempotency keys that a Raft partition reads from its store.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -7,7 +7,7 @@ const RAFT = "workloads/odgm/shards/raft";
 const inKeys = testsOf(`${RAFT}/stored-keys.test.ts`);
 const inSweep = testsOf(`${RAFT}/raft-sweep.test.ts`);
 
-/** Stored keys, their purge and their moves. */
+/** Mutants of stored keys, their purge and their moves. */
 export const STORED_KEY_MUTANTS: readonly Mutant[] = [
   {
     id: "stored-keys-forgotten-over-restarts",

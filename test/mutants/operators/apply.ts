@@ -1,4 +1,4 @@
-// Bugs of what is written to children.
+// Deliberate bugs in how children are written.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -16,7 +16,7 @@ const inRunner = testsOf("controllers/runtime/controller/runner.test.ts");
 const inSieve = testsOf("test/simulation/operators/sieve.test.ts");
 const inLateCollection = testsOf("test/simulation/operators/scenarios/late-collection.test.ts");
 
-/** Apply, prune, drift, finalizers. */
+/** Mutants of apply, pruning, drift correction and finalizers. */
 export const APPLY_MUTANTS: readonly Mutant[] = [
   {
     id: "prune-after-partial-apply",

@@ -1,4 +1,4 @@
-// Bugs of what a reconciler sees.
+// Deliberate bugs in the caches from which a reconciler reads.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -17,7 +17,7 @@ const SLOW_LIST = [1, 2, 3, 4, 5, 6].map((seed) =>
   inSlowList(`a list that takes seconds while the world changes undoes nothing, seed ${seed}`),
 );
 
-/** Stores, reflectors, order of versions. */
+/** Mutants of stores, reflectors and the order of resource versions. */
 export const CACHE_MUTANTS: readonly Mutant[] = [
   {
     id: "versions-as-text",

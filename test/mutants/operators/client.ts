@@ -1,4 +1,4 @@
-// Bugs of requests.
+// Deliberate bugs in the client of the API server.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -8,7 +8,7 @@ const inClient = testsOf("controllers/runtime/client/client.test.ts");
 const inBreaker = testsOf("controllers/runtime/client/breaker.test.ts");
 const inCredentials = testsOf("controllers/runtime/client/credentials.test.ts");
 
-/** Calls, retries, credentials. */
+/** Mutants of calls, retries and credentials. */
 export const CLIENT_MUTANTS: readonly Mutant[] = [
   {
     id: "fence-dropped",

@@ -1,5 +1,5 @@
 // Deliberate bugs in the operator framework and in our controllers. `npm run mutants -- operators`
-// shows for each which test sees it. Source of the ideas: Sieve's and Acto's bug lists and the
+// shows for each which test detects it. Source of the ideas: Sieve's and Acto's bug lists and the
 // faults of other frameworks.
 import type { Mutant } from "#hack/mutants/model.ts";
 
@@ -11,7 +11,7 @@ import { LIFECYCLE_MUTANTS } from "./lifecycle.ts";
 import { QUEUE_MUTANTS } from "./queue.ts";
 import { STATUS_MUTANTS } from "./status.ts";
 
-/** All of them. */
+/** All mutants of the operators. */
 export const OPERATOR_MUTANTS: readonly Mutant[] = [
   ...CACHE_MUTANTS,
   ...QUEUE_MUTANTS,

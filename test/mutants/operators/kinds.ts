@@ -1,4 +1,5 @@
-// Bugs in our own controllers: data that is taken for something else comes first.
+// Deliberate bugs in our own controllers. Those that mistake one set of data for another come
+// first.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -26,7 +27,7 @@ const inPackage = testsOf("controllers/opackage/reconcile.test.ts");
 const inPackageRender = testsOf("controllers/opackage/render.test.ts");
 const inEnvironment = testsOf("controllers/environment/status.test.ts");
 
-/** Collections, targets, runtimes, packages. */
+/** Mutants of the controllers of collections, targets, runtimes and packages. */
 export const KIND_MUTANTS: readonly Mutant[] = [
   {
     id: "turn-ignores-rivals",

@@ -1,4 +1,4 @@
-// Bugs of a process's life: who leads, what is told.
+// Deliberate bugs in an operator's lifecycle: in leader election, and in the Events that it emits.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -9,7 +9,7 @@ const inElection = testsOf("controllers/runtime/lifecycle/leader-election.test.t
 const inShard = testsOf("controllers/runtime/lifecycle/shard.test.ts");
 const inEvents = testsOf("controllers/runtime/lifecycle/events.test.ts");
 
-/** Leader election, Events. */
+/** Mutants of leader election and Events. */
 export const LIFECYCLE_MUTANTS: readonly Mutant[] = [
   {
     id: "lease-judged-by-wall-clock",

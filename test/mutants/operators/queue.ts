@@ -1,4 +1,4 @@
-// Bugs of what is worked on, and when.
+// Deliberate bugs in which objects are reconciled, and when.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -9,7 +9,7 @@ const inSafety = testsOf("controllers/runtime/controller/safety.test.ts");
 const inRunner = testsOf("controllers/runtime/controller/runner.test.ts");
 const inRestless = testsOf("controllers/runtime/controller/restless.test.ts");
 
-/** The work queue and what feeds it. */
+/** Mutants of the work queue and its sources. */
 export const QUEUE_MUTANTS: readonly Mutant[] = [
   {
     id: "key-queued-twice",

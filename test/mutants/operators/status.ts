@@ -1,4 +1,4 @@
-// Bugs of what a user reads.
+// Deliberate bugs in the status that users read.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -10,7 +10,7 @@ const STEPS = "controllers/runtime/controller/steps.ts";
 const inConditions = testsOf("controllers/runtime/conditions/conditions.test.ts");
 const inRunner = testsOf("controllers/runtime/controller/runner.test.ts");
 
-/** Status, conditions. */
+/** Mutants of the status and its conditions. */
 export const STATUS_MUTANTS: readonly Mutant[] = [
   {
     id: "status-written-though-equal",

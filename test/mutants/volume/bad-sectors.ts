@@ -12,7 +12,7 @@ const aroundDamage = onTargets(
 );
 const inReseal = testsOf("workloads/ost/disk/known-bad.test.ts");
 
-/** All of them. */
+/** The mutants of unreadable blocks. */
 export const BAD_SECTOR_MUTANTS: readonly Mutant[] = [
   {
     id: "read-needs-one-whole-copy",

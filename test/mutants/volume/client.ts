@@ -1,5 +1,5 @@
-// Deliberate bugs in the client library of volumes, around the machine: connections to copies, the map,
-// takeover and maintenance; and in the target's own fence.
+// Deliberate bugs in the volume client outside of its state machine: connections to copies, the
+// map, takeover and maintenance. Also bugs in the target's own fencing.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -14,7 +14,7 @@ const inDoubt = inSimulation(
   "reads nothing from a last copy that lost writes until a flush has told so",
 );
 
-/** All of them. */
+/** The mutants of the volume client. */
 export const CLIENT_MUTANTS: readonly Mutant[] = [
   {
     id: "damage-stays",

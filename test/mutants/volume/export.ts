@@ -8,7 +8,7 @@ const inMap = testsOf("api/workload/rawstor/volume/volume-export.test.ts");
 const lossFoundBy = (finder: string) =>
   inQemu(`writes that ${finder} finds lost keep clients out until that is acknowledged`);
 
-/** All of them. */
+/** The mutants of the NBD export. */
 export const EXPORT_MUTANTS: readonly Mutant[] = [
   {
     id: "takeover-loss-unrecorded",

@@ -1,5 +1,5 @@
-// Deliberate bugs in volumes with copies: the map, the client's machine, placement. `npm run mutants --
-// volume` shows for each which test sees it.
+// Deliberate bugs in volumes with copies: the map, the client's machine, placement. `npm run
+// mutants -- volume` shows for each which test detects it.
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
@@ -24,7 +24,7 @@ const inMachine = testsOf("workloads/core/rawstor/volume/machine.test.ts");
 const inPlacement = testsOf("controllers/rawstor-volume/plan/placement.test.ts");
 const inController = testsOf("controllers/rawstor-volume/reconcile.test.ts");
 
-/** All of them. */
+/** All mutants of volumes. */
 export const VOLUME_MUTANTS: readonly Mutant[] = [
   ...BAD_SECTOR_MUTANTS,
   ...CLIENT_MUTANTS,

@@ -28,7 +28,7 @@ const downgraded = inOtherRelease(
   "a disk that release 28b0dd5a serves in between tells of the deferred writes that a crash left, and never applies them later",
 );
 
-/** All of them. */
+/** The mutants of dirty marks, checkpoints and deferred writes. */
 export const MARK_MUTANTS: readonly Mutant[] = [
   {
     id: "own-changes-ignored",

@@ -8,7 +8,7 @@ const inOutages = testsOf("test/simulation/volume/outages.test.ts");
 const inSimulation = testsOf("test/simulation/volume/simulation.test.ts");
 const inMachine = testsOf("workloads/core/rawstor/volume/machine.test.ts");
 
-/** All of them. */
+/** The mutants of outages and restarts. */
 export const OUTAGE_MUTANTS: readonly Mutant[] = [
   {
     id: "late-write-shares-buffer",

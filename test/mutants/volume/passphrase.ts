@@ -7,7 +7,7 @@ const RULES = "api/workload/rawstor/volume/volume-passphrase.ts";
 const onTargets = testsOf("test/conformance/volume/passphrase.test.ts");
 const inMap = testsOf("api/workload/rawstor/volume/volume-passphrase.test.ts");
 
-/** All of them. */
+/** The mutants of passphrase changes. */
 export const PASSPHRASE_MUTANTS: readonly Mutant[] = [
   {
     id: "rewrapped-key-not-stored",

@@ -16,7 +16,7 @@ const keepsRate = inSimulation(
   "a rebuild keeps to the rate of the map, which may change while it runs",
 );
 
-/** All of them. */
+/** The mutants of rebuilds. */
 export const REBUILD_MUTANTS: readonly Mutant[] = [
   {
     id: "holes-after-lost-writes",

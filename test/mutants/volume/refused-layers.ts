@@ -8,7 +8,7 @@ const REFILL = "workloads/rawstor/volume/layer-refill.ts";
 const inSimulation = testsOf("test/simulation/volume/snapshots/refused-layers.test.ts");
 const inPlace = inSimulation("refused layers are filled again while their copy stays current");
 
-/** All of them. */
+/** The mutants of refused layers. */
 export const REFUSED_LAYER_MUTANTS: readonly Mutant[] = [
   {
     id: "refused-layer-evicts",

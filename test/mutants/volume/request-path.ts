@@ -9,7 +9,7 @@ const inFrames = testsOf("test/conformance/ost/frames.test.ts");
 const inCalls = testsOf("workloads/rawstor/call-slots.test.ts");
 const inSlots = testsOf("workloads/csi-driver/device/request-slots.test.ts");
 
-/** All of them. */
+/** The mutants of the request path. */
 export const REQUEST_PATH_MUTANTS: readonly Mutant[] = [
   {
     id: "write-not-counted",

@@ -19,7 +19,7 @@ const noLeak = inSimulation(
   "a snapshot that is deleted leaves no layer and no entry on any stripe",
 );
 
-/** All of them. */
+/** The mutants of snapshots and stripes. */
 export const SNAPSHOT_MUTANTS: readonly Mutant[] = [
   {
     id: "growth-not-stored",

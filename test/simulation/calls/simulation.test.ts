@@ -1,4 +1,4 @@
-// The stories and a few seeds keep the contract. Thousands of seeds: `npm run sim -- calls`.
+// Tests that the stories and a few seeds keep the contract. `npm run sim -- calls` runs thousands.
 // The simulation replaces the timers of its process, so it runs in a worker.
 import type { ChildProcess } from "node:child_process";
 import { fork } from "node:child_process";

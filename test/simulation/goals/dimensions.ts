@@ -49,7 +49,7 @@ function drawSpec(dice: Dice, limits: Limits): ClassRuntimeSpec {
   };
 }
 
-/** Runs one class through `phases` loads, each of which begins with an upset. */
+/** Runs one class through `phases` loads, each of which begins with a disturbance. */
 export function simulateDimensions(dice: Dice, phases: number): DimensionsReport {
   const podRps = dice.int(1_000, 5_000);
   const model: ClassModel = {

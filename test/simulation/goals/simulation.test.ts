@@ -1,4 +1,4 @@
-// Seeds replay exactly, and a few are well. Thousands: `npm run sim -- goals`.
+// Tests that seeds replay exactly and that a few pass. `npm run sim -- goals` runs thousands.
 import { expect, it } from "@jest/globals";
 
 import { pacesOf } from "#controllers/class-runtime/plan/goals/class-goals.ts";

@@ -1,5 +1,5 @@
-// The simulation of goals: `npm run sim -- goals`. The real decision over load that changes, with
-// measurements that come late, not at all or wrong.
+// The simulation of goals: `npm run sim -- goals`. It runs the real scaling decision under changing
+// load, with measurements that are late, missing or wrong.
 import { utf8Encode } from "#api/base/index.ts";
 import { sha256Hex } from "#api/meta/index.ts";
 import { pacesOf } from "#controllers/class-runtime/plan/goals/class-goals.ts";
@@ -21,7 +21,10 @@ const MEASURE_SECONDS = 15;
  */
 const CLIMB_SECONDS = 12 * 60;
 const CLIMB_STEPS = 5;
-/** Pods that are taken away and given back while the load stays as it is: once is learning. */
+/**
+ * The most reversals of scaling under constant load. Removing a pod and adding it back once is
+ * allowed, because the controller learns from it.
+ */
 const TURNS_MAX = 2;
 
 interface Change {
@@ -121,13 +124,13 @@ class Run {
       const before = changes[i - 1];
       return before !== undefined && change.to > change.from !== before.to > before.from;
     });
-    // Wrong measurements may cost a change each, but never a bound.
+    // Each wrong measurement may cause an extra change, but must never break a bound.
     if (turns.length > TURNS_MAX && isHonest) this.#violate(`oscillation: ${turns.length} turns`);
     const missedShare = missed / (PHASE_SECONDS - climbSeconds);
     if (!isHot && missedShare > 0.1) {
       this.#violate(`goal: missed in ${Math.round(missedShare * 100)} % of the time`);
     }
-    // Load that begins in the middle of a step makes it look useful, once.
+    // Load that begins in the middle of a scaling step can make that one step look useful.
     const most = Math.max(this.#bounds.min, 1) * 2;
     if (isHot && isHonest && world.pods > most) this.#violate(`hot: ${world.pods} pods stay`);
   }
@@ -167,7 +170,7 @@ class Run {
   }
 }
 
-/** See {@link Suite}. */
+/** The {@link Suite} of the goals simulation. */
 export const suite: Suite = {
   faultsPerThousand: {
     "hot-object": 150,

@@ -1,5 +1,5 @@
-// A function under load: pods that serve four calls at a time, a queue before them, and what a
-// Prometheus with its faults shows of it. One step is one second.
+// Models a function under load: pods that serve four calls at a time, a queue in front of them, and
+// the metrics that a faulty Prometheus shows. One step is one second.
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type { CallFigures } from "#controllers/class-runtime/plan/goals/figures.ts";
 import { FIGURES_MS_MAX, lagOf } from "#controllers/class-runtime/plan/goals/figures.ts";
@@ -12,7 +12,7 @@ export interface Shape {
   /** Time of a call that does not wait. */
   readonly callMs: number;
   readonly goalMs: number;
-  /** Calls per second that all pods together manage: they wait for one object. */
+  /** The limit of calls per second for all pods together, when they all wait for one object. */
   readonly hotRps: number | undefined;
   readonly startSeconds: number;
 }
@@ -74,7 +74,7 @@ export class FunctionWorld {
     const waitMs = (this.#queue / capacity) * 1_000;
     const fill = Math.min(1, calls / capacity);
     const latencyMs = callMs * (1 + fill ** 8) + waitMs;
-    // Callers that have waited too long are gone.
+    // Callers that have waited too long give up.
     const failed = waitMs > CALLER_WAITS_MS ? calls : 0;
     const served = Math.min(capacity, this.#queue + calls - failed);
     this.#queue += calls - failed - served;
@@ -83,7 +83,7 @@ export class FunctionWorld {
     this.#seconds.push(second);
   }
 
-  /** The Deployment gets another count. */
+  /** Sets the Deployment's number of replicas. */
   scale(pods: number): void {
     const more = pods - this.pods;
     this.pods = pods;

@@ -54,12 +54,11 @@ interface Attempt {
 type State = Readonly<Record<string, string>>;
 
 /**
- * Clients of a simulated group: they write, compare-and-set and read three keys, one request at a
- * time each, ask again when they hear nothing, and so need the exactly-once sessions. The state
- * machine is a map of keys in front of which the sessions stand; as all members apply the same
- * entries in the same order, which the cluster checks, it is computed once per entry.
- *
- * `random` decides everything.
+ * Clients of a simulated Raft group. They write, compare-and-set and read three keys, with one
+ * request at a time each. They retry when no answer comes, and so need the exactly-once sessions.
+ * The state machine is a map of keys behind the sessions. It is computed once per entry, because
+ * all members apply the same entries in the same order, which the cluster checks. `random` makes
+ * every choice.
  */
 export class Clients implements ClusterClients {
   private readonly random: () => number;
@@ -213,7 +212,7 @@ export class Clients implements ClusterClients {
     const pending = this.readers.get(id);
     if (pending === undefined) return;
     this.readers.delete(id);
-    // A read that was refused is as if it had never been.
+    // A refused read is left out of the history.
     if (index === undefined) pending.client.pending = undefined;
     else this.finish(pending, this.states[index]?.[pending.key] ?? "");
   }
@@ -250,7 +249,7 @@ export class Clients implements ClusterClients {
     this.history.push({ client: client.name, key, input, callAt, told });
   }
 
-  /** Everything that was asked, with a last read of every key of the state after `index`. */
+  /** Returns all operations, plus a final read of every key in the state after `index`. */
   finalHistory(index: LogIndex): readonly Operation<CasInput, CasOutput>[] {
     for (const { pending } of this.clients) {
       if (pending !== undefined && pending.input.kind !== "read") this.giveUp(pending);

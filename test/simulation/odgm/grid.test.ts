@@ -1,5 +1,5 @@
-// A few seeds of whole shard groups in this process: those that see the deliberate bugs of
-// test/mutants/odgm/driver.ts. Many more: `npm run sim -- odgm`.
+// Runs a few seeds of whole shard groups in this process: those that detect the deliberate bugs of
+// test/mutants/odgm/driver.ts. `npm run sim -- odgm` runs many more.
 import { describe, expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
@@ -12,7 +12,7 @@ import { runMstGrid } from "./grid/mst-grid.ts";
 import { runGrid, tuningOf } from "./grid/run.ts";
 import { Recorder } from "./recorder.ts";
 
-/** Each is the first to see at least one of those bugs. */
+/** Each seed is the first that detects at least one of those bugs. */
 const SEEDS = [3, 6, 9, 15, 33];
 const TIMEOUT_MS = 120_000;
 

@@ -1,5 +1,5 @@
-// An Mst group under faults: which one a seed gets, and that it ends equal to everything that was
-// acknowledged, with nothing brought back.
+// Simulates an Mst group under faults. The seed chooses the group. It must end with all
+// acknowledged writes, and with no deleted object back.
 import { assert } from "#api/base/index.ts";
 import { CLOCK_BOUND_MS } from "#workloads/core/grid/mst/index.ts";
 import { chaos } from "#workloads/core/grid/mst/testing/chaos.ts";

@@ -20,10 +20,12 @@ const NUMBERS = 1_000_000;
  * The possible shares of steps without a fault. A higher share allows more progress between faults.
  */
 const CALM_SHARES = [0, 0.7, 0.9, 0.95];
-/** Below it the numbers of the cluster's actions mean work: messages, time, writes, requests. */
+/**
+ * Action numbers of the cluster below this one are normal work: messages, time, writes, requests.
+ */
 const WORK = 88;
 
-/** Runs one; a broken promise throws, a history without an order is returned. */
+/** Runs one seed. Throws on a violated invariant, and returns linearizability violations. */
 export function runRaft(
   options: { readonly seed: number; readonly steps?: number; readonly bug?: ClientBug },
   recorder: Recorder,

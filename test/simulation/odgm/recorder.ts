@@ -1,7 +1,7 @@
 // Records a run: the lines that make up its digest, and the counts of injected faults.
 import { createHash } from "node:crypto";
 
-/** Keeps the last lines, or all. */
+/** Records the trace of a run: its last lines, or all of them. */
 export class Recorder {
   private readonly hash = createHash("sha256");
   private readonly keepsAll: boolean;

@@ -1,4 +1,5 @@
-// Seeds replay exactly, and bugs show. Thousands of seeds: `npm run sim -- odgm`, a step of `npm test`.
+// Tests that seeds replay exactly and that deliberate bugs are detected. `npm run sim -- odgm`, a
+// step of `npm test`, runs thousands of seeds.
 import { describe, expect, it } from "@jest/globals";
 
 import { simulate } from "./suite.ts";

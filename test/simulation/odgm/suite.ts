@@ -1,5 +1,5 @@
-// The simulation of the object data grid. Of nine seeds two are whole Raft shard groups, one is an Mst
-// partition on its shards, four are the Raft core alone and two are the Mst core alone.
+// The simulation of the object data grid. Of nine seeds two are whole Raft shard groups, one is an
+// Mst partition on its shards, four are the Raft core alone and two are the Mst core alone.
 import { errorMessage } from "#api/base/index.ts";
 
 import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
@@ -16,7 +16,7 @@ const BUGS: readonly ClientBug[] = [
   "run-repeated-again",
 ];
 
-/** Runs one seed. Throws for a bug that there is not. */
+/** Runs one seed. Throws for an unknown bug name. */
 export async function simulate(options: SeedOptions): Promise<SeedReport> {
   const { seed, steps, bug: name, traceAll = false } = options;
   const bug = BUGS.find((each) => each === name);
@@ -40,7 +40,7 @@ export async function simulate(options: SeedOptions): Promise<SeedReport> {
   return { seed, violations, trace, faults, writes, digest: recorder.digest() };
 }
 
-/** See {@link Suite}. */
+/** The {@link Suite} of the grid simulation. */
 export const suite: Suite = {
   faultsPerThousand: {
     crash: 200,

@@ -62,7 +62,7 @@ export interface Bug {
   readonly script?: (world: World) => Promise<void>;
 }
 
-/** All of them. */
+/** The deliberate bugs of the operators' simulation. */
 export const BUGS: readonly Bug[] = [
   {
     name: "prunes although the input is refused",

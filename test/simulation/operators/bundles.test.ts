@@ -1,5 +1,5 @@
-// Bundles under the simulator's faults: parts and specs of four versions arrive and are pruned in any
-// order, while requests fail, watches lag and operators crash.
+// Bundles under the simulator's faults: parts and specs of four versions arrive and are pruned in
+// any order, while requests fail, watches lag and operators crash.
 import { expect, it } from "@jest/globals";
 
 import { KubeBundlePort } from "#controllers/class-runtime/bundle-port.ts";
@@ -64,7 +64,7 @@ const ownCode: Invariant<SimWorld> = {
       if (kind.plural !== "deployments" && kind.plural !== "configmaps") return;
       clock.schedule(200, () => {
         rollOut(server);
-        // A restored backup takes copies away behind the back of the operator's caches.
+        // Restoring a backup removes copies without the operator's caches noticing.
         if (world.restoredAtMs === Number.NEGATIVE_INFINITY) check();
       });
     });

@@ -1,5 +1,5 @@
-// The proofs bite: each deliberate bug is passed into a simulation, and the invariant that is there
-// for it says so. Without a bug the same seeds are clean (fuzz.test.ts).
+// Tests that the invariants detect bugs: each deliberate bug is passed into a simulation, and the
+// matching invariant must report it. Without a bug the same seeds pass (fuzz.test.ts).
 import { describe, expect, it } from "@jest/globals";
 
 import { BUGS } from "./bugs.ts";

@@ -1,4 +1,5 @@
-// Seeds that are run with and without faults end the same; `npm run sim -- operators` runs many more.
+// Tests that a seed ends in the same state with and without faults. `npm run sim -- operators` runs
+// many more.
 import { describe, expect, it } from "@jest/globals";
 
 import { oaasSieve, rawstorSieve } from "./sieve.ts";

@@ -22,7 +22,7 @@ const VOLUME = /\bpv-\d+\b/g;
 /** A package that is deleted before a stalled operator has seen it leaves no volumes to adopt. */
 const ADOPTION = /"status":\{(?:"adoptedAsBasic":true,)?/g;
 
-/** Without autoscalers, to which the number of replicas would be left. */
+/** Returns a spec without autoscalers, because they would decide the number of replicas. */
 function plainSpec(shape: Shape, dice: Dice): ReturnType<typeof goodSpec> {
   const spec = goodSpec(shape, dice);
   const functions = (spec.functions ?? []).map(({ scale: _scale, ...rest }) => rest);

@@ -1,5 +1,6 @@
-// Which world a seed gets: mostly small ones, with one package and few steps under many faults, which
-// find most per second, and some big ones. The same seed is always the same run.
+// Chooses the world of a seed. Most are small, with one package and few steps under many faults,
+// because those find the most bugs per second. Some are large. The same seed always gives the same
+// run.
 import type { Sabotage, SimulationReport } from "#controllers/runtime/testing/index.ts";
 import { simulate as run } from "#controllers/runtime/testing/index.ts";
 
@@ -37,7 +38,10 @@ const MEMORY_EVERY = 7;
 
 /** One in this many seeds renews its lease at the runtime's default rate. */
 const EAGER_EVERY = 17;
-/** The others renew a fifth as often, and wait little longer: people give up in the end. */
+/**
+ * The other seeds renew their lease a fifth as often. Their timeouts are only a little longer,
+ * because simulated users give up in the end.
+ */
 const SELDOM = { leaseDurationMs: 20_000, renewDeadlineMs: 15_000, retryPeriodMs: 10_000 } as const;
 
 /**

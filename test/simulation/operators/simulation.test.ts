@@ -1,4 +1,5 @@
-// Seeds replay exactly. Thousands of them: `npm run sim -- operators`, a step of `npm test`.
+// Tests that seeds replay exactly. `npm run sim -- operators`, a step of `npm test`, runs
+// thousands.
 import { describe, expect, it } from "@jest/globals";
 
 import { simulate } from "./simulate.ts";

@@ -5,7 +5,7 @@ import { oaasSimulation } from "./oaas.ts";
 import { simulate } from "./simulate.ts";
 import { simulate as run } from "#controllers/runtime/testing/index.ts";
 
-/** See {@link Suite}. */
+/** The {@link Suite} of the operators' simulation. */
 export const suite: Suite = {
   faultsPerThousand: {
     "answer-409": 80,

@@ -132,7 +132,7 @@ async function many(): Promise<number> {
   return failed + rare.length === 0 ? 0 : 1;
 }
 
-/** Faults that a run of a thousand seeds or more had less often than it must. */
+/** Returns the faults that occurred less often than required, in a run of 1,000 seeds or more. */
 async function tooRare({ seeds, faults }: RunResult): Promise<readonly string[]> {
   if (seeds < 1_000) return [];
   const { faultsPerThousand } = await loadSuite(name);

@@ -1,4 +1,5 @@
-// Every seed that has ever failed. `--regressions` adds them to a run, and every `npm test` does so.
+// Every seed that has ever failed. `--regressions` adds them to a run, and every `npm test` does
+// so.
 
 /** The seeds that once failed, by simulation. Add a seed together with the fix for it. */
 export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {

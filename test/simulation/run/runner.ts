@@ -1,5 +1,6 @@
-// Runs many seeds on all cores, in plain processes: Jest's module registry and transforms would cost
-// more than the seeds, and threads of one process get into each other's way (a third more time).
+// Runs many seeds on all cores, in plain processes: Jest's module registry and transforms would
+// cost more than the seeds, and threads in one process contend with each other, which takes a third
+// more time.
 import { fork } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
@@ -7,9 +8,9 @@ import { fileURLToPath } from "node:url";
 import type { SeedOptions, SeedReport } from "./suite.ts";
 
 /**
- * A run makes much that is garbage at once: a large nursery is emptied less often, and an old space
- * that begins large is not marked while it grows. With a worker on every core there is none left for
- * threads that collect or compile.
+ * V8 flags for the workers. A run creates much short-lived garbage, so a large nursery is collected
+ * less often, and an old space that starts large is not marked while it grows. With a worker on
+ * every core, no core is left for background threads that collect or compile.
  */
 const FLAGS = [
   "--min-semi-space-size=64",

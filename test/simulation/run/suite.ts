@@ -9,7 +9,7 @@ export interface SeedReport {
   /** How often each fault was injected. */
   readonly faults: Readonly<Record<string, number>>;
   readonly writes: number;
-  /** Equal for equal runs. */
+  /** A digest of the run, which is equal for identical runs. */
   readonly digest: string;
 }
 
@@ -53,7 +53,7 @@ export const SUITES: Readonly<Record<string, string>> = {
   volume: "../volume/suite.ts",
 };
 
-/** Loads a suite by its name. Throws for an unknown one. */
+/** Loads a suite by its name. Throws for an unknown name. */
 export async function loadSuite(name: string): Promise<Suite> {
   const path = SUITES[name];
   if (path === undefined) {

@@ -1,10 +1,10 @@
-// A worker of the runner: seeds in, reports out, one at a time. A report of a seed that is well goes
-// without its trace.
+// A worker of the runner. It receives seeds and returns reports, one at a time. The report of a
+// passing seed has no trace.
 import type { SeedOptions } from "./suite.ts";
 import { loadSuite } from "./suite.ts";
 
-// A seed throws thousands of errors that are part of it, and recording where would take a tenth of
-// its time. `--seed` runs without a worker and shows it.
+// A seed throws thousands of expected errors, and recording their stacks would take a tenth of its
+// time. `--seed` runs without a worker, and shows the stacks.
 Error.stackTraceLimit = 0;
 
 const suite = await loadSuite(process.argv[2] ?? "");
@@ -15,7 +15,8 @@ process.on("message", (options: SeedOptions) => {
       const trace = report.violations.length === 0 ? [] : report.trace;
       process.send?.({ ...report, trace });
     },
-    // An error that escapes is a bug of the simulation and ends the worker, which the runner tells.
+    // An uncaught error is a bug of the simulation. It ends the worker, and the runner reports
+    // that.
     (cause: unknown) => {
       process.nextTick(() => {
         throw new Error(`seed ${options.seed}`, { cause });

@@ -16,9 +16,9 @@ import type { World } from "./world.ts";
 
 /** The bucket names. Objects in the second bucket expire. */
 export const BUCKETS = ["main", "brief"] as const;
-/** UTF-16 sorts the last two the other way round. */
+/** The keys. The last two sort in the opposite order in UTF-16. */
 const KEYS = ["a", "b", "c", "d/1", "d/2", "e", "f", "g", "h", "i", "\uffee", "\u{1f600}"];
-/** A client then leaves its request to itself. */
+/** After this time a client stops waiting, and its request goes on unobserved. */
 const PATIENCE_MS = 2000;
 
 /** One request's gateway and target. */

@@ -1,4 +1,4 @@
-// The large faults and the operator's changes. Small faults are the world's weather.
+// The large faults and the operator's changes. The small faults per call are set by `Weather`.
 import type { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
 import { StoreError } from "#workloads/s3/store/index.ts";
 import { DAY_MS } from "#workloads/s3/sweeper/options.ts";
@@ -25,7 +25,7 @@ function replace(world: World, gateway: Gateway, dice: Dice): void {
   world.time.after(dice.int(0, 3000), () => world.startGateway());
 }
 
-/** The operator's calls may fail like any other. */
+/** Runs a call of the operator, which may fail like any other call. */
 function attempt(work: Promise<unknown>): true {
   void work.catch((cause: unknown) => {
     if (!(cause instanceof StoreError)) throw cause;

@@ -20,7 +20,7 @@ export class Gateway {
    * arrive.
    */
   isDead = false;
-  /** Answers and timers wait until then. */
+  /** The gateway is paused until this time, which delays its answers and timers. */
   pausedUntilMs = 0;
   /** The index refuses every call of this gateway until this time. */
   cutUntilMs = 0;
@@ -76,7 +76,7 @@ export class Gateway {
     else time.after(this.pausedUntilMs - time.nowMs, () => this.#deliver(run));
   }
 
-  /** The effect happens between the call and its answer, and either way can be slow. */
+  /** The effect happens between the call and its answer, and both directions can be slow. */
   #call<T>(effect: () => T): Promise<T> {
     const { time, weather } = this.#world;
     const dice = this.#dice;

@@ -232,7 +232,7 @@ function refersTo(name: string, { key, value }: IndexEntry): boolean {
   return chunksOf(key, value).some(({ segment }) => segment.name === name);
 }
 
-/** Everything but the places of the chunks. */
+/** Returns an entry's content without the locations of its chunks. */
 function meaningOf(key: string, value: Uint8Array): string {
   const entry = key.startsWith(PREFIX.part) ? PART.decode(value) : OBJECT.decode(value);
   return JSON.stringify({ ...entry, chunks: undefined, content: undefined });

@@ -1,4 +1,4 @@
-// The world as its gateways and its judge see it.
+// The interface through which the gateways and the judge see the simulated world.
 import type { IndexBatch, IndexEntry, IndexOutcome } from "#workloads/s3/index/port.ts";
 import type { MemoryIndex } from "#workloads/s3/testing/memory-index.ts";
 import type { MemoryDisks, SegmentCall } from "#workloads/s3/testing/memory-segments.ts";

@@ -1,4 +1,4 @@
-// Seeds replay exactly, and a few are well. Thousands: `npm run sim -- s3`.
+// Tests that seeds replay exactly and that a few pass. `npm run sim -- s3` runs thousands.
 import { expect, it } from "@jest/globals";
 
 import { REGRESSION_SEEDS } from "../run/regressions.ts";

@@ -17,9 +17,9 @@ const STEP_MS = 4000;
 const CLIENTS = 4;
 /** Every request and every fault has ended this long after the last one began. */
 const DRAIN_MS = 20_000;
-/** After that the store is at rest within this time. */
+/** After the drain, the store must be idle within this time. */
 const REST_MS = 300_000;
-/** A volume that the index never knows. */
+/** The name of a volume that is never in the index. */
 const STRANGER = "s-stranger";
 
 const WEATHERS: readonly Weather[] = [
@@ -107,7 +107,7 @@ async function comeToRest(world: World, clients: Clients): Promise<void> {
   for (const line of world.history.check()) world.violate("linearizable", line);
 }
 
-/** See {@link Suite}. */
+/** The {@link Suite} of the S3 simulation. */
 export const suite: Suite = {
   faultsPerThousand: {
     crash: 500,

@@ -5,7 +5,7 @@ import type { SweeperSettings } from "#workloads/s3/sweeper/index.ts";
 
 /** Two clocks differ by at most this. */
 export const SKEW_MS = 400;
-/** See `SweeperSettings`. */
+/** The sweeper's delay before it reclaims; see `SweeperSettings`. */
 export const RECLAIM_DELAY_MS = 5000;
 /** The lifetime of objects in the bucket that has expiry. */
 export const EXPIRY_MS = 8000;

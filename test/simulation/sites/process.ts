@@ -31,7 +31,7 @@ export class OperatorProcess {
     this.#around = around;
   }
 
-  /** True if news has not arrived yet. */
+  /** Whether an update has not yet reached this process. */
   isLate(): boolean {
     const { dice, hasFaults, count } = this.#around;
     const isLate = hasFaults() && dice.chance(LATE);
@@ -62,7 +62,9 @@ export class OperatorProcess {
     return disk;
   }
 
-  /** Makes the writes of a pass in order. The process may crash before each, and forgets all. */
+  /**
+   * Makes the writes of a pass in order. Before each, the process may crash and lose its caches.
+   */
   write(writes: readonly (() => void)[]): void {
     const { dice, hasFaults, count, note } = this.#around;
     for (const write of writes) {

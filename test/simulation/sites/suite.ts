@@ -212,7 +212,7 @@ export function simulateSites({ seed, steps = STEPS, bug, traceAll }: SeedOption
   };
 }
 
-/** See {@link Suite}. */
+/** The {@link Suite} of the sites simulation. */
 export const suite: Suite = {
   faultsPerThousand: {
     cut: 500,

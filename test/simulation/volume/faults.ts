@@ -25,7 +25,7 @@ export interface FaultWorld {
   kill(user: { readonly client: SimClient }): void;
 }
 
-/** One kind of fault. */
+/** One kind of fault of a simulated volume. */
 export interface Fault {
   readonly name: string;
   readonly weight?: number;
@@ -47,8 +47,8 @@ export function isQuiet({ targets, time: { nowMs } }: FaultWorld): boolean {
 }
 
 /**
- * The targets whose copies are current both in the map and in the newest record on a target. The map
- * alone does not tell, because it may have been restored from a backup.
+ * The targets whose copies are current both in the map and in the newest record on a target. The
+ * map alone does not tell, because it may have been restored from a backup.
  */
 export function currentTargets({ maps, targets }: FaultWorld): readonly string[] {
   const records = targets.map(({ disk }) => disk).filter(({ map }) => "copies" in map);
@@ -60,8 +60,8 @@ export function currentTargets({ maps, targets }: FaultWorld): readonly string[]
 }
 
 /**
- * Whether a client that starts from this old map finds the current copies. It follows the records of
- * the targets that the map names, so the trail can end at a disk that was emptied since.
+ * Whether a client that starts from this old map finds the current copies. It follows the records
+ * of the targets that the map names, so the trail can end at a disk that was emptied since.
  */
 export function leadsToCurrent(world: FaultWorld, old: RawstorMapSpec): boolean {
   const current = currentTargets(world);
@@ -80,7 +80,7 @@ export function hasSpare(world: FaultWorld): boolean {
   return currentTargets(world).length >= 2 && isQuiet(world) && !isFragile;
 }
 
-/** A target whose unflushed data others have, too, and can be asked for. */
+/** Picks a target whose unflushed data is also on other targets that can be reached. */
 function spare(world: FaultWorld, dice: Dice): SimTarget | undefined {
   if (!hasSpare(world)) return undefined;
   world.fragileUntilMs = world.time.nowMs + 60_000;
@@ -88,7 +88,7 @@ function spare(world: FaultWorld, dice: Dice): SimTarget | undefined {
   return world.targets.find((one) => one.name === name);
 }
 
-/** All of them. */
+/** All faults of a simulated volume. */
 export const FAULTS: readonly Fault[] = [
   BAD_SECTOR,
   {
@@ -217,7 +217,7 @@ export const FAULTS: readonly Fault[] = [
     },
   },
   {
-    // The node of the client seems lost; the client goes on all the same.
+    // The client's node appears lost, but the client keeps running.
     name: "lease-ended",
     strike({ maps }) {
       const { lease } = maps.spec;

@@ -50,7 +50,7 @@ class Nodes {
     this.#last = this.#owner = node;
   }
 
-  /** Unstages. */
+  /** Unstages the volume on this node. */
   stop(node: string): void {
     const { maps } = this.#world;
     this.#kill(node);

@@ -2,7 +2,9 @@
 export interface Written {
   readonly value: number;
   readonly beganAtMs: number;
-  /** Infinity: it has failed or has no answer, and may take effect at any time, or never. */
+  /**
+   * Infinity if the write failed or has no answer. It may then take effect at any time, or never.
+   */
   endedAtMs: number;
   /** Set by the user once it was acknowledged as a sync write or covered by a flush. */
   isDurable?: boolean;
@@ -45,7 +47,9 @@ export class History {
     }
   }
 
-  /** Why a read that began then may not have returned this value; undefined: it may. */
+  /**
+   * Returns why a read that began at this time must not return this value, or undefined if it may.
+   */
   judge(block: number, value: number, beganAtMs: number): string | undefined {
     const list = this.#blocks.get(block) ?? [];
     const first: Written = { value: 0, beganAtMs: -1, endedAtMs: -1 };

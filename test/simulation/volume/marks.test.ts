@@ -10,7 +10,7 @@ import type { SimTarget } from "./sim-target.ts";
 import type { VolumeWorld } from "./world.ts";
 
 const TIB = 2 ** 40;
-/** Small enough for a whole comparison within a test. */
+/** A volume size that is small enough to compare in full within a test. */
 const SMALL_BYTES = 128 * REGION_BYTES;
 const at = (region: number): number => region * REGION_BYTES;
 

@@ -104,7 +104,7 @@ describe("lost writes", () => {
 });
 
 describe("a driver that restarts", () => {
-  /** Attaches the volume, writes without a flush, and answers how to restart the driver. */
+  /** Attaches the volume, writes without a flush, and returns how to restart the driver. */
   async function written(world: VolumeWorld) {
     const open = async (attach?: AttachRequest, isBackground = false) => {
       for (const user of [...world.users]) world.kill(user);

@@ -17,7 +17,7 @@ export async function soon<T>(world: VolumeWorld, call: Promise<T>): Promise<T> 
   return call;
 }
 
-/** A new client on the node has the volume. */
+/** Opens the volume with a new client on this node. */
 export async function opened(world: VolumeWorld, node = "node-x"): Promise<RedundantVolume> {
   await soon(world, world.open(node));
   const volume = world.users.at(-1)?.volume;

@@ -50,7 +50,7 @@ export type Step = (typeof STEPS)[number];
 
 /** The layers of one object. */
 export class SimChain {
-  /** Oldest first. */
+  /** The layers, oldest first. */
   readonly layers: StoredLayer[] = [];
   /** Called after each step. If it throws, the operation ends there. */
   onStep: (step: Step) => void = () => undefined;

@@ -47,7 +47,7 @@ export interface AskOptions {
 /** Runs an action on the target. */
 export type Ask = <T>(act: (target: LayerHost) => T, options?: AskOptions) => Promise<T>;
 
-/** See {@link TargetLayers}. */
+/** The simulated implementation of {@link TargetLayers}. */
 export class SimLayers implements TargetLayers {
   readonly #ask: Ask;
 

@@ -135,7 +135,7 @@ export class SimMaps {
   }
 }
 
-/** Targets store no addresses; here their names are that. */
+/** Targets store no addresses. The simulation uses their names as addresses. */
 function addressed(change: Extract<HolderChange, { kind: "correct" }>): HolderChange {
   const copies = change.copies.map((copy) => ({ ...copy, address: copy.target }));
   return { ...change, copies };

@@ -1,5 +1,5 @@
-// A target as the volume protocol describes it (workloads/core/rawstor/ost/README.md), over a simulated
-// disk and a network that loses, delays and cuts.
+// A target as the volume protocol describes it (workloads/core/rawstor/ost/README.md), over a
+// simulated disk and a network that loses, delays and cuts.
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type {
   BlockRequest,
@@ -161,7 +161,7 @@ export class SimTarget {
   }
 }
 
-/** Whether the client is alive; one that is not hears nothing any more. */
+/** The state of a client. A dead client receives no more answers. */
 export interface SimClient {
   readonly node: string;
   isDead: boolean;

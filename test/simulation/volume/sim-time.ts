@@ -1,4 +1,4 @@
-// Virtual time: events in order, and between two of them everything that promises lead to.
+// Virtual time. Events run in order, and all promise callbacks run between two events.
 
 interface Event {
   readonly atMs: number;
@@ -83,7 +83,7 @@ function isBefore(a: Event, b: Event): boolean {
   return a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order);
 }
 
-/** Everything that has been resolved has had its consequences then. */
+/** Resolves after the callbacks of all resolved promises have run. */
 function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

@@ -1,4 +1,4 @@
-// Seeds replay exactly, and a few are well. Thousands: `npm run sim -- volume`.
+// Tests that seeds replay exactly and that a few pass. `npm run sim -- volume` runs thousands.
 import { expect, it } from "@jest/globals";
 
 import { FAULTS } from "./faults.ts";
@@ -24,7 +24,7 @@ it("keeps a silent copy in the map when the other one loses its disk meanwhile",
   const early = volume?.write(0, new Uint8Array(4096).fill(7));
   await time.run(6_000);
   await early;
-  // The client wants to go on without the silent copy, and cannot say so before the disk is lost.
+  // The client wants to drop the silent copy, but cannot tell mds before the disk is lost.
   for (const cut of [silent?.cut, maps.cut]) cut?.add("node-x");
   const late = volume?.write(4096, new Uint8Array(4096).fill(8));
   await time.run(12_000);
@@ -53,7 +53,7 @@ it("does not go on with a copy that lost answered writes while the other one is 
   await expect(soon(world, volume.read(0, 4096))).rejects.toMatchObject({
     code: "RAWSTOR_TIMEOUT",
   });
-  // Nor does the next client.
+  // The next client does not serve from the copy that lost writes either.
   world.kill(world.users[0] as (typeof world.users)[number]);
   void world.open("node-x");
   await time.run(time.nowMs + 60_000);
@@ -180,7 +180,7 @@ it("mends damage that no read meets, also behind blocks that no copy has", async
     for (const disk of [left, right])
       expect(disk?.read(4096 * block, 4096)).toEqual(page(block + 1));
   }
-  // No copy was left out for it.
+  // The epoch is unchanged, so no copy was left out.
   expect(maps.spec.epoch).toBe(epoch);
 });
 

@@ -67,7 +67,7 @@ export async function simulate(
   return { seed, violations, trace: world.lines, faults, writes: world.acknowledged, digest };
 }
 
-/** See {@link Suite}. */
+/** The {@link Suite} of the volume simulation. */
 export const suite: Suite = {
   faultsPerThousand: {
     crash: 550,

@@ -27,7 +27,7 @@ const BLOCKS = [0, 1, 2, 3, 4, 5, 511, 512, 513, 514, 1022, 1023];
 /** Users seldom access these blocks, so the marks of their regions are cleared between accesses. */
 const COLD_BLOCKS = [1100, 1600];
 const TIMEOUT_MS = 30_000;
-/** Ends of calls that are late by more than this are hangs. */
+/** A call that ends later than its timeout by more than this counts as hung. */
 const SLACK_MS = 2_000;
 
 interface User {
@@ -118,7 +118,7 @@ export class VolumeWorld {
     }
   }
 
-  /** The client ends without a word. */
+  /** Kills the client, which gets no chance to close the volume. */
   kill(user: User): void {
     user.client.isDead = true;
     this.users.splice(this.users.indexOf(user), 1);
@@ -225,7 +225,10 @@ export class VolumeWorld {
   }
 }
 
-/** After the last fault: the copies are all there and equal, and no damage is left to mend. */
+/**
+ * After the last fault, checks that all copies exist and are equal, and that no repairable damage
+ * is left.
+ */
 export function wholenessOf({
   maps,
   targets,
@@ -246,7 +249,7 @@ export function wholenessOf({
   if (mendable.length > 0) return [`damage: block ${mendable.join()} is not mended`];
   const [first, ...others] = disks.map((disk) => disk.checksums(0, sizeBytes));
   const differing = others.flatMap((sums) =>
-    // A block that is still damaged is so on all copies, and some may have lost its checksum.
+    // A block that is still damaged is damaged on all copies, and some may have lost its checksum.
     [...sums.keys()].filter(
       (block) => sums[block] !== first?.[block] && disks[0]?.damaged.has(block) !== true,
     ),

@@ -4,9 +4,9 @@ import type { History, Invoke, Run } from "../program/history.ts";
 import { METHOD_MS, TICK } from "../program/interpreter.ts";
 import type { Fault, Plan } from "../program/plan.ts";
 
-/** Elections, reconnections and the return of leadership follow a fault for up to this long. */
+/** The time after a fault in which elections, reconnections and leadership transfers may follow. */
 const AFTERMATH_MS = 10_000;
-/** A probe can report a cycle whose waits were this far apart. */
+/** The longest time between two waits that a probe can still report as one cycle. */
 const PROBE_MS = 100;
 const DAY_MS = 24 * 3_600_000;
 
@@ -87,7 +87,7 @@ export class Facts {
     return this.history.faults.some((fault) => fault.kind === kind);
   }
 
-  /** Whether it has lasted about as long as a method may, or has never ended. */
+  /** Whether a run has lasted about as long as a method may, or has never ended. */
   isOverdue({ startMs, answeredMs = Infinity }: Run): boolean {
     return answeredMs - startMs >= METHOD_MS - PROBE_MS;
   }

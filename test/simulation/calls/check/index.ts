@@ -24,12 +24,15 @@ const INVARIANTS = {
   progress,
 };
 
-/** The contract holds once all pods are upgraded. These hold on the way there, too. */
+/**
+ * The full contract holds once all pods are upgraded. These invariants also hold during the
+ * upgrade.
+ */
 const DURING_UPGRADE = { linearizable, once, keys, sends, visibility };
 
 /** The first violation of each invariant, as `<invariant>: <what>`. */
 export function violationsOf(plan: Plan, history: History): readonly string[] {
-  // After a crash or without an end, the final state is unknown.
+  // If a process crashed or the seed did not finish, the final state is unknown.
   if (history.problems.length > 0) return [...new Set(history.problems)];
   const facts = new Facts(plan, history);
   return Object.entries(isUpgrade(plan) ? DURING_UPGRADE : INVARIANTS).flatMap(([name, check]) => {

@@ -2,7 +2,7 @@
 import { actionsOf } from "../program/plan.ts";
 import type { Facts } from "./facts.ts";
 
-/** More runs of one call than its faults and cycles can explain. */
+/** The limit of runs per call. Faults and cycles cannot explain more. */
 const RUNS_MAX = 100;
 
 /** A run that threw never commits, nor does a call whose error a client or a commit relies on. */

@@ -41,7 +41,9 @@ function problemOf(facts: Facts, sender: Run, send: Send): string | undefined {
   return isReplaced(facts, send) && !hasBegun ? undefined : "has neither a commit nor a letter";
 }
 
-/** An alarm can be replaced until it holds its object, or under Interleave has recorded a result. */
+/**
+ * An alarm can be replaced until it holds its object, or under Interleave has recorded a result.
+ */
 function mustFinish(facts: Facts, run: Run): boolean {
   if (facts.holds(run.call.object)) return facts.hasEffects(run);
   const steps = facts.history.effects.filter((one) => one.run === run && one.error === undefined);
@@ -59,7 +61,9 @@ function isReplaced(facts: Facts, send: Send): boolean {
   return send.kind === "alarm" && last !== send;
 }
 
-/** The undelayed sends from one object to one target commit in the order in which they were made. */
+/**
+ * The undelayed sends from one object to one target commit in the order in which they were made.
+ */
 export function* order(facts: Facts): Iterable<string> {
   for (const object of OBJECTS) {
     const latest = new Map<number, Run>();

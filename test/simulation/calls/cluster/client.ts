@@ -23,7 +23,7 @@ const CALL = { timeoutMs: 30_000 };
 const RETRY_MS = 60_000;
 const UNKNOWN_OUTCOMES = ["OUTCOME_UNKNOWN", "DEADLINE_EXCEEDED"];
 
-/** Runs in the director, and notes in the history what it observes. */
+/** A client. It runs in the director process, and records its observations in the history. */
 export class Client {
   readonly #history: History;
   readonly #functions = createGrpcClient(OprcFunction, { address: GATEWAY });

@@ -41,7 +41,7 @@ const STANDALONE_PORTS = { data: portOf(0, "data"), link: 0 };
 /** A standalone member has stored its classes after this many syncs. */
 const STANDALONE_SYNCS = 10;
 
-/** See `Plan.startsAhead`. */
+/** How far ahead a clock is with `Plan.startsAhead`. */
 const AHEAD_MS = 86_400_000;
 
 /** The credential of a class is its name. */
@@ -53,7 +53,7 @@ const GATEWAY_CALLERS: Embedding["callers"] = {
   },
 };
 
-/** Starts all pods. */
+/** The cluster of one seed, which starts all pods. */
 export class Cluster {
   readonly gateway: Pod;
   readonly deployments: readonly Deployment[];

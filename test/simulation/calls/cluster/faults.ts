@@ -11,13 +11,15 @@ import type { Pod } from "./pod.ts";
 import { orFailure } from "./polling.ts";
 import { clockOf } from "./product.ts";
 
-/** Longer than every time for which a result is kept without an owner. */
+/** The length of an outage. It exceeds every time for which a result is kept without an owner. */
 const OUTAGE_MS = 9 * 24 * 3_600_000;
 /** After an outage, the pods that run get this long to delete what has expired. */
 const SWEEP_MS = 2_500;
-/** Longer than an election. */
+/** How long a member is isolated, which is longer than an election. */
 const ISOLATION_MS = 1_600;
-/** Longer than the time for which results are kept, and than the retries of a durable call. */
+/**
+ * The size of a clock jump. It exceeds the retention of results and the retries of a durable call.
+ */
 const JUMP_MS = 2 * 24 * 3_600_000;
 /** A wrong clock lasts at least as long as two sweeps. */
 const WRONG_CLOCK_MS = 2_000;

@@ -22,7 +22,7 @@ import { eventually } from "./polling.ts";
 
 const CALL = { timeoutMs: 2_000 };
 
-/** Runs in the director. */
+/** The operator of one class. It runs in the director process. */
 export class Operator {
   /** The newest generation that all members have. */
   spec: CollectionSpec;
@@ -54,7 +54,7 @@ export class Operator {
     );
   }
 
-  /** Ends an upgrade. */
+  /** Ends an upgrade by allowing the new call format. */
   allowCallFormat(): Promise<void> {
     return this.#change(callFormatOf(this.spec, this.#class));
   }

@@ -1,4 +1,4 @@
-// The lives of a simulated program, and its log.
+// Starts, kills and restarts a simulated program, and collects its log.
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 
@@ -20,12 +20,12 @@ export class Pod {
     this.process = this.#spawn(name);
   }
 
-  /** Has no effect on a pod that runs. */
+  /** Starts the program, unless it is running. */
   start(): void {
     if (!this.process.isAlive) this.process = this.#spawn(this.process.name);
   }
 
-  /** Ends it as a power failure does, except that its peers see the connections close. */
+  /** Kills the program like a power failure, except that its peers see the connections close. */
   kill(): void {
     this.process.isAlive = false;
     machine().network.disconnect(this.process);

@@ -3,7 +3,7 @@ import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { machine } from "../machine/globals.ts";
 
-/** The pauses of one wait add up to at most this. */
+/** The limit on the total time of the pauses in one wait. */
 const PATIENCE_MS = 90_000;
 const PAUSE_MS_MAX = 2_000;
 

@@ -85,7 +85,9 @@ export function clockOf(process: Process): MemberTime.MemberClock | undefined {
   return clocks.get(process);
 }
 
-/** The member's clock is one per real process, so it is made to forward to that of the caller. */
+/**
+ * There is one member clock per real process, so it is patched to forward to the caller's clock.
+ */
 function divideClock({ memberClock, MemberClock }: typeof MemberTime): void {
   const systemOf = (process: Process) => ({
     nowMs: () => Date.now() - machine().kernel.current.clockErrorMs + process.clockErrorMs,

@@ -93,7 +93,7 @@ export class Disk implements Store {
   }
 
   whenFailed(): void {
-    // This store never fails.
+    // Does nothing, because this store never fails.
   }
 
   /** Reads hide expired records, so none is deleted. */

@@ -8,13 +8,13 @@ import type { Rng } from "#api/base/index.ts";
 const realImmediate = setImmediate;
 /** Tasks per turn of the real event loop. Node drains the microtasks after each of them. */
 const BATCH = 128;
-/** A seed with more tasks is in a busy loop. */
+/** The limit of tasks per seed. A seed with more is in a busy loop. */
 const TASKS_MAX = 2_000_000;
 
 /** One run of a simulated program, from its start to its end. */
 export class Process {
   readonly name: string;
-  /** Reset by a kill, after which none of its tasks runs. */
+  /** Set to false by a kill, after which none of the process's tasks runs. */
   isAlive = true;
   /** The process's tasks wait until this time, as under SIGSTOP. */
   pausedUntilMs = 0;

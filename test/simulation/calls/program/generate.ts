@@ -219,7 +219,8 @@ class Generator {
   }
 
   #invoke({ depth, chain }: Scope, free: readonly number[]): Action {
-    // A call back into the chain always fails, so it is caught: a durable call would retry for a day.
+    // A call back into the chain always fails, so it is caught: a durable call would retry for a
+    // day.
     const isBack = free.length === 0 || this.#chance(0.03);
     return {
       kind: "invoke",

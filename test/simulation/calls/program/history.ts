@@ -1,8 +1,8 @@
 // What methods, clients and the provider have observed. The checker reads nothing else.
 //
 // A path names a call as its author sees it. "3" is a client's call of program 3, and "3/4" its
-// nested call of program 4. "3/4@17" has a timestamp in its argument. "r9>5" is the send or alarm of
-// program 5 that run 9 has made.
+// nested call of program 4. "3/4@17" has a timestamp in its argument. "r9>5" is the send or alarm
+// of program 5 that run 9 has made.
 import type { Call, Fault } from "./plan.ts";
 
 /** An error as a method or a client has seen it. */

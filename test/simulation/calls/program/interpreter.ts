@@ -1,5 +1,5 @@
-// The one class of the simulation. Its methods interpret the bodies of a plan through the public API
-// of the SDK, and note in the history what they observe.
+// The one class of the simulation. Its methods interpret the bodies of a plan through the public
+// API of the SDK, and note in the history what they observe.
 import { AsyncLocalStorage } from "node:async_hooks";
 
 import { assert, errorMessage } from "#api/base/index.ts";

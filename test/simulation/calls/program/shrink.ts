@@ -52,7 +52,7 @@ function smallerActions(action: Action): readonly Action[] {
   return "call" in action ? smallerCalls(action.call).map((call) => ({ ...action, call })) : [];
 }
 
-/** The list without one item, and then with one item reduced. */
+/** Yields each variant of the list without one item, and then each with one item reduced. */
 function smallerLists<T>(list: readonly T[], reduce: (item: T) => readonly T[]): readonly T[][] {
   return [
     ...list.map((_item, at) => list.toSpliced(at, 1)),

@@ -10,7 +10,7 @@ interface Story {
   readonly syncMs?: number;
   readonly awaitsExpiry?: true;
   readonly startsAhead?: true;
-  /** A Basic class has two members. */
+  /** Gives a Basic class two members. */
   readonly hasPeer?: true;
 }
 
@@ -58,7 +58,7 @@ function fault(kind: Fault["kind"], on: Fault["on"], id: number, more?: Partial<
 const AT_CALLER = { hitsCaller: true };
 const TWO_PAYMENTS = [at(0, durable(1, 0, SELL, step(2), step(3, 2))), at(40, call(4, 0, SELL))];
 
-/** By name. */
+/** The stories, by name. */
 export const STORIES: Readonly<Record<string, Story>> = {
   "shared-target": {
     requests: [0, 2, 4].map((object) =>

@@ -46,7 +46,7 @@ interface Client {
   /** How long the client waits for an answer. */
   readonly patienceMs: number;
   readonly sequences: Map<GroupId, number>;
-  /** The session in each group; a new name for each, so that nothing old means it. */
+  /** The session in each group. Each gets a new name, so that no old request refers to it. */
   readonly sessions: Map<GroupId, string>;
   /** Whether the client sends only the requests that it is given. */
   readonly isOnce: boolean;
@@ -71,7 +71,7 @@ interface Request {
   readonly identity: RequestIdentity | undefined;
   readonly callAt: number;
   attempts: number;
-  /** An attempt may have been carried out, or may be yet. */
+  /** Whether an attempt may have been executed, or may still be. */
   isInDoubt: boolean;
   isOver: boolean;
 }
@@ -241,7 +241,9 @@ export class Clients {
     return this.pick(machines);
   }
 
-  /** Takes a call to a machine and its answer back; an answer that does not come is a doubt. */
+  /**
+   * Delivers a call to a machine and its answer back. Without an answer, the outcome is in doubt.
+   */
   private call(
     way: { readonly client: Client; readonly machine: Machine; readonly repeats: boolean },
     run: (shards: Machine, answer: (reply: Reply) => void) => void,
@@ -334,7 +336,7 @@ export class Clients {
     if (attempt === request.attempts) this.later(request);
   }
 
-  /** Asks again soon, unless that is not safe or there is no point in it. */
+  /** Retries soon, unless a retry is unsafe or pointless. */
   private later(request: Request): void {
     const isSafe = !request.isInDoubt || request.identity !== undefined;
     if (!isSafe || request.attempts >= ATTEMPTS_MAX) {
@@ -479,7 +481,7 @@ export class Clients {
     }
   }
 
-  /** Everything that was asked and may have happened. */
+  /** Returns all operations that may have taken effect. */
   finalHistory(): readonly Operation<ObjectInput, ObjectOutput>[] {
     for (const request of [...this.open]) {
       if (request.isInDoubt || request.input.kind !== "read") this.giveUp(request);

@@ -10,7 +10,7 @@ describe("the power of a simulated machine", () => {
     expect(backend.failPowerAfter(1)).toBe(true);
     await expect(backend.disk.create("a", 1)).rejects.toThrow("the power has failed");
 
-    // The process has not heard yet when it is to fail once more, and when the faults end.
+    // The process has not yet noticed the failure when another is scheduled, or when faults end.
     expect(backend.failPowerAfter(5)).toBe(false);
     expect(backend.failPowerAfter(Number.POSITIVE_INFINITY)).toBe(false);
     expect(backend.power.isOff).toBe(true);

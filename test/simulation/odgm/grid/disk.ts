@@ -1,6 +1,6 @@
-// The disk of a simulated machine as one process sees it: memory that takes time to sync, and knows
-// which of its bytes a later synced frame vouches for, so that a bit that rots there is damage and
-// can never be taken for a torn tail.
+// The disk of a simulated machine, as one process sees it. It lives in memory, and syncs take time.
+// It tracks which bytes are covered by a later synced frame, because a flipped bit there counts as
+// damage and can never be mistaken for a torn tail.
 import type { Rng } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type { Disk, DiskFile } from "#workloads/core/grid/store/index.ts";
@@ -9,7 +9,7 @@ import { MemoryDisk, Power } from "#workloads/core/grid/store/testing/memory-dis
 
 import type { Loop } from "./loop.ts";
 
-/** Milliseconds that a sync takes, from and to. */
+/** The range of a sync's duration, in milliseconds. */
 export interface DiskSpeed {
   fromMs: number;
   toMs: number;
@@ -154,7 +154,7 @@ interface Timing {
   readonly wait: () => Promise<void>;
 }
 
-/** Syncs take time; the process that has ended does nothing more. */
+/** A disk whose syncs take time. Once its process has ended, it does nothing more. */
 class TimedDisk implements Disk {
   private readonly inner: MemoryDisk;
   private readonly timing: Timing;

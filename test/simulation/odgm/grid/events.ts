@@ -1,6 +1,7 @@
-// Events of a simulated grid: a function that hears of every change, is away now and then, and counts.
-// Every change of an object raises its version by one and calls once, so in the end there are as many
-// events as its version says: fewer were lost, more are of writes that did not happen.
+// Checks the events of a simulated grid with a function that counts them and is sometimes down.
+// Every change of an object raises its version by one and causes one call, so at the end the number
+// of events must equal the version. Fewer events mean a loss, and more mean events of writes that
+// did not happen.
 import type { Rng } from "#api/base/index.ts";
 import { effectiveEvents } from "#api/oaas/v1alpha1/index.ts";
 import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
@@ -25,10 +26,10 @@ const RULES = rulesText("sim.Object", {
 const POLL_MS = 100;
 /** The function answers within this time ... */
 const ANSWER_MS = 20;
-/** ... or, in this share of the calls, is away. */
+/** The share of calls for which the function is down. */
 const AWAY_SHARE = 0.1;
 
-/** A machine, as far as its shards are read for a comparison. */
+/** The part of a machine that is needed to read its shards for a comparison. */
 export interface ReadMachine {
   readonly isRotten: boolean;
   readonly process:
@@ -57,7 +58,7 @@ export class EventWatch {
     this.violation = violation;
   }
 
-  /** Hands out the events of a shard as long as its process lives. */
+  /** Delivers the events of a shard for as long as its process lives. */
   follow(group: GroupId, shard: RaftShard, loop: Loop): void {
     shard.events.setRules(RULES);
     const dispatcher = new Dispatcher({
@@ -86,7 +87,7 @@ export class EventWatch {
     return this.heard.get(`${group}/${id}`)?.length ?? 0;
   }
 
-  /** Objects of which it has heard more or less often than their version says. */
+  /** Returns the objects whose number of events differs from their version. */
   miscounted(
     group: GroupId,
     objects: readonly string[],

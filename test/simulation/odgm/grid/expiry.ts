@@ -7,11 +7,13 @@ import { unrotten } from "./events.ts";
 import type { Machine } from "./machine.ts";
 import type { World } from "./world.ts";
 
-/** Longer than a run, and shorter than most jumps of a clock. */
+/** A time to live that is longer than a run, and shorter than most jumps of a clock. */
 export const LONG_TTL_MS = 3_600_000;
-/** Ends within a run. */
+/** A time to live that ends within a run. */
 export const SHORT_TTL_MS = 500;
-/** The sweep's interval, and the difference that members allow between their times. */
+/**
+ * How late an object may expire: the sweep's interval plus the allowed difference between clocks.
+ */
 export const LATE_MS_MAX = 12_000;
 const WRITE_MS = 700;
 
@@ -27,7 +29,10 @@ export function timedWrite(id: string, key: string, ttlMs: number): ObjectWrite 
   return { kind: "mutate", id, sets, deletes: [], create: true, terms: { ttlMs } };
 }
 
-/** Writes such objects through the leaders, and tells which have ended early or not at all. */
+/**
+ * Writes objects with a time to live through the leaders, and reports those that expire early or
+ * never.
+ */
 export class ExpiryWatch {
   private readonly world: World;
   private readonly machines: () => readonly Machine[];

@@ -24,9 +24,9 @@ export interface FaultWorld {
 export interface FaultTuning {
   /** The average time between two faults. */
   readonly everyMs: number;
-  /** Share of all kinds that a seed uses. */
+  /** The share of all kinds of faults that a seed uses. */
   readonly share: number;
-  /** Acknowledged data of a majority may be destroyed. */
+  /** Whether faults may destroy acknowledged data on a majority of the replicas. */
   readonly beyondRepair: boolean;
   /** The kinds to choose from; absent: all. */
   readonly among?: readonly string[];
@@ -35,14 +35,14 @@ export interface FaultTuning {
 /** Injects one kind of fault. Returns false if the fault is not possible at the moment. */
 type Fault = (faults: Faults) => boolean;
 
-/** Faults that hit one machine hit one that leads this often. */
+/** The share of single-machine faults that hit a leader. */
 const LEADER_SHARE = 0.5;
 const JUMP_MS_MAX = 2 * 86_400_000;
 
 /**
- * What goes wrong in a simulated grid. Every seed has its own selection of faults and how often they
- * come; those that destroy what was acknowledged hit one machine at a time, until it has learned
- * everything anew, unless the seed is one that goes beyond what a majority can mend.
+ * Injects the faults of a simulated grid. Every seed has its own selection of faults and their
+ * rates. Faults that destroy acknowledged data hit one machine at a time, until that has caught up
+ * again, unless the seed allows damage that a majority cannot repair.
  */
 export class Faults {
   readonly around: FaultWorld;
@@ -129,7 +129,7 @@ export class Faults {
     return !isUnwell && !isSmall && operator.isThere && !operator.isJoint;
   }
 
-  /** A number up to this. */
+  /** Returns a random number up to `most`. */
   upTo(most: number): number {
     return Math.floor(this.around.rng.next() * most);
   }
@@ -179,7 +179,9 @@ function weather(faults: Faults, bad: Partial<Network["weather"]>): boolean {
   return true;
 }
 
-/** The next operation of this kind fails; the process does not outlive it, nor the disk. */
+/**
+ * Makes the next disk operation of this kind fail. Neither the process nor its disk survives that.
+ */
 function failNext(faults: Faults, what: "write" | "sync" | "commit"): boolean {
   const machine = faults.expendable();
   if (machine === undefined) return false;

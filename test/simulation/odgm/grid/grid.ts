@@ -40,9 +40,9 @@ export interface GridTuning {
   readonly faults: FaultTuning;
   readonly clients: ClientTuning;
   readonly group: GroupTuning;
-  /** The end is only there when leaders are the ones that shall lead. */
+  /** Whether the run ends only once the planned leaders lead. */
   readonly waitsForPlan: boolean;
-  /** Share of the machines that begin with the release before. */
+  /** The share of the machines that start with the previous release. */
   readonly oldShare: number;
   /** The most by which clocks run faster or slower. */
   readonly drift: number;
@@ -62,13 +62,14 @@ export interface GridStage extends Stage<Machine> {
 }
 
 const BOOT_MS = 5_000;
-/** After the last fault everything is well within this time. */
+/** The grid must be healthy within this time after the last fault. */
 const HEAL_MS = 40_000;
 const IDLE_MS = 30_000;
 
 /**
- * A whole grid in one process, on the code that ships: machines with stores, hosts of Raft groups,
- * shards, their clients and their operator, under faults. A seed decides everything.
+ * A whole grid under faults in one process, running the production code: machines with stores,
+ * hosts of Raft groups, shards, their clients and their operator. The seed determines the whole
+ * run.
  */
 export class Grid {
   private readonly rng: Rng;
@@ -220,7 +221,7 @@ export class Grid {
     process.on("unhandledRejection", unhandled);
     try {
       await this.live(story);
-      // Node tells of them between two turns of the real event loop.
+      // Node reports unhandled rejections between two turns of the real event loop.
       await new Promise((resolve) => setImmediate(resolve));
     } finally {
       process.off("unhandledRejection", unhandled);
@@ -236,7 +237,8 @@ export class Grid {
       await world.pass(BOOT_MS, () => this.isRaised());
       if (!this.isRaised()) this.violation("liveness: a new grid does not learn of its release");
     }
-    // The release before knows no times to live. The first one makes a partition keep its time.
+    // The previous release has no times to live. The first such write makes a partition track its
+    // time.
     if (tuning.oldShare === 0 && story === undefined) {
       this.expiry.start();
       const { groups } = this.operator.plan;
@@ -282,7 +284,7 @@ export class Grid {
     this.checkHistory();
   }
 
-  /** Every replica of the plan takes part, has everything, and the leader says so. */
+  /** Whether every planned replica takes part and is up to date, and the leader confirms that. */
   private isWell(): boolean {
     const { operator } = this;
     if (this.tuning.waitsForPlan ? !operator.isReached : !operator.isThere) return false;
@@ -306,7 +308,9 @@ export class Grid {
     );
   }
 
-  /** Each group knows that all its members run the newest release: from then on events are kept. */
+  /**
+   * Whether each group knows that all members run the newest release, after which events are kept.
+   */
   private isRaised(): boolean {
     return this.operator.plan.groups.every(({ number }) =>
       [...this.machines.values()].some(({ process }) => {

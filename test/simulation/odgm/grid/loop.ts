@@ -15,9 +15,9 @@ const TURN_MS = 0.01;
 
 /** The clocks of a machine; they outlive its processes. */
 export interface MachineClock {
-  /** Seconds of this machine per second. */
+  /** The clock's speed, in seconds of this machine per real second. */
   readonly rate: number;
-  /** Wall clock ahead of the world's. */
+  /** How far this machine's wall clock is ahead of the true time. */
   wallOffsetMs: number;
 }
 
@@ -27,7 +27,7 @@ export interface MachineClock {
  * then runs later, and everything that follows from it happens then.
  */
 export class Loop implements Timers, Clock {
-  /** The process has ended: nothing of it happens any more. */
+  /** Set when the process has ended. None of its callbacks runs afterwards. */
   isOver = false;
   private readonly world: World;
   private readonly clock: MachineClock;
@@ -43,7 +43,7 @@ export class Loop implements Timers, Clock {
     this.originMs = Math.floor(rng.next() * 1e9);
   }
 
-  /** The world's time as far as this process is concerned. */
+  /** The world's time, or the end of this process's pause if that is later. */
   get atMs(): number {
     return Math.max(this.world.nowMs, this.pausedUntilMs);
   }

@@ -33,8 +33,8 @@ export type Ending = "kill" | "power" | "lost";
 const RESTART_MS = { from: 50, to: 2_500 };
 
 /**
- * One simulated machine: a disk and clocks that stay, and processes that come and go on it. A disk
- * that is lost is not used again; another machine takes its place.
+ * One simulated machine. Its disk and clocks persist while its processes start and end. A lost disk
+ * is not used again; another machine takes its place.
  */
 export class Machine {
   readonly member: MemberId;
@@ -50,7 +50,9 @@ export class Machine {
   isLost = false;
   /** Whether the machine may have lost acknowledged data that it has not yet received again. */
   isHurt = false;
-  /** An operation of the disk fails or has failed: the process does not outlive the news. */
+  /**
+   * Set when a disk operation fails or is about to. The process ends when it learns of the failure.
+   */
   isDoomed = false;
   /** Whether the machine holds rotted data that may not have been detected yet. */
   isRotten = false;
@@ -135,7 +137,9 @@ export class Machine {
     this.backend.disown();
   }
 
-  /** The newest release from the next start on, which is now if the old one cannot take part. */
+  /**
+   * Uses the newest release from the next start on. Restarts now if the old one cannot take part.
+   */
   upgrade(): void {
     const isOld = this.supports < FEATURE_LEVEL;
     this.supports = FEATURE_LEVEL;

@@ -1,4 +1,4 @@
-// The guarded clock of one simulated Mst process, and its questions to the other machines.
+// The guarded clock of one simulated Mst process, and its time queries to the other machines.
 import { joined } from "#api/base/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import { MemberClock } from "#workloads/odgm/base/member-clock.ts";
@@ -11,7 +11,7 @@ import { EPOCH_MS } from "./loop.ts";
 
 const NOTE = { isResigned: false, disk: "room" } as const;
 const TICK_MS = 100;
-/** Allows for drift, and for jumps too small to be ignored for a whole run. */
+/** The allowed clock error. It covers drift, and jumps too small to be ignored for a whole run. */
 const ERROR_MS_MAX = 120_000;
 
 /** How the process reaches the other members. */
@@ -24,7 +24,10 @@ export interface ClockPeers {
   ) => void;
 }
 
-/** Put together as workloads/odgm/member/member.ts and the host of groups do it. */
+/**
+ * The clock, assembled in the same way as in workloads/odgm/member/member.ts and the host of
+ * groups.
+ */
 export class MstClock {
   readonly member: MemberClock;
   readonly probes: ClockProbes;
@@ -42,7 +45,7 @@ export class MstClock {
     loop.every(TICK_MS, () => this.probes.tick(loop.monotonicMs(), [], () => NOTE));
   }
 
-  /** The answer to the question of a peer. */
+  /** Answers a peer's time query. */
   answer(): Uint8Array {
     return this.probes.answer(NOTE);
   }

@@ -12,7 +12,7 @@ type MstStage = Pick<Stage<MstMachine>, "world" | "rng" | "machines" | "violatio
 
 const LONG_IDS = ["t0", "t1", "t2", "t3"];
 const LOOK_MS = 200;
-/** Two rounds of questions, and a pull. */
+/** The time for two rounds of time queries and one pull. */
 const CORRECTION_MS = 6_000;
 
 /** The checks of one run. */

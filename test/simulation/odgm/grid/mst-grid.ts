@@ -20,10 +20,12 @@ import { World } from "./world.ts";
 
 const BOOT_MS = 3_000;
 const FAULT_MS = 6_000;
-/** Pulls come every second; a cut needs a minute. */
+/**
+ * The times to settle. Pulls run every second, but a cut, which purges deletions, needs a minute.
+ */
 const SETTLE_MS = 12_000;
 const CUT_MS = 75_000;
-/** A move ends in this time once nothing is in its way. */
+/** A move must end within this time once no fault blocks it. */
 const MOVE_MS = 60_000;
 const SKEW_MS = 1_500;
 const JUMPS_MS = [15_000, 2 * 86_400_000, 2 * 86_400_000];
@@ -32,10 +34,11 @@ const SHARED = ["s0", "s1", "s2"];
 const OWNED_MAX = 24;
 
 /**
- * Replicas of an Mst partition under faults, on the shards that ship; in half of the runs a second
- * partition takes half of the slots over meanwhile. Clients write objects of their own, each with
- * rising values, and delete some for good; all write a few that they share. In the end every replica
- * shows the same, nothing acknowledged is lost, nothing deleted is back and nothing left behind.
+ * Simulates the replicas of an Mst partition under faults, with the production shards. In half of
+ * the runs, a second partition takes over half of the slots meanwhile. Clients write rising values
+ * to their own objects and delete some permanently, and all write a few shared objects. At the end
+ * all replicas must be equal, with no acknowledged write lost, no deleted object back, and no data
+ * left behind.
  */
 export class MstGrid {
   private readonly seed: number;
@@ -146,7 +149,7 @@ export class MstGrid {
     const isOver = (): boolean => !this.operator.isMoving || this.violations.length > 0;
     await world.pass(MOVE_MS, isOver);
     if (!isOver()) this.violation(`liveness: a move stays ${this.operator.membership.move}`);
-    // Long enough for deletions to be purged, in some of the runs.
+    // In some runs, wait long enough for deletions to be purged.
     await world.pass(this.pick(4) === 0 ? CUT_MS : SETTLE_MS, () => this.violations.length > 0);
     if (this.violations.length === 0) this.check();
     if (this.violations.length === 0) await this.expiry.check(SHARED);
@@ -226,7 +229,10 @@ export class MstGrid {
     await this.stir();
   }
 
-  /** Under load and faults. Then its machine goes, stays without a replica, or gets them back. */
+  /**
+   * Evacuates a member under load and faults. Its machine is then removed, stays without a replica,
+   * or gets its replicas back.
+   */
   private evacuateOne(): void {
     const [first] = this.operator.membership.members[0] ?? [];
     assert(first !== undefined, "somebody is there");
@@ -274,7 +280,7 @@ export class MstGrid {
     return all[this.pick(all.length)];
   }
 
-  /** `done` hears of the shard that has taken it, or of none. */
+  /** Calls `done` with the shard that accepted the write, or with undefined. */
   private write(
     machine: MstMachine,
     write: ObjectWrite,
@@ -417,7 +423,7 @@ export class MstGrid {
     const sizeMs = JUMPS_MS[this.pick(JUMPS_MS.length)] ?? 0;
     machine.clock.wallOffsetMs = (this.rng.next() - 0.5) * 2 * sizeMs;
     if (this.pick(2) === 0) return;
-    // A process that starts with the wrong clock takes writes by it while it is cut off.
+    // A process that starts with a wrong clock stamps writes with it while it is cut off.
     machine.end("kill");
     if (this.pick(3) > 0) this.cut(machine.node, true, (run) => void this.world.after(4_000, run));
   }

@@ -55,7 +55,7 @@ export interface MstMembership {
   readonly move?: GroupMove["state"] | "over" | undefined;
 }
 
-/** Replicas of a partition, those that are to go last. */
+/** Returns the replicas of a partition, with the leaving ones last. */
 export function holders(
   { members, retiring }: MstMembership,
   partition: number,
@@ -70,7 +70,7 @@ const LIMITS = {
   logBytesMax: 32 << 10,
 };
 const MOVE_ID = 7;
-/** Half of the slots move. */
+/** The slots that move, which are half of all. */
 export const MOVED = [{ first: 0, last: 2047 }];
 const ANSWER_MS = 8_000;
 const RESTART_MS = { from: 50, to: 3_000 };
@@ -84,9 +84,9 @@ const SETTINGS = {
 };
 
 /**
- * A machine with replicas of one Mst partition or of two, between which slots move: a disk and
- * clocks that stay, processes that come and go. The store, the group commit and the shards are those
- * that ship.
+ * A machine with replicas of one Mst partition, or of two between which slots move. Its disk and
+ * clocks persist while its processes start and end. The store, the group commit and the shards are
+ * the production code.
  */
 export class MstMachine {
   readonly node: string;
@@ -165,7 +165,7 @@ export class MstMachine {
     await engine.clearDamage();
   }
 
-  /** Shards of the partitions that are here by the membership in force. */
+  /** Opens the shards of the partitions that the current membership assigns to this machine. */
   private serve(): void {
     const { opened, membership } = this;
     if (opened === undefined) return;
@@ -238,7 +238,7 @@ export class MstMachine {
     if (how === "power") this.backend.loseTail(rng);
   }
 
-  /** Another generation is in force. */
+  /** Switches to the membership of a new generation. */
   join(membership: MstMembership): void {
     this.membership = membership;
     this.around.trace(`${this.node} goes by generation ${membership.generation}`);
@@ -331,7 +331,7 @@ export class MstMachine {
           if (isMove === true) shard?.places.receive(this.node, bytes.slice(), answer);
           else shard?.receive(this.node, bytes.slice(), answer);
         } catch {
-          // A refusal; the other side hears of it as of any other.
+          // The call was refused. The caller learns of it as of any other failure.
           back(there.atMs, undefined);
         }
       });

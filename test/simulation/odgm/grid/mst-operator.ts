@@ -14,7 +14,7 @@ const TOLD_SHARE = 0.5;
 
 type Move = NonNullable<MstMembership["move"]>;
 
-/** A member that is to go. */
+/** A member that is being removed. */
 interface Leaving {
   readonly node: string;
   /** The member that first serves in place of the leaving one. */
@@ -24,9 +24,9 @@ interface Leaving {
 }
 
 /**
- * The operator of a simulated Mst collection: it tells members of generations, late and not all at
- * once, brings the collection a second partition that takes half of the slots over, and has members
- * leave while everything goes on.
+ * The operator of a simulated Mst collection: it delivers generations to the members late and at
+ * different times, adds a second partition that takes over half of the slots, and removes members
+ * under load.
  */
 export class MstOperator {
   membership: MstMembership;
@@ -66,8 +66,8 @@ export class MstOperator {
   }
 
   /**
-   * A member goes while everything goes on, once another one serves in its place if there is one;
-   * `gone` is called when the others have all that it had.
+   * Removes a member under load, once its replacement serves if there is one. `gone` is called when
+   * the other members have all of its data.
    */
   evacuate(node: string, next: string | undefined, gone: () => void): void {
     this.leaving = { node, next, gone, step: "waits" };
@@ -83,7 +83,7 @@ export class MstOperator {
     this.look();
   }
 
-  /** A second partition is made, on all members or all but the first. */
+  /** Adds a second partition, on all members or on all but the first. */
   expand(): void {
     const [first = []] = this.membership.members;
     const second = this.rng.next() < 0.5 || first.length === 1 ? first : first.slice(1);
@@ -204,7 +204,7 @@ export class MstOperator {
     }
   }
 
-  /** Whether it holds for each of these replicas, by partition. */
+  /** Whether the condition holds for each of these replicas, which are listed by partition. */
   private eachOf(
     replicas: readonly (readonly string[])[],
     holds: (shard: MstShard) => boolean,
@@ -239,7 +239,7 @@ export class MstOperator {
     }
   }
 
-  /** Every replica of this partition says so. */
+  /** Whether every replica of this partition reports this progress. */
   private isAt(partition: number, progress: SlotMoveProgress): boolean {
     const replicas = this.membership.members[partition] ?? [];
     const here = this.machines.filter(({ node }) => replicas.includes(node));

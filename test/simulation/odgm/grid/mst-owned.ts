@@ -10,10 +10,10 @@ import type { MstMachine } from "./mst-machine.ts";
 /** The known state of one object of one client. */
 export interface Owned {
   readonly id: string;
-  /** Newest value that was acknowledged, and newest that was asked for. */
+  /** The newest value that was acknowledged, and the newest that was sent. */
   told: number;
   asked: number;
-  /** Deleted, which was acknowledged, by a replica that had shown the newest value. */
+  /** Whether a replica that had shown the newest value has acknowledged the object's deletion. */
   isDeleted: boolean;
   /** Whether the object's deletion has been requested. */
   isBusy: boolean;

@@ -50,7 +50,7 @@ export class MstReaders {
   wrote(told: Told, by: MstShard, next: MstMachine | undefined): void {
     this.told.push(told);
     const shard = next === undefined ? undefined : servingAt(next, told.owned.id);
-    // A mark is of one partition: another one, to which the object moves, cannot tell.
+    // A mark belongs to one partition, so the partition to which the object moves cannot check it.
     if (next === undefined || shard?.partition !== by.partition) return;
     this.read({ machine: next, shard }, { ...NO_DEMAND, marks: [by.mark] }, () => {
       this.count("session-read");

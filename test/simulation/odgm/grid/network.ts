@@ -54,7 +54,7 @@ export class Network {
     else this.cuts.delete(link);
   }
 
-  /** Everything works again. */
+  /** Removes all network faults. */
   heal(): void {
     this.cuts.clear();
     Object.assign(this.weather, { lossShare: 0, repeatShare: 0, delayMs: 0 });

@@ -36,9 +36,8 @@ export function mismatchOutput(actual: number): ObjectOutput {
 }
 
 /**
- * What one object of a partition is when nothing happens at the same time: a value and a version
- * that counts its changes, deletions included. The version in every answer leaves little room: a
- * write that was lost, or done twice, is seen by the next one.
+ * The sequential model of one object: a value, and a version that counts its changes, including
+ * deletions. Every answer has the version, so the next answer reveals a lost or duplicated write.
  */
 export const OBJECT_MODEL: Model<ObjectState, ObjectInput, ObjectOutput> = {
   initial: { version: 0, value: undefined },

@@ -13,19 +13,22 @@ export interface OperatorWorld {
   readonly world: World;
   readonly rng: Rng;
   machines(): readonly Machine[];
-  /** A machine with an empty disk, that runs. */
+  /** Starts a machine with an empty disk. */
   newMachine(): Machine;
   trace(line: string): void;
 }
 
 const LOOK_MS = 150;
-/** An operator sees members with a delay, and acts on what it has seen. */
+/**
+ * The chance per pass that a member gets the new plan, so that members learn of it at different
+ * times.
+ */
 const TELL_SHARE = 0.7;
 
 /**
- * The operator of a simulated grid: it says which members shall hold which group, one generation at
- * a time, waits until the leaders report that it is reached, and puts new machines in the place of
- * those whose disk is lost.
+ * The operator of a simulated grid. It assigns groups to members, one generation at a time, waits
+ * until the leaders report that the assignment is reached, and replaces machines whose disk is
+ * lost.
  */
 export class Operator {
   private readonly around: OperatorWorld;
@@ -39,7 +42,7 @@ export class Operator {
     around.world.after(LOOK_MS, () => this.look());
   }
 
-  /** Looks again and again, as long as the world goes on. */
+  /** Reconciles periodically for as long as the world runs. */
   private look(): void {
     const { world, rng } = this.around;
     for (const machine of this.around.machines()) {
@@ -48,7 +51,7 @@ export class Operator {
       if (process === undefined || process.plan.generation >= this.plan.generation) continue;
       if (rng.next() >= TELL_SHARE) continue;
       world.isStirred = true;
-      // A process that ends meanwhile is told again when it is back.
+      // A process that ends meanwhile gets the plan again when it is back.
       process.apply(this.plan).catch((cause: unknown) => machine.told(cause));
     }
     this.replaceLost();
@@ -105,7 +108,7 @@ export class Operator {
     this.wish((group) => group.members.map((each) => (each === lost.member ? member : each)));
   }
 
-  /** Makes the next generation, with these members for each group. */
+  /** Creates the next generation, with these members for each group. */
   wish(membersOf: (group: PlannedGroup) => readonly MemberId[]): void {
     const { generation, groups } = this.plan;
     const next = groups.map((group) => ({ ...group, members: membersOf(group) }));
@@ -150,7 +153,7 @@ export class Operator {
     const { rng } = this.around;
     const dice = rng.next();
     const who = Math.floor(rng.next() * members.length);
-    // Another leader.
+    // Rotate the members, which changes the preferred leader.
     if (dice < 0.25) return [...members.slice(who), ...members.slice(0, who)];
     if (dice < 0.65 && spare !== undefined) {
       return members.map((member, at) => (at === who ? spare : member));

@@ -23,12 +23,12 @@ export function founderOf({ sites }: Plan): { readonly founder: string } {
   return { founder: sites?.founder ?? "" };
 }
 
-/** Bytes of a plan. */
+/** Encodes a plan as bytes. */
 export function encodePlan(plan: Plan): Uint8Array {
   return utf8Encode(JSON.stringify(plan));
 }
 
-/** The inverse. */
+/** Decodes a plan that {@link encodePlan} has encoded. */
 export function decodePlan(bytes: Uint8Array): Plan {
   return JSON.parse(utf8Decode(bytes) ?? "") as Plan;
 }

@@ -24,7 +24,7 @@ import type { Loop } from "./loop.ts";
 import type { Plan, PlannedGroup } from "./plan.ts";
 import { decodePlan, encodePlan, founderOf } from "./plan.ts";
 
-/** Sizes that make segments, checkpoints and snapshots often. */
+/** Small sizes, so that new segments, checkpoints and snapshots are frequent. */
 const LIMITS: EngineLimits = {
   ...ENGINE_LIMITS,
   segmentBytes: 4 << 10,
@@ -53,9 +53,9 @@ export interface GroupTuning {
 /** Receives the reports of a process. */
 export interface ProcessObserver {
   log(level: "info" | "warn" | "error", message: string, fields: LogFields): void;
-  /** A replica may have another role. */
+  /** Called when a replica's role may have changed. */
   changed(group: Group): void;
-  /** A shard was opened. */
+  /** Called when a shard was opened. */
   opened(group: GroupId, shard: RaftShard, loop: Loop): void;
   /** Wraps a group's state machine, so that all its input passes through the observer. */
   watched(member: MemberId, options: GroupOptions): GroupOptions["machine"];
@@ -72,7 +72,7 @@ export interface ProcessOptions {
   /** Feature level of its release. */
   readonly supports: number;
   readonly observer: ProcessObserver;
-  /** The store has failed: the process is to end. */
+  /** Called when the store has failed. The process must then end. */
   readonly onStoreFailure: (cause: unknown) => void;
 }
 
@@ -86,7 +86,7 @@ const PLAN = systemKey("applied/simulated");
 
 /**
  * One process of a simulated grid: the store, the group commit, the host of Raft groups and its
- * shards, put together as workloads/odgm/member/member.ts does it, over a disk, links and a clock that the
+ * shards, assembled as in workloads/odgm/member/member.ts, over a disk, links and a clock that the
  * simulation owns.
  */
 export class Process {
@@ -193,7 +193,7 @@ export class Process {
     await this.store.commit([{ key: PLAN, value: encodePlan(plan), index: 0 }]);
   }
 
-  /** A newer plan is in force here once it is durable. */
+  /** Applies a newer plan, which takes effect once it is durable. */
   async apply(plan: Plan): Promise<void> {
     const store = { identity: "", held: founderOf(this.plan) };
     if (historyProblem(store, founderOf(plan)) !== undefined) return;
@@ -278,7 +278,7 @@ export class Process {
     });
   }
 
-  /** True while a replica here is not whole. */
+  /** Whether a replica of this process is not yet healthy. */
   get isUnwell(): boolean {
     if (this.engine.damage !== undefined) return true;
     return [...this.groups.values()].some(({ standing }) => standing !== "ready");

@@ -11,7 +11,7 @@ const LARGE_EVERY = 60;
 const BEYOND_EVERY = 12;
 /** The seeds with these remainders by 7 purge. */
 const PURGING = [0, 4];
-/** Keeps the draws that choose a grid apart from those in it. */
+/** An offset of the seed, so that choosing a grid and running it use different random numbers. */
 const APART = 3_000_000_000;
 
 /** Returns the simulation parameters for this seed. */

@@ -11,20 +11,20 @@ import { mismatchOutput, writtenOutput } from "./objects.ts";
 /** How an attempt ended. */
 export type Reply =
   | { readonly kind: "told"; readonly output: ObjectOutput }
-  /** Surely not done. */
+  /** The request was certainly not executed. */
   | { readonly kind: "refused"; readonly leader: MemberId | undefined }
   /** The outcome of the attempt will never be known. */
   | { readonly kind: "lost" }
   | { readonly kind: "doubt" };
 
-/** The reason by which a write may have been carried out, or may be yet. */
+/** The error reason which means that a write may have been executed, or may still be. */
 const DOUBTFUL = "OUTCOME_UNKNOWN";
 /** The error codes after which only an earlier attempt can have taken effect. */
 const EXPIRED = new Set(["SESSION_EXPIRED", "REQUEST_SETTLED"]);
 
 /**
- * Looks at an object as workloads/odgm/serve/listings.ts does: again, if it may have been too late. Calls
- * back with undefined if it is refused.
+ * Reads an object as workloads/odgm/serve/listings.ts does, and reads again if the result may be
+ * stale. Calls back with undefined if the read is refused.
  */
 export function look(
   shard: RaftShard,
@@ -42,7 +42,7 @@ export function look(
     try {
       found = shard.getValue(at.id, "v");
     } catch {
-      // Damage is refused, and mended.
+      // A read of damaged data is refused, and the damage is repaired.
       done(undefined);
       return;
     }

@@ -7,7 +7,9 @@ import type {
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-/** Allows for the drift of clocks, and for jumps too small to be ignored for a whole run. */
+/**
+ * How far a stamp may be ahead. It covers drift, and jumps too small to be ignored for a whole run.
+ */
 const AHEAD_MS_MAX = 120_000;
 
 interface Applied {
@@ -16,9 +18,9 @@ interface Applied {
 }
 
 /**
- * What must hold in a simulated grid at every moment, whatever happens to it: one leader per term,
- * one command per place of a log and the same result of it everywhere, states that never differ, and
- * no command stamped in the future. A broken promise is told once, with the place.
+ * Checks the invariants that must hold in a simulated grid at every moment: one leader per term,
+ * one command per log index with the same result everywhere, equal states, and no command stamped
+ * in the future. Each violation is reported once, with its location.
  */
 export class Watch {
   private readonly leaders = new Map<string, MemberId>();
@@ -33,7 +35,7 @@ export class Watch {
     this.trueMs = trueMs;
   }
 
-  /** A replica may have become leader. */
+  /** Called when a replica may have become the leader. */
   changed(group: Group): void {
     const { self, role, term } = group.view();
     if (role !== "leader") return;

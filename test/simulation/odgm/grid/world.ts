@@ -1,4 +1,4 @@
-/** More than the largest simulation needs. */
+/** The limit on events per run, which is more than the largest simulation needs. */
 const EVENTS_MAX = 3_000_000;
 
 interface Event {
@@ -110,8 +110,8 @@ function isBefore(one: Event, two: Event): boolean {
 }
 
 /**
- * Resolves when all that follows from promises has happened: a tick that one of them asks for comes
- * after the last.
+ * Resolves when all pending promise callbacks have run. A tick queued by a microtask follows all
+ * microtasks.
  */
 function settled(): Promise<void> {
   return new Promise((resolve) => queueMicrotask(() => process.nextTick(resolve)));

@@ -9,12 +9,12 @@ import type { SiteMap } from "./site-map.ts";
 
 type MstStage = Stage<MstMachine>;
 
-/** A machine restarts within three seconds, and a pull that the cut has swallowed ends in ten. */
+/** A machine restarts within three seconds, and a pull lost in the cut times out in ten. */
 const READY_MS = 6_000;
 const CONVERGE_MS = 20_000;
 /** A local call waits for the disk, and never for a link. */
 const LOCAL_MS = 500;
-/** Longer than the replicas keep tombstones when all of them answer. */
+/** The length of a long cut, which exceeds the time that connected replicas keep tombstones. */
 const LONG_CUT_MS = 70_000;
 const LONG_CUT_SHARE = 0.05;
 

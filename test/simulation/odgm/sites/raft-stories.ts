@@ -14,7 +14,7 @@ export type RaftPlot = Outage | "link-flaps" | "other-history";
 
 const FIRST_GROUP = 1 as GroupId;
 const STRANGER = "x1" as MemberId;
-/** Thirty seconds, less the drift of a clock. */
+/** The probation time: thirty seconds, less the drift of a clock. */
 const PROBATION_MS = 29_000;
 /** A member that may lead again does so within this time. */
 const RETURN_MS = 8_000;

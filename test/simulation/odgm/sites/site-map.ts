@@ -23,7 +23,7 @@ export class SiteMap implements Geography {
     this.roundTripMs = ROUND_TRIPS_MS[Math.floor(rng.next() * ROUND_TRIPS_MS.length)] ?? 0;
   }
 
-  /** Names that end in a number take turns, as m0, m1, m2 do; so do a, b, c. */
+  /** Assigns sites round-robin, by a name's final number (m0, m1, m2) or its letter (a, b, c). */
   siteOf(name: string): number {
     const known = this.sites.get(name);
     if (known !== undefined) return known;

@@ -23,7 +23,7 @@ const PLOTS: readonly RaftPlot[] = [
 ];
 /** The random faults last half as long as without sites, which leaves time for the story. */
 const FAULT_SHARE = 0.5;
-/** Keeps the draws of the links apart from those of the grid. */
+/** An offset of the seed, so that the links and the grid use different random numbers. */
 const APART = 2_000_000_000;
 
 /** Runs one seed. */
@@ -78,7 +78,7 @@ async function runRaft(
   return grid.violations;
 }
 
-/** See {@link Suite}. */
+/** The {@link Suite} of the simulation of a grid over several sites. */
 export const suite: Suite = {
   faultsPerThousand: {
     "site-cut": 600,

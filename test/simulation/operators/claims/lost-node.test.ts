@@ -12,7 +12,7 @@ afterEach(async () => {
   await world.end();
 });
 
-/** The pod `app` uses the claim `data` on the node; answers the id of its map. */
+/** The pod `app` uses the claim `data` on the node; returns the id of its map. */
 async function begin(...options: ConstructorParameters<typeof ClaimWorld>): Promise<string> {
   world = new ClaimWorld(...options);
   const id = await world.claim("data");

@@ -19,7 +19,7 @@ import { rawstorVolumes } from "#workloads/csi-driver/controller/rawstor-volumes
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";
 
-/** One GiB. */
+/** The number of bytes in one GiB. */
 export const GIB = 2 ** 30;
 /** The namespace of all claims. */
 export const SHOP = "shop";
@@ -117,7 +117,7 @@ export class ClaimWorld {
     this.server.userPatch(KINDS.Pod, MDS_POD, { status }, "status");
   }
 
-  /** A Bound claim as the release f6dca688 provisioned it; answers the id of its map. */
+  /** A Bound claim as the release f6dca688 provisioned it; returns the id of its map. */
   async claim(claim: string): Promise<string> {
     const name = `pvc-${claim}`;
     this.server.userApply(RAWSTOR_VOLUME, {
@@ -209,7 +209,7 @@ export class ClaimWorld {
     return this.server.read(VOLUME, { namespace: SHOP, name: `pvc-${claim}` });
   }
 
-  /** `STATUS REASON: MESSAGE` of a condition of the claim's volume. */
+  /** Returns a condition of the claim's volume as `STATUS REASON: MESSAGE`. */
   said(claim: string, type: string): string | undefined {
     const found = this.volume(claim)?.status?.conditions?.find((one) => one.type === type);
     return found && `${found.status} ${found.reason}: ${found.message}`;

@@ -11,7 +11,8 @@ import { all, one } from "../world/look.ts";
 
 /**
  * A store is formatted only when the stored record intends it: never before the intent is durable,
- * never when an incarnation is on record. Else an empty or foreign disk passes for the real one.
+ * and never when an incarnation is on record. Otherwise an empty or foreign disk could be mistaken
+ * for the real one.
  */
 export const formatByRecord: Invariant<World> = {
   name: "format-by-record",
@@ -32,7 +33,7 @@ export const formatByRecord: Invariant<World> = {
       const collection = all(world.sim.server, COLLECTIONS).find(
         (one) => collectionNames(namespace, one.metadata.name).statefulSet === set,
       );
-      // Deleted while the call was on its way: there is no record to judge by.
+      // The collection was deleted while the call was in flight, so there is no record to check.
       if (collection === undefined) return;
       const { name } = keyOf(collection);
       const key = { namespace, name: collectionNames(namespace, name).identity };

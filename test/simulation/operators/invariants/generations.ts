@@ -12,11 +12,11 @@ function ownersOf(spec: CollectionSpec): ReadonlyMap<number, string> {
 }
 
 /**
- * Per set of data (identity) generations only count up, and the owner of a partition stays, unless
- * that owner's own disk was replaced and its loss accepted: data of Basic is never re-placed
- * automatically. A Raft group moves itself, and its first member is only who shall lead; replicas of
- * Mst hand over before they go.
- * Data of which no store is left that serves anything begins anew.
+ * For each set of data (identity), generations only increase. A partition keeps its owner, unless
+ * the owner's disk was replaced and its loss accepted, because Basic data is never moved
+ * automatically. A Raft group moves itself, and its first member is only the preferred leader. Mst
+ * replicas hand over their data before they leave. Data without any serving store starts again from
+ * the beginning.
  */
 export const generations: Invariant<World> = {
   name: "generations",

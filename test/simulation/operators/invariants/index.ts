@@ -9,7 +9,7 @@ import { oneGeneration } from "./one-generation.ts";
 import { refusedUntouched } from "./refused-untouched.ts";
 import { retention } from "./retention.ts";
 
-/** Each in its file, with its source. */
+/** All invariants. Each is defined in its own file, which names its source. */
 export const INVARIANTS: readonly Invariant<World>[] = [
   foreignLabelsStay,
   formatByRecord,

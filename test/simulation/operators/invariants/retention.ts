@@ -11,7 +11,7 @@ import type { World } from "../world/world.ts";
 import { all, one } from "../world/look.ts";
 
 const JUDGED_AFTER_MS = 5_000;
-/** How often the garbage collector must look: the collection, its set, claims, volumes. */
+/** The garbage collector's passes for one deletion: the collection, its set, claims and volumes. */
 const COLLECTIONS_BELOW = 5;
 
 interface Expected {
@@ -87,8 +87,9 @@ function judge(world: World, expected: Expected): readonly string[] {
 }
 
 /**
- * A collection that was well and up to date when its deletion began leaves what its deletionPolicy
- * says: under Retain its volumes, claims and identity record, under Delete none of them.
+ * If a collection was healthy and up to date when its deletion began, its deletionPolicy decides
+ * what remains: under Retain its volumes, claims and identity record, and under Delete none of
+ * them.
  */
 export const retention: Invariant<World> = {
   name: "retention",
@@ -108,8 +109,8 @@ export const retention: Invariant<World> = {
       const going = type === "DELETED" || collection.metadata.deletionTimestamp !== undefined;
       if (!going || expected.has(uid) || actor === "restore") return;
       expected.set(uid, expectation(world, collection));
-      // Judged once the garbage collector and the volumes' controller have had their time; the name
-      // may be taken anew, but claims and record of a kept one stay those.
+      // Check once the garbage collector and the volume controller have had time. The name may be
+      // reused meanwhile, but the retained claims and record must stay the same.
       const lateMs = COLLECTIONS_BELOW * world.sim.faults.collectorMsMax;
       world.sim.clock.schedule(JUDGED_AFTER_MS + lateMs, () => {
         const wanted = expected.get(uid);

@@ -11,7 +11,10 @@ import type { Dice, SimWorld } from "#controllers/runtime/testing/index.ts";
 import { all, one } from "../world/look.ts";
 
 const KCM = "kube-controller-manager";
-/** A volume that comes later, too, has its claim bound and the pod that waits for it tried again. */
+/**
+ * Changes of these resources wake the simulated kubelet. A volume that appears late must also get
+ * its claim bound and its waiting pod retried.
+ */
 const WORKLOADS = new Set([
   "statefulsets",
   "pods",
@@ -26,7 +29,7 @@ const RESTART_MS = 10_000;
 export interface Disk {
   superblock?: { readonly cluster: string; readonly target: string; readonly incarnation: string };
   objects: number;
-  /** As the file of this name. */
+  /** Models the file of the same name on a real disk. */
   closedFor?: string;
 }
 
@@ -37,9 +40,9 @@ export interface Formatted {
 }
 
 /**
- * Disks of nodes, the kubelet that runs one pod per target on them, and what the program in it does:
- * checks or writes the superblock, serves, or refuses the disk with an exit code. Rules as in
- * workloads/ost.
+ * Simulates the nodes' disks, the kubelet that runs one pod per target, and the program in that
+ * pod. The program checks or writes the superblock, and then serves or refuses the disk with an
+ * exit code. The rules are those of workloads/ost.
  */
 export class Disks {
   /** The disks by path. In this simulation, each node has its own paths. */
@@ -59,7 +62,7 @@ export class Disks {
     });
   }
 
-  /** Told of every superblock that is written. */
+  /** Registers a listener for every superblock that is written. */
   witness(tell: (formatted: Formatted) => void): void {
     this.#witnesses.push(tell);
   }
@@ -140,7 +143,7 @@ export class Disks {
     return found?.spec?.local?.path;
   }
 
-  /** Pods die and come again. */
+  /** Kills a pod, which then restarts. */
   killPod(key: ObjectKey): void {
     this.#sim.server.userDelete(KINDS.Pod, key, "Background", KCM);
   }

@@ -1,5 +1,5 @@
-// The target port of one operator process: the real one of operators/rawstor, which asks simulated
-// programs by simulated time.
+// The target port of one operator process. It is the real port of operators/rawstor, calling
+// simulated programs in simulated time.
 import { sleep } from "#controllers/runtime/index.ts";
 import type { Host } from "#controllers/runtime/testing/index.ts";
 import { memoryLogger } from "#controllers/runtime/testing/index.ts";

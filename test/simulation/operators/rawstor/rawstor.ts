@@ -110,7 +110,7 @@ const ACTIONS: readonly Action<RawstorWorld>[] = [
     name: "objects come and go",
     weight: 10,
     run({ sim, disks }, dice) {
-      // Clients learn of a target while it is Ready, and do not hear that it goes.
+      // Clients learn of a target while it is Ready, and are not told when it is being deleted.
       const [target] = all(sim.server, TARGETS).filter(isReady);
       if (target === undefined) return "nothing";
       const kept = disks.keep(`${PREFIX}/${target.metadata.name}`, dice.pick([0, 1, 5]));
@@ -179,8 +179,8 @@ const ACTIONS: readonly Action<RawstorWorld>[] = [
 ];
 
 /**
- * A blank disk is given a superblock only while the stored record intends it; or as long as the
- * target was never Ready and so nothing can be on its disk.
+ * A blank disk gets a superblock only while the stored record intends it, or while the target has
+ * never been Ready and so cannot have data on its disk.
  */
 const formatByRecord: Invariant<RawstorWorld> = {
   name: "format-by-record",
@@ -245,7 +245,7 @@ export function mend(world: RawstorWorld, round: number): readonly string[] {
       sim.server.userPatch(TARGETS, { namespace: "", name }, { metadata: { annotations } });
       done.push(`accept the loss of ${name}`);
     } else if (round === 6 && isLost(world, name)) {
-      // A disk that is lost: the target is given up and the next one gets the disk as it is.
+      // The disk is lost, so the target is deleted, and the next target gets the disk as it is.
       sim.server.userDelete(TARGETS, { namespace: "", name });
       done.push(`give up ${name}`);
     }
@@ -253,7 +253,10 @@ export function mend(world: RawstorWorld, round: number): readonly string[] {
   return done;
 }
 
-/** Targets whose status does not tell yet how many objects they have: it follows after a while. */
+/**
+ * Returns the targets whose status does not yet show their number of objects, which it does with a
+ * delay.
+ */
 function untoldCounts({ sim, disks }: RawstorWorld): readonly string[] {
   return all(sim.server, TARGETS).flatMap(({ metadata: { name }, status }) => {
     const objects = disks.byPath.get(`${PREFIX}/${name}`)?.objects ?? 0;
@@ -301,7 +304,7 @@ export function rawstorIntents(dice: Dice): {
     want(dice.pick(NAMES), isValid ? { image } : { device: "/dev/disk/by-id/x" });
   }
   for (const name of [...last.keys()]) {
-    // A disk belongs to its first target: no second one of that name.
+    // A disk belongs to its first target, so no second target gets that name.
     want(name, dice.chance(0.2) ? undefined : { image: `example.com/ost:${dice.int(1, 3)}` });
   }
   const names = new Set(["kill pod", "delete child", "spoil child"]);
@@ -336,7 +339,7 @@ export function rawstorSimulation(
     actions: ACTIONS,
     invariants: [formatByRecord, dataKept],
     mend,
-    // A volume that needs two nodes waits here for ever; that is how it settles.
+    // A volume that needs two nodes waits for ever here, which counts as settled.
     troubles: (world) => [
       ...world.sim.server.storage.list(TARGETS).flatMap((stored) => troubleOf(stored) ?? []),
       ...untoldCounts(world),

@@ -1,6 +1,6 @@
-// Found by seed 40450: a person had scaled a StatefulSet up for a moment, and the claims of the pods
-// that went again outlived the collection and its identity record. The next collection of that name
-// had fewer nodes than claims, and waited for the word of stores that no pod would ever open.
+// A user briefly scales a StatefulSet up, and the claims of the extra pods outlive the collection
+// and its identity record. The next collection of that name has fewer nodes than claims. It must
+// not wait for ever for reports from stores that no pod will open.
 import { describe, expect, it } from "@jest/globals";
 
 import { keyOf, KINDS } from "#controllers/runtime/index.ts";

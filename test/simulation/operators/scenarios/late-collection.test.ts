@@ -1,6 +1,6 @@
-// The garbage collector of a busy cluster takes seconds. Until then the children of an object that was
-// deleted stand beside its successor of the same name: they are waited for, and neither taken over
-// nor taken for somebody else's.
+// On a busy cluster the garbage collector takes seconds, so the children of a deleted object exist
+// beside its successor of the same name. The successor must wait for them, and must neither adopt
+// them nor treat them as another owner's.
 import { describe, expect, it } from "@jest/globals";
 
 import { conditionsOf, simulate } from "#controllers/runtime/testing/index.ts";

@@ -1,6 +1,6 @@
-// Found by seed 50683: objects came to a target moments after its status had told their number, which
-// it does every 30 s at most. The world was taken for settled before, and the write that told the new
-// number for one that nobody needs.
+// Objects arrive at a target just after its status has reported their number, which happens at most
+// every 30 s. The world must not count as settled before the new number is written, and that write
+// must not count as needless.
 import { describe, expect, it } from "@jest/globals";
 
 import { simulate } from "#controllers/runtime/testing/index.ts";

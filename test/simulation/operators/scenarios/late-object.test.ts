@@ -1,5 +1,5 @@
-// Found by seeds 14380 and 14725: a client got an object onto a target between its last count and its
-// end, and the target went with it. The count was of a time when objects were still taken.
+// A client stores an object on a target between the target's last count and its deletion. The
+// target must be kept, because a count is not final while the target still accepts objects.
 import { describe, expect, it } from "@jest/globals";
 
 import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";

@@ -1,6 +1,6 @@
-// Found by seed 86: a package and all below it are deleted while the watch on collections is late.
-// The operator goes on serving the collection that it still sees: it makes its Secret by a call,
-// the garbage collector takes it at once, which wakes the collection. 240 passes in 600 ms.
+// A package and all its children are deleted while the watch on collections lags. The operator
+// still sees the collection and creates its Secret, the garbage collector deletes the Secret at
+// once, and that wakes the collection again. This must not become a hot loop.
 import { describe, expect, it } from "@jest/globals";
 
 import { simulate } from "#controllers/runtime/testing/index.ts";

@@ -1,6 +1,6 @@
-// Found by seeds 35640, 35728 and 42460: the volume of a target could not be made at first, its claim
-// and its pod could. Kubernetes tries a pod again when a volume comes; the simulated one did not, and
-// the target was given up for lost.
+// A target's claim and pod are created, but its volume cannot be created at first. Like Kubernetes,
+// the simulation must retry the pod when the volume appears, so that the target is not given up as
+// lost.
 import { describe, expect, it } from "@jest/globals";
 
 import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";

@@ -1,5 +1,5 @@
-// A collection whose replicas merge, driven by its spec alone. Seen throughout: no pod and no claim
-// goes while the committed generation still names the member, not even as one that hands over.
+// Tests an Mst collection that is driven only by its spec. Throughout, no pod or claim may be
+// deleted while the committed generation still names its member, even as one that is handing over.
 import { describe, expect, it } from "@jest/globals";
 
 import { KINDS } from "#controllers/runtime/index.ts";

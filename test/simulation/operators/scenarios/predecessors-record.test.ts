@@ -1,6 +1,6 @@
-// Found by seed 1975: a collection under Delete is deleted and its parent makes it anew while the
-// watch on ConfigMaps is late. The record of the first one, which goes with it, was taken for the
-// new one's, so claims were made without one.
+// A collection with the policy Delete is deleted, and its parent recreates it while the watch on
+// ConfigMaps lags. The old collection's record, which is deleted with it, must not be mistaken for
+// the new one's, or claims would be created without a record.
 import { describe, expect, it } from "@jest/globals";
 
 import { keyOf, KINDS } from "#controllers/runtime/index.ts";

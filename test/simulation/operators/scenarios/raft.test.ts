@@ -1,6 +1,6 @@
-// A collection of Raft groups, driven by its spec alone: nodes come and go, a disk is lost, the image
-// changes. Seen throughout: no partition is without a leader for longer than an election, no pod goes
-// while a group lacks a replica, and no claim goes while a group still needs what is on it.
+// Tests a Raft collection that is driven only by its spec: nodes come and go, a disk is lost, and
+// the image changes. Throughout, no partition may lack a leader for longer than an election, no pod
+// may be deleted while a group lacks a replica, and no claim while a group still needs its data.
 import { describe, expect, it } from "@jest/globals";
 
 import { keyOf, KINDS } from "#controllers/runtime/index.ts";

@@ -1,5 +1,5 @@
-// Found by the first seeds of the rawstor operator: with empty memory it took every target that it
-// had not asked yet for one that does not answer, and wrote Ready=False for a moment.
+// A restarted rawstor operator has not yet polled its targets. It must not treat them as
+// unresponsive and briefly write Ready=False.
 import { describe, expect, it } from "@jest/globals";
 
 import { simulate } from "#controllers/runtime/testing/index.ts";

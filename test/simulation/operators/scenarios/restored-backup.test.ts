@@ -1,6 +1,6 @@
-// Found by seed 5050: etcd is restored from a backup as Kubernetes wants it, with versions that go on
-// beyond all that were seen. The cache held what it had written itself against the list of the
-// restored state, for that was "older", and an object stayed in it that had never been.
+// etcd is restored from a backup as Kubernetes prescribes, with resource versions above all earlier
+// ones. The cache must accept the restored list even where its own writes look newer, so that it
+// keeps no object that does not exist.
 import { describe, expect, it } from "@jest/globals";
 
 import { simulate } from "#controllers/runtime/testing/index.ts";

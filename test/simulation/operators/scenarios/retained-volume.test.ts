@@ -1,6 +1,6 @@
-// Found by seed 100775: the claim of the only member goes while its volume is to be retained, and a
-// person accepts the loss. The group of the store on that volume counted as alive for ever, so the
-// simulated successor was refused what a real one does: it founds the group anew.
+// The claim of the only member is deleted while its volume is retained, and a user accepts the
+// loss. The Raft group of the store on that volume must not count as alive for ever: the simulated
+// successor must found the group again, as a real one does.
 import { describe, expect, it } from "@jest/globals";
 
 import { keyOf, KINDS } from "#controllers/runtime/index.ts";

@@ -1,6 +1,6 @@
-// Asked for by the plan, not found by a seed: etcd is restored from a backup and goes on counting
-// where the backup ends. The same versions are given out once more, for other states. A watch from
-// a version that is ahead is accepted and silent: caches showed for ever what had never been.
+// etcd is restored from a backup and continues counting where the backup ends, so the same resource
+// versions are reused for other states. A watch from a future version is accepted but delivers
+// nothing. The caches must not keep showing objects that do not exist.
 import { describe, expect, it } from "@jest/globals";
 
 import { simulate } from "#controllers/runtime/testing/index.ts";

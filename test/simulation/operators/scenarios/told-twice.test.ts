@@ -1,5 +1,5 @@
-// Found by seed 19: a watch tells its last events again after the end of an object has been told.
-// The object came back in the cache, and its owner was served as if it were there.
+// A watch replays its last events after it has reported an object's deletion. The object must not
+// reappear in the cache, where its owner would be reconciled as if it existed.
 import { describe, expect, it } from "@jest/globals";
 
 import { simulate } from "#controllers/runtime/testing/index.ts";

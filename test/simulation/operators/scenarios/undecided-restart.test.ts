@@ -1,5 +1,5 @@
-// Found by seeds 12188, 12320, 20368, 22506 and 22682: the API server answered 409 to the deletion of
-// a pod and left it. The operator took it for gone, for ever, and nobody asked again.
+// The API server answers the deletion of a pod with 409 and keeps the pod. The operator must not
+// treat the pod as gone, and must request the deletion again.
 import { describe, expect, it } from "@jest/globals";
 
 import { KINDS } from "#controllers/runtime/index.ts";

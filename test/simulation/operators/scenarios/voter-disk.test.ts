@@ -1,6 +1,6 @@
-// Found by seeds 1, 5, 6, 10, 11 (25 steps): the disk of ordinal 0, the meta group's only voter, is
-// replaced and its loss accepted. The committed generation was only there; the group goes on from
-// what the other members serve, and begins at 1 again only where nobody is left who serves anything.
+// The disk of ordinal 0, the meta group's only voter, is replaced and its loss accepted. Only that
+// disk had the committed generation. The group must continue from the generation that the other
+// members serve, and start again at 1 only if no member serves one.
 import { describe, expect, it } from "@jest/globals";
 
 import { KINDS, keyOf } from "#controllers/runtime/index.ts";
@@ -10,7 +10,7 @@ import { oaasSimulation } from "../oaas.ts";
 import { all } from "../world/look.ts";
 import type { World } from "../world/world.ts";
 
-/** Generations that were committed while a package lost the disk of its member 0. */
+/** Returns the generations that were committed while a package lost the disk of its member 0. */
 async function committedAround(name: "p0" | "p1", after: (world: World) => Promise<void>) {
   const committed: bigint[] = [];
   const { violations } = await simulate(

@@ -1,6 +1,6 @@
-// Found by seed 128: the image of one target changed while another did not serve. The restart of its
-// pod waited for the other, and nobody told it when that served again. Seed 76165: meanwhile the target
-// looked done.
+// The image of one target changes while another target does not serve, so the restart of its pod
+// has to wait. The target must not look finished meanwhile, and must restart once the other one
+// serves again.
 import { describe, expect, it } from "@jest/globals";
 
 import { OST_TARGET } from "#api/rawstor/v1alpha1/index.ts";

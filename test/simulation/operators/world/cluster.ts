@@ -24,10 +24,9 @@ const KCM = "kube-controller-manager";
 const ADMIN_PORT = 8082;
 
 /**
- * What Kubernetes' own controllers and the kubelets do to the objects of our operators, as far as
- * they look at it: rollouts of Deployments, pods and claims of StatefulSets, volumes, pod readiness.
- *
- * Level-triggered: looks at everything a moment after any change.
+ * Simulates Kubernetes' own controllers and the kubelets, as far as our operators observe them:
+ * rollouts of Deployments, pods and claims of StatefulSets, volumes and pod readiness. It is
+ * level-triggered, and checks all objects a moment after any change.
  */
 export class SimCluster {
   readonly #server: FakeApiServer;
@@ -48,7 +47,7 @@ export class SimCluster {
       if (entry.kind.plural === "pods" && entry.type !== "MODIFIED") {
         const pod = entry.stored.object as unknown as Live<Pod>;
         if (entry.type === "DELETED") this.#ended(pod);
-        // A new one has none; one out of a backup runs again.
+        // A new pod has no IP yet. A pod restored from a backup has one, and runs again.
         const ip = pod.status?.podIP;
         if (ip !== undefined) this.#later(() => this.#fleet.changed(`${ip}:${ADMIN_PORT}`), 0);
       }
@@ -132,7 +131,9 @@ export class SimCluster {
     });
   }
 
-  /** True for a claim that goes with an earlier set of this name; the next one waits for it to go. */
+  /**
+   * Whether a claim is being deleted with an earlier set of this name. The new set waits for that.
+   */
   #isClaimStale({ metadata }: Live<StatefulSet>, ordinal: number): boolean {
     const { name, namespace = "", uid } = metadata;
     const key = { namespace, name: `data-${name}-${ordinal}` };
@@ -141,7 +142,10 @@ export class SimCluster {
     return owners.some((owner) => owner.name === name && owner.uid !== uid);
   }
 
-  /** The claim of an ordinal with its volume; it belongs to the set only if it goes with it. */
+  /**
+   * Creates an ordinal's claim and volume. The set owns the claim only if it is deleted with the
+   * set.
+   */
   #keepClaim(set: Live<StatefulSet>, ordinal: number): void {
     const { name, namespace = "", uid } = set.metadata;
     const template = set.spec?.volumeClaimTemplates?.[0];
@@ -221,7 +225,7 @@ export class SimCluster {
     this.#fleet.changed(`${podIP}:${ADMIN_PORT}`);
   }
 
-  /** A volume whose claim has gone goes too, unless it is to be retained. */
+  /** Deletes the volumes whose claims are gone, unless they are to be retained. */
   #reclaim(): void {
     for (const volume of all(this.#server, KINDS.PersistentVolume)) {
       const { namespace = "", name = "" } = volume.spec?.claimRef ?? {};

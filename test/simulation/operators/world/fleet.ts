@@ -43,9 +43,9 @@ export interface PodAt {
 /** All members of the simulated cluster, found by the address of their pod. */
 export class Fleet {
   readonly stores = new Map<string, MemberStore>();
-  /** Identities of which no store was left that served anything: their generations begin anew. */
+  /** The identities that had no serving store left, so their generations started again. */
   readonly begunAnew = new Set<string>();
-  /** True once any formatted store was lost. */
+  /** Whether any formatted store has been lost. */
   hasLost = false;
   /** The addresses that are currently unreachable. */
   readonly unreachable = new Set<string>();
@@ -68,7 +68,7 @@ export class Fleet {
     this.#schedule = schedule;
   }
 
-  /** Told when a member's status may have changed. */
+  /** Registers a listener that is called when a member's status may have changed. */
   subscribe(listener: (address: string) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -116,7 +116,7 @@ export class Fleet {
     if (!isKept) this.begunAnew.add(format.identity);
   }
 
-  /** A volume went with its claim. */
+  /** Drops the store of a volume that was deleted with its claim. */
   discard(volume: string): void {
     const store = this.storeOf(volume);
     this.#tell({ kind: "discarded", volume, holdings: this.holdings(store) });
@@ -138,7 +138,7 @@ export class Fleet {
     return { ...status, isGrid: pod.isGrid };
   }
 
-  /** Answers the incarnation of the store. */
+  /** Formats a member's store, and returns its incarnation. */
   format(address: string, collection: string, identity: string, ordinal: number): string {
     const { store, pod } = this.#at(address);
     this.#incarnations += 1;
@@ -151,7 +151,7 @@ export class Fleet {
     return incarnation;
   }
 
-  /** Answers the committed generation. */
+  /** Proposes a generation, and returns the committed one. */
   propose(address: string, expected: bigint, wanted: CollectionSpec): bigint {
     const { store, format } = this.#voter(address);
     const isNew = store.doPropose(expected, wanted);
@@ -169,7 +169,7 @@ export class Fleet {
     return this.#at(address).store.served;
   }
 
-  /** The meta group goes on from this generation. */
+  /** Makes the meta group continue from this generation. */
   adopt(address: string, spec: CollectionSpec): bigint {
     const { store, format } = this.#voter(address);
     if (store.doAdopt(spec)) {
@@ -187,7 +187,7 @@ export class Fleet {
     this.changed(address);
   }
 
-  /** Answers the generation that the member serves. */
+  /** Applies a generation to a member, and returns the one that it serves. */
   apply(address: string, spec: CollectionSpec): bigint {
     const { store } = this.#at(address);
     if (store.doApply(spec)) {
@@ -226,7 +226,7 @@ export class Fleet {
     return [...groups, ...held.map(({ partition }) => String(partition))];
   }
 
-  /** Says that a member's status may have changed, and that of replicas that learn from it. */
+  /** Notifies listeners that the status of a member, and of its learners, may have changed. */
   changed(address: string): void {
     this.#lookAtGroups();
     this.#listenersHear(address);
@@ -324,7 +324,7 @@ export class Fleet {
     if (committed !== undefined) this.#share(format, committed);
   }
 
-  /** A group that has lost the majority of its stores is as good as none. */
+  /** A group that has lost the majority of its stores is treated as if it did not exist. */
   #group(format: StoreFormat, name: number | "meta"): SimGroup | undefined {
     const group = this.#groups.get(`${format.identity}/${name}`);
     return group?.isAlive === true ? group : undefined;

@@ -1,7 +1,7 @@
-// The Raft groups of the members, as far as the operator can see them: who leads, who is in, who
-// learns. A group goes on by itself, a step at a time, as odgm's do: whoever is missing by the
-// leader's generation learns, then becomes a voter in one change that lets the others go. No log is
-// kept but that of the meta group; that a majority is needed for everything is.
+// Simulates the members' Raft groups as far as the operator sees them: leader, voters and learners.
+// Like odgm's groups, each advances by itself one step at a time. A member that the leader's
+// generation adds becomes a learner, and then a voter in one change that also removes the leaving
+// members. Only the meta group has a log, but every step needs a majority.
 import { create } from "@bufbuild/protobuf";
 
 import type { CollectionSpec, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
@@ -25,7 +25,7 @@ interface Wanted {
   readonly members: readonly string[];
 }
 
-/** Looks that a learner takes until it has caught up. */
+/** The number of steps that a learner takes to catch up. */
 const LEARNING_LOOKS = 2;
 const LOOK_MS = { min: 200, max: 1_200 } as const;
 

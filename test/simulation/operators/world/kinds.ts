@@ -9,13 +9,13 @@ import type {
 import { CLASS_RUNTIME, ENVIRONMENT, ODGM_COLLECTION, OPACKAGE } from "#api/oaas/v1alpha1/index.ts";
 import { defineKind } from "#controllers/runtime/index.ts";
 
-/** OPackage, as the framework knows it. */
+/** The framework's definition of the kind OPackage. */
 export const PACKAGES = defineKind<OPackage>(OPACKAGE);
-/** ClassRuntime, as the framework knows it. */
+/** The framework's definition of the kind ClassRuntime. */
 export const RUNTIMES = defineKind<ClassRuntime>(CLASS_RUNTIME);
-/** OdgmCollection, as the framework knows it. */
+/** The framework's definition of the kind OdgmCollection. */
 export const COLLECTIONS = defineKind<OdgmCollection>(ODGM_COLLECTION);
-/** Environment, as the framework knows it. */
+/** The framework's definition of the kind Environment. */
 export const ENVIRONMENTS = defineKind<Environment>(ENVIRONMENT);
 
 /** Kinds with a status that our controllers write. */

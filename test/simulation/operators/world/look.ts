@@ -1,5 +1,5 @@
-// Looks at the fake server's objects without copying them: for the simulation itself, which only
-// reads and looks often.
+// Reads the fake server's objects without copying them, because the simulation reads them often and
+// never changes them.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import type { Kind, Live, ObjectKey } from "#controllers/runtime/index.ts";

@@ -38,7 +38,7 @@ const RECONNECT_MS = 2_000;
 
 /** Faults of the network between operator and members; zero when all is well. */
 export interface MemberNetwork {
-  /** Probability that a call is lost, and as often that its answer is. */
+  /** The probability that a call is lost. Its answer is lost with the same probability. */
   loss: number;
 }
 
@@ -84,7 +84,7 @@ interface Surroundings {
   readonly network: MemberNetwork;
 }
 
-/** A connection to one member: hears of its changes a moment late, and finds it again. */
+/** A connection to one member. It learns of changes with a delay, and reconnects. */
 class SimMember implements PortMember {
   view: MemberView = { kind: "connecting" };
   readonly heard: Promise<void>;

@@ -20,7 +20,7 @@ export class Notes {
   readonly world: World;
   /** The data that members still held when their disks were deleted. */
   readonly discarded: string[] = [];
-  /** Pods that were up at the worst moment. */
+  /** The fewest pods that were up at any moment. */
   fewestUp = Number.POSITIVE_INFINITY;
   readonly #shape: Partial<OdgmCollectionSpec>;
 

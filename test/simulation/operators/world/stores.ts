@@ -1,6 +1,7 @@
-// The members' stores: what odgm keeps on its volume, as far as its admin service shows it. A store
-// belongs to a PersistentVolume and outlives pods, or is in the memory of one and ends with it. Rules as in workloads/odgm/member/member.ts. What several
-// members do together is in groups.ts.
+// Simulates the stores that odgm keeps on its volumes, as far as its admin service shows them. A
+// store belongs to a PersistentVolume and outlives pods, or is in the memory of one and ends with
+// it. Rules as in workloads/odgm/member/member.ts. What several members do together is in
+// groups.ts.
 import { clone, create, equals } from "@bufbuild/protobuf";
 
 import type {
@@ -198,7 +199,7 @@ export class MemberStore {
     return true;
   }
 
-  /** The disk was replaced. */
+  /** Empties the store, as if its disk was replaced. */
   wipe(): void {
     this.format = undefined;
     this.served = undefined;
@@ -219,7 +220,7 @@ function withConversion(
   return create(ShardStatusSchema, { partition, state, leader, ...report });
 }
 
-/** Replicas that this member has, wanted or not yet let go of. */
+/** Returns this member's replicas, both wanted ones and those that it has not yet released. */
 function raftShards(
   { partitions }: CollectionSpec,
   raftOf: (group: number) => RaftStatus | undefined,

@@ -12,7 +12,7 @@ import { all, one } from "./look.ts";
 import type { Shape, Spec } from "./specs.ts";
 import { badSpec, goodSpec, SHAPES } from "./specs.ts";
 
-/** Kinds that stand for nothing but themselves. */
+/** The kinds of children that hold no data. */
 export const PLAIN_KINDS: readonly Kind[] = [
   KINDS.ConfigMap,
   KINDS.Deployment,
@@ -20,7 +20,7 @@ export const PLAIN_KINDS: readonly Kind[] = [
   KINDS.Service,
   KINDS.ServiceAccount,
 ];
-/** Kinds whose objects people spoil by hand. */
+/** The kinds whose objects the simulated users tamper with. */
 const CHILD_KINDS: readonly Kind[] = [...PLAIN_KINDS, KINDS.StatefulSet, RUNTIMES, COLLECTIONS];
 /** The label that users put on children. Only they may remove it. */
 export const FOREIGN_LABEL = "example.com/mine";
@@ -37,10 +37,9 @@ export interface UsersOptions {
 }
 
 /**
- * What people do: packages come, change, break, are mended and go; children are edited and deleted
- * by hand; pods die and disks are replaced. At the end they do what messages tell them to do.
- *
- * Every method says what it did.
+ * Simulates users. They create, change, break, repair and delete packages, edit and delete children
+ * by hand, kill pods and replace disks. At the end they follow the advice in status messages. Every
+ * method returns a description of what it did.
  */
 export class Users {
   /** Objects by uid that carry a label of ours. */
@@ -99,7 +98,7 @@ export class Users {
     return `${shape.name} ${how}`;
   }
 
-  /** A package is deleted and at once made anew. */
+  /** Deletes a package and recreates it at once. */
   recreate(): string {
     const shape = this.#dice.pick(this.#shapes);
     if (this.#live(shape) !== undefined) {
@@ -146,7 +145,9 @@ export class Users {
     }
   }
 
-  /** Mends every package that is there and needs it: valid, enabled, not suspended. */
+  /**
+   * Repairs every existing package that needs it, so that it is valid, enabled and not suspended.
+   */
   mend(): void {
     for (const shape of SHAPES) {
       if (!this.#spoilt.has(shape.name) || this.#live(shape) === undefined) continue;
@@ -156,9 +157,9 @@ export class Users {
   }
 
   /**
-   * Sets the annotations that Stalled or Ready messages of collections ask for, and have asked for
-   * when this was called before: while caches are late, a message may be over in a moment. Says
-   * which.
+   * Sets the annotations that the Stalled or Ready messages of collections ask for, and returns a
+   * description of each. The advice must also have been there at the previous call, because a
+   * message may be short-lived while caches lag.
    */
   followAdvice(): readonly string[] {
     const before = new Set(this.#advised);
@@ -220,7 +221,7 @@ export class Users {
     return `${found.kind.kind} ${found.live.metadata.name}`;
   }
 
-  /** Takes our inventory label off a child: it falls out of every cache. */
+  /** Removes our inventory label from a child, so that it drops out of every cache. */
   unlabelChild(): string {
     const found = this.#child();
     if (found === undefined) return "nothing";
@@ -278,7 +279,7 @@ export class Users {
     return key.name;
   }
 
-  /** Members of a pod answer no more for some seconds. */
+  /** Makes the member in a pod unreachable for some seconds. */
   cutOff(later: (delayMs: number, run: () => void) => void): string {
     const ips = all(this.#server, KINDS.Pod).flatMap((pod) => pod.status?.podIP ?? []);
     if (ips.length === 0) return "nothing";

@@ -18,7 +18,7 @@ const BLOCK = CHECKSUM_BLOCK_BYTES;
 const KEPT_MAX = 5;
 const MDS_POLL_MS = 2_000;
 
-/** Acts on the maps beside the users. */
+/** Simulates the control plane, which changes the maps while the users work. */
 export class ControlPlane {
   /** No more snapshots are requested or deleted. */
   isOver = false;

@@ -96,7 +96,7 @@ const SHARED = ["crash", "stall", "mds-away", "planned-stop", "lease-ended"];
 /** Faults that lead to a rebuild are more frequent here. */
 const WEIGHTS: Readonly<Record<string, number>> = { "lost-disk": 3, "map-change": 4, slow: 2 };
 
-/** All of them. */
+/** All faults of a simulated volume with snapshots. */
 export const SNAPSHOT_FAULTS: readonly SnapshotFault[] = [
   ...FAULTS.filter(({ name }) => name !== "old-map").map((fault): SnapshotFault => ({
     name: fault.name,

@@ -6,7 +6,7 @@ import { wholenessOf } from "../world.ts";
 import type { SimStripe } from "./stripe.ts";
 import type { SnapshotWorld } from "./world.ts";
 
-/** Everything that is not at rest yet; empty if all is well. */
+/** Describes each piece of work that has not finished yet. The list is empty if all is done. */
 export function unfinished(world: SnapshotWorld): readonly string[] {
   const { spec } = world.stripes[0].maps;
   const { wanted, taken } = world.judge;

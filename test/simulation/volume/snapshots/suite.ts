@@ -17,7 +17,7 @@ import { Workload } from "./workload.ts";
 import { SnapshotWorld } from "./world.ts";
 
 const FAULT_STEPS = 7;
-/** After the last fault the volume is at rest within this time. */
+/** After the last fault, all work on the volume must finish within this time. */
 const HEAL_MS = 300_000;
 /** The longest time for which a fault goes on after it has struck. */
 const FAULT_MS_MAX = 20_000;

@@ -116,13 +116,13 @@ export class SnapshotWorld {
     }
   }
 
-  /** The client ends without a word. */
+  /** Kills the client, which gets no chance to close the volume. */
   kill(user: { readonly client: SimClient }): void {
     user.client.isDead = true;
     this.#forget(user);
   }
 
-  /** The client closes the volume in order. */
+  /** Closes the client's volume cleanly. */
   async close(user: User): Promise<void> {
     this.#forget(user);
     await user.opened?.device.close();
