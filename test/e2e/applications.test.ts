@@ -41,7 +41,7 @@ const CLASS_PODS = "app.kubernetes.io/component=function";
 const RECOVERY_MS = 240_000;
 
 let world: World;
-/** Undoes the setup of one application, in reverse order. */
+/** The steps that undo the setup of one application. They run in reverse order. */
 const cleanups: (() => unknown)[] = [];
 
 beforeAll(async () => {

@@ -1,6 +1,6 @@
-// A real Argo CD installs a release and a package from a Git repository by the commands of the guide,
-// reverts drift, prunes by policy, deploys a bundle, and shows a broken version as Degraded until
-// the next commit.
+// A real Argo CD installs a release and a package from a Git repository by the commands of the
+// guide, reverts drift, prunes by policy, deploys a bundle, and shows a broken version as Degraded
+// until the next commit.
 import { randomUUID } from "node:crypto";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";

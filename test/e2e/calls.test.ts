@@ -1,5 +1,5 @@
-// Calls that need not fail: while pods that hold objects are deleted and a node is drained, every call
-// gets its answer within its deadline. And functions that are plain HTTP servers.
+// Tests that every call is answered within its deadline while data pods are deleted and a node is
+// drained. Also tests functions that are plain HTTP servers.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { GatewayClient } from "./support/gateway.ts";
@@ -13,7 +13,7 @@ const CLASS = classOf(NAME);
 const ODGM = "app.kubernetes.io/component=odgm";
 const OBJECTS = 40;
 const EVERY_MS = 25;
-/** Time of a caller who can wait until a pod is there again, on a busy machine, too. */
+/** The call timeout. It is long enough for a pod to come back, even on a busy machine. */
 const PATIENCE_MS = 120_000;
 /** A plain HTTP server, as an author in any language writes it. */
 const GREET = `
@@ -50,7 +50,10 @@ afterAll(async () => {
   await world.dispose();
 }, 300_000);
 
-/** Writes, reads and functions in turn, at a steady pace, until `during` has ended. */
+/**
+ * Sends writes, reads and function calls at a steady pace until `during` ends; returns the
+ * failures.
+ */
 async function failuresWhile(during: () => Promise<unknown>) {
   const gateway = new GatewayClient(world.gateway.url, undefined, PATIENCE_MS);
   const calls: Promise<string | undefined>[] = [];
@@ -82,7 +85,7 @@ async function failuresWhile(during: () => Promise<unknown>) {
   return failures;
 }
 
-/** Waits until as many pods hold objects as are wanted, and all of them serve. */
+/** Waits until the wanted number of data pods exists, and all of them serve. */
 async function dataPodsReady() {
   await eventually("the pods that hold objects", 120_000, async () => {
     const [set] = await world.kube.list("statefulsets", ODGM);

@@ -1,6 +1,6 @@
 // PostgreSQL and `fio --verify` on claims of two copies, an unused volume and a retained one, while
-// targets, drivers, nodes and disks fail. No acknowledged commit or block is missing or wrong at any step,
-// status tells of each loss, and every volume is whole after it.
+// targets, drivers, nodes and disks fail. No acknowledged commit or block is missing or wrong at
+// any step, the status reports each loss, and every volume regains all copies afterwards.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { deployStorage } from "#hack/scripts/deploy/storage.ts";
@@ -88,7 +88,7 @@ async function lose(what: string, breakIt: () => Promise<void>): Promise<void> {
   passes = pass;
 }
 
-/** Every target serves, every volume has all copies, and status says so. */
+/** Waits until every target serves, every volume has all copies, and the status says so. */
 async function whole(): Promise<void> {
   for (const { name } of DISKS) {
     await waitCondition(world.kube, { kind: "osttarget", name }, IS_READY, MINUTES_3);
@@ -114,7 +114,7 @@ async function nodeOf(pod: string): Promise<string> {
   return String((await world.kube.get("pod", pod))?.spec?.["nodeName"]);
 }
 
-/** The target and every volume with a copy there tell that it is unavailable. */
+/** Waits until the target, and every volume with a copy on it, report it as unavailable. */
 async function isMissed(name: string): Promise<void> {
   const isDown = { type: "Ready", status: "False" };
   await waitCondition(world.kube, { kind: "osttarget", name }, isDown, MINUTES_3);

@@ -1,5 +1,5 @@
-// A claim from its making to a pod that writes to a mounted file system, while the driver that serves
-// it is killed and replaced. The writer counts only what is synced, and ends at the first error.
+// Tests a claim from its creation to a pod that writes to its file system, while the driver is
+// killed and replaced. The writer counts only synced data, and exits at the first error.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
@@ -256,7 +256,7 @@ async function untilRedundant() {
   return await waitCondition(world.kube, { kind: "rawstorvolume", name }, want, 180_000);
 }
 
-/** Changes the last bytes of the copy behind the target's back; the file system leaves them unused. */
+/** Corrupts the last bytes of a copy, which the file system does not use, and expects a repair. */
 async function rotsAndIsMended({ name, nodeName, path }: TargetDisk): Promise<void> {
   const id = String((await untilRedundant()).status?.["volumeId"]);
   const run = (script: string) => onNode(world, nodeName, "sh", "-ec", script);

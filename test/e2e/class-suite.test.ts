@@ -1,4 +1,5 @@
-// The suite of classes in a cluster; test/conformance/runner runs it in TestWorld and `oaas dev`.
+// Runs the shared suite of classes in a cluster. test/conformance/runner runs it in TestWorld and
+// `oaas dev`.
 import { afterAll, beforeAll, describe } from "@jest/globals";
 
 import { PROBE } from "#test/support/class-suite/everywhere.ts";

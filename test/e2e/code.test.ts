@@ -1,5 +1,5 @@
-// A class in TypeScript, from `kubectl apply` to calls: the sample, new code under load, broken code
-// that replaces nothing, bundles, and increments that count once while their pods die.
+// A class in TypeScript, from `kubectl apply` to calls: the sample, new code under load, broken
+// code that replaces nothing, bundles, and increments that count once while their pods die.
 import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";

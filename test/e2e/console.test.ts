@@ -1,5 +1,5 @@
-// `oaas console` in Chromium against a cluster. The page is loaded once, so everything that it shows
-// later has come through its watches. Screenshots go to .build/logs/console.
+// `oaas console` in Chromium against a cluster. The page is loaded once, so everything that it
+// shows later has come through its watches. Screenshots go to .build/logs/console.
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 

@@ -95,7 +95,7 @@ describe("deletionPolicy Delete", () => {
           ? true
           : undefined,
       );
-      // The same name again starts empty: nothing of the old data shines through.
+      // A new package of the same name starts empty, without any of the old data.
       await deploy(name, "Delete");
       expect(await world.gateway.entries(classOf(name), "a")).toBeUndefined();
       await world.kube.run("delete", "opackage", name, "--wait=true");
@@ -114,7 +114,7 @@ async function store(cls: string, id: string, entries: Record<string, string>): 
   });
 }
 
-/** Deploys a package with one object, deletes its namespace, and answers the claims that it had. */
+/** Deploys a package with one object, deletes its namespace, and returns the claims that it had. */
 async function loseNamespace(kube: World["kube"], name: string): Promise<readonly AnyObject[]> {
   await world.kube.run("create", "namespace", kube.namespace);
   await deploy(name, "Retain", kube);
@@ -181,7 +181,7 @@ describe("deletionPolicy Retain", () => {
     }
     await page.run("kubectl create namespace", { NS: namespace });
     for (const VOLUME of volumes) await page.run("kubectl patch pv", { VOLUME });
-    // Another tenant asks for these very volumes before their owner does.
+    // Another tenant claims the same volumes before their owner does.
     const greedy = volumes.map((volumeName, index) => claimFor(`greedy-${index}`, volumeName));
     for (const claim of greedy) await world.kube.apply(JSON.stringify(claim));
     for (const [index, VOLUME] of volumes.entries()) {

@@ -23,7 +23,7 @@ const BUCKET = "backups";
 const KEYS = { AWS_ACCESS_KEY_ID: "shop", AWS_SECRET_ACCESS_KEY: "only-for-this-test" };
 const TICKETS = Array.from({ length: 20 }, (_, n) => `ticket-${n}`);
 const READY = { type: "Ready", status: "True" };
-/** Time for the next scheduled backup, which must see the alarms before they are due. */
+/** The alarms' delay. It leaves time for the next scheduled backup, which must see them pending. */
 const ALARM_MS = 120_000;
 const SOURCE = `
 import { method, OaaSObject } from "oaas";

@@ -1,7 +1,7 @@
-// Everything that can happen to a grid of three nodes, one after the other, under clients outside of
-// the cluster that write and read all the time: processes, nodes, links and disks are lost and come
-// back. One history explains every answer, and nothing that was acknowledged is missing. This is the
-// full form; raft.test.ts is the short one.
+// Tests a grid of three nodes under a series of faults, while clients outside of the cluster write
+// and read: processes, nodes, links and disks are lost and come back. The history must be
+// linearizable, and no acknowledged write may be missing. raft.test.ts is the short form of this
+// test.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
@@ -30,14 +30,14 @@ const CLASS = "grid.Account";
 const ODGM = "app.kubernetes.io/component=odgm";
 /** The number of partitions, so that each member leads one. */
 const PARTITIONS = 3;
-/** The group behind a lost leader is told to have one again within this time. */
+/** The target time within which a group that has lost its leader has a new one. */
 const TARGET_MS = 2_000;
 
 let agreed: Agreed;
 let world: World;
 let grid: Collection;
 let traffic: Traffic;
-/** Silence of the partition whose leader was lost, for every loss. */
+/** For each fault, how long the partition that lost its leader acknowledged no write. */
 const losses: { readonly what: string; readonly ms: number }[] = [];
 
 /** Writes to stderr, so that the line appears at once rather than at the end of the test file. */
@@ -135,7 +135,7 @@ describe("a grid of three nodes, under load", () => {
 describe("disks that fill", () => {
   const spare = Array.from({ length: PARTITIONS }, (_, at) => idIn("spare", at, PARTITIONS));
 
-  /** New data is refused by every partition, and deletes pass. */
+  /** Checks that every partition refuses new data, and still accepts deletes. */
   async function refused(): Promise<void> {
     const { message } = await grid.notReady("StorageFull", 30_000);
     expect(message).toMatch(/the disk of member [01] is full/);

@@ -1,6 +1,6 @@
-// A Basic collection becomes Raft by one edit, under clients outside of the cluster. A pod is killed
-// at each step of the conversion. One history explains every answer, and nothing that was
-// acknowledged is missing.
+// A Basic collection becomes Raft by one edit, under clients outside of the cluster. A pod is
+// killed at each step of the conversion. The history must be linearizable, and no acknowledged
+// write may be missing.
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { Collection } from "./support/collection.ts";
@@ -11,7 +11,7 @@ import { gatewayOnEveryNode, oneGatewayLess, openWorld } from "./support/world.t
 
 const NAME = "notes";
 const ODGM = "app.kubernetes.io/component=odgm";
-/** The most that the clients of Traffic cover. */
+/** The most partitions that the clients of Traffic cover. */
 const PARTITIONS = 3;
 const BASIC = {
   collection: "growth.Note",

@@ -94,7 +94,7 @@ async function hasEvent(where: Kube, about: string, text: RegExp): Promise<void>
   await eventually(`an Event of ${about} with ${text.source}`, MINUTES_3, isThere, events);
 }
 
-/** Waits until the pod has ended well; returns what it printed. */
+/** Waits until the pod has succeeded, and returns its output. */
 async function outputOf(where: Kube, pod: string): Promise<string> {
   const phase = await eventually(
     `${pod} to end`,

@@ -84,7 +84,7 @@ const call = (token: string | undefined, id: string, fn: string, amount?: number
 
 const brief = ({ status, text }: Answer) => [status, text];
 
-/** The status that every gateway answers: each request opens a connection of its own. */
+/** Waits until every gateway returns this status. Each request opens a new connection. */
 async function untilAll(status: number, token: string, id = ALICE): Promise<void> {
   const headers = { authorization: `Bearer ${token}`, connection: "close" };
   await eventually(`status ${status} from every gateway`, 120_000, async () => {
@@ -246,7 +246,7 @@ const REFUSALS: readonly number[] = [
 describe("a class of another namespace", () => {
   const principal = { "x-oprc-principal": encodePrincipal(principalOf("login", "alice")) };
   let neighbor: Neighbor;
-  /** Everything that the other team can present. */
+  /** The sets of credentials that the other team can present. */
   let disguises: readonly Record<string, string>[];
   let before: unknown;
 

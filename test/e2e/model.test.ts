@@ -1,6 +1,7 @@
 // A package in the JSON of the Java platform, with every element that a user sets for one
-// environment, goes through `npm run convert` and kubectl unedited, and each element has its effect.
-// The documents are in support/model/testdata. The tests run in order: the last ones edit the package.
+// environment, goes through `npm run convert` and kubectl unedited, and each element has its
+// effect. The documents are in support/model/testdata. The tests run in order: the last ones edit
+// the package.
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -173,7 +174,7 @@ describe("functions", () => {
     expect((await deploymentOf("look"))?.spec).toMatchObject({
       template: { spec: { containers: [{ imagePullPolicy: "Never", resources }] } },
     });
-    // Only a function with minScale 0 has a state of sleep.
+    // Only a function with minScale 0 reports whether it is asleep.
     const { status } = await childOf<ClassRuntime>("classruntimes", "Book");
     const sleepers = status?.functions?.filter(({ sleep }) => sleep !== undefined);
     expect(sleepers?.map(({ name }) => name)).toEqual(["look"]);

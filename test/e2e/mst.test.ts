@@ -1,5 +1,5 @@
-// A class that merges: two replicas that both take writes; one after the other dies under load. Then
-// one whose data is in the memory of its pods, which go.
+// Tests a class with two Mst replicas, which both accept writes and die in turn under load. Then
+// tests a class that keeps its data in the memory of its pods, which are deleted.
 import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 

@@ -1,5 +1,5 @@
-// The command `oaas` with a cluster: a folder is deployed, called, changed and deployed again, and its
-// objects and log are read. docs/guides/first-class.md, last step.
+// Tests the command `oaas` with a cluster: a folder is deployed, called, changed and deployed
+// again, and its objects and log are read. This is the last step of docs/guides/first-class.md.
 import { execFile } from "node:child_process";
 import { mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -59,7 +59,7 @@ describe("while the operator is away", () => {
       return got.status === 200 ? got : undefined;
     });
     expect(JSON.parse(answer.text)).toEqual({ count: 1 });
-    // The operator goes first, then the package: nothing holds the deletion up.
+    // The operator is removed before the package, and the deletion must not be blocked.
     await world.kube.run("delete", "opackage", "rollout", "--wait=true", "--timeout=120s");
     await eventually("no child", 120_000, async () => {
       const kinds =

@@ -1,6 +1,7 @@
-// A disk of a node as an OstTarget: served, kept through restarts, refused by name when it is another
-// one, and let go only when nothing is on it. A disk is swapped as a person would: another file
-// system is mounted in its place, and the pod that had it open goes.
+// Tests a node's disk as an OstTarget: it is served, survives restarts, is refused with a named
+// reason if it is a different disk, and is released only when empty. A disk is swapped as an
+// administrator would: another file system is mounted in its place, and the pod that had it open is
+// deleted.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
@@ -138,7 +139,7 @@ describe("a blank disk", () => {
     expect(target.status?.["objects"]).toBe(0);
     expect(condition(target, "DiskHealthy")).toMatchObject({ status: "True" });
     expect(condition(target, "Registered")).toMatchObject({ status: "True" });
-    // The permission to format went with the pod that used it.
+    // The permission to format ended with the pod that used it.
     const [pod] = await rawstor.list("pods", "rawstor.io/target=one");
     expect(JSON.stringify(pod?.spec)).not.toContain("IfBlank");
   }, 180_000);
@@ -374,7 +375,7 @@ interface AuditEvent {
   readonly user: { readonly username: string };
 }
 
-/** Longer than the operator waits before it tells of mere counts. */
+/** Longer than the operator delays a status update in which only counts have changed. */
 const SETTLED_MS = 35_000;
 const QUIET_MS = 85_000;
 const OPERATOR_REPLICAS = 2;
@@ -398,7 +399,7 @@ describe("at rest, with targets and a package,", () => {
     );
     const who = new Set(renewals.map((event) => event.user.username.split(":").at(-1)));
     expect([...who].sort()).toEqual(["oaas-operator", "rawstor-operator"]);
-    // Each replica reads them every five minutes, so at most once here.
+    // Each replica reads the keys every five minutes, so at most once during this test.
     const keyPaths: readonly string[] = Object.values(CLUSTER_ISSUER_PATHS);
     const keyReads = events.filter((event) => keyPaths.includes(event.requestURI));
     expect(keyReads.length).toBeLessThanOrEqual(keyPaths.length * OPERATOR_REPLICAS);

@@ -116,7 +116,7 @@ describe("a node that is cut off", () => {
     try {
       await says(environment, /1 of 2 pods of oaas-operator are ready/, 180_000);
       expect(await world.kube.run("get", "environment", "default")).toContain("Degraded");
-      // The pod that is lost is replaced elsewhere long before its node is given up.
+      // The lost pod is replaced on another node long before Kubernetes gives up its node.
       await eventually("both operators", 240_000, async () => {
         const found = (await nodesOf("oaas-operator")).filter((one) => one !== String(node));
         return found.length === 2 ? true : undefined;

@@ -1,4 +1,5 @@
-// The main job: a package is applied, its functions answer through the gateway, its data survives.
+// Tests the main use case: a package is applied, its functions answer through the gateway, and its
+// data survives.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { LABELS } from "#api/meta/index.ts";

@@ -1,6 +1,6 @@
-// A collection of Raft groups under clients outside of the cluster: a pod dies, a node stops and comes
-// back, members are added and taken away by kubectl scale, the pods are rolled. One history explains
-// every answer, and nothing that was acknowledged is missing. grid.test.ts is the full form.
+// A collection of Raft groups under clients outside of the cluster: a pod dies, a node stops and
+// comes back, members are added and taken away by kubectl scale, the pods are rolled. The history
+// must be linearizable, and no acknowledged write may be missing. grid.test.ts is the full form.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import type { Agreed } from "./support/agreed.ts";

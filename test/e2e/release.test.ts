@@ -1,5 +1,5 @@
-// A cluster that knows nothing of this repository gets a release: the chart with Helm, then the same
-// by kubectl over the data that Helm's uninstall left.
+// Installs a release on a fresh cluster: first the chart with Helm, and then the manifests with
+// kubectl, over the data that Helm's uninstall has left.
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";

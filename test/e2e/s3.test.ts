@@ -1,6 +1,7 @@
-// From three disks to a bucket, on a cluster of its own. Five clients work while a gateway is killed
-// and a node is lost and replaced; a collection is restored from the bucket; deleted space returns;
-// and the store serves again from the backup of its index, by the commands of the runbook.
+// Tests an S3 store from three disks to a bucket, on its own cluster. Five clients work while a
+// gateway is killed and a node is lost and replaced; a collection is restored from the bucket;
+// deleted space returns; and the store serves again from the backup of its index, by the commands
+// of the runbook.
 import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -34,7 +35,7 @@ import { hostAddress, openWorld } from "./support/world.ts";
 
 const SAMPLE = join(import.meta.dirname, "..", "..", "config", "samples", "s3.yaml");
 const IMAGES = ["gateway", "mds", "odgm", "operator-oaas", "operator-rawstor", "ost", "s3"];
-/** The names in the sample. */
+/** The names of the store, the bucket and the key in the sample. */
 const [STORE, BUCKET, KEY] = ["main", "photos", "photos-writer"];
 const INDEX = `${STORE}-index`;
 const INDEX_PODS = `${LABELS.component}=odgm,app.kubernetes.io/instance=${INDEX}`;
@@ -71,7 +72,7 @@ let access: Access;
 let clients: readonly Client[];
 let rounds: Rounds;
 const stored: Stored[] = [];
-/** When the last of them had ended. */
+/** The time at which the last upload in `stored` ended. */
 let storedUntilMs: number;
 /** Segments that hold only deleted objects. */
 let garbage: readonly string[];
@@ -103,7 +104,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 }, 300_000);
 
-/** Set by the first step that fails. The later ones build on it, so they would only wait in vain. */
+/** The first step that failed. Later steps build on it, so they would only wait in vain. */
 let failedStep: string | undefined;
 
 function step(name: string, act: () => Promise<void>): void {
@@ -117,7 +118,7 @@ function step(name: string, act: () => Promise<void>): void {
   it(name, run, TEST_MS);
 }
 
-/** kubectl watches, which costs far less than polling. Returns the object. */
+/** Waits with a kubectl watch, which costs far less than polling. Returns the object. */
 async function watch(kind: string, name: string, until: string): Promise<AnyObject | undefined> {
   const wait = ["wait", `${kind}/${name}`, `--for=${until}`, `--timeout=${WAIT_MS}ms`];
   const args = ["-n", world.kube.namespace, ...wait];

@@ -112,7 +112,7 @@ async function call(fn: string, body = "0", id = "home"): Promise<string> {
 
 async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
   const seen = (): Promise<string> => world.kube.run("get", "classruntimes,pods,svc", "-owide");
-  // Each look starts kubectl, which competes with the pods for the cores.
+  // Each poll starts kubectl, which competes with the pods for the cores.
   const look = async (): Promise<true | undefined> => (await holds()) || delay(750, undefined);
   await eventually(what, WAIT_MS, look, seen);
 }

@@ -1,6 +1,6 @@
 // Snapshots of PostgreSQL under load, through the real external-snapshotter, while one target dies
-// and another is drained. Each kept snapshot, a clone and a backup made with restic become databases
-// that hold every commit from before them and none from after them.
+// and another is drained. Each kept snapshot, a clone and a backup made with restic become
+// databases that hold every commit from before them and none from after them.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
@@ -35,7 +35,10 @@ import { openWorld } from "./support/world.ts";
 const MINUTES_3 = 180_000;
 const EVERY_MS = 10_000;
 const SNAPSHOTS_MIN = 7;
-/** The first one stays throughout, so that it has been through every fault and deletion. */
+/**
+ * The number of kept snapshots. The first one stays throughout, so it meets every fault and
+ * deletion.
+ */
 const KEPT = 3;
 const CLAIM = `data-${DATABASE_POD}`;
 const SIZE = "128Mi";

@@ -151,7 +151,7 @@ it("after the first is deleted its address names the second, and is the first's 
   await world.kube.run("delete", "opackage", PACKAGE, "--timeout=120s");
   const full = `/api/namespaces/${PROD}/class/${CLASS}`;
   expect(await isGone("404 at the address of the first")).toContain(full);
-  // Another operator leads, and gateways ask it for all routes anew.
+  // Another operator becomes the leader, and the gateways fetch all routes from it again.
   await world.system.run("delete", "pods", "-l", "app.kubernetes.io/name=oaas-operator");
   await world.system.run("rollout", "status", "deployment/oaas-operator", "--timeout=120s");
   await world.system.run("rollout", "restart", "deployment/gateway");

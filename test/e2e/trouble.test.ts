@@ -1,4 +1,4 @@
-// Trouble of pods is told where the user looks: in the function's, the runtime's, the package's status.
+// Tests that problems of pods appear in the status of the function, the runtime and the package.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import type { AnyObject } from "./support/kube.ts";
@@ -47,7 +47,7 @@ describe("the reason shows up in the package's and the runtime's status when", (
     const echoImage = "oaas-operator.local/does-not-exist:1";
     await world.kube.apply(packageYaml({ ...base, name: "pull", echoImage }));
     await told("pull", /ImagePull/);
-    // Tools that wait for Ready by kstatus end here, too.
+    // Stalled also ends the wait of tools that use kstatus.
     const stalled = { type: "Stalled", status: "True", reason: "ImagePullFailed" };
     await waitCondition(world.kube, { kind: "opackage", name: "pull" }, stalled, 60_000);
   }, 180_000);

@@ -1,6 +1,6 @@
-// A former release is installed from its own commit, filled and put under write load. This release
-// goes over it by the commands of the guide, the former one comes back, and this one follows for good.
-// OAAS_UPGRADE_FROM names another commit to begin with.
+// Installs a former release from its own commit, fills it and puts it under write load. Then
+// upgrades to this release with the commands of the guide, rolls back, and upgrades again.
+// OAAS_UPGRADE_FROM names another commit to start from.
 import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -131,7 +131,7 @@ async function settled(images: readonly Pick<BuiltImage, "name" | "tag">[]): Pro
   await eventually("every pod replaced and every object Ready", MINUTES_8, isSettled, table);
 }
 
-/** Every client goes on; no call has failed that a retry does not heal. */
+/** Checks that every client makes progress, and that all failed calls succeeded on a retry. */
 async function served(step: string): Promise<void> {
   await traffic?.everywhere();
   for (const [name, client] of clients) {
@@ -160,13 +160,14 @@ async function withTarget<T>(use: (client: OstClient) => Promise<T>): Promise<T>
   }
 }
 
-/** Every acknowledged object of the clients, and the bytes of the target. */
+/** Checks every acknowledged object of the clients, and the bytes of the target. */
 async function hasEverything(): Promise<void> {
   for (const [shardType, cls] of Object.entries(CLASSES)) {
     const count = clients.get(shardType)?.acknowledged ?? 0;
     expect(count).toBeGreaterThan(0);
     for (let n = 0; n < count; n += 1) {
-      // Merging replicas may be behind for a moment; a wrong value is never waited out.
+      // Mst replicas may lag for a moment, so a missing value is retried. A wrong value fails at
+      // once.
       const entries = await eventually(`${cls}/n-${n}`, 30_000, () =>
         gateway.entries(cls, `n-${n}`),
       );

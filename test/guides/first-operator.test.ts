@@ -1,7 +1,7 @@
-// docs/guides/first-operator.md, as a stranger would follow it: the files and commands are those of
-// the page, the cluster is a real kube-apiserver. What is done in its place is only what `setup`
-// blocks say: the clone is this one, and npm's links are made without asking a registry (npm makes
-// one link per dependency; the clone is not touched by it).
+// Follows docs/guides/first-operator.md as a new user would, with the page's files and commands and
+// a real kube-apiserver. Only the `setup` blocks are replaced: the clone is this one, and npm's
+// links are made without a registry (npm makes one link per dependency, and does not change the
+// clone).
 
 import { execFile, spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
@@ -25,7 +25,7 @@ const STEPS = stepsOf(BLOCKS);
 const DEPENDENCIES = ["oaas-operator", "@types/node", "esbuild", "typescript"];
 /** Programs of dependencies that the guide calls. */
 const PROGRAMS = { tsc: "typescript/bin/tsc", esbuild: "esbuild/bin/esbuild" };
-/** With a socket as standard input and no SHLVL, bash takes itself for a remote shell and reads rc files. */
+/** If its input is a socket and SHLVL is unset, bash assumes a remote shell and reads rc files. */
 const BASH = ["--norc"];
 
 let folder: string;
@@ -48,7 +48,7 @@ afterAll(async () => {
   await rm(dirname(folder), { recursive: true });
 });
 
-/** What `npm install` would do. */
+/** Creates the links that `npm install` would create. */
 async function link(into: string): Promise<void> {
   const modules = join(into, "node_modules");
   await mkdir(join(modules, ".bin"), { recursive: true });
@@ -63,7 +63,7 @@ async function link(into: string): Promise<void> {
   }
 }
 
-/** Everything that the commands of a block need to run. */
+/** Returns the environment in which the commands of a block run. */
 async function environment(): Promise<NodeJS.ProcessEnv> {
   const { kubeconfigPath, kubectlCommand } = await cluster;
   const [kubectl = "kubectl"] = kubectlCommand;
@@ -88,10 +88,10 @@ async function shell(text: string, cwd = folder): Promise<Ran> {
   });
 }
 
-/** Instead of what runs in the background already, if anything. */
+/** Starts a command in the background, and stops the previous one first. */
 async function startInBackground(text: string): Promise<void> {
   await stopInBackground();
-  // `exec`: the signal is for the program and not for a shell around it.
+  // With `exec`, signals reach the program and not a shell around it.
   const args = [...BASH, "-c", `exec ${text}`];
   const child = spawn("bash", args, { cwd: folder, env: await environment() });
   for (const stream of [child.stdout, child.stderr]) {
@@ -100,7 +100,7 @@ async function startInBackground(text: string): Promise<void> {
   operator = child;
 }
 
-/** Ctrl-C. The operator must stop in good order and have met no error. */
+/** Stops the operator as Ctrl-C does. It must exit cleanly and must have had no error. */
 async function stopInBackground(): Promise<void> {
   if (operator === undefined) return;
   const ended = once(operator, "exit");
@@ -112,7 +112,7 @@ async function stopInBackground(): Promise<void> {
   expect(lines.at(-1)).toContain("manager stopped");
 }
 
-/** Runs a block as it is marked, and holds it to what the guide says. */
+/** Runs a block according to its marker, and compares the output with the guide. */
 async function follow({ block, prints }: Step): Promise<void> {
   if (block.info === "background") {
     await startInBackground(block.text);

@@ -1,4 +1,4 @@
-// The package of the framework, as somebody without a clone uses it: the file that npm packs, in a
+// Tests the framework's npm package as a user without a clone gets it: the packed file, in a
 // project whose compiler also checks our declarations.
 
 import { execFile } from "node:child_process";
@@ -40,7 +40,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true });
 });
 
-/** What the command printed; throws with all of it unless it ends with 0. */
+/** Runs Node and returns its output. Throws with the output unless the exit code is 0. */
 async function node(...args: readonly string[]): Promise<string> {
   const { stdout } = await run(process.execPath, args, { cwd: folder, env: ENV }).catch(
     (cause: Error & { readonly stdout?: string }) => {
@@ -88,7 +88,7 @@ describe("the package", () => {
     const bin = join(folder, "node_modules/oaas-operator/bin/oaas-operator-crd.mjs");
     expect(await node(bin, "--types", "page.ts", "--out", "crds")).toContain("wrote crds");
     const crd = await readFile(join(folder, "crds/pages.example.com.yaml"), "utf8");
-    // A tag of the types, one of the page's own alias of an integer, one of the kind.
+    // Check one tag each from the package's types, the page's own integer alias, and the kind.
     expect(crd).toContain("maxLength: 10000");
     expect(crd).toContain("format: int32");
     expect(crd).toContain("jsonPath: .status.words");

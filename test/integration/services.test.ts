@@ -1,4 +1,4 @@
-// The test services that this machine can have without a long build really serve.
+// Tests that the test services start and serve, if this machine can get them without a long build.
 import { afterEach, describe, expect, it } from "@jest/globals";
 
 import { startService, type RunningService } from "#test/support/services/index.ts";

@@ -1,4 +1,5 @@
-// A kernel of Debian, downloaded with apt and unpacked into the project's caches. It is not installed.
+// A kernel of Debian, downloaded with apt and unpacked into the project's caches. It is not
+// installed.
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, rename, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,7 +10,7 @@ import { check } from "#hack/cluster/run.ts";
 
 /** An unpacked kernel package. */
 export interface DebianKernel {
-  /** As `uname -r` prints it. */
+  /** The kernel's version, as `uname -r` prints it. */
   readonly release: string;
   /** Holds `boot` and `lib/modules`. */
   readonly root: string;

@@ -16,7 +16,7 @@ import { targetObjects } from "#workloads/mds/target-objects.ts";
 import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
 import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 
-/** Of the one volume that the map service knows. */
+/** The id of the only volume that the map service knows. */
 export const MAP_ID = "0195f6c2-7a1e-7c3d-9b40-5e2f10a4c6d8";
 /** Where the target listens. */
 export const TARGET = "127.0.0.1:7777";

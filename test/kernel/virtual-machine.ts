@@ -1,5 +1,6 @@
-// Runs one program as root under another kernel, in QEMU without acceleration and without a network.
-// The guest sees this machine's files read-only, a tmpfs at /run, and an empty disk as TMPDIR.
+// Runs one program as root under another kernel, in QEMU without acceleration and without a
+// network. The guest sees this machine's files read-only, a tmpfs at /run, and an empty disk as
+// TMPDIR.
 import { copyFile, mkdir, mkdtemp, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
@@ -13,7 +14,7 @@ import type { DebianKernel } from "./debian-kernel.ts";
 
 const BUSYBOX = "/bin/busybox";
 
-/** What this machine needs to start a guest, and what the guest takes from it. */
+/** The programs that this machine needs to start a guest, and those that the guest uses from it. */
 export const MACHINE_PROGRAMS: readonly HostProgram[] = [
   { program: "qemu-system-x86_64", package: "qemu-system-x86", purpose: "runs other kernels" },
   { program: "depmod", package: "kmod", purpose: "orders their modules" },
@@ -35,7 +36,7 @@ export interface GuestOptions {
 const MODULES = "crc32c_generic virtio_pci virtio_blk 9pnet_virtio 9p ext4 xfs fuse loop";
 const DISK_BYTES = 4 * 2 ** 30;
 
-/** Everything that the guest printed; its last words are `guest exit CODE`. */
+/** Runs the guest and returns its output, which ends with `guest exit CODE`. */
 export async function runGuest(kernel: DebianKernel, options: GuestOptions): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), "guest-"));
   try {

@@ -6,7 +6,7 @@ import { withLock } from "#hack/cluster/lock.ts";
 
 const DEADLINE_MS = 300_000;
 
-/** A folder of the caches that `fill` has filled once; it is complete or not there. */
+/** Returns a cache folder that `fill` fills once. The folder is either complete or absent. */
 export async function ensureCachedFolder(
   name: string,
   fill: (scratch: string) => Promise<void>,

@@ -33,7 +33,7 @@ const KEYS = {
   Tab: { windowsVirtualKeyCode: 9 },
 };
 const SHIFT = 8;
-/** Longer than a client's retries. */
+/** The timeout of a wait, which is longer than a client's retries. */
 const WAIT_MS = 120_000;
 
 type Send = <T>(method: string, params?: object) => Promise<T>;

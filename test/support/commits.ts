@@ -11,7 +11,7 @@ import { eventually } from "#test/e2e/support/kube.ts";
 const CLIENTS = 4;
 const ANSWER_MS = 10_000;
 const AGAIN_MS = 200;
-/** Between two commits of a client: the load is to last, not to fill the volume. */
+/** The pause between two commits of a client, so that the load lasts without filling the volume. */
 const PAUSE_MS = 20;
 const MORE_MS = 180_000;
 /** The SQL expression for a row's content, which makes a corrupted row detectable. */
@@ -20,7 +20,7 @@ const BODY = "repeat(md5(client || '-' || n), 32)";
 /** The current address of the database. */
 export interface DatabaseAddress {
   readonly psql: string;
-  /** 5432 if not given. */
+  /** The database's port; 5432 by default. */
   readonly port?: string;
   readonly host: () => Promise<string>;
 }
@@ -41,7 +41,7 @@ class Session {
     const args = ["-XAtq", "-v", "ON_ERROR_STOP=1", "-U", "postgres", "postgres"];
     const env = { ...process.env, PGHOST: host, PGPORT: port, PGCONNECT_TIMEOUT: "3" };
     this.#process = spawn(psql, args, { stdio: ["pipe", "pipe", "pipe"], env });
-    this.#process.stdin?.on("error", () => undefined); // `close` tells of the end.
+    this.#process.stdin?.on("error", () => undefined); // Reported by `close`.
     this.#process.stderr?.setEncoding("utf8").on("data", (text: string) => (this.#said += text));
   }
 
@@ -72,7 +72,7 @@ class Session {
   }
 }
 
-/** Load until {@link stop}. */
+/** Commits continuously until {@link stop}. */
 export class Commits {
   readonly #address: DatabaseAddress;
   /** The number of acknowledged commits of each client. */

@@ -1,4 +1,4 @@
-// Programs of others for tests, from conda-forge, installed once into the caches folder.
+// Installs third-party programs for tests from conda-forge, once, into the cache folder.
 import { join } from "node:path";
 
 import { findInPath } from "#hack/cluster/in-path.ts";

@@ -16,7 +16,10 @@ export interface DaemonOptions {
   readonly port: number;
 }
 
-/** Returns when the program accepts connections; the result ends it. It also ends with this process. */
+/**
+ * Starts the program and waits until it accepts connections. Returns a function that stops it. It
+ * also ends with this process.
+ */
 export async function startDaemon(options: DaemonOptions): Promise<() => Promise<void>> {
   const { argv, env, logPath, host, port } = options;
   const [program, ...args] = argv;

@@ -1,5 +1,5 @@
-// fio of this machine, installed as the cluster's own programs are if it is missing, and the load with
-// which it finds a block that is lost, old or torn.
+// Provides fio, and the load with which it finds lost, stale or torn blocks. If fio is missing, it
+// is installed like the cluster's own programs.
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 

@@ -1,11 +1,12 @@
-// Ports of loopback for programs that must be told theirs. They lie below the kernel's ephemeral
-// range, so no other socket gets one by chance before the program listens, or while it restarts.
+// Free loopback ports, for programs that cannot choose their own. They lie below the kernel's
+// ephemeral range, so no other socket gets one by chance before the program listens, or while it
+// restarts.
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import type { ListenOptions, Server } from "node:net";
 import { createServer } from "node:net";
 
-/** Ends where the node ports of Kubernetes begin. */
+/** The range of ports. It ends where the node ports of Kubernetes begin. */
 const RANGE = { first: 20_000, end: 30_000 };
 
 /** The first of `count` consecutive ports, reserved until this process ends. */

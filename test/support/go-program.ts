@@ -17,7 +17,7 @@ export interface GoProgram {
   readonly main: string;
 }
 
-/** Builds the program and answers its path. Another source is another program, built anew. */
+/** Builds the program and returns its path. The build is cached until the source changes. */
 export async function buildGoProgram(
   { name, module, main }: GoProgram,
   say: (line: string) => void,

@@ -8,7 +8,9 @@ import { expect } from "@jest/globals";
 /** Set by `npm run golden`. */
 const REWRITES = process.env["OAAS_GOLDEN"] === "1";
 
-/** Expects `actual` to be the text of the file at `path`; under `npm run golden` writes it there. */
+/**
+ * Expects `actual` to be the text of the file at `path`; under `npm run golden` writes it there.
+ */
 export function expectGolden(actual: string, path: string, rewrites = REWRITES): void {
   if (rewrites) {
     mkdirSync(dirname(path), { recursive: true });

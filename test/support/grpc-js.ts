@@ -1,8 +1,8 @@
-// Callers that are not ours: Google's gRPC for Node.
+// Third-party callers for tests, using Google's gRPC library for Node.
 import type { ChannelOptions } from "@grpc/grpc-js";
 import { Client, credentials } from "@grpc/grpc-js";
 
-/** Connects to host:port with the first call. */
+/** Returns a client that connects to host:port at its first call. */
 export function openGrpcJs(address: string, options: ChannelOptions = {}): Client {
   return new Client(address, credentials.createInsecure(), {
     "grpc.enable_http_proxy": 0,

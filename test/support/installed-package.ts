@@ -1,5 +1,5 @@
-// The package as `npm install` leaves it in a project, without a registry: the file that npm packs is
-// unpacked, and exactly the dependencies that its manifest names are linked beside it.
+// The package as `npm install` leaves it in a project, without a registry: the file that npm packs
+// is unpacked, and exactly the dependencies that its manifest names are linked beside it.
 import { execFile } from "node:child_process";
 import { chmod, mkdir, readFile, symlink } from "node:fs/promises";
 import { delimiter, dirname, join } from "node:path";

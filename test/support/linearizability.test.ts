@@ -212,7 +212,7 @@ describe("a history", () => {
   });
 });
 
-/** Tries every order. */
+/** Checks linearizability by brute force, trying every order. */
 function isLinearizableByForce(operations: readonly Op[], state: string): boolean {
   if (operations.every(({ told }) => told === undefined)) return true;
   const model = casModel();
@@ -251,7 +251,7 @@ describe("the search", () => {
       fc.property(fc.array(operation, { maxLength: 6 }), (list) => {
         const operations = list.map(({ lasts, isTold, seen, isSet, ...rest }, at): Op => {
           const output = { read: seen, write: "", cas: isSet }[rest.input.kind];
-          // Times are all different: the position breaks ties.
+          // Add the position to break ties, so that all times differ.
           const callAt = rest.callAt + at / 100;
           const told = { at: callAt + lasts + 0.001, output };
           return { ...rest, callAt, told: isTold || at % 2 === 0 ? told : undefined };

@@ -1,18 +1,18 @@
-// Is there an order in which the operations of a history could have happened one after the other,
-// each between its call and its return, with these results? Wing and Gong's search with a memory of
-// what was tried (Lowe 2017; the idea of Porcupine). Objects that do not touch each other are told
-// apart by their key and checked one by one, which is sound because linearizability is local.
+// Checks whether a history is linearizable: whether its operations could have happened one after
+// the other, each between its call and its return, with the recorded results. It uses Wing and
+// Gong's search with memoization (Lowe 2017; the idea of Porcupine). Independent objects are
+// separated by their key and checked one by one, which is sound because linearizability is local.
 
-/** One operation of one client. Times are of one clock, all different. */
+/** One operation of one client. All times come from one clock, and no two are equal. */
 export interface Operation<In, Out> {
   readonly client: string;
   readonly key: string;
   readonly input: In;
   readonly callAt: number;
   /**
-   * What came of it, and when it was told. Absent if nobody knows: it may have taken effect at any
-   * time after the call, or may still, or never. What is known to have had no effect is left out
-   * of a history.
+   * The result, and the time at which it was returned. Absent if the outcome is unknown: the
+   * operation may have taken effect at any time after the call, may still do so, or may never.
+   * Operations that are known to have had no effect are left out of a history.
    */
   readonly told?: { readonly output: Out; readonly at: number } | undefined;
 }
@@ -20,9 +20,9 @@ export interface Operation<In, Out> {
 /** The sequential specification of an object: its behaviour without concurrent operations. */
 export interface Model<State, In, Out> {
   readonly initial: State;
-  /** The state after, and the only result that this input can have. Changes nothing. */
+  /** Returns the next state and the only possible result of this input. Does not modify `state`. */
   step(state: State, input: In): { readonly state: State; readonly output: Out };
-  /** Equal for equal states only. */
+  /** Returns a key that is the same for two states only if they are equal. */
   keyOf(state: State): string;
   isEqual(one: Out, two: Out): boolean;
 }
@@ -40,12 +40,12 @@ export type Verdict<In, Out> =
       readonly best: readonly Operation<In, Out>[];
       readonly stuck: readonly Operation<In, Out>[];
     }
-  /** Too many orders to try. */
+  /** The search gave up, because there were too many orders to try. */
   | { readonly kind: "undecided"; readonly key: string };
 
 const STEPS_MAX = 2_000_000;
 
-/** Searches key by key and ends at the first that has no order, or too many to try. */
+/** Checks key by key, and stops at the first key that has no valid order or too many to try. */
 export function checkLinearizable<State, In, Out>(
   history: readonly Operation<In, Out>[],
   model: Model<State, In, Out>,
@@ -68,7 +68,7 @@ interface Event {
   readonly time: number;
   previous: Event | undefined;
   next: Event | undefined;
-  /** The return of a call. */
+  /** For a call event, the matching return event. */
   match: Event | undefined;
 }
 
@@ -136,7 +136,8 @@ class Search<State, In, Out> {
         if (next !== undefined) state = next.state;
         continue;
       }
-      // A return whose call is not ordered yet, or the end: the last choice was wrong.
+      // At a return whose call is not ordered yet, or at the end, the last choice was wrong:
+      // backtrack.
       const last = this.path.pop();
       if (last === undefined) return this.violation();
       this.mark(last.call, false);
@@ -238,8 +239,8 @@ export function registerModel(initial = ""): Model<string, RegisterInput, CasOut
 }
 
 /**
- * Checks registers that are only read and written. Each write of unknown outcome doubles the search.
- * If no read returned its value, it cannot change the verdict, so it is left out.
+ * Checks registers that are only read and written. Each write of unknown outcome doubles the
+ * search. If no read returned its value, it cannot change the verdict, so it is left out.
  */
 export function checkRegisters(
   history: readonly Operation<RegisterInput, CasOutput>[],

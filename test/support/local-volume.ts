@@ -26,7 +26,7 @@ const keyOf = (volumeId: string): Uint8Array => volumeKeyOf(KEY, volumeId);
 
 /** Options of a local volume. */
 export interface LocalVolumeOptions {
-  /** Empty; holds the disks of the targets. */
+  /** An empty folder for the disks of the targets. */
   readonly folder: string;
   readonly copies: number;
   readonly sizeBytes: number;

@@ -38,7 +38,7 @@ export class OaasDev {
     return this.#output;
   }
 
-  /** Waits for a text that has come since the last one that was waited for. */
+  /** Waits until this text is printed after the text that was last waited for. */
   async prints(text: string): Promise<void> {
     await waitUntil(
       () => this.#output.includes(text, this.#seen) || this.#child.exitCode !== null,
@@ -52,7 +52,7 @@ export class OaasDev {
     this.#seen = this.#output.indexOf(text, this.#seen) + text.length;
   }
 
-  /** Ctrl-C; answers the exit code. */
+  /** Stops the process as Ctrl-C does, and returns the exit code. */
   async stop(): Promise<unknown> {
     const ended = once(this.#child, "exit");
     this.#child.kill("SIGINT");

@@ -21,7 +21,7 @@ export interface ProviderOptions {
 /** The options that may differ between tokens. */
 export interface TokenOptions {
   readonly audience?: string;
-  /** 600 by default. */
+  /** The token's lifetime; 600 by default. */
   readonly ttlSeconds?: number;
   /** Additional claims. */
   readonly claims?: Readonly<Record<string, unknown>>;

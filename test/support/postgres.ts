@@ -1,4 +1,4 @@
-// PostgreSQL of this machine, installed as the cluster's own programs are if it is missing.
+// Provides PostgreSQL. If it is missing, it is installed like the cluster's own programs.
 import { existsSync, readdirSync } from "node:fs";
 
 import { hostRunner } from "#hack/cluster/run-host.ts";
@@ -7,7 +7,7 @@ import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 /** The folder in which Debian and Ubuntu install PostgreSQL, with a subfolder for each version. */
 const VERSIONS = "/usr/lib/postgresql";
 
-/** The folder of its programs, those of the newest version. */
+/** Returns the folder with the programs of the newest PostgreSQL version. */
 export async function databasePrograms(): Promise<string> {
   const program = {
     program: "postgres",

@@ -27,7 +27,7 @@ export interface Registry {
 
 const USER = "pusher";
 const PASSWORD = "correct horse";
-/** bcrypt of the password, which is all that the registry takes. */
+/** The bcrypt hash of the password. The registry accepts no other format. */
 const HASH = "$2b$04$r0e4kCaQYov5oRdLeQUJB.fQLSZfpA.RWYfXbk7Au2QHi2Jd3ESE.";
 const READY_DEADLINE_MS = 60_000;
 

@@ -1,5 +1,5 @@
-// Another release of this repository: its files from the git history, its images built by its own
-// scripts. Both stay in .build, so that a second run begins at once.
+// Provides another release of this repository: its files from the git history, and its images built
+// by its own scripts. Both are cached in .build, so that a second run starts at once.
 import { existsSync } from "node:fs";
 import { copyFile, mkdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -66,7 +66,7 @@ async function checkOut(commit: string, root: string): Promise<void> {
 }
 
 /**
- * Our packages as hard links: its own bootstrap replaces them if its lock file has others.
+ * Hard-links our packages. The release's bootstrap replaces them if its lock file differs.
  * @NOTE Its sources also run without that bootstrap, so package.json keeps `opossum` for them.
  */
 async function lendPackages(root: string): Promise<void> {

@@ -1,5 +1,5 @@
-// A wide-area link for tests: TCP proxies on one machine that delay bytes, share a bandwidth and can
-// be cut silently. A cut holds bytes and the ends of connections back, as a network that drops
+// A wide-area link for tests: TCP proxies on one machine that delay bytes, share a bandwidth and
+// can be cut silently. A cut holds bytes and the ends of connections back, as a network that drops
 // packets does; a closed socket would be noticed much sooner than a real outage is.
 import { once } from "node:events";
 import type { AddressInfo, Server, Socket } from "node:net";
@@ -149,7 +149,7 @@ class Flow {
         this.#send();
       });
     }
-    // "close" follows, and is passed on.
+    // A "close" event follows, which is forwarded.
     source.on("error", () => undefined);
     sink.on("drain", () => this.deliver());
   }

@@ -12,7 +12,10 @@ export function grpcPrefix(bytes: number): Buffer {
   return prefix;
 }
 
-/** Opens such clients, and closes them all. The server is expected to cut them, so errors are ignored. */
+/**
+ * Opens such clients, and closes them all. The server is expected to cut them, so errors are
+ * ignored.
+ */
 export class StalledClients {
   readonly sockets: Socket[] = [];
   readonly #sessions: ClientHttp2Session[] = [];

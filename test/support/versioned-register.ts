@@ -1,6 +1,6 @@
-// An object with one value and a version, as the REST surface shows it: a write adds one to the
-// version whatever was there, a conditional one only if the version is still the named one. Since
-// every effect shows in the version, a write that was carried out twice has no place in a history.
+// Models an object with one value and a version, as the REST API shows it. A write always
+// increments the version, and a conditional write does so only if the version is the expected one.
+// Every write shows in the version, so a history with a duplicated write is not linearizable.
 import type { Model } from "./linearizability.ts";
 
 /** An operation on the versioned object. */

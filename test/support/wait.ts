@@ -4,10 +4,10 @@ import { setTimeout as delay } from "node:timers/promises";
 
 /** The description and the deadline of a wait. */
 export interface WaitOptions {
-  /** Completes "waited 30 s for ...". */
+  /** The awaited event. It completes the message "waited 30 s for ...". */
   readonly what: string;
   readonly deadlineMs: number;
-  /** Pause between two looks; 100 ms by default. */
+  /** The pause between two polls; 100 ms by default. */
   readonly intervalMs?: number;
 }
 
@@ -20,9 +20,9 @@ export class WaitTimeoutError extends Error {
 type NotYet = false | null | undefined;
 
 /**
- * The first answer of `condition` that is not false, null or undefined. A condition that throws is
- * "not yet" too, so that it may hold expectations; its last error is in the message. At least one
- * look is taken, and one that does not come back ends at the deadline as well. Throws
+ * Polls `condition` and returns its first result that is not false, null or undefined. A condition
+ * that throws is retried too, so it may contain expectations; its last error is in the message. The
+ * condition is called at least once, and a call that hangs also ends at the deadline. Throws
  * {@link WaitTimeoutError}.
  */
 export async function waitUntil<T>(

@@ -1,10 +1,10 @@
-// Raft groups on three nodes with clients outside of the cluster, as tests of agreement begin and end.
+// Setup and teardown for tests of consensus: Raft groups on three nodes, with outside clients.
 import { Collection } from "./collection.ts";
 import { Traffic } from "./traffic.ts";
 import type { World } from "./world.ts";
 import { gatewayOnEveryNode, oneGatewayLess, openWorld } from "./world.ts";
 
-/** A Strong collection of three replicas a partition, hard-spread, and the load on it. */
+/** A Strong collection with three replicas per partition on different nodes, and the load on it. */
 export interface Agreed {
   readonly world: World;
   readonly collection: Collection;
@@ -13,7 +13,7 @@ export interface Agreed {
   close(): Promise<void>;
 }
 
-/** Everything is whole, and every partition has been written to. */
+/** Resolves once all replicas are healthy and every partition has been written to. */
 export async function openAgreed(options: {
   readonly namespace: string;
   readonly name: string;

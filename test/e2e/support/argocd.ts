@@ -1,5 +1,5 @@
 // A real Argo CD beside a cluster: Redis, the repository server and both controllers as processes
-// of this host, which take the cluster of the kubeconfig for the one that they run in.
+// of this host, which treat the cluster of the kubeconfig as their own.
 import { mkdir } from "node:fs/promises";
 import { delimiter, dirname, join } from "node:path";
 
@@ -14,12 +14,12 @@ import { logsOf } from "./own-cluster.ts";
 
 const HOST = "127.0.0.1";
 const NAMESPACE = "argocd";
-/** Stands in for the webhook of a Git server. */
+/** Argo CD polls at this interval, in place of a Git server's webhook. */
 const POLL_SECONDS = 10;
 
-/** Installs and starts it, with its files in `folder`; the result ends it. */
+/** Installs and starts Argo CD, with its files in `folder`. Returns a function that stops it. */
 export async function startArgoCd(cluster: Cluster, folder: string): Promise<() => Promise<void>> {
-  // The program of this package is every component, chosen by ARGOCD_BINARY_NAME.
+  // The package has one program for all components. ARGOCD_BINARY_NAME selects the component.
   const argocd = await ensureCondaProgram("argocd", "argocd-cli=3.3.6");
   const kustomize = await ensureCondaProgram("kustomize", "kustomize=5.8.1");
   const redisServer = await ensureCondaProgram("redis-server", "redis-server=8.8.0");
@@ -87,7 +87,9 @@ function components([redis = 0, repo = 0, metrics = 0, probe = 0, ...more]: read
   ];
 }
 
-/** The package has no manifests: the kinds get open schemas, and the controllers judge the fields. */
+/**
+ * The package has no manifests: the kinds get open schemas, and the controllers judge the fields.
+ */
 async function install(kube: Kube): Promise<void> {
   await kube.run("create", "namespace", NAMESPACE);
   for (const kind of ["Application", "ApplicationSet", "AppProject"]) {

@@ -1,5 +1,5 @@
-// `fio --verify` on a whole raw block claim, pass after pass. Every block carries its offset and the
-// number of its pass. `nextVerifiedPass` of verifier.ts follows the pod.
+// `fio --verify` on a whole raw block claim, pass after pass. Every block carries its offset and
+// the number of its pass. `nextVerifiedPass` of verifier.ts follows the pod.
 import { ensureFio, FIO } from "#test/support/fio.ts";
 
 import { loadToolImage } from "./tool-image.ts";
@@ -16,8 +16,9 @@ export interface BlockVerifier {
 }
 
 /**
- * Passes take the two halves of the device in turns, so the half of the last finished pass is always
- * whole. The first 4 KiB hold that pass's number, and shift the requests across chunk boundaries.
+ * Passes take the two halves of the device in turns, so the half of the last finished pass is
+ * always whole. The first 4 KiB hold that pass's number, and shift the requests across chunk
+ * boundaries.
  */
 function scriptOf(mib: number): string {
   const halfKib = (mib / 2) * 1024 - 128;

@@ -1,6 +1,6 @@
 // A StatefulSet of one pod that runs a script on a claim of the StorageClass `rawstor`.
 
-/** A pod that is replaced gets no time to end well: its successor recovers from the log. */
+/** A replaced pod gets no time for a clean shutdown, so its successor recovers from the log. */
 const GRACE_SECONDS = 1;
 
 /** The pod is `NAME-0`; its claim `data-NAME-0` is mounted at /data. */
@@ -35,7 +35,7 @@ export function claimOf(
   return JSON.stringify({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec });
 }
 
-/** The StatefulSet. */
+/** Returns the StatefulSet of one pod with its claim. */
 export function claimUser({ name, image, script, size }: ClaimUser): unknown {
   const labels = { app: name };
   const user = { runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532 };

@@ -9,7 +9,10 @@ import type { World } from "./world.ts";
  */
 const DEADLINE_MS = 3_000;
 const PATIENCE_MS = 5_000;
-/** Members are asked every second; a member that is silent for as long again is missed. */
+/**
+ * The time until a lost member is noticed. Members are polled every second, and may take as long
+ * again to answer.
+ */
 const NOTICED_MS = 2_500;
 
 /** Gives access to one OdgmCollection by its name. */
@@ -90,7 +93,10 @@ export class Collection {
     );
   }
 
-  /** Waits until every member leads its share of the partitions, or not. */
+  /**
+   * Waits until the leaders are evenly spread over the members, or with `isSo` false until they are
+   * not.
+   */
   async balanced(isSo: boolean, deadlineMs: number): Promise<void> {
     await eventually(
       `leadersBalanced: ${isSo}`,
@@ -110,13 +116,13 @@ export class Collection {
     return JSON.stringify(record?.data ?? {}).match(uuid) ?? [];
   }
 
-  /** Stores an object; `200`, or status and code of the refusal. Through this node's port. */
+  /** Stores an object through this node's port. Returns `200`, or the refusal's status and code. */
   async put(id: string, node?: string): Promise<string> {
     const body = JSON.stringify({ entries: { v: { data: "eA==", type: 0 } } });
     return await this.#call("PUT", id, node, body);
   }
 
-  /** Removes an object; `204`, or status and code of the refusal. */
+  /** Removes an object. Returns `204`, or the refusal's status and code. */
   async remove(id: string): Promise<string> {
     return await this.#call("DELETE", id, undefined);
   }

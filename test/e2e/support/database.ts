@@ -11,7 +11,7 @@ import type { World } from "./world.ts";
 
 const NAME = "database";
 
-/** The volume is formatted once; a database that was not finished is begun anew. */
+/** The volume is formatted once. An unfinished database initialisation is started again. */
 const SCRIPT = `set -e
 if [ ! -e /data/main ]; then
   rm -rf /data/new
@@ -36,7 +36,7 @@ export async function startDatabase(world: World): Promise<DatabaseAddress> {
   return await start(NAME);
 }
 
-/** Loads the image. The function that it answers starts the pod `NAME-0` on `data-NAME-0`. */
+/** Loads the image. Returns a function that starts the pod `NAME-0` on the claim `data-NAME-0`. */
 export async function prepareDatabases({
   cluster,
   kube,

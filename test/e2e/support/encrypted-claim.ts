@@ -24,7 +24,7 @@ const USERS = [
 
 const textOf = (name: string): string => `a-text-of-the-${name}-claim`;
 
-/** Leaves nothing behind. Needs room for four copies of 12Mi. */
+/** Runs the check and removes its objects. Needs room for four copies of 12Mi. */
 export async function checkEncryptedClaim(
   world: World,
   disks: readonly TargetDisk[],

@@ -45,7 +45,7 @@ function named(list: readonly AnyObject[], name: string): AnyObject {
   return found;
 }
 
-/** Runs a program on a node; throws with its words if it fails. */
+/** Runs a program on a node. Throws with its output if it fails. */
 export async function onNode(
   world: Pick<World, "cluster">,
   node: string,
@@ -76,9 +76,9 @@ export async function killProcess(
 }
 
 /**
- * Starts a stopped node and waits until this pod of it is Ready again. The status of its collection
- * does not say so by itself: until there is an operator again whose own node this was, it is as old as
- * the loss, and says that nothing is missing.
+ * Starts a stopped node and waits until this pod on it is Ready again. The collection's status is
+ * not enough: if the operator ran on that node, the status dates from before the loss until an
+ * operator is back, and shows nothing missing.
  */
 export async function takeBack(world: World, { pod, node }: Place): Promise<void> {
   const before = await containerOf(world, pod);
@@ -99,7 +99,7 @@ export async function deafen(world: World, node: string): Promise<void> {
   await onNode(world, node, ...(await deafness(world, node, "-A")));
 }
 
-/** The end of {@link deafen}. */
+/** Undoes {@link deafen}. */
 export async function hear(world: World, node: string): Promise<void> {
   await onNode(world, node, ...(await deafness(world, node, "-D")));
 }
@@ -113,7 +113,9 @@ async function deafness(world: World, node: string, verb: "-A" | "-D"): Promise<
 
 const FOREIGN = "not-ours";
 
-/** Fills a volume up to this percentage of its file system, 100 until nothing fits any more. */
+/**
+ * Fills a volume to this percentage of its file system. With 100, it writes until no space is left.
+ */
 export async function fillDisk(world: World, place: Place, percent: number): Promise<void> {
   const file = `${place.folder}/${FOREIGN}`;
   if (percent === 100) {
@@ -127,7 +129,7 @@ export async function fillDisk(world: World, place: Place, percent: number): Pro
   await onNode(world, place.node, "fallocate", "-l", `${missing}KiB`, file);
 }
 
-/** The end of {@link fillDisk}. */
+/** Undoes {@link fillDisk}. */
 export async function freeDisk(world: World, { node, folder }: Place): Promise<void> {
   await onNode(world, node, "rm", "-f", `${folder}/${FOREIGN}`);
 }
@@ -137,7 +139,7 @@ export async function emptyDisk(world: World, { node, folder }: Place): Promise<
   await onNode(world, node, "find", folder, "-mindepth", "1", "-delete");
 }
 
-/** Gives an image of the nodes another name, which is another image to Kubernetes. */
+/** Tags an image on the nodes with a new name, which Kubernetes treats as a different image. */
 export async function renameImage(world: World, from: string, to: string): Promise<void> {
   for (const node of world.cluster.nodes) {
     await onNode(world, node, "ctr", "-n", "k8s.io", "images", "tag", "--force", from, to);

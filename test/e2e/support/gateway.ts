@@ -15,7 +15,7 @@ export class GatewayClient {
   readonly #classes: string;
   readonly #timeoutMs: number;
 
-  /** Classes of this namespace; without one by their short addresses. */
+  /** Addresses the classes of this namespace. Without one, it uses their short addresses. */
   constructor(url: string, namespace?: string, timeoutMs = TIMEOUT_MS) {
     this.url = url;
     this.#timeoutMs = timeoutMs;

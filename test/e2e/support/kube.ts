@@ -1,4 +1,5 @@
-// kubectl as a test wants it: objects in and out, and waiting with the last thing seen in the error.
+// A kubectl wrapper for tests. It takes and returns objects, and a wait that times out reports what
+// it saw last.
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { Cluster } from "#hack/cluster/index.ts";
@@ -40,7 +41,7 @@ export class Kube {
     this.namespace = namespace;
   }
 
-  /** The same cluster, another namespace. */
+  /** Returns a client for another namespace of the same cluster. */
   in(namespace: string): Kube {
     return new Kube(this.cluster, namespace);
   }
@@ -70,7 +71,7 @@ export class Kube {
   }
 }
 
-/** Polls until `probe` answers a value. The error names `what` and what was seen last. */
+/** Polls until `probe` returns a value. The error names `what` and what was seen last. */
 export async function eventually<T>(
   what: string,
   deadlineMs: number,

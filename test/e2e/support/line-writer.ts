@@ -39,7 +39,7 @@ export function podOnClaim(claimName: string, script: string = SCRIPT): Record<s
 export interface Progress {
   /** The number of lines that the writer found at its start. */
   readonly found: number;
-  /** The number of its last synced line. */
+  /** The number of the last line that the pod has synced. */
   readonly last: number;
 }
 

@@ -14,7 +14,7 @@ const VOLUME = { kind: "rawstorvolume", name: "exported" };
 const CLIENT = "qemu";
 const MIB = 8;
 
-/** Leaves nothing behind. Needs room for two copies of 8Mi. */
+/** Runs the check and removes its objects. Needs room for two copies of 8Mi. */
 export async function copyOverNbd({ cluster, kube }: World): Promise<void> {
   await ensureQemu();
   const image = await loadToolImage(cluster, { name: "qemu-img", programs: [QEMU_IMG] });

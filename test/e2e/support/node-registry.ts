@@ -1,5 +1,5 @@
-// A registry on a node: its kubelet pulls from the node's loopback, where plain HTTP is allowed, and
-// the host pushes to the node's address.
+// A registry on a node: its kubelet pulls from the node's loopback, where plain HTTP is allowed,
+// and the host pushes to the node's address.
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

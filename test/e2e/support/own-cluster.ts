@@ -8,7 +8,7 @@ import { FAILURE_LOGS } from "#hack/scripts/deploy/e2e-cluster.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 
-/** An empty cluster. `name` has at most 13 characters. */
+/** Starts an empty cluster. `name` has at most 13 characters. */
 export async function openOwnCluster(
   name: string,
   nodes: number,

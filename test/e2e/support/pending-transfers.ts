@@ -1,5 +1,5 @@
-// Durable calls that stay pending through an upgrade. Each has recorded a charge and has moved or is
-// about to send its money, and fails at its last step for as long as the provider is down.
+// Durable calls that stay pending through an upgrade. Each has recorded a charge and has moved or
+// is about to send its money, and fails at its last step for as long as the provider is down.
 import { expect } from "@jest/globals";
 
 import { connect } from "#workloads/sdk/client/index.ts";
@@ -70,7 +70,7 @@ export class PendingTransfers {
       const path = `${cls}/objects/from-${id}/calls`;
       await eventually(`transfer ${id} to end`, WAIT_MS, async () => {
         const listed = await this.#request(`${path}?state=failing,waiting`);
-        // The pauses have grown to minutes.
+        // Retry by hand, because the backoff has grown to minutes.
         for (const call of (JSON.parse(listed) as { calls: { id: string }[] }).calls) {
           await this.#request(`${path}/${call.id}/retry`, { method: "POST" });
         }

@@ -17,7 +17,7 @@ export interface ClusterPrometheus {
   stop(): Promise<void>;
 }
 
-/** Starts one that scrapes every gateway each five seconds. */
+/** Starts a Prometheus that scrapes every gateway every five seconds. */
 export async function startClusterPrometheus(world: World): Promise<ClusterPrometheus> {
   const gateways = await world.system.list("pods", "app.kubernetes.io/name=gateway");
   const targets = gateways.map(({ status }) => `${String(status?.["podIP"])}:${METRICS_PORT}`);

@@ -19,10 +19,7 @@ export const VERSION = "1.2.3";
 /** The kubectl flag that selects the system namespace. */
 export const SYSTEM = "--namespace=oaas-system";
 
-/**
- * A cluster that knows nothing of this repository, a registry with the images of a release, and the
- * release's folder.
- */
+/** A fresh cluster, a registry with the images of a release, and the release's folder. */
 export class ReleaseCluster {
   readonly cluster: Cluster;
   /** Scratch folder; the release is in `release`. */

@@ -1,5 +1,5 @@
-// A client that behaves as docs/guides/upgrade.md asks: it retries after a lost connection and after
-// 502, 503 or 504. Any other answer, or a call that retries do not heal, is a failure.
+// A client that behaves as docs/guides/upgrade.md asks: it retries after a lost connection and
+// after 502, 503 or 504. Any other answer, or a call that retries do not heal, is a failure.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { errorMessage } from "#api/base/index.ts";

@@ -1,5 +1,5 @@
-// The commands of a page in docs/runbooks or docs/guides, run as they are written there: page and test
-// cannot differ.
+// Runs the commands of a page in docs/runbooks or docs/guides exactly as written, so that page and
+// test cannot differ.
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -14,8 +14,9 @@ const LIMIT_MS = 330_000;
 /** One runbook page. */
 export interface Runbook {
   /**
-   * Runs the one block that begins with `start`, with its words in capitals replaced by `values`;
-   * answers what it printed. Throws if a word is left, if a word has no place, or if a command fails.
+   * Runs the one block that begins with `start`, with its placeholders (words in capitals) replaced
+   * by `values`, and returns its output. Throws if a placeholder has no value, if a value has no
+   * placeholder, or if a command fails.
    */
   run(start: string, values?: Readonly<Record<string, string>>): Promise<string>;
 }
@@ -25,7 +26,7 @@ export async function openRunbook(name: string, cluster: Cluster): Promise<Runbo
   return await openPage(`runbooks/${name}`, cluster);
 }
 
-/** The page `name` of docs/guides, likewise; its commands run in the folder `cwd`. */
+/** Like {@link openRunbook}, for a page of docs/guides. Its commands run in the folder `cwd`. */
 export async function openGuide(name: string, cluster: Cluster, cwd?: string): Promise<Runbook> {
   return await openPage(`guides/${name}`, cluster, cwd);
 }

@@ -39,7 +39,10 @@ export async function moveSnapshot(from: Kube, name: string, to: Kube): Promise<
   await from.run("delete", `volumesnapshot/${name}`, `volumesnapshotcontent/${String(bound)}`);
 }
 
-/** Binds the volume of a claim to a new claim of the same name in another namespace; its name. */
+/**
+ * Binds the volume of a claim to a new claim of the same name in another namespace, and returns the
+ * volume's name.
+ */
 export async function moveClaim(from: Kube, name: string, to: Kube): Promise<string> {
   const { spec } = (await from.get("pvc", name)) ?? {};
   const volume = String(spec?.["volumeName"]);
@@ -88,7 +91,7 @@ export interface ClaimJob {
   readonly outside: { readonly nodeName: string; readonly path: string };
 }
 
-/** Makes the claim `data-NAME-0` and runs the job; answers its output. The claim stays. */
+/** Makes the claim `data-NAME-0` and runs the job; returns its output. The claim stays. */
 export async function runOnClaim(kube: Kube, job: ClaimJob): Promise<string> {
   const { name, image, script, outside } = job;
   await kube.apply(claimOf(name, job.size, job.dataSource, job.storageClass));

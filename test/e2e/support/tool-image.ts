@@ -27,7 +27,7 @@ export interface ToolImage {
   readonly folders?: readonly string[];
 }
 
-/** Builds the image and loads it on every node; its reference. */
+/** Builds the image, loads it on every node, and returns its reference. */
 export async function loadToolImage(cluster: Cluster, image: ToolImage): Promise<string> {
   const files = new Set([BUSYBOX, ...image.programs, ...(image.files ?? [])]);
   for (const program of image.programs) {

@@ -1,7 +1,7 @@
-// Clients outside of the cluster that write and read through any gateway they reach, and a record
-// of what they asked and were told, for the check that there is one history and nothing
-// acknowledged is missing. Every effect shows in an object's version, so a write that was
-// carried out twice has no place in it either.
+// Clients outside of the cluster that write and read through any gateway that they reach. Their
+// requests and responses are recorded, to check that the history is linearizable and that no
+// acknowledged write is missing. Every write raises an object's version, so a duplicated write
+// fails the check too.
 import { Agent, request } from "node:http";
 import { setTimeout as delay } from "node:timers/promises";
 
@@ -27,7 +27,7 @@ const PATIENCE_MS = 4_000;
 const CONNECT_MS = 1_000;
 /** After this many calls a client that had to turn to another gateway tries its own again. */
 const CALLS_AWAY_MAX = 100;
-/** Far beyond every target: only that writes come back at all is waited for. */
+/** Far longer than any target time. The wait only checks that writes resume at all. */
 const DEADLINE_OF_WRITES_MS = 60_000;
 
 type Asked = Operation<VersionedInput, VersionedOutput>;
@@ -35,7 +35,7 @@ type Asked = Operation<VersionedInput, VersionedOutput>;
 /** The outcome of one request. */
 type Outcome =
   | { readonly kind: "answered"; readonly output: VersionedOutput }
-  /** Surely not done. */
+  /** The request was certainly not executed. */
   | { readonly kind: "refused"; readonly code: string }
   | { readonly kind: "unknown"; readonly code: string };
 
@@ -52,7 +52,7 @@ export function partitionOf(id: string, partitions: number): number {
   return made.table[slotOf(xxh3, id)] ?? 0;
 }
 
-/** An id that begins like this, in this partition. */
+/** Returns an id with this prefix that belongs to this partition. */
 export function idIn(prefix: string, partition: number, partitions: number): string {
   for (let at = 0; ; at += 1) {
     const id = `${prefix}-${at}`;
@@ -81,7 +81,9 @@ class Connection {
     this.#agent.destroy();
   }
 
-  /** The answer, or why there is none and whether the request had been sent. */
+  /**
+   * Sends a request. Returns the response, or why there is none and whether the request was sent.
+   */
   async call(
     method: string,
     path: string,
@@ -153,7 +155,7 @@ export class Traffic {
   readonly #addresses: readonly string[];
   readonly #pauseMs: number;
   readonly #history: Asked[] = [];
-  /** Written at least once, by acknowledgement. */
+  /** The objects with at least one acknowledged write. */
   readonly #objects = new Set<string>();
   /** The most recently read version of each object. */
   readonly #versions = new Map<string, number>();
@@ -204,7 +206,7 @@ export class Traffic {
     await this.#until(`${count} more writes`, () => this.acknowledged >= want);
   }
 
-  /** Every partition has acknowledged writes that it had not when this was asked. */
+  /** Waits until every partition has acknowledged new writes. */
   async everywhere(): Promise<void> {
     const before = [...this.#counts];
     // An answer may already have been in transit when this wait began.
@@ -222,8 +224,8 @@ export class Traffic {
   }
 
   /**
-   * Per partition the longest time without an acknowledged write since this was asked last, in
-   * milliseconds: it begins with the last one before a loss and ends with the first one after it.
+   * Returns each partition's longest time without an acknowledged write since the previous call, in
+   * milliseconds. It lasts from the last acknowledgement before a fault to the first one after it.
    */
   takeSilences(): readonly number[] {
     const now = performance.now();
@@ -235,7 +237,7 @@ export class Traffic {
     return longest;
   }
 
-  /** Answers other than success since this was asked last, as `3x 503 NO_LEADER`. */
+  /** Returns the failures since the previous call, in the form `3x 503 NO_LEADER`. */
   takeCodes(): readonly string[] {
     const told = [...this.#codes].map(([code, count]) => `${count}x ${code}`);
     this.#codes.clear();
@@ -256,8 +258,8 @@ export class Traffic {
   }
 
   /**
-   * After {@link stop}: reads every object that was written, and looks for an order of everything
-   * that explains every answer. Throws with the best order if there is none.
+   * Call after {@link stop}. Reads every written object, and checks that the history is
+   * linearizable. Throws with the best order found if it is not.
    */
   async check(): Promise<void> {
     const objects = [...this.#objects];
@@ -340,7 +342,7 @@ export class Traffic {
         if (input.kind !== "read" && outcome.output !== false) this.#wrote(id);
         return outcome;
       case "unknown":
-        // A read without an answer says nothing.
+        // A read without an answer constrains nothing, so it is left out.
         if (input.kind !== "read") {
           this.#history.push(asked);
           this.#unknown += 1;
@@ -383,7 +385,7 @@ export class Traffic {
   }
 }
 
-/** The object of an answer to GET; undefined if the answer tells of none. */
+/** Returns the object in a response to GET, or undefined if the response has none. */
 function foundIn(answer: HttpAnswer): { version: number; value: string } | undefined {
   if (answer.status === 404 && codeOf(answer) === "NO_OBJECT") return { version: 0, value: "" };
   if (answer.status !== 200 || answer.etag === undefined) return undefined;

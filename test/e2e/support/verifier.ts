@@ -1,5 +1,6 @@
 // `fio --verify` in a pod with a claim, pass after pass. Every block carries its offset and the
-// number of its pass, so a lost, old or misplaced block is found, also by the next pod on another node.
+// number of its pass, so a lost, old or misplaced block is found, also by the next pod on another
+// node.
 import { ensureFio, FIO } from "#test/support/fio.ts";
 
 import { claimUser } from "./claim-user.ts";
@@ -36,7 +37,7 @@ export async function startVerifier({ cluster, kube }: World): Promise<void> {
   await kube.apply(JSON.stringify(claimUser({ name: NAME, image, script: SCRIPT, size: "64Mi" })));
 }
 
-/** Waits until the pod finishes another pass; answers its number. Throws if a pass has failed. */
+/** Waits until the pod finishes another pass; returns its number. Throws if a pass has failed. */
 export async function nextVerifiedPass(kube: Kube, deadlineMs: number): Promise<number> {
   const lastIn = (log: string): number => Number(/verified (\d+)\n$/.exec(log)?.[1] ?? 0);
   let first: number | undefined;

@@ -12,7 +12,7 @@ const NODE_PORT = 30080;
 const LOCAL_NODE_PORT = 30081;
 const LOCAL_SERVICE = "gateway-local";
 
-/** Everything that a test file needs. */
+/** The cluster and the clients that a test file uses. */
 export interface World {
   readonly cluster: Cluster;
   /** The file's own namespace. */
@@ -20,7 +20,7 @@ export interface World {
   /** Namespace oaas-system. */
   readonly system: Kube;
   readonly gateway: GatewayClient;
-  /** `host:port` of the gateways' node port, by node. */
+  /** The `host:port` of the gateways' node port, by node. */
   readonly gateways: ReadonlyMap<string, string>;
   /**
    * Deletes the file's packages, data and namespace, without waiting for the deletion to finish.
@@ -50,7 +50,10 @@ export async function openWorld(namespace: string, own?: Cluster): Promise<World
   };
 }
 
-/** The nodes have few disks, and later test files need those that this one has retained. */
+/**
+ * Releases the disks that this file has retained, because the nodes have few and later files need
+ * them.
+ */
 async function releaseRetainedDisks(kube: Kube): Promise<void> {
   for (const { metadata, spec = {} } of await kube.list("persistentvolumes")) {
     const claim = spec["claimRef"] as { readonly namespace?: string } | undefined;
@@ -61,9 +64,9 @@ async function releaseRetainedDisks(kube: Kube): Promise<void> {
 }
 
 /**
- * Gateways on every node, each behind a port of that node that leads nowhere else, as load balancers
- * use them: a lost node costs one gateway. Answers `host:port` of each; undone with
- * {@link oneGatewayLess}.
+ * Runs a gateway on every node, each behind a node port that leads only to that gateway, as with a
+ * load balancer. A lost node then costs one gateway. Returns the `host:port` of each.
+ * {@link oneGatewayLess} undoes this.
  */
 export async function gatewayOnEveryNode(world: World): Promise<readonly string[]> {
   const { system, gateways } = world;

@@ -1,4 +1,4 @@
-// The chat's page as its author serves it, and as a user with only a keyboard works with it.
+// Serves the chat's page as its author would, and operates it with the keyboard only.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";

@@ -7,7 +7,7 @@ import { link, makeFolder, ROOT } from "#test/integration/cli/project-folder.ts"
 /** The folder examples/. */
 export const EXAMPLES = join(ROOT, "examples");
 
-/** What running an example in the repository leaves behind. */
+/** The files that running an example in the repository leaves behind. */
 const LEFTOVERS = ["node_modules", ".oaas", ".env", "build"];
 
 /** Copies the sources of an example into `folder`. */

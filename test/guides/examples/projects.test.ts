@@ -1,4 +1,4 @@
-// Every folder of examples/ as its reader gets it: with the built package installed.
+// Tests every folder of examples/ as a reader gets it, with the built package installed.
 import { execFile } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { readFile, rm } from "node:fs/promises";

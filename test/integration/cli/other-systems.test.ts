@@ -1,5 +1,5 @@
 // The store of `oaas dev` with the branches for macOS and Windows, run on Linux. A lock of Windows
-// is played by flock.
+// is simulated with flock.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

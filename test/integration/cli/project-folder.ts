@@ -32,7 +32,9 @@ export async function link(folder: string, name: string, target: string): Promis
   await symlink(target, path);
 }
 
-/** A class Order whose method `go` returns an expression. Line 2 is `imports`, line 4 the method. */
+/**
+ * A class Order whose method `go` returns an expression. Line 2 is `imports`, line 4 the method.
+ */
 export function orderText(imports: string, expression: string): string {
   return `import { method, OaaSObject } from "oaas";
 ${imports}

@@ -17,7 +17,7 @@ import {
   type ResourceEvent,
 } from "#cli/console/protocol.ts";
 
-/** Breaks a page that treats it as HTML, as a path, or as already encoded. */
+/** A text that breaks a page which treats it as HTML, as a path, or as already encoded. */
 export const ODD_TEXT = "<img src=x> a/../b %2F 100% ?#+&";
 
 const TOKEN = "test-token";

@@ -1,5 +1,5 @@
-// A device in memory as a block device of this machine: what the kernel asks and what it gets when the
-// device fails, hangs or grows. Needs root, /dev/fuse and loop devices.
+// Serves an in-memory device as a block device of this machine. Tests the kernel's requests, and
+// their results when the device fails, hangs or grows. Needs root, /dev/fuse and loop devices.
 import { closeSync, constants } from "node:fs";
 import { open } from "node:fs/promises";
 
@@ -35,7 +35,7 @@ afterEach(async () => {
   await readiness.close();
 });
 
-/** Direct I/O needs memory at a page's start, which large buffers have. */
+/** Direct I/O needs page-aligned memory, which large buffers have. */
 async function withDisk<T>(
   use: (disk: Awaited<ReturnType<typeof open>>) => Promise<T>,
 ): Promise<T> {

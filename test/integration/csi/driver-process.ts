@@ -1,5 +1,6 @@
-// The real programs of a node on this machine: a target, the keeper, the driver. Needs root, /dev/fuse
-// and loop devices; what a test leaves behind, mounts and loop devices included, goes with clear().
+// The real programs of a node on this machine: a target, the keeper, the driver. Needs root,
+// /dev/fuse and loop devices; clear() removes what a test leaves behind, including mounts and loop
+// devices.
 import type { ChildProcess } from "node:child_process";
 import { execFileSync, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -18,7 +19,7 @@ export class NodeOfTest {
   readonly disk = this.#scratch.folder();
   readonly socket = `${this.folder}/csi.sock`;
 
-  /** A target; with `port`, at the place of one that was killed. */
+  /** Starts a target. With `port`, it takes the place of one that was killed. */
   async target(port = 0): Promise<OstProcess> {
     const args = ["--listen", `127.0.0.1:${String(port)}`];
     return await startOst({ dataDir: this.disk, args });

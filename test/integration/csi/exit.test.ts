@@ -1,4 +1,5 @@
-// The real driver ends when it must, and only then. Needs root, /dev/fuse and loop devices.
+// Tests that the real driver exits when it must, and only then. Needs root, /dev/fuse and loop
+// devices.
 import type { ChildProcess } from "node:child_process";
 import { execFile } from "node:child_process";
 import { once } from "node:events";
@@ -59,7 +60,7 @@ describe("a driver with a mounted volume", () => {
   afterAll(async () => {
     target.kill("SIGCONT");
     try {
-      // Here, because the synchronous unmount of `clear` would block the relay.
+      // Unstage here, because the synchronous unmount in `clear` would block the relay.
       await client.nodeUnstageVolume(volume, PATIENT);
     } finally {
       client.close();
@@ -164,7 +165,7 @@ describe("a driver with a mounted volume", () => {
     await beginUnmount("aborted");
     await end(driver, "SIGTERM");
     target.kill("SIGCONT");
-    // This one learns of the loss and ends before the kubelet asks.
+    // This driver notices the loss, and ends before the kubelet calls it.
     await end(await node.driver(), "SIGTERM");
     driver = await node.driver();
     client = createGrpcClient(Node, { address: `unix:${node.socket}` });

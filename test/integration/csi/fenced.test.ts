@@ -1,6 +1,6 @@
-// A mounted volume that another node takes, as after a lost node comes back: writes fail at once, the
-// mount ends without waiting, and the other node's data stays as it is. Needs root, /dev/fuse and loop
-// devices.
+// A mounted volume that another node takes, as after a lost node comes back: writes fail at once,
+// the mount ends without waiting, and the other node's data stays as it is. Needs root, /dev/fuse
+// and loop devices.
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, open, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -13,7 +13,7 @@ import { LocalVolume } from "#test/support/local-volume.ts";
 
 const SIZE_BYTES = 32 << 20;
 const FILE_BYTES = 4 << 20;
-/** Far less than the longest time of a request. */
+/** The time allowed for the unmount, which is far less than the timeout of a request. */
 const UNMOUNT_MS = 20_000;
 const run = promisify(execFile);
 

@@ -1,6 +1,6 @@
 // A volume that was made larger, mounted and not: its file system follows, and a node that may not
-// grow it while it is mounted says so instead of keeping the pod waiting. Needs root, /dev/fuse and loop
-// devices.
+// grow it while it is mounted says so instead of keeping the pod waiting. Needs root, /dev/fuse and
+// loop devices.
 import { mkdtemp, readFile, rm, statfs, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

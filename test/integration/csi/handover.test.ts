@@ -206,7 +206,7 @@ function failure(): string | undefined {
   return bed.spec().attachment?.failure;
 }
 
-/** Another client on node a fences its driver off. */
+/** Makes the mount fail: another client on node a fences off its driver. */
 async function failMount(): Promise<void> {
   await (await openVolume({ mds: bed.mds, volumeId: ID, node: "a" })).close();
   await until("the failure in the map", failure);
@@ -264,7 +264,7 @@ it("a restarted driver does not resume a volume that another node has written", 
   await a.startDriver();
   await until("the failure", async () => (await a.healthReasons()).includes("MountFailed"));
   await expect(write(pod, "stale", "synced")).rejects.toThrow();
-  // The kubelet believes the volume staged.
+  // The kubelet believes that the volume is still staged.
   const replacement = await a.publish("replacement");
   expect(await read(replacement)).toBe("by b");
   expect(await a.healthReasons(replacement)).toEqual([]);
@@ -339,7 +339,7 @@ it.each(["ext4", "block"])(
     await a.unpublish(pod);
     a.unstageUnused(500);
     await until("the release", () => bed.spec().attachment === undefined);
-    // The kubelet believes the volume staged.
+    // The kubelet believes that the volume is still staged.
     const found = await run("head", ["-c6", fileOf(await a.publish("late"))]);
     expect(found.stdout).toBe("cached");
   },

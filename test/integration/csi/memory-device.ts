@@ -1,11 +1,11 @@
-// A block device in memory that remembers how it was called.
+// A block device in memory that records its calls.
 import type { BlockDevice } from "#workloads/rawstor/index.ts";
 
-/** Zeros at first. */
+/** A block device in memory, which initially holds zeros. */
 export class MemoryDevice implements BlockDevice {
   bytes: Buffer;
   readonly calls: string[] = [];
-  /** Waited for by every write. */
+  /** Every write waits for this promise. */
   gate: Promise<void> = Promise.resolve();
 
   constructor(sizeBytes: number) {

@@ -1,5 +1,5 @@
-// Requests of the kernel that wait or fail, and the memory that they hold. Needs root, /dev/fuse and
-// loop devices.
+// Requests of the kernel that wait or fail, and the memory that they hold. Needs root, /dev/fuse
+// and loop devices.
 import { randomBytes } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 

@@ -1,8 +1,8 @@
-// csi-sanity, the conformance suite of CSI drivers, whole, against the real driver, keeper and target.
-// Objects of one target cannot grow and have no snapshots: test/e2e/claim-sanity.test.ts runs the
-// suite on the volumes of a cluster.
-// Long: about a minute, and two more to build it the first time. Run it when workloads/csi-driver,
-// workloads/core/rawstor/fuse or workloads/platform/kernel changed.
+// csi-sanity, the conformance suite of CSI drivers, whole, against the real driver, keeper and
+// target. Objects of one target cannot grow and have no snapshots: test/e2e/claim-sanity.test.ts
+// runs the suite on the volumes of a cluster. Long: about a minute, and two more to build it the
+// first time. Run it when workloads/csi-driver, workloads/core/rawstor/fuse or
+// workloads/platform/kernel changed.
 import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 
@@ -34,7 +34,7 @@ it("passes csi-sanity", async () => {
     `--csi.stagingdir=${node.folder}/staging`,
     `--csi.mountdir=${node.folder}/mount`,
     `--csi.testvolumesize=${String(64 << 20)}`,
-    // The suite asks the node alone, and a node never calls a volume larger than it is.
+    // The suite calls only the node service, which never reports more than a volume's real size.
     `--csi.testvolumeexpandsize=${String(64 << 20)}`,
     "--ginkgo.no-color",
   ];

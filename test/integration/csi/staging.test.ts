@@ -128,7 +128,7 @@ it("the next driver does not resume a volume that has lost writes", async () => 
   await stageAs("ext4");
   await replaceDriver(600_000);
   loseWrites();
-  // The next client knows nothing of the loss.
+  // A new device stands for the next client, which knows nothing of the loss.
   device = new MemoryDevice(16 * MIB);
   await replaceDriver();
   expect(await volumes.health(volumeId)).toEqual({ kind: "failed", reason: "lost" });

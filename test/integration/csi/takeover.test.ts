@@ -17,7 +17,7 @@ afterEach(async () => {
   await node?.clear();
 });
 
-/** Numbered blocks, each synced before the next; stops when told, and answers how many there are. */
+/** Writes and syncs numbered blocks one by one until `isDone`, and returns their count. */
 async function write(path: string, isDone: () => boolean): Promise<number> {
   const file = await open(path, "w");
   try {

@@ -1,5 +1,6 @@
-// fio writes a raw volume of two copies at random, reads everything back and compares checksums, again
-// and again while the volume's targets are killed in turn. Needs root, /dev/fuse and loop devices.
+// fio writes a raw volume of two copies at random, reads everything back and compares checksums,
+// again and again while the volume's targets are killed in turn. Needs root, /dev/fuse and loop
+// devices.
 import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -29,7 +30,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true });
 }, 60_000);
 
-/** Each target dies, is left out, and is current again. */
+/** Kills each target in turn, and waits until it was left out and has become current again. */
 async function killTargets(): Promise<void> {
   for (const at of [0, 1]) {
     await volume.killTarget(at);

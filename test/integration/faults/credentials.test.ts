@@ -1,4 +1,4 @@
-// Credentials as they lie on a disk: kubeconfigs, files that are replaced, plugins that are run.
+// Tests credentials on disk: kubeconfigs, files that are replaced, and exec plugins.
 
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -15,7 +15,9 @@ import { faultyServer } from "./support.ts";
 
 jest.setTimeout(60_000);
 
-/** Above this an operator with four watches and a lease is a nuisance to a server in trouble. */
+/**
+ * More requests from an operator with four watches and a lease would burden a struggling server.
+ */
 const REQUESTS_PER_MINUTE_MAX = 900;
 /**
  * Rates are measured over at least this window, because the start of a recovery is a short burst.
@@ -55,7 +57,7 @@ interface Operator {
   readonly namespace: string;
   readonly manager: Manager;
   readonly view: CacheView;
-  /** Names of widgets whose end the caches have told. */
+  /** The names of the widgets whose deletion the caches have reported. */
   readonly gone: string[];
   readonly relists: () => Promise<Readonly<Record<string, number>>>;
   readonly ended: () => boolean;
@@ -163,7 +165,7 @@ interface Fault {
   readonly lastsMs: number;
 }
 
-/** The one story of every fault; answers the operator, still running, for more questions. */
+/** Runs the common scenario with this fault. Returns the running operator for further checks. */
 async function survive(fault: Fault): Promise<Operator> {
   const { real, proxy } = server;
   const slug = fault.name.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-");
@@ -191,7 +193,7 @@ async function survive(fault: Fault): Promise<Operator> {
   expect(operator.ended()).toBe(false);
   expect(rejections).toEqual([]);
   expect(operator.gone).toContain("b");
-  // News arrive again.
+  // New changes must arrive again.
   await put("e", "later");
   await eventually("news arrive", () => isRight(operator, { ...after, e: "later" }));
   await pause(500);
@@ -232,7 +234,7 @@ async function changeWhileAway(
         await step();
         return true;
       } catch {
-        // The API server itself is away in some faults; `eventually` has the limit.
+        // Some faults take the API server itself down; `eventually` limits the wait.
         return false;
       }
     });
@@ -247,7 +249,7 @@ describe("an operator survives", () => {
       lastsMs: 1_500,
       begin: () => {
         const timer = setInterval(() => server.proxy.reset(), 200);
-        // On a fast machine those would meet watches only: every third call loses its connection, too.
+        // On a fast machine the resets would hit only watches, so every third call is dropped too.
         let calls = 0;
         server.proxy.answer = ({ url = "" }) =>
           !url.includes("watch=true") && ++calls % 3 === 1 ? "drop" : undefined;
@@ -259,7 +261,7 @@ describe("an operator survives", () => {
       },
     });
     expect(await operator.relists()).toEqual({ initial: expect.any(Number) });
-    // Five watches and at most sixteen connections for calls: none of the broken ones is left.
+    // There are five watches and at most sixteen connections for calls, so no broken one remains.
     expect(server.proxy.connections).toBeLessThanOrEqual(21);
     const read = async (path: string): Promise<string> => {
       const port = operator.manager.healthPort ?? 0;
@@ -388,7 +390,7 @@ describe("an operator survives", () => {
       name: "etcd compaction and restart",
       lastsMs: 500,
       begin: () => {
-        // Users go past the proxy; the operator's history ends here.
+        // Users bypass the proxy, so only the operator stops seeing changes from here on.
         server.proxy.answer = () => ({ status: 503 });
         server.proxy.reset();
         return Promise.resolve(async () => {
@@ -415,7 +417,7 @@ describe("an operator that is told to stop", () => {
     await userApply(server.real.user, WIDGET, widget("a", { text: "after" }, ns));
     const toldAtMs = performance.now();
     await operator.stop();
-    // The limit of the drain, one attempt to give the lease back, and room for a busy machine.
+    // Allow for the drain timeout, one attempt to release the lease, and a busy machine.
     expect(performance.now() - toldAtMs).toBeLessThan(6_000);
   });
 });

@@ -5,7 +5,7 @@ import type { AddressInfo, Socket } from "node:net";
 
 import type { ServerIdentity } from "./authority.ts";
 
-/** An answer in the API server's place; after `drop` the connection ends without one. */
+/** A response that replaces the API server's. With `drop`, the connection ends without one. */
 export type Answer = { readonly status: number; readonly retryAfterSeconds?: number } | "drop";
 
 /** A request as the proxy received it. */
@@ -31,16 +31,16 @@ interface Exchange {
 }
 
 /**
- * A proxy before a real API server, on loopback over TLS, that does to connections what networks,
- * load balancers and overloaded servers do. It ends TLS with a certificate of its own, so that it
- * can also answer in the server's place, and passes everything else on unchanged.
+ * A TLS proxy on loopback in front of a real API server. It injects the faults of networks, load
+ * balancers and overloaded servers. It terminates TLS with its own certificate, so that it can
+ * answer in place of the server, and forwards everything else unchanged.
  */
 export class FaultProxy {
   /** Every request, oldest first; tests may clear it. */
   readonly seen: SeenRequest[] = [];
   /** Called for every request. If it returns undefined, the request is forwarded. */
   answer: (request: IncomingMessage) => Answer | undefined = () => undefined;
-  /** Bearer tokens that become others on their way. */
+  /** Maps bearer tokens to the ones that the proxy sends in their place. */
   readonly tokens = new Map<string, string>();
   readonly #options: FaultProxyOptions;
   readonly #server: Server;
@@ -88,7 +88,7 @@ export class FaultProxy {
     return this.#sockets.size;
   }
 
-  /** Every connection ends with a TCP reset. */
+  /** Ends every connection with a TCP reset. */
   reset(): void {
     for (const socket of this.#sockets) socket.resetAndDestroy();
   }
@@ -98,7 +98,7 @@ export class FaultProxy {
     for (const exchange of this.#exchanges) if (exchange.isWatch) exchange.silent = true;
   }
 
-  /** While true no byte of any answer leaves, on old and new connections. */
+  /** While true, no response bytes are sent on any connection, old or new. */
   set blackHole(on: boolean) {
     this.#blackHole = on;
     if (on) for (const exchange of this.#exchanges) exchange.silent = true;

@@ -36,13 +36,13 @@ export interface FaultyServer {
   readonly proxy: FaultProxy;
   /** The configuration with which the operator reaches the API server through the proxy. */
   readonly access: InClusterConfig;
-  /** A token that the API server refuses as it refuses an expired one. */
+  /** An invalid token, which the API server refuses in the same way as an expired one. */
   readonly spentToken: string;
   /** The token in the operator's file. */
   token(): string;
   /** Puts a new token into the file, as the kubelet does. */
   renewToken(): Promise<void>;
-  /** Another authority for the proxy; the operator's file still has the old one. */
+  /** Gives the proxy a new certificate authority. The operator's file still has the old one. */
   rotateAuthority(): Promise<ServerIdentity>;
   /** Puts an authority into the operator's file. */
   publish(identity: ServerIdentity): void;
@@ -53,7 +53,7 @@ export interface FaultyServer {
   close(): Promise<void>;
 }
 
-/** Starts everything. */
+/** Starts the API server and the fault proxy. */
 export async function faultyServer(): Promise<FaultyServer> {
   const real = await realServer(NAME);
   const name = nameInCheckout(NAME);
@@ -148,7 +148,8 @@ async function adminOf(real: RealServer): Promise<{
   };
   return {
     token,
-    // Bound to an object that is then deleted: not valid any more, without waiting for its time.
+    // The token is bound to an object that is then deleted, so it is invalid without having to
+    // expire.
     async spentToken({ user }) {
       const secret = {
         apiVersion: "v1",

@@ -1,4 +1,4 @@
-// Exports figures of a function as gateways and kubelets do, for a Prometheus of the test.
+// Exports a function's metrics as gateways and kubelets do, for the test's Prometheus.
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 

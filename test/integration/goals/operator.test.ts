@@ -86,7 +86,7 @@ async function statusOf(name: string): Promise<NonNullable<Seen["status"]>> {
   return (JSON.parse(stdout) as Seen).status ?? {};
 }
 
-/** Says how the pod with this image is, as its kubelet would. */
+/** Reports the readiness of the pod with this image, as its kubelet would. */
 async function report(image: string, isReady: boolean): Promise<void> {
   const pod = await waitUntil(
     async () => {

@@ -37,7 +37,7 @@ describe("a Prometheus", () => {
     const query = queryOf(`${service.url}/`);
     const figures = await waitUntil(async () => {
       const found = figuresOf(await takeSnapshot(query, 1, never), of);
-      // A rate over a minute of series that are some seconds old is that much lower.
+      // The series are only seconds old, so their rate over a minute is proportionally lower.
       const { okRps = 0 } = found.calls.get("add") ?? {};
       return okRps > 2 ? found : undefined;
     }, FIGURES);

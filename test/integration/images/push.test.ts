@@ -1,6 +1,6 @@
 // `npm run images -- push` as a person types it, against a real registry. The image is the one that
-// has everything: native packages, and programs of Debian packages. First run: two downloads of Node
-// and its libraries; they stay in the caches folder.
+// has everything: native packages, and programs of Debian packages. First run: two downloads of
+// Node and its libraries; they stay in the caches folder.
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -63,7 +63,7 @@ test("a tag is an index of both architectures, with the digests that were writte
   });
 });
 
-// Machine numbers of ELF files.
+// The numbers are the machine types in ELF headers.
 test.each([
   ["amd64", "x64", "lib64/ld-linux-x86-64.so.2", 62],
   ["arm64", "arm64", "lib/ld-linux-aarch64.so.1", 183],

@@ -4,7 +4,7 @@ import type { ClassRuntime, ClassRuntimeSpec, FunctionSpec } from "#api/oaas/v1a
 /** A function spec with only the required fields. */
 export const PLAIN: FunctionSpec = { name: "plain", provision: { knative: { image: "plain:1" } } };
 
-/** Everything else. */
+/** A function that sets all remaining fields. */
 export const FULL: FunctionSpec = {
   name: `Cart.${"long".repeat(25)}`,
   timeoutMs: 600_000,

@@ -1,5 +1,5 @@
 // The validation of Knative Serving, with its default settings, accepts every Service that the
-// operator renders, and refuses each function that the operator keeps away from it.
+// operator renders, and refuses each function that the operator does not run on Knative.
 import { beforeAll, describe, expect, it } from "@jest/globals";
 
 import type { ClassRuntimeSpec, FunctionSpec, KnativeProvision } from "#api/oaas/v1alpha1/index.ts";

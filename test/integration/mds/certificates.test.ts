@@ -1,5 +1,5 @@
-// The Rawstor operator makes the certificates of mds and its clients with the rights that it has, and
-// copies the latter once the CSI driver is installed.
+// The Rawstor operator makes the certificates of mds and its clients with the rights that it has,
+// and copies the latter once the CSI driver is installed.
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";

@@ -1,5 +1,5 @@
-// mds on a real API server, with a real target: maps are watched, changed by compare-and-swap, and
-// let go.
+// Tests mds on a real API server with a real target: maps are watched, changed by compare-and-swap,
+// and released.
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

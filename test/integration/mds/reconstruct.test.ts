@@ -105,7 +105,7 @@ it("brings back the map of a volume with its data, after a dry run", async () =>
   await volume.close();
   expect((await run(true)).text).toContain("0 of 1 maps stored");
 
-  // The store is gone: nothing tells mds to release the objects.
+  // Simulate the loss of the store, in which mds is never told to release the objects.
   await mds.close(100);
   const unfinished = JSON.stringify({ metadata: { finalizers: null } });
   await cluster.kubectl(["patch", "rawstormap", ID, "--type=merge", "-p", unfinished]);

@@ -33,7 +33,7 @@ interface DashboardFile {
   }[];
 }
 
-/** Queries of the dashboards, with a value for each variable, by where they stand. */
+/** Returns the dashboards' queries by their location, with a value for each variable. */
 export function dashboardQueries(): ReadonlyMap<string, string> {
   const folder = join(FOLDER, "dashboards");
   const files = readdirSync(folder).map(

@@ -1,6 +1,6 @@
-// Every metric that a rule, an alert or a dashboard of config/monitoring asks for is in what the real
-// programs answer: a gateway, members of a Raft and of an Mst class, a storage target, an S3
-// gateway in this process, and both operators on an API server.
+// Tests that the real programs export every metric that a rule, an alert or a dashboard of
+// config/monitoring uses. The programs are a gateway, members of a Raft and of an Mst class, a
+// storage target, an S3 gateway in this process, and both operators on an API server.
 import { join } from "node:path";
 
 import { ListBucketsCommand } from "@aws-sdk/client-s3";

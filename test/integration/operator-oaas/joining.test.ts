@@ -1,5 +1,6 @@
 // Two real API servers, each with the operator under its generated rights. One joins the other with
-// the output of `oaas join`, and the hub reaches it only through a proxy, with that account's token.
+// the output of `oaas join`, and the hub reaches it only through a proxy, with that account's
+// token.
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 

@@ -41,7 +41,7 @@ function luaText(value: unknown): string {
   return `{${entries.join(", ")}}`;
 }
 
-/** The health that the script for the object's kind answers, as `STATUS MESSAGE`. */
+/** Returns the result of the health script for the object's kind, as `STATUS MESSAGE`. */
 async function healthOf(object: Recorded["object"]): Promise<string> {
   const [group = ""] = object.apiVersion.split("/");
   const script = scripts[`${PREFIX}${group}_${object.kind}`];
@@ -68,7 +68,7 @@ describe("health", () => {
         ({ spec }) => spec as { readonly group: string; readonly names: { readonly kind: string } },
       )
       .map(({ group, names }) => `${PREFIX}${group}_${names.kind}`)
-      // Programs write it, and nothing waits for its Ready.
+      // Only programs write a RawstorMap, and no tool waits for it to be Ready.
       .filter((key) => !key.endsWith("_RawstorMap"));
     expect(Object.keys(scripts)).toEqual(expect.arrayContaining(kinds));
   });

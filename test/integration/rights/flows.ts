@@ -55,7 +55,7 @@ async function untilCount(world: World, kind: string, namespace: string, count: 
   });
 }
 
-/** Packages come, shrink, depend on each other, and go. */
+/** Creates, shrinks and deletes packages, including ones that depend on each other. */
 export async function packages(world: World, namespace: string): Promise<void> {
   const full = { name: "a", functions: ["f", "g"], template: "Cloud", deployed: true } as const;
   await world.apply(packageOf(full, namespace));
@@ -66,7 +66,8 @@ export async function packages(world: World, namespace: string): Promise<void> {
     const secrets = await world.list("secrets", namespace);
     return secrets.some(({ metadata }) => metadata.name.endsWith("-tls"));
   });
-  // Autoscalers and budgets go with the template; one function goes with all it has.
+  // The new template removes autoscalers and budgets, and one function is removed with its
+  // children.
   await world.apply(packageOf({ ...full, functions: ["f"], template: "Dev" }, namespace));
   await untilCount(world, "deployments", namespace, 1);
   await untilCount(world, "horizontalpodautoscalers", namespace, 0);
@@ -128,7 +129,7 @@ interface ClaimSpec {
   readonly resources: { readonly requests: { readonly storage: string } };
 }
 
-/** A volume behind a member's claim is kept; the claim grows. */
+/** Retains the volume behind a member's claim, and grows the claim. */
 export async function keptVolume(world: World, namespace: string): Promise<void> {
   const shape = {
     name: "kept",
@@ -178,7 +179,7 @@ export async function keptVolume(world: World, namespace: string): Promise<void>
   await world.cluster.kubectl(["delete", "opackage", "kept", "-n", namespace]);
 }
 
-/** A backup and a restore of it begin; no node runs them. */
+/** Starts a backup and a restore of it. There is no node to run them. */
 export async function backups(world: World, namespace: string): Promise<void> {
   await world.apply({
     apiVersion: OAAS,
@@ -239,7 +240,7 @@ export async function issuer(world: World, name: string): Promise<void> {
   });
 }
 
-/** A target comes and goes; a volume waits for a place. */
+/** Creates and deletes a target, and creates a volume that waits for placement. */
 export async function storage(world: World, namespace: string): Promise<void> {
   await world.apply({ apiVersion: "v1", kind: "Node", metadata: { name: "node-1" } });
   await world.apply({

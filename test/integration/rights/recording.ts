@@ -1,22 +1,25 @@
-// What the operators asked of the API server, by its own audit log: which right each request used,
-// where, and by which role it was allowed. The log is the server's, so nothing that an operator does
-// can be missing from it.
+// Reads the operators' requests from the API server's audit log: which right each one used, in
+// which namespace, and which role allowed it. The server writes the log, so no request can be
+// missing.
 import { readWholeLines } from "#test/support/whole-lines.ts";
 
 /** One request of an operator. */
 export interface AuditedRequest {
-  /** `oaas-operator`, of `system:serviceaccount:oaas-system:oaas-operator`. */
+  /**
+   * The account's name, such as `oaas-operator` for
+   * `system:serviceaccount:oaas-system:oaas-operator`.
+   */
   readonly operator: string;
   readonly apiGroup: string;
   /** The requested resource, including its subresource. */
   readonly resource: string;
-  /** Two where an apply has created: the API server asks for both rights. */
+  /** An apply that creates an object has two verbs, because the API server checks both rights. */
   readonly verbs: readonly string[];
   /** Empty for cluster-scoped objects and all namespaces. */
   readonly namespace: string;
   readonly name: string;
   readonly code: number;
-  /** `Role/oaas-operator` that allowed it; empty where it was refused. */
+  /** The role that allowed the request, such as `Role/oaas-operator`; empty if it was refused. */
   readonly role: string;
   readonly uri: string;
 }
@@ -48,7 +51,7 @@ export async function readRecording(
   return { requests: lines.flatMap((line) => requestOf(JSON.parse(line) as AuditEvent)), end };
 }
 
-/** Every request once: a watch when it begins, anything else when it ends. */
+/** Counts each request once: a watch when it begins, and any other request when it ends. */
 function requestOf(event: AuditEvent): readonly AuditedRequest[] {
   const operator = OPERATOR.exec(event.user.username)?.[1];
   const { objectRef: ref, verb } = event;
@@ -64,7 +67,7 @@ function requestOf(event: AuditEvent): readonly AuditedRequest[] {
       apiGroup,
       resource: subresource === "" ? resource : `${resource}/${subresource}`,
       verbs: verb === "patch" && code === 201 ? ["patch", "create"] : [verb],
-      // A Namespace is no object in itself.
+      // A Namespace object does not lie in a namespace, not even its own.
       namespace: resource === "namespaces" ? "" : namespace,
       name,
       code,

@@ -1,6 +1,6 @@
-// The operators under exactly the rights that are generated for them: once in all namespaces, once
-// with Roles in a single one. Nothing they ask for is refused, nothing that is granted goes unused
-// without a reason, and where they serve one namespace the others are out of their reach.
+// Runs the operators with exactly their generated rights: once in all namespaces, and once with
+// Roles in a single one. No request may be refused, no right may go unused without a reason, and an
+// operator that serves one namespace must not reach the others.
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 
 import { operatorRights } from "#hack/gen/rbac.ts";
@@ -127,7 +127,10 @@ describe("with --watch-namespaces=shop", () => {
   );
 });
 
-/** `pods` of `pods/status`, and of a line of `kubectl auth can-i --list`. */
+/**
+ * Extracts the resource, such as `pods`, from `pods/status` or a line of `kubectl auth can-i
+ * --list`.
+ */
 function pluralOf(text: string): string {
   return text.split(/[ ./]/)[0] ?? "";
 }

@@ -1,7 +1,7 @@
 // Rights that no flow of this folder uses, each with the reason why it is granted all the same. A
 // right that is neither used nor listed here fails the test, and so does an entry without a right.
 
-/** Which part of an operator's rights; see `OperatorRights` of hack/gen/rbac.ts. */
+/** A part of an operator's rights; see `OperatorRights` of hack/gen/rbac.ts. */
 export type Part = "own" | "served" | "cluster";
 
 /** Rights that are granted for actions which the flows do not exercise. */
@@ -31,7 +31,7 @@ const SERIES = "an Event that is repeated becomes a series (test/integration/run
 const LEASE = "the Lease is read by name when its watch is behind (test/integration/runtime)";
 const RESTARTS = "pods are replaced one at a time once their programs answer (test/e2e)";
 
-/** Sorted by operator and part. */
+/** The unused rights, sorted by operator and part. */
 export const UNUSED: readonly UnusedRights[] = [
   { operator: OAAS, part: "cluster", verbs: ["list"], reason: LIST },
   { operator: OAAS, part: "own", verbs: ["list"], reason: LIST },

@@ -51,9 +51,9 @@ export interface Running {
 }
 
 /**
- * A control plane with our CRDs and operators' rights, and the operators' own programs on it, each as
- * its ServiceAccount. There are no nodes that run pods: what the operators ask of the API server is
- * all that happens.
+ * A control plane with our CRDs and operators' rights, and the operators' own programs on it, each
+ * as its ServiceAccount. There are no nodes that run pods, so the operators' requests are the only
+ * activity.
  */
 export class World {
   readonly cluster: Cluster;
@@ -181,7 +181,7 @@ export class World {
   }
 }
 
-/** SIGTERM and an orderly end, or the log. */
+/** Sends SIGTERM and expects a clean exit. Otherwise it throws with the log. */
 async function stopped(child: ChildProcess, log: () => string): Promise<void> {
   if (child.exitCode !== null) throw new Error(`the operator has ended:\n${log()}`);
   const ended = once(child, "exit");

@@ -1,5 +1,5 @@
-// Children as real operators render them: the API server fills in defaults and writes quantities in
-// its own way, and still a second pass, a touched status and a restart must find nothing to do.
+// Tests children as real operators render them. The API server adds defaults and normalises
+// quantities, but a second pass, a changed status and a restart must still find nothing to do.
 
 import { describe, expect, it, jest } from "@jest/globals";
 

@@ -1,4 +1,4 @@
-// Leader election on a real API server: release, takeover, and no write by the one that has lost.
+// Tests leader election on a real API server: release, takeover, and no write by a former leader.
 
 import { describe, expect, it, jest } from "@jest/globals";
 
@@ -53,7 +53,8 @@ describe("two operators with one lease", () => {
     await eventually("one has noticed", () => Promise.resolve(!one.manager.isLeading));
     one.requests.length = 0;
     await userApply(server.user, WIDGET, widget("w", { text: "a" }, ns));
-    // The foreign holder never renews; after the lease has run out, one leads again.
+    // The foreign holder never renews, so the operator `one` leads again once the lease has
+    // expired.
     await eventually("one leads again", () => Promise.resolve(one.manager.isLeading));
     await untilReady(server.user, widget("w", { text: "a" }, ns));
     await one.stop();

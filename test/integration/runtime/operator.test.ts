@@ -152,7 +152,7 @@ describe("an operator", () => {
       return live === undefined;
     });
     const events = await eventually("the Events are there", async () => {
-      // The API server tells Events of its own about Services.
+      // The API server emits its own Events about Services.
       const found = (await server.user.list(KINDS.Event, { namespace: ns })).filter(
         (event) => event.reportingController === "widget-operator",
       );

@@ -1,6 +1,6 @@
-// Who owns which field, and which object, on a real API server: fields of managers that we have
-// replaced, children that change hands or are out of the garbage collector's reach, and what one
-// change costs.
+// Tests the ownership of fields and objects on a real API server: fields of managers that we have
+// replaced, children that change owners or that the garbage collector cannot reach, and the cost of
+// one change.
 
 import { describe, expect, it, jest } from "@jest/globals";
 

@@ -1,5 +1,5 @@
-// The transport on real sockets: connections are shared, credentials re-read, and every way in which
-// a connection can go wrong ends in one kind of error. The server is a plain one of our own.
+// Tests the transport on real sockets: connections are shared, credentials are re-read, and every
+// connection failure gives the same kind of error. The server is a simple one of our own.
 
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { createServer } from "node:http";

@@ -87,7 +87,7 @@ mkdir -p "$2/bin"; for name in ${names}; do echo conda > "$2/bin/$name"; done`;
   expect(readFileSync(join(into, "kubelet"), "utf8")).toBe("conda\n");
 });
 
-/** Serves these files on loopback; a function as value answers by itself. */
+/** Serves these files on loopback. A value that is a function writes the response itself. */
 async function serve(
   files: Readonly<Record<string, string | Buffer | ((response: ServerResponse) => void)>>,
   body: (base: string) => Promise<void>,

@@ -1,5 +1,5 @@
-// A run of two steps for signals.test.ts, each a program that starts another one and goes on until
-// it is stopped. It says who is there.
+// A run of two steps for signals.test.ts. Each step is a program that starts a child and runs until
+// it is stopped. The output names the running processes.
 import { runNode } from "#hack/scripts/process/run-node.ts";
 import { runPhases } from "#hack/scripts/runner/phases.ts";
 import type { Selected } from "#hack/scripts/runner/select.ts";

@@ -38,7 +38,7 @@ interface ProcessPlane extends Plane {
   readonly prefix: string;
 }
 
-/** A bed that needs no root. */
+/** A bed of clusters whose pods are processes, so it needs no root. */
 export class ProcessBed implements Bed {
   readonly kubeconfigPath: string;
   readonly folder: string;
@@ -155,7 +155,7 @@ export class ProcessBed implements Bed {
       const findRelay = (): string | undefined => this.#nodes.get(to.name)?.addressOf("relay");
       const relay = {
         port: RELAY_PORTS.peer,
-        // Read for each connection. Nothing listens at the second address.
+        // The host is read for each connection. No program listens at the fallback address.
         get host(): string {
           return findRelay() ?? `${to.prefix}3.1`;
         },

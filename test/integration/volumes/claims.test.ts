@@ -1,6 +1,6 @@
-// Volumes whose claims were deleted, as Kubernetes' own volume controller binds them: the commands of
-// the runbooks, and what the controller of storage targets writes, give them to the right claim only.
-// And claims for which there is no volume.
+// Tests volumes whose claims were deleted, with Kubernetes' own volume controller. The commands of
+// the runbooks and the writes of the storage target controller must bind them only to the right
+// claim. Also tests claims that have no volume.
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
@@ -64,7 +64,7 @@ async function phase(of: Kube, kind: string, name: string, want: string): Promis
   );
 }
 
-/** A volume that a claim `data` of the namespace had, and that has no claim now. */
+/** Creates a released volume, which used to belong to the namespace's claim `data`. */
 async function released(name: string): Promise<void> {
   await kube.apply(JSON.stringify(volume(name)));
   await kube.apply(JSON.stringify(claim(`data-${name}`, name)));

@@ -44,7 +44,7 @@ beforeAll(async () => {
   await kubectl("create", "namespace", "other");
 }, 300_000);
 
-// Every test ends with the proof that nothing leaks.
+// After every test, check that no resource has leaked.
 afterEach(async () => {
   await Promise.all(bed.targets.map((target) => target.start()));
   await kubectl("delete", "rvol", "--all", "-A", "--wait=false");
@@ -339,7 +339,8 @@ it("reconstruct brings back stripes, snapshots, keys and an incomplete clone", a
   let text = "";
   await bed.withoutMds(async () => {
     await Promise.all(bed.targets.map((target) => target.start()));
-    // The store is lost: nothing tells mds or the operator to release anything.
+    // Simulate the loss of the store, in which mds and the operator are never told to release
+    // anything.
     const retain = JSON.stringify({ spec: { deletionPolicy: "Retain" } });
     await kubectl("patch", "rvol", "db", "unused", "copy", "--type=merge", "-p", retain);
     await kubectl("delete", "rvol", "--all", "--timeout=60s");

@@ -1,5 +1,5 @@
-// The rawstor operator and the CSI controller under their own rights, with Kubernetes' namespace and
-// volume controllers and no kubelet. The test plays mds and the provisioner.
+// The rawstor operator and the CSI controller under their own rights, with Kubernetes' namespace
+// and volume controllers and no kubelet. The test plays mds and the provisioner.
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

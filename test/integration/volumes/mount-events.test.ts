@@ -1,5 +1,5 @@
-// The operator finds the kubelet's report of a failed mount on a real API server. The kubelet writes
-// core Events, and the operator selects and reads them in the API group events.k8s.io.
+// The operator finds the kubelet's report of a failed mount on a real API server. The kubelet
+// writes core Events, and the operator selects and reads them in the API group events.k8s.io.
 import { expect, it, jest } from "@jest/globals";
 import type { Event } from "kubernetes-types/core/v1.js";
 

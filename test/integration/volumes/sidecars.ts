@@ -28,7 +28,7 @@ import type { StorageBed } from "./storage-bed.ts";
 
 const HOST = "127.0.0.1";
 const SWEEP_MS = 3_000;
-/** The arguments that belong to the pod. */
+/** Matches the arguments that apply only inside the pod. */
 const OF_POD = /^--(csi-address|leader-election|http-endpoint)/;
 
 interface Container {

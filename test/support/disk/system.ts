@@ -11,7 +11,7 @@ import { fileIdOf } from "./messages.ts";
 const SEEK_DATA = 3;
 const F_SETFD = 2;
 const EXIT_UNSUPPORTED = 70;
-/** The most that koffi allows. */
+/** The most concurrent sleeping calls that koffi allows. */
 const SLEEPERS_MAX = 4096;
 
 koffi.config({ max_async_calls: SLEEPERS_MAX });

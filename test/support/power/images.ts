@@ -1,7 +1,7 @@
-// The disk as it may be found after a power loss at a chosen moment: what was durable is there, of
-// the rest any part. Data changes that were not durable are kept, dropped or torn in 512-byte
-// sectors one by one, which also reorders them. Names that were not durable survive as a prefix, in
-// the order in which they were made, as on a journaling file system.
+// Builds the disk as it may be found after a power loss at a chosen moment: it has all durable
+// changes, and any subset of the others. Data changes that were not durable are kept, dropped or
+// torn in 512-byte sectors one by one, which also reorders them. Names that were not durable
+// survive as a prefix, in the order in which they were made, as on a journaling file system.
 import { closeSync, constants, fstatSync, ftruncateSync, openSync, writeSync } from "node:fs";
 import { copyFile, mkdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";

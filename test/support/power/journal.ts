@@ -1,7 +1,7 @@
-// What a process did to the files below one folder, in order, and from when on each change was
-// durable. The rules are those of POSIX and Linux, read strictly: a write is durable once an fsync
-// or fdatasync of that file which began after it has ended, or at once on an O_SYNC or O_DSYNC
-// descriptor; a name is durable once its folder was fsynced after it was made.
+// Lists a process's changes to the files below one folder in order, with the time at which each
+// became durable. The rules are those of POSIX and Linux, read strictly: a write is durable once an
+// fsync or fdatasync of that file which began after it has ended, or at once on an O_SYNC or
+// O_DSYNC descriptor; a name is durable once its folder was fsynced after it was made.
 import { dirname, join, relative } from "node:path";
 
 import type { TracedCall } from "./strace.ts";
@@ -111,8 +111,8 @@ class JournalReader {
         if (change.parents.includes(path) && change.end <= call.start) settle(change, call.end);
       }
     }
-    // A rename over two folders needs both; the journal keeps the order of names, so that what
-    // came before a durable one is durable too.
+    // A rename across folders needs both folders synced. The journal keeps name changes in order,
+    // so all changes before a durable one are durable too.
     let latest = Number.POSITIVE_INFINITY;
     for (const change of this.#names.toReversed()) {
       latest = Math.min(latest, change.durableAt);

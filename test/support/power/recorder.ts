@@ -20,7 +20,7 @@ export interface RecordOptions {
   readonly command: readonly string[];
   readonly dataDir: string;
   readonly env?: Readonly<Record<string, string>>;
-  /** Syncs that shall do nothing and say that they did: the test of the test. */
+  /** Syncs that do nothing but report success, to show that the test can fail. */
   readonly stub?: readonly ("fsync" | "fdatasync")[];
   /** Relative paths that need not be right after a crash, for example `data.mdb-lock`. */
   readonly ignore?: (path: string) => boolean;
@@ -79,7 +79,7 @@ export async function startRecording(options: RecordOptions): Promise<RunningRec
       resolve();
     });
   });
-  ended.catch(() => undefined); // Reported by whoever waits for the end.
+  ended.catch(() => undefined); // The code that awaits the end reports the failure.
   return {
     child,
     pid: () => childOf(child.pid ?? 0),
@@ -132,7 +132,7 @@ async function listPaths(
   }));
 }
 
-/** A record that images can be made of. Remove it with `discard`. */
+/** A recording from which crash images can be built. Remove it with `discard`. */
 export class Recording {
   readonly #home: string;
   readonly #baseDir: string;

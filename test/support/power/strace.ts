@@ -8,7 +8,7 @@ export interface TracedCall {
   readonly args: readonly string[];
   /** Return value; -1 on failure. */
   readonly result: number;
-  /** The kernel did not do it: strace made up the result. */
+  /** Whether strace faked the result instead of letting the kernel run the call. */
   readonly injected: boolean;
   /** Path of a returned descriptor. */
   readonly resultPath?: string;

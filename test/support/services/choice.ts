@@ -1,5 +1,5 @@
-// Where a service comes from on this machine: a program that is there, else one that can be made
-// from a published package. Pure, so that the choice can be tested for any machine.
+// Chooses the source of a service: an installed program, or else one that can be made from a
+// published package. It does no I/O, so that the choice can be tested for any machine.
 import type { ServiceName } from "./model.ts";
 
 /** Programs that decide the choice. */

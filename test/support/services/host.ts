@@ -28,7 +28,9 @@ export async function observeHost(): Promise<HostFacts> {
   return { commands: new Set(commands), cached };
 }
 
-/** Absolute path of the program; fetched or built into the caches folder where the source says so. */
+/**
+ * Absolute path of the program; fetched or built into the caches folder where the source says so.
+ */
 export async function provideProgram(
   name: ServiceName,
   source: Exclude<ServiceSource, { kind: "unavailable" }>,

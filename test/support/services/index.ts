@@ -1,4 +1,5 @@
-// Public face of the test services: an etcd or a Prometheus, wherever this machine can get one from.
+// The entry point of the test services, which provide an etcd or a Prometheus from any source that
+// this machine has.
 import { chooseSource } from "./choice.ts";
 import { observeHost, provideProgram } from "./host.ts";
 import { ServiceError, type RunningService, type ServiceName } from "./model.ts";
@@ -11,13 +12,14 @@ export type { RunningService, ServiceName } from "./model.ts";
 export interface ServiceOptions {
   /** Text of the configuration file; for prometheus its YAML, with the jobs to scrape. */
   readonly config?: string;
-  /** Hears of downloads and builds; stderr by default. */
+  /** Receives progress messages about downloads and builds; stderr by default. */
   readonly say?: (line: string) => void;
 }
 
 /**
- * A fresh, empty service on loopback that answers already. Programs are fetched or built once into
- * the caches folder. Throws {@link ServiceError} that says what to install, or why it did not start.
+ * Starts an empty service on loopback, and waits until it answers. Programs are fetched or built
+ * once into the caches folder. Throws {@link ServiceError} that says what to install, or why it did
+ * not start.
  */
 export async function startService(
   name: ServiceName,

@@ -1,6 +1,6 @@
 // The types of the test services: their names, their sources, and the handle of a running service.
 
-/** A program that tests need beside them. */
+/** The name of a server that tests can start. */
 export type ServiceName = "etcd" | "prometheus";
 
 /** A service that answers at `url` until `stop` is called. */

@@ -51,7 +51,10 @@ export async function startProgram(
   return { url: recipe.urlOf(LOOPBACK, port), stop };
 }
 
-/** Ends the process politely, then not, and removes its folder. Also when this process exits. */
+/**
+ * Returns a function that stops the process, by force if necessary, and removes its folder. This
+ * cleanup also runs when this process exits.
+ */
 function stopper(child: ChildProcess, folder: string): () => Promise<void> {
   const killAtExit = (): void => {
     child.kill("SIGKILL");
@@ -74,7 +77,7 @@ function hasEnded(child: ChildProcess): boolean {
   return child.exitCode !== null || child.signalCode !== null || child.pid === undefined;
 }
 
-/** True when ready, and also when the process ended: then there is nothing to wait for. */
+/** True if the service is ready, or if its process has ended and waiting is pointless. */
 async function isReady(child: ChildProcess, recipe: ServiceRecipe, port: number): Promise<boolean> {
   if (hasEnded(child)) return true;
   const response = await fetch(`http://${LOOPBACK}:${port}${recipe.readyPath}`);

@@ -1,4 +1,4 @@
-// Python packages of others for tests, fetched once into the caches folder.
+// Fetches third-party Python packages for tests once into the cache folder.
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
@@ -12,8 +12,8 @@ import { ensureHostPrograms, PYTHON_PROGRAMS } from "#hack/cluster/host-packages
 const FETCH_DEADLINE_MS = 180_000;
 
 /**
- * Guarantees the packages of a requirements file, which names every one of them with its hashes;
- * answers the folder they are in, for PYTHONPATH.
+ * Installs the packages of a requirements file, which lists each with its hashes. Returns their
+ * folder, for PYTHONPATH.
  */
 export async function pythonPackages(requirements: string): Promise<string> {
   const name = basename(dirname(requirements));
@@ -29,7 +29,7 @@ export async function pythonPackages(requirements: string): Promise<string> {
     const pinned = ["--require-hashes", "--no-deps", "--only-binary", ":all:", "-r", requirements];
     const install = ["pip3", "install", "--quiet", "--target", scratch, ...pinned];
     await check(hostRunner, install, { timeoutMs: FETCH_DEADLINE_MS });
-    // Another test may have been faster.
+    // Another test may have installed the packages meanwhile.
     if (!existsSync(folder)) await rename(scratch, folder);
   } finally {
     await rm(scratch, { recursive: true, force: true });

@@ -41,7 +41,7 @@ function etcdArguments({ host, ports, folder }: Seat): readonly string[] {
   ];
 }
 
-/** Every service. */
+/** The recipe of each service. */
 export const RECIPES: Readonly<Record<ServiceName, ServiceRecipe>> = {
   etcd: {
     portCount: 2,

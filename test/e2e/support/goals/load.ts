@@ -10,13 +10,13 @@ const PAUSE_MS_MAX = 250;
 export interface Tally {
   readonly calls: number;
   readonly failed: number;
-  /** Failed, or over the goal. */
+  /** The calls that failed or took longer than the goal. */
   readonly late: number;
   /** The 95th percentile of the successful calls' latency. Undefined if no call succeeded. */
   readonly p95Ms: number | undefined;
 }
 
-/** Starts idle. */
+/** Generates calls at an adjustable rate, which is zero at first. */
 export class Load {
   url = "";
   perSecond = 0;
@@ -33,7 +33,7 @@ export class Load {
     let lastMs = performance.now();
     this.#timer = setInterval(() => {
       const nowMs = performance.now();
-      // A pause of this process must not become a burst.
+      // A pause of this process must not cause a burst of calls.
       owed += (Math.min(nowMs - lastMs, PAUSE_MS_MAX) * this.perSecond) / 1_000;
       lastMs = nowMs;
       for (; owed >= 1; owed -= 1) if (this.#inFlight < this.inFlightMax) void this.#time();
@@ -58,7 +58,7 @@ export class Load {
     };
   }
 
-  /** Whether the call succeeded. */
+  /** Makes one call, and returns whether it succeeded. */
   #call(): Promise<boolean> {
     return new Promise((resolve) => {
       const sent = request(this.url, { method: "POST", agent: this.#agent, timeout: TIMEOUT_MS });

@@ -25,7 +25,7 @@ async function warmUp(subject: Subject, worker: Worker, perSecond: number): Prom
   await subject.until("the goal under easy load", 180, () => subject.isMet);
 }
 
-/** Two steps up and one down, against pods that serve 80 calls per second each. */
+/** Raises the load twice and lowers it once, against pods that serve 80 calls per second each. */
 export async function steps(subject: Subject) {
   await warmUp(subject, { waitMs: 50, slots: 4, goalMs: 500 }, 20);
   await subject.watch(60);
@@ -70,7 +70,9 @@ export async function noise(subject: Subject) {
   return { seconds, pods, ...subject.load.last(seconds) };
 }
 
-/** A step up; then Prometheus goes and the load falls, which would otherwise cost a pod. */
+/**
+ * Raises the load, then stops Prometheus and lowers the load, which would otherwise remove a pod.
+ */
 export async function outage(subject: Subject, seconds: number) {
   await warmUp(subject, {}, 1);
   const step = await stepUp(subject, 5);
@@ -130,7 +132,7 @@ export async function badVersions(subject: Subject, versions: readonly BadVersio
   return figures;
 }
 
-/** A version is compared with the minute before it, which has to be a good one. */
+/** Lets a good minute pass, because a new version is compared with the minute before it. */
 async function goodMinute(subject: Subject): Promise<void> {
   await subject.watch(100);
   await subject.until("the goal before the edit", 180, () => subject.isMet);

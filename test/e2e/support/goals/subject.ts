@@ -74,7 +74,7 @@ export class Subject {
     return this.runtime?.status ?? {};
   }
 
-  /** Status says that the goal is met, and the calls of the last 30 seconds agree. */
+  /** Whether the status says that the goal is met, and the calls of the last 30 seconds agree. */
   get isMet(): boolean {
     const { calls, late } = this.load.last(30);
     return this.is("NfrMet") && late / calls <= 0.05;
@@ -112,7 +112,10 @@ export class Subject {
     return (await this.#world.kube.list("hpa", `${LABELS.package}=${this.#name}`))[0];
   }
 
-  /** Answers how many seconds it took. Throws with status and samples after `secondsMax`. */
+  /**
+   * Waits for the condition, and returns the seconds taken. Throws with the status and the samples
+   * after `secondsMax`.
+   */
   async until(what: string, secondsMax: number, isDone: () => boolean): Promise<number> {
     const start = this.seconds;
     while (this.seconds - start < secondsMax) {
@@ -123,13 +126,13 @@ export class Subject {
     throw new Error(`${this.#name}: waited ${secondsMax} s for ${what}\n${seen.join("\n")}`);
   }
 
-  /** Lets the time pass. */
+  /** Takes samples for this many seconds. */
   async watch(seconds: number): Promise<void> {
     const end = this.seconds + seconds;
     while (this.seconds < end) await this.#sample();
   }
 
-  /** The replicas from that second on, each change once. */
+  /** Returns the replica counts from that second on, without consecutive repetitions. */
   podsSince(start: number): readonly number[] {
     const all = this.samples.filter(({ seconds }) => seconds >= start).map(({ pods }) => pods);
     return all.filter((pods, i) => pods !== all[i - 1]);

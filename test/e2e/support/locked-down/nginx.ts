@@ -24,7 +24,7 @@ async function configuration(): Promise<string> {
   return `${main}\nevents {}\nhttp {\naccess_log off;\n${folders.join("\n")}\n${block}}\n`;
 }
 
-/** Starts it in a namespace of its own, and returns its URL. */
+/** Starts nginx in its own namespace, and returns its URL. */
 export async function startNginx(cluster: Cluster): Promise<string> {
   const { path } = await ensureDebianServer("nginx");
   const image = await loadToolImage(cluster, { name: "nginx", programs: [path] });

@@ -52,7 +52,9 @@ function apiKeysOf(keys: Readonly<Record<string, string>>): readonly object[] {
   });
 }
 
-/** Wallets on three Raft replicas, which call a ledger that scales to zero. `keys` may call both. */
+/**
+ * Wallets on three Raft replicas, which call a ledger that scales to zero. `keys` may call both.
+ */
 export function bank(keys: Readonly<Record<string, string>>): string {
   const common = { allow: ANY_KEY, storage: STORAGE };
   const scale = { min: 0, idleSeconds: 10 };

@@ -13,7 +13,9 @@ export interface Stalled {
   close(): void;
 }
 
-/** 200 gRPC messages on four connections and 60 REST bodies: together twice the gateway's memory. */
+/**
+ * 200 gRPC messages on four connections and 60 REST bodies: together twice the gateway's memory.
+ */
 export function stallRequests(host: string, port: number): Stalled {
   const writes: Promise<unknown>[] = [];
   const write = (stream: NodeJS.WritableStream, head: Buffer | string): void => {

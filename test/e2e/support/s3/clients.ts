@@ -1,5 +1,6 @@
 // Five S3 clients, each with its own retries. Their timeouts are shorter than by default, because a
-// connection to a lost node stays silent. They get no environment but the entries of a key's Secret.
+// connection to a lost node stays silent. They get no environment but the entries of a key's
+// Secret.
 import { execFile } from "node:child_process";
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { setPriority } from "node:os";
@@ -16,7 +17,7 @@ const ATTEMPTS = 12;
 const CONNECT_SECONDS = 3;
 const SILENCE_SECONDS = 30;
 const COMMAND_MS = 300_000;
-/** On a small machine, the clients must leave the processors to the cluster. */
+/** The clients' nice level. On a small machine, they must leave the processors to the cluster. */
 const NICENESS = 10;
 
 /** Copies a folder without subfolders to a prefix of the bucket, and back into an empty folder. */
@@ -82,7 +83,7 @@ function entryOf({ secret }: Access, entry: keyof typeof s3KeyEntries): string {
   return value;
 }
 
-/** aws-cli alone. */
+/** Returns the client that uses aws-cli. */
 export function awsCli(program: Argv, access: Access): Client {
   const limits = [
     `--cli-connect-timeout=${CONNECT_SECONDS}`,

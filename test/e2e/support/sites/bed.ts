@@ -37,9 +37,9 @@ export interface Site {
 
 /** The clusters, and the links between them. Call {@link Bed.close} even if `open` has failed. */
 export interface Bed {
-  /** Has the administrator of every cluster as a context. */
+  /** The path of a kubeconfig with an administrator's context for every cluster. */
   readonly kubeconfigPath: string;
-  /** Deleted with the bed. */
+  /** A scratch folder, which is deleted with the bed. */
   readonly folder: string;
   /** Starts clusters of these names, and returns when their gateways are ready. */
   open(names: readonly string[]): Promise<readonly Site[]>;
@@ -49,7 +49,7 @@ export interface Bed {
   heal(site: Site): Promise<void>;
   /** Kills all pods of the cluster. Its API server keeps running. */
   powerOff(site: Site): Promise<void>;
-  /** Starts them again with their volumes, unless they run. A cut stays. */
+  /** Restarts the cluster's pods with their volumes, unless they run. A network cut stays. */
   powerOn(site: Site): Promise<void>;
   /** The pods whose program has ended by itself. */
   crashed(): Promise<readonly string[]>;

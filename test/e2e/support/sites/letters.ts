@@ -13,7 +13,7 @@ const TIMEOUT_MS = 5_000;
 export class Letters {
   readonly #acknowledged: string[] = [];
   readonly #running: readonly Promise<void>[];
-  /** Tells these letters from those of an earlier run against the same class. */
+  /** Distinguishes these letters from those of an earlier run against the same class. */
   readonly #prefix = Date.now().toString(36);
   #isOver = false;
 

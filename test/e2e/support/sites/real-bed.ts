@@ -1,5 +1,5 @@
-// Real clusters of the local engine, 100 ms apart (wide-area.ts), each with one pod of the operator,
-// the gateway and the relay.
+// Real clusters of the local engine, 100 ms apart (wide-area.ts), each with one pod of the
+// operator, the gateway and the relay.
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -80,7 +80,7 @@ export class RealBed implements Bed {
     await this.#network.attach(plane);
   }
 
-  /** A pod tells only of its last end, so earlier findings are remembered. */
+  /** A pod's status shows only its last termination, so earlier crashes are remembered here. */
   async crashed(): Promise<readonly string[]> {
     for (const { name, cluster } of this.#planes) {
       const { stdout } = await cluster.kubectl(["get", "pods", "-A", "-o", "json"]);

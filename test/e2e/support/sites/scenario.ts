@@ -1,5 +1,5 @@
 // One package over three clusters, by the commands of the guide and the runbooks. Clients write
-// through every gateway from the first step to the last; one history must explain all answers, and
+// through every gateway from the first step to the last; the history must be linearizable, and
 // every acknowledged send must arrive once.
 import { isDeepStrictEqual } from "node:util";
 
@@ -47,7 +47,7 @@ export async function reads(at: Site, cls: string, id: string, value: string): P
   );
 }
 
-/** Repeats a call that throws, as one does that times out on a busy machine. */
+/** Retries a call that throws, for example after a timeout on a busy machine. */
 async function answerOf<T>(call: () => Promise<T>): Promise<T> {
   const probe = async (): Promise<{ readonly answer: T }> => ({ answer: await call() });
   return (await eventually("an answer of a gateway", DEADLINE_MS, probe)).answer;
@@ -201,7 +201,10 @@ export class Scenario {
     await reads(hub, READING, "inside-edge-b", "edge-b");
   }
 
-  /** Stops the clients: there is one history, and every acknowledged send has arrived once. */
+  /**
+   * Stops the clients. Checks that the history is linearizable and each acknowledged send arrived
+   * once.
+   */
   async checkHistory(): Promise<void> {
     await Promise.all([this.#traffic?.stop(), this.#letters?.stop()]);
     await this.#traffic?.check();

@@ -73,7 +73,7 @@ export class WideArea {
   async setCut(name: string, isCut: boolean): Promise<void> {
     if (isCut) this.#cut.add(name);
     else this.#cut.delete(name);
-    // The proxies also hold back what is under way, and tell the far end nothing.
+    // The proxies also hold back data in flight, without notifying the far end.
     for (const route of this.#routes) {
       if (this.#isCut(route)) route.link.cut();
       else route.link.heal();

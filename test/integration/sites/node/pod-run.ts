@@ -37,7 +37,7 @@ export function portOf(pod: Pod, port: number | string | undefined): number {
   return ports.find(({ name }) => name === port)?.containerPort ?? Number(port);
 }
 
-/** Runs from its construction until {@link PodRun.stop}. */
+/** One pod, which runs from its construction until {@link PodRun.stop}. */
 export class PodRun {
   readonly pod: Live<Pod>;
   readonly address: string;
@@ -105,7 +105,7 @@ export class PodRun {
     return !this.#isOver;
   }
 
-  /** Our programs print their termination message, so the output stands for it. */
+  /** Our programs also print their termination message, so their output is used in its place. */
   async #initialize(container: Container): Promise<void> {
     const { name, image = "" } = container;
     while (this.#isWanted()) {

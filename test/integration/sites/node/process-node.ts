@@ -38,7 +38,7 @@ export interface NodeOptions {
   readonly logsFolder: string;
 }
 
-/** Runs from its construction until {@link ProcessNode.close}. */
+/** A node that runs pods from its construction until {@link ProcessNode.close}. */
 export class ProcessNode {
   readonly #options: NodeOptions;
   readonly #manager: Manager;

@@ -21,7 +21,7 @@ function report(call: Invocation): Answer {
   });
 }
 
-/** Answers how many calls were running when this one began. */
+/** Returns how many calls were running when this one began. */
 async function overlap(): Promise<Answer> {
   running += 1;
   const atStart = running;
