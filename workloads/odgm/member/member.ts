@@ -39,6 +39,7 @@ import { GridClasses } from "./grid-classes.ts";
 import { groupLinks } from "./group-links.ts";
 import type { InvocationResult, MemberOptions } from "./member-options.ts";
 import type { Peers } from "./peers.ts";
+import { requireReadableSettings } from "./readable-settings.ts";
 import { recordOfNames, standaloneNames } from "./standalone-names.ts";
 
 /** The open store and the components that run on it. */
@@ -308,6 +309,7 @@ export class Member {
       }
       const problem = checkSpec(spec);
       if (problem !== undefined) throw refuse(problem.reason, problem.message);
+      requireReadableSettings(spec, host.events);
       this.#checkIncarnation(spec, format);
       await prepare(spec);
       if (spec.objectIds === "Exact") await this.#options.dataDir.allowExactIds();

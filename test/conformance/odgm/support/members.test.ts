@@ -186,6 +186,14 @@ describe("generations", () => {
     expect(failure).toMatchObject(want);
   });
 
+  it.each(["{", '{"triggers":1}'])("with the class settings %s are not applied", async (json) => {
+    const unreadable = grid.spec(PARTITIONS, { resolvedClassJson: json });
+    const spec = create(CollectionSpecSchema, { ...unreadable, generation: 9n });
+    const failure = await failureOf(pod(1).admin.apply({ spec }, options));
+    const { generation } = await pod(1).admin.getStatus({}, options);
+    expect({ code: failure.code, generation }).toEqual({ code: "INVALID_SPEC", generation: 1n });
+  });
+
   it("of another incarnation are not applied", async () => {
     const spec = create(CollectionSpecSchema, { ...grid.spec(PARTITIONS), generation: 9n });
     for (const member of spec.members) member.incarnation = "somebody else";

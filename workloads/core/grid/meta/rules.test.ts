@@ -49,6 +49,8 @@ describe("a generation", () => {
     ["nobody", { collection: "" }, "collection"],
     ["no members", { members: [] }, "no members"],
     ["a type that nobody serves", { shardType: "Paxos" }, "Paxos"],
+    ["a class that is not JSON", { resolvedClassJson: "{" }, "not a JSON object"],
+    ["a class that is a JSON array", { resolvedClassJson: "[]" }, "not a JSON object"],
     ["a voter that is no member", { metaVoters: [9n] }, "voter 9"],
     ["two voters", { metaVoters: [1n, 2n] }, "1, 3 or 5"],
     ["a voter twice", { metaVoters: [1n, 1n, 2n] }, "twice"],

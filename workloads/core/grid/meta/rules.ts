@@ -1,6 +1,7 @@
 // Validates a proposed generation, and its transition from the current one, before it is logged. A
 // refused generation was never served, so a refusal cannot lose data.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { parseClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 import { siteOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
@@ -36,6 +37,9 @@ export function checkSpec(spec: CollectionSpec): SpecProblem | undefined {
     return unsupported(`object ids "${spec.objectIds}"`);
   }
   if (spec.callFormat > CALL_FORMAT) return unsupported(`call format ${spec.callFormat}`);
+  if (parseClassSettings(spec.resolvedClassJson) === undefined) {
+    return invalid("the settings of the class are not a JSON object");
+  }
   if (count === 0 || count > PARTITIONS_MAX) return invalid(`${count} partitions`);
   return (
     checkMembers(spec) ??
