@@ -1,6 +1,7 @@
 // The configuration of VitePress, which bundles this file. It turns off the extensions of Markdown
 // that GitHub lacks, so that a page means the same in both places.
 // Source: https://vitepress.dev/reference/site-config
+import { anchorOf } from "./markdown.ts";
 import type { SidebarItem } from "./sidebar.ts";
 
 type RenderRule = (...args: unknown[]) => string;
@@ -48,15 +49,6 @@ export function siteConfig(sidebar: readonly SidebarItem[]): object {
     },
     themeConfig: { sidebar, search: { provider: "local" }, outline: [2, 3] },
   };
-}
-
-/** The anchor that GitHub gives to a heading. */
-function anchorOf(heading: string): string {
-  return heading
-    .trim()
-    .toLowerCase()
-    .replaceAll(/[^\p{L}\p{N}_ -]/gu, "")
-    .replaceAll(" ", "-");
 }
 
 /** Vue would evaluate `{{ }}`. VitePress prevents that only in fenced blocks. */

@@ -26,6 +26,15 @@ export function titleOf(text: string): string | undefined {
   return /^# (.+)$/m.exec(text)?.[1]?.replaceAll("`", "");
 }
 
+/** The anchor that GitHub gives to a heading, without the `#`. */
+export function anchorOf(heading: string): string {
+  return heading
+    .trim()
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N}_ -]/gu, "")
+    .replaceAll(" ", "-");
+}
+
 /** A block of code whose fence is longer than any run of backticks in the text. */
 export function codeBlock(language: string, text: string): string {
   const runs = Array.from(text.matchAll(/`+/g), ([run]) => run.length);

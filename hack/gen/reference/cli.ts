@@ -2,7 +2,9 @@
 
 import type { Command } from "commander";
 
-import { anchorOf, page, prose, table } from "./markdown.ts";
+import { anchorOf } from "#hack/docs-site/markdown.ts";
+
+import { page, prose, table } from "./markdown.ts";
 
 const INTRODUCTION =
   "The command also runs as `kubectl oaas`, and every command takes `-h` and `--help`. " +
@@ -12,7 +14,7 @@ const INTRODUCTION =
 export function renderCliPage(program: Command): string {
   const commands = subcommandsOf(program);
   const overview = commands.map((command) => [
-    `[\`${nameOf(command)}\`](${anchorOf(nameOf(command))})`,
+    `[\`${nameOf(command)}\`](#${anchorOf(nameOf(command))})`,
     prose(command.description()),
   ]);
   return page(`The command ${program.name()}`, "the commands in cli/", [

@@ -1,6 +1,8 @@
 // The reference of a kind, from its CRD: one table for each object below `spec` and `status`. An
 // object that occurs twice is described once, and a type of Kubernetes is only named.
 
+import { anchorOf } from "#hack/docs-site/markdown.ts";
+
 import type { Schema } from "../crd/schema.ts";
 import { asList, asSchema } from "../crd/schema.ts";
 import {
@@ -11,7 +13,7 @@ import {
   kubernetesTypeOf,
   scalarTypeOf,
 } from "./kind-fields.ts";
-import { anchorOf, escaped, page, prose, table } from "./markdown.ts";
+import { escaped, page, prose, table } from "./markdown.ts";
 
 const INTRODUCTION =
   "[Kinds](../../kinds.md) explains the behaviour that spans several fields. A type that is " +
@@ -110,7 +112,7 @@ class FieldTables {
       this.#paths.set(key, path);
       children.push({ path, schema });
     }
-    return `[object](${anchorOf(this.#paths.get(key) ?? path)})`;
+    return `[object](#${anchorOf(this.#paths.get(key) ?? path)})`;
   }
 
   #bounds(schema: Schema): readonly string[] {

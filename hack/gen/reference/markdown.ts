@@ -26,9 +26,3 @@ export function table(headers: readonly string[], rows: readonly (readonly strin
     `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
   return [line(headers), `|${"---|".repeat(headers.length)}`, ...rows.map(line)].join("\n");
 }
-
-/** The anchor that GitHub gives a heading, with its `#`. */
-export function anchorOf(heading: string): string {
-  const words = heading.toLowerCase().replaceAll(/[^\w -]/g, "");
-  return `#${words.replaceAll(" ", "-")}`;
-}

@@ -18,7 +18,9 @@ import {
   ModuleRouter,
 } from "typedoc-plugin-markdown";
 
-import { anchorOf, page, table } from "./markdown.ts";
+import { anchorOf } from "#hack/docs-site/markdown.ts";
+
+import { page, table } from "./markdown.ts";
 
 /** A module that gets a page. */
 export interface ModulePage {
@@ -45,7 +47,7 @@ class PageContext extends MarkdownThemeContext {
     const { parent } = reflection;
     // A property is a row in the table of its owner.
     const isRow = reflection.kindOf(ReflectionKind.Property) && parent !== undefined;
-    return anchorOf(headingOf(isRow ? parent : reflection));
+    return `#${anchorOf(headingOf(isRow ? parent : reflection))}`;
   }
 }
 

@@ -1,5 +1,7 @@
 // Links of Markdown lead to files and headings that exist, and comments cite documents of this
 // repository only.
+import { anchorOf } from "#hack/docs-site/markdown.ts";
+
 import type { FileFacts, Finding, Located } from "../model.ts";
 
 /** A target without a scheme. */
@@ -75,8 +77,7 @@ function headingsOf({ lines }: FileFacts): ReadonlySet<string> {
   return new Set(
     lines.flatMap((line) => {
       const heading = /^#+ (.*)$/.exec(line)?.[1];
-      const words = heading?.toLowerCase().replaceAll(/[^\w\s-]/g, "");
-      return words === undefined ? [] : [words.trim().replaceAll(" ", "-")];
+      return heading === undefined ? [] : [anchorOf(heading)];
     }),
   );
 }
