@@ -1,3 +1,5 @@
+// A gRPC function server for tests. It keeps each call open until the test answers it, so that a
+// test decides when and how a call ends.
 import { create } from "@bufbuild/protobuf";
 import type { sendUnaryData, ServerUnaryCall } from "@grpc/grpc-js";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
