@@ -16,7 +16,7 @@ export const OBJECT =
 
 const TARGET_HELP = {
   namespace: "namespace of the class; default: that of the context",
-  gateway: "address of the gateway, http or https; replaces --cluster, --context and --namespace",
+  gateway: "address of the gateway, http or https; replaces --cluster and --context",
 };
 
 /** Adds the options that choose the gateway and the caller. */
