@@ -9,7 +9,7 @@ import type { World } from "./world.ts";
 
 /**
  * The type of `this.files`. In each method, `key` is the name of a field that the package declares
- * as a key of type File. All methods reject with an Error if the class has no such field.
+ * as a key of type File. All methods reject with an Error if the class has no field of that name.
  */
 export interface Files {
   /**

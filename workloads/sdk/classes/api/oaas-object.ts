@@ -289,7 +289,7 @@ export class OaaSObject {
  * Every method rejects if the class does not exist, if access is denied, or if the object stays
  * unreachable until the calling method times out. Reads and writes reach the stored entries
  * directly: they run no method and do not wait for one. A write takes effect at once, and stays if
- * the calling method fails afterwards.
+ * the calling method fails afterwards. In `TestWorld`, a read of an unknown class finds nothing.
  *
  * @example
  * ```ts
