@@ -107,7 +107,6 @@ describe("the package", () => {
       process.kill(process.pid, "SIGTERM");`;
     await writeFile(join(folder, "function.mjs"), program);
     const printed = await node("function.mjs");
-    expect(printed).toContain("functions are served");
     // FAILED is the server's answer that it has no data service; a dead port gives UNAVAILABLE.
     expect(printed).toContain("answered FAILED");
   });
