@@ -33,7 +33,7 @@ export const INVOCATION_MUTANTS: readonly Mutant[] = [
     replace: 'return existing?.state === "running";',
     killers: [
       inInvocations(
-        `${AGAIN} begins again if nobody ended it, and the earlier attempt cannot end it any more`,
+        `${AGAIN} begins again if it never ended, and the earlier attempt can no longer end it`,
       ),
     ],
   },

@@ -53,7 +53,9 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     find: "      if (!this.#inDoubt && this.#again(true)) return;",
     replace: "      if (this.#again(true)) return;",
     killers: [
-      inRun("a call that may have been executed under a session that has expired meanwhile"),
+      inRun(
+        "a call that may have been executed under a session that has expired meanwhile is not sent under another one",
+      ),
     ],
   },
   {

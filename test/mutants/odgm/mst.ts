@@ -53,7 +53,7 @@ export const MST_MUTANTS: readonly Mutant[] = [
     replace: "    ? [page.children[at], page.children[at]]",
     killers: [
       inTree(
-        "a tree, deep cuts out a range as if nothing else had ever been there, and stays as it is",
+        "a tree, deep gives a range the digest of a tree with only its keys, without changing",
       ),
     ],
   },
@@ -124,7 +124,7 @@ export const MST_MUTANTS: readonly Mutant[] = [
     replace: "if (isMoving && header.ack < 0)",
     killers: [
       testsOf("workloads/core/grid/mst/replica.test.ts")(
-        "a member that resyncs is served only after a running purge",
+        "a member that resyncs is served only after a running purge, or it would bring back purged data",
       ),
     ],
   },
@@ -221,7 +221,11 @@ export const MST_MUTANTS: readonly Mutant[] = [
     find: "    const pull = this.#current(from, id);\n    if (pull === undefined || !pull.isMerging) return [];",
     replace:
       "    const pull = this.#pulls.get(from) ?? this.#current(from, id);\n    if (pull === undefined || !pull.isMerging) return [];",
-    killers: [inGroup("a pull that a new generation has ended does not advance the next pull")],
+    killers: [
+      inGroup(
+        "a pull that a new generation has ended does not advance the next pull, although its objects become durable",
+      ),
+    ],
   },
   {
     id: "mark-beyond-what-others-follow",

@@ -162,7 +162,9 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     find: "  if (Math.min(core.matchedTo, core.log.stable) < core.refetch.target) return;\n",
     replace: "",
     killers: [
-      inGroup("a member that lost part of its log heals when it holds the leader's former log"),
+      inGroup(
+        "a member that lost part of its log heals when it holds the leader's former log, and only for its own epoch",
+      ),
     ],
   },
   {
@@ -258,7 +260,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
       "if (base.index <= log.committed || (!core.suspect && log.matches(base.index, base.term))) {",
     killers: [
       inSuspect(
-        "a suspect replica that meets a snapshot keeps the entries it acknowledged beyond it",
+        "a suspect replica that meets a snapshot keeps the entries it acknowledged beyond it, and learns the commit index",
       ),
     ],
   },
