@@ -115,6 +115,7 @@ export const SILENT: ByProperty<string> = {
     "functions[].variables[].name": "counts only if the variable is required",
   },
   OstTarget: {
+    formatDevice: "counts only until the target first runs; then every device is protected",
     weight: "counts when volumes are placed",
   },
   RawstorVolume: {
