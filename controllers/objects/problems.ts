@@ -24,8 +24,8 @@ import { readFlow } from "#api/workload/oaas/flow/index.ts";
 /** A problem that validation finds in the user's document. */
 export interface Problem extends FieldProblem {
   /**
-   * Invalid: the spec contradicts itself or an object that it refers to. Unsupported: it is valid,
-   * but not implemented yet.
+   * Invalid: the spec contradicts itself or an object that it refers to. Unsupported: the spec is
+   * valid, but asks for a feature that this operator does not offer.
    */
   readonly reason: typeof REASONS.Invalid | typeof REASONS.Unsupported;
 }

@@ -534,7 +534,7 @@ export class CallRun {
     if (isNotDone(reason) && reason !== "LINK_DOWN") this.#lastRefusal = { code, reason, message };
   }
 
-  /** Translates a member's fault for the caller, who does not know about individual members. */
+  /** Turns one member's fault into a fault of the partition, which is what the client sees. */
   #outward(fault: CallFault): CallFault {
     // An earlier refusal by another member explains more than a connection failure does.
     const isLink = fault.reason === "LINK_DOWN" || fault.reason === "LINK_LOST";
