@@ -31,7 +31,7 @@ const HANDED_ON_WITH_RULES = [...HANDED_ON, PRINCIPAL_HEADER] as const;
 /** The context of one running handler. */
 interface Given {
   readonly headers: Readonly<Record<string, string>>;
-  /** The deadline of the call on the clock of Date.now(); infinite if the call has none. */
+  /** The deadline of the call on the clock of `performance.now()`; infinite if it has none. */
   readonly deadlineAtMs: number;
   readonly caller: Caller | undefined;
   /** Whether the handler has read its caller. Set by `currentCaller`, and never reset. */
@@ -97,7 +97,7 @@ export function requestHold(): Promise<void> | undefined {
 /** Milliseconds until the deadline of the running call; undefined if it has none. */
 export function timeLeftMs(): number | undefined {
   const { deadlineAtMs = Number.POSITIVE_INFINITY } = current.getStore() ?? {};
-  return Number.isFinite(deadlineAtMs) ? deadlineAtMs - Date.now() : undefined;
+  return Number.isFinite(deadlineAtMs) ? Math.ceil(deadlineAtMs - performance.now()) : undefined;
 }
 
 /**

@@ -229,7 +229,7 @@ function invocationOf(
   context: ServerContext,
   { caller, carried }: Pick<Invocation, "caller" | "carried">,
 ): Invocation {
-  const left = context.deadlineAtMs - Date.now();
+  const left = Math.ceil(context.deadlineAtMs - performance.now());
   return {
     class: request.clsId,
     function: request.fnId,

@@ -192,8 +192,7 @@ class CallResponder implements Responder {
 type Read = DataCall | GrpcFailure;
 
 function dataCall(request: Buffer, call: ServerCall, method: Method): Read {
-  const atMs = call.deadlineAtMs;
-  const leftMs = Number.isFinite(atMs) ? atMs - Date.now() : TIMEOUT_MS_MAX;
+  const leftMs = Math.ceil(call.deadlineAtMs - performance.now());
   const read = readCallHeaders((name) => call.header(name));
   if (read.kind === "invalid") return refuse(read.reason, read.message);
   const timeoutMs = Math.max(1, Math.min(leftMs, TIMEOUT_MS_MAX));

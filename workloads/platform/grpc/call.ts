@@ -103,7 +103,7 @@ export class ServerCall extends Timed implements StreamListener {
   readonly peerAddress: string;
   /** The caller's timeout in milliseconds; undefined if it sent none. */
   readonly timeoutMs: number | undefined;
-  /** The caller's deadline in milliseconds since the epoch; Infinity if it has none. */
+  /** The caller's deadline on the clock of `performance.now()`; Infinity if it has none. */
   readonly deadlineAtMs: number;
   readonly endsAtMs: number;
   readonly #stream: Stream;
@@ -140,9 +140,9 @@ export class ServerCall extends Timed implements StreamListener {
     this.path = fieldOf(fields, ":path") ?? "";
     const wish = fieldOf(fields, "grpc-timeout");
     const timeoutMs = wish === undefined ? undefined : parseGrpcTimeout(wish);
-    this.deadlineAtMs = timeoutMs === undefined ? Number.POSITIVE_INFINITY : Date.now() + timeoutMs;
+    this.deadlineAtMs = this.#startedMs + (timeoutMs ?? Number.POSITIVE_INFINITY);
     this.timeoutMs = timeoutMs;
-    this.endsAtMs = this.#startedMs + (timeoutMs ?? Number.POSITIVE_INFINITY) + GRACE_MS;
+    this.endsAtMs = this.deadlineAtMs + GRACE_MS;
     if (timeoutMs !== undefined) systemDeadlines.add(this);
     const method = options.services.find(this.path);
     if (options.refusal !== undefined) this.fail(options.refusal);

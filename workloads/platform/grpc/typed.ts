@@ -12,7 +12,7 @@ import { status } from "./status.ts";
 
 /** The metadata of a call that its handler receives with the request. */
 export interface ServerContext {
-  /** The caller's deadline in milliseconds since the epoch; Infinity if it has none. */
+  /** The caller's deadline on the clock of `performance.now()`; Infinity if it has none. */
   readonly deadlineAtMs: number;
   /** Aborted when the caller cancels or its deadline passes. */
   readonly signal: AbortSignal;
