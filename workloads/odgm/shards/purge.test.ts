@@ -15,7 +15,7 @@ import { TestGrid } from "../raft/testing/grid.ts";
 import { BasicShard } from "./basic/basic-shard.ts";
 import { SKIPPED_MAX } from "./listing.ts";
 import { objectReader } from "./objects.ts";
-import { PURGE_PAUSE_MS, PURGE_STEP_RECORDS } from "./purge.ts";
+import { FIRST_PURGE_MS, PURGE_PAUSE_MS, PURGE_STEP_RECORDS } from "./purge.ts";
 import { tokensAfter } from "./raft/raft-records.ts";
 import { RaftShard } from "./raft/raft-shard.ts";
 import { countedStore } from "./testing/row-beds.ts";
@@ -281,4 +281,15 @@ describe("a Raft leader", () => {
     }
     expect(bed.heard).toEqual(Array.from({ length: 6 }, () => "done"));
   });
+});
+
+it("a shard that restarts every half hour still purges", async () => {
+  const bed = await basic();
+  await bed.apply(put("a"), remove("a"));
+  for (const nowMs of [0, FIRST_PURGE_MS - 1]) bed.shard.purge.step(nowMs);
+  await bed.settle();
+  expect(bed.records).toBe(1);
+  bed.shard.purge.step(1_800_000 - 1);
+  await bed.settle();
+  expect(bed.records).toBe(0);
 });

@@ -5,8 +5,10 @@ import type { RecordReader, SlotLedger } from "#workloads/core/grid/moves/index.
 
 import { objectRecords, pageStart } from "./listing.ts";
 
-/** The pause before each pass. */
+/** The pause between two passes. */
 export const PURGE_PAUSE_MS = 3_600_000;
+/** The pause after a start, an election or a move. It is short, because these may be frequent. */
+export const FIRST_PURGE_MS = 600_000;
 /** The maximum number of records that one step reads, and therefore that one batch removes. */
 export const PURGE_STEP_RECORDS = 500;
 
@@ -63,7 +65,7 @@ export class Purge {
       return false;
     }
     if (this.#isCommitting) return true;
-    this.#dueAtMs ??= monotonicMs + PURGE_PAUSE_MS;
+    this.#dueAtMs ??= monotonicMs + FIRST_PURGE_MS;
     if (monotonicMs < this.#dueAtMs) return false;
     if (this.#pass === undefined && this.#cleanIndex !== host.appliedIndex()) {
       this.#cleanIndex = host.appliedIndex();
