@@ -2,6 +2,7 @@
 // reloads a class when one of its files is saved.
 import type { ChildProcess } from "node:child_process";
 import { mkdir, rm, writeFile } from "node:fs/promises";
+import { uptime } from "node:os";
 import { join } from "node:path";
 
 import { errorMessage, errorReasons } from "#api/base/index.ts";
@@ -20,6 +21,7 @@ import type { Project } from "../project.ts";
 import { settingsNotes, SETTINGS_FILE, writtenSpec } from "../settings/file.ts";
 import type { ClassHostOptions } from "./class-process.ts";
 import { startHost } from "./class-process.ts";
+import { clockStepCheck } from "./clock-steps.ts";
 import { FolderWatch } from "./folder-watch.ts";
 import { shownLine } from "./output.ts";
 import type { FolderState } from "./package-view.ts";
@@ -33,6 +35,7 @@ import { consoleFile, STATE_FOLDER, stateFile } from "./state.ts";
 /** The delay before a change is read, because an editor may write a file in several steps. */
 const SETTLE_MS = 25;
 const SHUTDOWN_MS = 10_000;
+const CLOCK_CHECK_MS = 1_000;
 
 /** How to serve a project. */
 export interface DevOptions {
@@ -110,6 +113,7 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
   await files.update();
   platform.resumeCalls();
   tellFirstStep(files, url);
+  watchClock();
   await serveConsole(project, options, files);
 }
 
@@ -127,6 +131,14 @@ async function serveConsole(project: Project, options: DevOptions, files: Files)
   } catch (cause: unknown) {
     tell(`warning: the console has not started: ${errorMessage(cause)}`);
   }
+}
+
+function watchClock(): void {
+  const check = clockStepCheck({ nowMs: () => Date.now(), bootMs: () => uptime() * 1_000 });
+  setInterval(() => {
+    const warning = check();
+    if (warning !== undefined) tell(`warning: ${warning}`);
+  }, CLOCK_CHECK_MS).unref();
 }
 
 function tellFirstStep(files: Files, url: string): void {
