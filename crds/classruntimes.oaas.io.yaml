@@ -3723,6 +3723,13 @@ spec:
                     description: A method of the class's code.
                     type: object
                     properties:
+                      access:
+                        description: "The method's access, unless a binding of the package sets one. Absent: Public."
+                        type: string
+                        enum:
+                          - Public
+                          - Internal
+                          - Private
                       attempts:
                         description: Most attempts of a durable call, if the method sets a limit.
                         type: integer
@@ -3735,6 +3742,21 @@ spec:
                       hold:
                         description: "Overrides spec.durableCalls: true is Hold, false is Interleave."
                         type: boolean
+                      http:
+                        description: The HTTP methods with which it is called at its `http` route. Other routes refuse it.
+                        type: array
+                        items:
+                          description: An HTTP method.
+                          type: string
+                          enum:
+                            - GET
+                            - HEAD
+                            - POST
+                            - PUT
+                            - PATCH
+                            - DELETE
+                        maxItems: 6
+                        x-kubernetes-list-type: set
                       name:
                         description: Its name.
                         type: string
@@ -3752,6 +3774,9 @@ spec:
                         format: int32
                         minimum: 0
                         maximum: 2147483647
+                      workflow:
+                        description: It is durable, takes no turn, and can sleep or wait for a condition.
+                        type: boolean
                     required:
                       - name
                   maxItems: 64

@@ -1117,6 +1117,11 @@ spec:
                           - Add
                           - Remove
                           - List
+                      codeRevision:
+                        description: Identifies the code of a workflow. When it changes, the waiting calls check their
+                          conditions again.
+                        type: string
+                        maxLength: 128
                       disabled:
                         description: It is not served. Default false.
                         type: boolean
@@ -1134,6 +1139,22 @@ spec:
                       hold:
                         description: A durable call keeps its object between attempts. Needs call format 2. Default false.
                         type: boolean
+                      http:
+                        description: "The HTTP methods with which a method of a class is called at its `http` route. Other
+                          routes refuse it. Default: an ordinary function."
+                        type: array
+                        items:
+                          description: An HTTP method.
+                          type: string
+                          enum:
+                            - GET
+                            - HEAD
+                            - POST
+                            - PUT
+                            - PATCH
+                            - DELETE
+                        maxItems: 6
+                        x-kubernetes-list-type: set
                       latencyGoalMs:
                         description: "Time within which 95 of 100 calls shall end. Gateways count the calls that take
                           longer; none is ended for it. Default: no goal."
@@ -1299,6 +1320,10 @@ spec:
                         format: int32
                         minimum: 1
                         maximum: 3600000
+                      workflow:
+                        description: A durable method of a class that takes no turn, and can sleep or wait for a condition.
+                          Needs call format 2. Default false.
+                        type: boolean
                     required:
                       - name
                     x-kubernetes-validations:

@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file oaas-calls.proto.
  */
 export const file_oaas_calls: GenFile = /*@__PURE__*/
-  fileDesc("ChBvYWFzLWNhbGxzLnByb3RvEgRvYWFzIpgBChBMaXN0Q2FsbHNSZXF1ZXN0Eg4KBmNsc19pZBgBIAEoCRIUCgxwYXJ0aXRpb25faWQYAiABKA0SEQoJb2JqZWN0X2lkGAQgASgJEg4KBnN0YXRlcxgFIAMoCRINCgVraW5kcxgGIAMoCRINCgVmbl9pZBgHIAEoCRINCgVsaW1pdBgIIAEoDRIOCgZjdXJzb3IYCSABKAkiSQoRTGlzdENhbGxzUmVzcG9uc2USHwoFY2FsbHMYASADKAsyEC5vYWFzLlN0b3JlZENhbGwSEwoLbmV4dF9jdXJzb3IYAiABKAkiVwoLQ2FsbFJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYBCABKAkSDwoHY2FsbF9pZBgFIAEoCSINCgtDYWxsQ2hhbmdlZCLWAwoKU3RvcmVkQ2FsbBIKCgJpZBgBIAEoCRIMCgRraW5kGAIgASgJEg0KBXN0YXRlGAMgASgJEhEKCXBhcnRpdGlvbhgEIAEoDRIRCglvYmplY3RfaWQYBSABKAkSDQoFZm5faWQYBiABKAkSFQoNdGFyZ2V0X2Nsc19pZBgHIAEoCRIYChB0YXJnZXRfb2JqZWN0X2lkGAggASgJEgwKBG5hbWUYCSABKAkSEAoIYXR0ZW1wdHMYCiABKA0SFgoOYWNjZXB0ZWRfYXRfbXMYCyABKAQSEQoJZHVlX2F0X21zGAwgASgEEikKCmxhc3RfZXJyb3IYDSABKAsyFS5vYWFzLlN0b3JlZENhbGxFcnJvchInCghhcmd1bWVudBgOIAEoCzIVLm9hYXMuU3RvcmVkQ2FsbFZhbHVlEiMKBXN0ZXBzGA8gAygLMhQub2Fhcy5TdG9yZWRDYWxsU3RlcBITCgtlbmRlZF9hdF9tcxgQIAEoBBINCgVob2xkcxgRIAEoCBIRCglob2xkZXJfaWQYEiABKAkSFAoMaG9sZGVyX2ZuX2lkGBMgASgJEigKCm9wZW5fc3RlcHMYFCADKAsyFC5vYWFzLlN0b3JlZENhbGxTdGVwImMKD1N0b3JlZENhbGxFcnJvchIMCgRjb2RlGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSDQoFYXRfbXMYAyABKAQSIgoEc3RlcBgEIAEoCzIULm9hYXMuU3RvcmVkQ2FsbFN0ZXAiLwoPU3RvcmVkQ2FsbFZhbHVlEg0KBXN0YXJ0GAEgASgMEg0KBWJ5dGVzGAIgASgNIoEBCg5TdG9yZWRDYWxsU3RlcBIMCgRuYW1lGAEgASgJEiUKBnJlc3VsdBgCIAEoCzIVLm9hYXMuU3RvcmVkQ2FsbFZhbHVlEg4KBmZhaWxlZBgDIAEoCBIVCg1zdGFydGVkX2F0X21zGAQgASgEEhMKC2VuZGVkX2F0X21zGAUgASgEMuIBCgtTdG9yZWRDYWxscxI8CglMaXN0Q2FsbHMSFi5vYWFzLkxpc3RDYWxsc1JlcXVlc3QaFy5vYWFzLkxpc3RDYWxsc1Jlc3BvbnNlEi4KB0dldENhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhAub2Fhcy5TdG9yZWRDYWxsEjIKCkNhbmNlbENhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhEub2Fhcy5DYWxsQ2hhbmdlZBIxCglSZXRyeUNhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhEub2Fhcy5DYWxsQ2hhbmdlZGIGcHJvdG8z");
+  fileDesc("ChBvYWFzLWNhbGxzLnByb3RvEgRvYWFzIpgBChBMaXN0Q2FsbHNSZXF1ZXN0Eg4KBmNsc19pZBgBIAEoCRIUCgxwYXJ0aXRpb25faWQYAiABKA0SEQoJb2JqZWN0X2lkGAQgASgJEg4KBnN0YXRlcxgFIAMoCRINCgVraW5kcxgGIAMoCRINCgVmbl9pZBgHIAEoCRINCgVsaW1pdBgIIAEoDRIOCgZjdXJzb3IYCSABKAkiSQoRTGlzdENhbGxzUmVzcG9uc2USHwoFY2FsbHMYASADKAsyEC5vYWFzLlN0b3JlZENhbGwSEwoLbmV4dF9jdXJzb3IYAiABKAkiVwoLQ2FsbFJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYBCABKAkSDwoHY2FsbF9pZBgFIAEoCSINCgtDYWxsQ2hhbmdlZCL6AwoKU3RvcmVkQ2FsbBIKCgJpZBgBIAEoCRIMCgRraW5kGAIgASgJEg0KBXN0YXRlGAMgASgJEhEKCXBhcnRpdGlvbhgEIAEoDRIRCglvYmplY3RfaWQYBSABKAkSDQoFZm5faWQYBiABKAkSFQoNdGFyZ2V0X2Nsc19pZBgHIAEoCRIYChB0YXJnZXRfb2JqZWN0X2lkGAggASgJEgwKBG5hbWUYCSABKAkSEAoIYXR0ZW1wdHMYCiABKA0SFgoOYWNjZXB0ZWRfYXRfbXMYCyABKAQSEQoJZHVlX2F0X21zGAwgASgEEikKCmxhc3RfZXJyb3IYDSABKAsyFS5vYWFzLlN0b3JlZENhbGxFcnJvchInCghhcmd1bWVudBgOIAEoCzIVLm9hYXMuU3RvcmVkQ2FsbFZhbHVlEiMKBXN0ZXBzGA8gAygLMhQub2Fhcy5TdG9yZWRDYWxsU3RlcBITCgtlbmRlZF9hdF9tcxgQIAEoBBINCgVob2xkcxgRIAEoCBIRCglob2xkZXJfaWQYEiABKAkSFAoMaG9sZGVyX2ZuX2lkGBMgASgJEigKCm9wZW5fc3RlcHMYFCADKAsyFC5vYWFzLlN0b3JlZENhbGxTdGVwEiIKBHdhaXQYFSABKAsyFC5vYWFzLlN0b3JlZENhbGxXYWl0IlAKDlN0b3JlZENhbGxXYWl0EgwKBGtpbmQYASABKAkSDAoEbmFtZRgCIAEoCRIQCghzaW5jZV9tcxgDIAEoBBIQCgh1bnRpbF9tcxgEIAEoBCJjCg9TdG9yZWRDYWxsRXJyb3ISDAoEY29kZRgBIAEoCRIPCgdtZXNzYWdlGAIgASgJEg0KBWF0X21zGAMgASgEEiIKBHN0ZXAYBCABKAsyFC5vYWFzLlN0b3JlZENhbGxTdGVwIi8KD1N0b3JlZENhbGxWYWx1ZRINCgVzdGFydBgBIAEoDBINCgVieXRlcxgCIAEoDSKBAQoOU3RvcmVkQ2FsbFN0ZXASDAoEbmFtZRgBIAEoCRIlCgZyZXN1bHQYAiABKAsyFS5vYWFzLlN0b3JlZENhbGxWYWx1ZRIOCgZmYWlsZWQYAyABKAgSFQoNc3RhcnRlZF9hdF9tcxgEIAEoBBITCgtlbmRlZF9hdF9tcxgFIAEoBDLiAQoLU3RvcmVkQ2FsbHMSPAoJTGlzdENhbGxzEhYub2Fhcy5MaXN0Q2FsbHNSZXF1ZXN0Ghcub2Fhcy5MaXN0Q2FsbHNSZXNwb25zZRIuCgdHZXRDYWxsEhEub2Fhcy5DYWxsUmVxdWVzdBoQLm9hYXMuU3RvcmVkQ2FsbBIyCgpDYW5jZWxDYWxsEhEub2Fhcy5DYWxsUmVxdWVzdBoRLm9hYXMuQ2FsbENoYW5nZWQSMQoJUmV0cnlDYWxsEhEub2Fhcy5DYWxsUmVxdWVzdBoRLm9hYXMuQ2FsbENoYW5nZWRiBnByb3RvMw");
 
 /**
  * @generated from message oaas.ListCallsRequest
@@ -280,6 +280,13 @@ export type StoredCall = Message<"oaas.StoredCall"> & {
    * @generated from field: repeated oaas.StoredCallStep open_steps = 20;
    */
   openSteps: StoredCallStep[];
+
+  /**
+   * The wait of a workflow that has no result yet.
+   *
+   * @generated from field: oaas.StoredCallWait wait = 21;
+   */
+  wait?: StoredCallWait | undefined;
 };
 
 /**
@@ -288,6 +295,44 @@ export type StoredCall = Message<"oaas.StoredCall"> & {
  */
 export const StoredCallSchema: GenMessage<StoredCall> = /*@__PURE__*/
   messageDesc(file_oaas_calls, 4);
+
+/**
+ * @generated from message oaas.StoredCallWait
+ */
+export type StoredCallWait = Message<"oaas.StoredCallWait"> & {
+  /**
+   * "sleep", "until" or "call"
+   *
+   * @generated from field: string kind = 1;
+   */
+  kind: string;
+
+  /**
+   * The name that the author gave, or "METHOD on TARGET" for a nested call.
+   *
+   * @generated from field: string name = 2;
+   */
+  name: string;
+
+  /**
+   * @generated from field: uint64 since_ms = 3;
+   */
+  sinceMs: bigint;
+
+  /**
+   * The deadline; 0 for a nested call.
+   *
+   * @generated from field: uint64 until_ms = 4;
+   */
+  untilMs: bigint;
+};
+
+/**
+ * Describes the message oaas.StoredCallWait.
+ * Use `create(StoredCallWaitSchema)` to create a new message.
+ */
+export const StoredCallWaitSchema: GenMessage<StoredCallWait> = /*@__PURE__*/
+  messageDesc(file_oaas_calls, 5);
 
 /**
  * @generated from message oaas.StoredCallError
@@ -323,7 +368,7 @@ export type StoredCallError = Message<"oaas.StoredCallError"> & {
  * Use `create(StoredCallErrorSchema)` to create a new message.
  */
 export const StoredCallErrorSchema: GenMessage<StoredCallError> = /*@__PURE__*/
-  messageDesc(file_oaas_calls, 5);
+  messageDesc(file_oaas_calls, 6);
 
 /**
  * A value is truncated if `start` is shorter than `bytes`.
@@ -347,7 +392,7 @@ export type StoredCallValue = Message<"oaas.StoredCallValue"> & {
  * Use `create(StoredCallValueSchema)` to create a new message.
  */
 export const StoredCallValueSchema: GenMessage<StoredCallValue> = /*@__PURE__*/
-  messageDesc(file_oaas_calls, 6);
+  messageDesc(file_oaas_calls, 7);
 
 /**
  * @generated from message oaas.StoredCallStep
@@ -390,7 +435,7 @@ export type StoredCallStep = Message<"oaas.StoredCallStep"> & {
  * Use `create(StoredCallStepSchema)` to create a new message.
  */
 export const StoredCallStepSchema: GenMessage<StoredCallStep> = /*@__PURE__*/
-  messageDesc(file_oaas_calls, 7);
+  messageDesc(file_oaas_calls, 8);
 
 /**
  * @generated from service oaas.StoredCalls

@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file oaas-runner.proto.
  */
 export const file_oaas_runner: GenFile = /*@__PURE__*/
-  fileDesc("ChFvYWFzLXJ1bm5lci5wcm90bxIEb2FhcyIRCg9EZXNjcmliZVJlcXVlc3QiNQoQQ2xhc3NEZXNjcmlwdGlvbhIhCgZpbnB1dHMYASADKAsyES5vYWFzLk1ldGhvZElucHV0IkMKC01ldGhvZElucHV0Eg4KBm1ldGhvZBgBIAEoCRITCgtzY2hlbWFfanNvbhgCIAEoCRIPCgdwcm9ibGVtGAMgASgJIk8KClJ1bm5lckNhbGwSDwoHcmVxdWVzdBgBIAEoDBINCgVzdGF0ZRgCIAEoDBIQCgh1bnN5bmNlZBgDIAEoCBIPCgdyZWZ1c2FsGAQgASgJIlUKDFJ1bm5lckFuc3dlchIQCghyZXNwb25zZRgBIAEoDBINCgV3cml0ZRgCIAEoDBISCgpyZXBlYXRhYmxlGAMgASgIEhAKCGlzb2xhdGVkGAQgASgIMnEKBlJ1bm5lchIsCgRDYWxsEhAub2Fhcy5SdW5uZXJDYWxsGhIub2Fhcy5SdW5uZXJBbnN3ZXISOQoIRGVzY3JpYmUSFS5vYWFzLkRlc2NyaWJlUmVxdWVzdBoWLm9hYXMuQ2xhc3NEZXNjcmlwdGlvbmIGcHJvdG8z");
+  fileDesc("ChFvYWFzLXJ1bm5lci5wcm90bxIEb2FhcyIRCg9EZXNjcmliZVJlcXVlc3QiNQoQQ2xhc3NEZXNjcmlwdGlvbhIhCgZpbnB1dHMYASADKAsyES5vYWFzLk1ldGhvZElucHV0IkMKC01ldGhvZElucHV0Eg4KBm1ldGhvZBgBIAEoCRITCgtzY2hlbWFfanNvbhgCIAEoCRIPCgdwcm9ibGVtGAMgASgJIk8KClJ1bm5lckNhbGwSDwoHcmVxdWVzdBgBIAEoDBINCgVzdGF0ZRgCIAEoDBIQCgh1bnN5bmNlZBgDIAEoCBIPCgdyZWZ1c2FsGAQgASgJIlUKDFJ1bm5lckFuc3dlchIQCghyZXNwb25zZRgBIAEoDBINCgV3cml0ZRgCIAEoDBISCgpyZXBlYXRhYmxlGAMgASgIEhAKCGlzb2xhdGVkGAQgASgIIlkKC0h0dHBSZXF1ZXN0EgwKBHZlcmIYASABKAkSCwoDdXJsGAIgASgJEiEKB2hlYWRlcnMYAyADKAsyEC5vYWFzLkh0dHBIZWFkZXISDAoEYm9keRgEIAEoDCJPCgxIdHRwUmVzcG9uc2USDgoGc3RhdHVzGAEgASgNEiEKB2hlYWRlcnMYAiADKAsyEC5vYWFzLkh0dHBIZWFkZXISDAoEYm9keRgDIAEoDCIpCgpIdHRwSGVhZGVyEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkycQoGUnVubmVyEiwKBENhbGwSEC5vYWFzLlJ1bm5lckNhbGwaEi5vYWFzLlJ1bm5lckFuc3dlchI5CghEZXNjcmliZRIVLm9hYXMuRGVzY3JpYmVSZXF1ZXN0GhYub2Fhcy5DbGFzc0Rlc2NyaXB0aW9uYgZwcm90bzM");
 
 /**
  * @generated from message oaas.DescribeRequest
@@ -159,6 +159,93 @@ export type RunnerAnswer = Message<"oaas.RunnerAnswer"> & {
  */
 export const RunnerAnswerSchema: GenMessage<RunnerAnswer> = /*@__PURE__*/
   messageDesc(file_oaas_runner, 4);
+
+/**
+ * The payload of a call of an `http` method; see api/workload/oaas/calls/http.ts.
+ *
+ * @generated from message oaas.HttpRequest
+ */
+export type HttpRequest = Message<"oaas.HttpRequest"> & {
+  /**
+   * @generated from field: string verb = 1;
+   */
+  verb: string;
+
+  /**
+   * @generated from field: string url = 2;
+   */
+  url: string;
+
+  /**
+   * @generated from field: repeated oaas.HttpHeader headers = 3;
+   */
+  headers: HttpHeader[];
+
+  /**
+   * @generated from field: bytes body = 4;
+   */
+  body: Uint8Array;
+};
+
+/**
+ * Describes the message oaas.HttpRequest.
+ * Use `create(HttpRequestSchema)` to create a new message.
+ */
+export const HttpRequestSchema: GenMessage<HttpRequest> = /*@__PURE__*/
+  messageDesc(file_oaas_runner, 5);
+
+/**
+ * The payload of the answer of an `http` method that has returned a Response.
+ *
+ * @generated from message oaas.HttpResponse
+ */
+export type HttpResponse = Message<"oaas.HttpResponse"> & {
+  /**
+   * @generated from field: uint32 status = 1;
+   */
+  status: number;
+
+  /**
+   * @generated from field: repeated oaas.HttpHeader headers = 2;
+   */
+  headers: HttpHeader[];
+
+  /**
+   * @generated from field: bytes body = 3;
+   */
+  body: Uint8Array;
+};
+
+/**
+ * Describes the message oaas.HttpResponse.
+ * Use `create(HttpResponseSchema)` to create a new message.
+ */
+export const HttpResponseSchema: GenMessage<HttpResponse> = /*@__PURE__*/
+  messageDesc(file_oaas_runner, 6);
+
+/**
+ * @generated from message oaas.HttpHeader
+ */
+export type HttpHeader = Message<"oaas.HttpHeader"> & {
+  /**
+   * In lower case.
+   *
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * @generated from field: string value = 2;
+   */
+  value: string;
+};
+
+/**
+ * Describes the message oaas.HttpHeader.
+ * Use `create(HttpHeaderSchema)` to create a new message.
+ */
+export const HttpHeaderSchema: GenMessage<HttpHeader> = /*@__PURE__*/
+  messageDesc(file_oaas_runner, 7);
 
 /**
  * @generated from service oaas.Runner

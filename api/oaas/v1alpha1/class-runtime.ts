@@ -13,7 +13,7 @@ import type {
   Time,
 } from "../../meta/index.ts";
 
-import type { BindingName, ObjectIds, ResolvedClass } from "./class-spec.ts";
+import type { Access, BindingName, HttpVerb, ObjectIds, ResolvedClass } from "./class-spec.ts";
 import type { CollectionShape, ShardType } from "./collection-spec.ts";
 import type { DurableCalls } from "./durable-calls.ts";
 import type { FunctionName, FunctionSpec } from "./function-spec.ts";
@@ -273,6 +273,17 @@ export interface MethodStatus {
   readonly attempts?: Int32;
   /** Timeout that the method sets for itself. */
   readonly timeoutMs?: Int32;
+  /** It is durable, takes no turn, and can sleep or wait for a condition. */
+  readonly workflow?: boolean;
+  /**
+   * The HTTP methods with which it is called at its `http` route. Other routes refuse it.
+   *
+   * @maxItems 6
+   * @x-kubernetes-list-type set
+   */
+  readonly http?: readonly HttpVerb[];
+  /** The method's access, unless a binding of the package sets one. Absent: Public. */
+  readonly access?: Access;
 }
 
 /** Asleep: no pods until the next call. Waking: calls wait for the first pod. */

@@ -204,6 +204,13 @@ export type KeyType =
  */
 export type Access = "Public" | "Internal" | "Private";
 
+/**
+ * An HTTP method.
+ *
+ * @anyCase
+ */
+export type HttpVerb = "GET" | "HEAD" | "POST" | "PUT" | "PATCH" | "DELETE";
+
 /** A reference to an object of another class. */
 export interface ReferenceSpec {
   /** Name of the entry, unique among the references and keys of the class. */

@@ -9,6 +9,7 @@ interface MethodOptions {
   readonly name: string;
   readonly durable?: boolean;
   readonly hold?: boolean;
+  readonly workflow?: boolean;
 }
 
 /** A warning names at most this many methods. */
@@ -16,10 +17,10 @@ const NAMED_MAX = 3;
 
 /** Whether calls of this method keep their object. An unset `durableCalls` means Interleave. */
 export function effectiveHold(
-  { durable, hold }: MethodOptions,
+  { durable, hold, workflow }: MethodOptions,
   durableCalls: DurableCalls | undefined,
 ): boolean {
-  return durable === true && (hold ?? durableCalls === "Hold");
+  return durable === true && workflow !== true && (hold ?? durableCalls === "Hold");
 }
 
 /**
@@ -33,7 +34,8 @@ export function durableCallsWarning(
 ): string | undefined {
   const undecided = classes.flatMap(({ name, methods }) =>
     methods
-      .filter(({ durable, hold }) => durable === true && (hold ?? durableCalls) === undefined)
+      .filter(({ durable, workflow }) => durable === true && workflow !== true)
+      .filter(({ hold }) => (hold ?? durableCalls) === undefined)
       .map((method) => `${name}.${method.name}`),
   );
   const names = [...new Set(undecided)].sort();

@@ -9,7 +9,7 @@ import type {
   StatusBase,
 } from "../../meta/index.ts";
 
-import type { BindingName, ObjectIds, ResolvedClass } from "./class-spec.ts";
+import type { BindingName, HttpVerb, ObjectIds, ResolvedClass } from "./class-spec.ts";
 import type { CollectionShape, ShardType, SiteNumber } from "./collection-spec.ts";
 import type { HostPort } from "./environment.ts";
 import type { BuiltinFunction, Macro, VariableName } from "./function-spec.ts";
@@ -260,6 +260,26 @@ export interface FunctionRoute {
    * @maximum 1000000
    */
   readonly attempts?: Int32;
+  /**
+   * A durable method of a class that takes no turn, and can sleep or wait for a condition. Needs
+   * call format 2. Default false.
+   */
+  readonly workflow?: boolean;
+  /**
+   * Identifies the code of a workflow. When it changes, the waiting calls check their conditions
+   * again.
+   *
+   * @maxLength 128
+   */
+  readonly codeRevision?: string;
+  /**
+   * The HTTP methods with which a method of a class is called at its `http` route. Other routes
+   * refuse it. Default: an ordinary function.
+   *
+   * @maxItems 6
+   * @x-kubernetes-list-type set
+   */
+  readonly http?: readonly HttpVerb[];
   /**
    * Only the first available replica of a partition calls the function. Exclusive and durable calls
    * are still made by the leader. Default false.

@@ -5,6 +5,8 @@ import { cutUtf8 } from "../../../base/index.ts";
 import { METHOD_TIMEOUT_MS_MAX } from "../classes/code.ts";
 import { DURABLE_RETRY_MS } from "./durable.ts";
 import { countOf, fieldsOf, parseFields, textOf, textsOf } from "./json-fields.ts";
+import type { Suspension, WorkflowTerms } from "./workflows.ts";
+import { parseSuspension, parseWorkflowTerms, renderWorkflowTerms } from "./workflows.ts";
 
 /** Request header with the {@link AttemptTerms}. Only members set it. */
 export const TERMS_HEADER = "x-oprc-terms";
@@ -39,20 +41,23 @@ export interface AttemptTerms {
   readonly notes?: "none" | "some" | undefined;
   /** The timeout of a method that sets none, if the request's deadline leaves time for steps. */
   readonly methodMs?: number | undefined;
+  /** Present if the member runs the call as a workflow. */
+  readonly workflow?: WorkflowTerms | undefined;
 }
 
 const NOTE_FLAGS = { none: "e", some: "s" } as const;
 
 /** The value of {@link TERMS_HEADER}. */
 export function renderAttemptTerms(terms: AttemptTerms): string {
-  const { holds, hasScopedKeys, isNested = false, methodMs = 0, notes } = terms;
+  const { holds, hasScopedKeys, isNested = false, methodMs = 0, notes, workflow } = terms;
   const flags = `${holds ? "h" : ""}${hasScopedKeys ? "k" : ""}${isNested ? "n" : ""}`;
-  return `${flags}${notes === undefined ? "" : NOTE_FLAGS[notes]}:${Math.ceil(methodMs)}`;
+  const text = `${flags}${notes === undefined ? "" : NOTE_FLAGS[notes]}:${Math.ceil(methodMs)}`;
+  return workflow === undefined ? text : `${text}:${renderWorkflowTerms(workflow)}`;
 }
 
 /** Reads {@link TERMS_HEADER}; undefined if absent or malformed. Ignores unknown flags. */
 export function parseAttemptTerms(text: string | undefined): AttemptTerms | undefined {
-  const [, flags, ms] = /^([a-z]*):(\d{1,10})\b/.exec(text ?? "") ?? [];
+  const [, flags, ms, rest] = /^([a-z]*):(\d{1,10})\b(?::(\S+))?/.exec(text ?? "") ?? [];
   if (flags === undefined) return undefined;
   const methodMs = Number(ms) === 0 ? undefined : Number(ms);
   return {
@@ -61,6 +66,7 @@ export function parseAttemptTerms(text: string | undefined): AttemptTerms | unde
     isNested: flags.includes("n"),
     notes: (["some", "none"] as const).find((one) => flags.includes(NOTE_FLAGS[one])),
     methodMs,
+    workflow: rest === undefined ? undefined : parseWorkflowTerms(rest.split(":")),
   };
 }
 
@@ -124,6 +130,10 @@ export interface AttemptReport {
   readonly failure?: Failure | undefined;
   /** The steps that a failed attempt stopped waiting for. They may still take effect. */
   readonly open?: readonly OpenStep[] | undefined;
+  /** The workflow waits. Its response is then a success without meaning. */
+  readonly suspension?: Suspension | undefined;
+  /** The workflow's code has not reached its recorded steps, and has made no effect. */
+  readonly isCodeChanged?: boolean | undefined;
 }
 
 /** The value of {@link REPORT_HEADER}. */
@@ -145,6 +155,8 @@ export function parseAttemptReport(text: string | undefined): AttemptReport | un
     retryDelayMs: delayMs === undefined ? undefined : Math.min(delayMs, DURABLE_RETRY_MS),
     failure: parseFailure(fields["failure"]),
     open: parseOpenSteps(fields),
+    suspension: parseSuspension(fields["suspension"]),
+    isCodeChanged: fields["isCodeChanged"] === true || undefined,
   };
 }
 

@@ -47,6 +47,21 @@ export interface CallError {
   readonly step?: CallStep;
 }
 
+/** The wait of a workflow that has no result yet. */
+export interface CallWait {
+  readonly kind: "sleep" | "until" | "call";
+  /** The name that the author gave, or "METHOD on TARGET" for a nested call. */
+  readonly name: string;
+  readonly since: string;
+  /** Absent for a nested call. */
+  readonly deadline?: string;
+}
+
+/** What a workflow waits for, such as `until "approval"`. */
+export function waitText({ kind, name }: CallWait): string {
+  return kind === "call" ? `the call of ${name}` : `${kind} ${JSON.stringify(name)}`;
+}
+
 /** One call in a listing. */
 export interface CallSummary {
   /** Opaque, and safe in a URL and a shell. Together with class and object, it names the call. */
@@ -69,6 +84,7 @@ export interface CallSummary {
   readonly ended_at?: string;
   /** True if the call holds its object until it ends. */
   readonly holds?: boolean;
+  readonly wait?: CallWait;
   readonly last_error?: CallError;
 }
 

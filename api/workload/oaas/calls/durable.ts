@@ -33,12 +33,15 @@ export const DURABLE_RETRY_MS = 24 * 3_600_000;
  */
 export const RETRIED_BY_HEADER = "x-oprc-retried-by";
 
-/** The source of repeats of a call: a durable call further up its chain, or a sender's queue. */
-export type Retrier = "durable" | "send";
+/**
+ * The source of repeats of a call: a durable call further up its chain, a sender's queue, or the
+ * outside caller of a stateless method that has given its send an idempotency key.
+ */
+export type Retrier = "durable" | "send" | "outside";
 
 /** Reads the value of {@link RETRIED_BY_HEADER}; undefined if it is absent or unknown. */
 export function parseRetrier(text: string | undefined): Retrier | undefined {
-  return text === "durable" || text === "send" ? text : undefined;
+  return text === "durable" || text === "send" || text === "outside" ? text : undefined;
 }
 
 /** The maximum number of steps that one call may record, including results of nested calls. */

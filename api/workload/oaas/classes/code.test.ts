@@ -14,3 +14,15 @@ it("a report carries the options of durable methods and the runner's call format
   expect(encodeCodeReport(report)).toBe(text);
   expect(parseCodeReport(text)).toEqual(report);
 });
+
+it("a report carries workflows, HTTP methods and access", () => {
+  const plain = { stateless: false, readonly: false };
+  const methods = [
+    { ...plain, name: "book", durable: true, workflow: true, access: "Internal" },
+    { ...plain, name: "hook", durable: false, http: ["POST", "DELETE"] },
+    { ...plain, name: "paid", durable: false, access: "Private" },
+  ] as const;
+  const text = "methods book:dwn hook:v36 paid:p";
+  expect(encodeCodeReport({ methods })).toBe(text);
+  expect(parseCodeReport(text)).toMatchObject({ methods });
+});

@@ -1,6 +1,8 @@
 // The report in which the runner lists a class's methods for the operator. It is the termination
 // message of a pod's init container, which holds 4,096 bytes. This file also has the names and
 // limits that the runner shares with the gateway, the data pods and the command line.
+import type { HttpVerb } from "../calls/http.ts";
+import { HTTP_VERBS } from "../calls/http.ts";
 
 /** Maximum size of a container's termination message. */
 export const REPORT_BYTES_MAX = 4096;
@@ -47,6 +49,12 @@ export interface CodeMethod {
   readonly attempts?: number;
   /** The method's own timeout, at most {@link METHOD_TIMEOUT_MS_MAX}. */
   readonly timeoutMs?: number;
+  /** A durable method that takes no turn and can wait. It is also `durable`. */
+  readonly workflow?: boolean;
+  /** The HTTP methods of a method that gets a Request. */
+  readonly http?: readonly HttpVerb[];
+  /** Absent for a public method. */
+  readonly access?: "Internal" | "Private";
 }
 
 /** The runner's report of a class's methods and features. */
@@ -64,15 +72,19 @@ const NAME = /^[A-Za-z_][A-Za-z0-9_]{0,127}$/;
 
 /**
  * Writes a report: a word `NAME:FLAGS:TIMEOUT:CLASS` per method, without empty parts at its end.
- * The flags are `s` (stateless), `r` (readonly), `d` (durable), `h` (hold), `i` (interleave) and
- * `aN` (attempts). Only the first word has the last part, with `t` (tables), `mN` (migrations) and
- * `fN` (call format). Older operators ignore what they do not know.
+ * The flags are `s` (stateless), `r` (readonly), `d` (durable), `h` (hold), `i` (interleave), `aN`
+ * (attempts), `w` (workflow), `vN` (a bit per HTTP method), `n` (Internal) and `p` (Private). Only
+ * the first word has the last part, with `t` (tables), `mN` (migrations) and `fN` (call format).
+ * Older operators ignore what they do not know.
  */
 export function encodeCodeReport(report: CodeReport): string {
   const ofClass = encodeFlags({ t: report.hasTables, m: report.migrations, f: report.callFormat });
   const words = report.methods.map((method, at) => {
     const { name, stateless: s, readonly: r, durable: d, hold, attempts, timeoutMs } = method;
-    const flags = encodeFlags({ s, r, d, h: hold, i: hold === false, a: attempts });
+    const { workflow: w, http = [], access } = method;
+    const v = http.reduce((bits, verb) => bits | (1 << HTTP_VERBS.indexOf(verb)), 0);
+    const [n, p] = [access === "Internal", access === "Private"];
+    const flags = encodeFlags({ s, r, d, h: hold, i: hold === false, a: attempts, w, v, n, p });
     return `${name}:${flags}:${timeoutMs ?? ""}:${at === 0 ? ofClass : ""}`.replace(/:+$/, "");
   });
   return `methods ${words.join(" ")}`;
@@ -111,6 +123,8 @@ function parseMethod(word: string): CodeMethod {
   const [name = "", flags = "", timeout = ""] = word.split(":");
   const timeoutMs = Math.min(Number(timeout), METHOD_TIMEOUT_MS_MAX);
   const attempts = Math.min(parseCount(flags, "a"), ATTEMPTS_MAX);
+  const http = HTTP_VERBS.filter((_, at) => (parseCount(flags, "v") & (1 << at)) !== 0);
+  const access = flags.includes("p") ? "Private" : "Internal";
   return {
     name,
     stateless: flags.includes("s"),
@@ -119,6 +133,9 @@ function parseMethod(word: string): CodeMethod {
     ...(/[hi]/.test(flags) ? { hold: flags.includes("h") } : {}),
     ...(attempts > 0 ? { attempts } : {}),
     ...(/^[1-9]\d*$/.test(timeout) ? { timeoutMs } : {}),
+    ...(flags.includes("w") ? { workflow: true } : {}),
+    ...(http.length > 0 ? { http } : {}),
+    ...(/[np]/.test(flags) ? { access } : {}),
   };
 }
 
@@ -132,7 +149,8 @@ export function mstProblemOf({
   migrations = 0,
 }: CodeReport): string | undefined {
   const used = [
-    ...(methods.some(({ durable }) => durable === true) ? ["durable methods"] : []),
+    ...(methods.some((one) => one.durable === true && !one.workflow) ? ["durable methods"] : []),
+    ...(methods.some(({ workflow }) => workflow === true) ? ["workflows"] : []),
     ...(hasTables === true ? ["tables"] : []),
     ...(migrations > 0 ? ["migrations"] : []),
   ];

@@ -73,6 +73,11 @@ describe("parseGatewayEnv", () => {
     expect(parsed(env).corsOrigins).toEqual(["https://a.b", "http://localhost:5173"]);
   });
 
+  it("takes its public address without a slash at the end", () => {
+    const env = { ...routed, OPRC_GW_PUBLIC_URL: "https://api.example/oaas/" };
+    expect(parsed(env).publicUrl).toBe("https://api.example/oaas");
+  });
+
   it("has a TLS port only with a certificate, by default 8443 of the plain port's host", () => {
     expect(parsed(routed).tlsPort).toBeUndefined();
     const env = { ...routed, OPRC_GW_LISTEN: "127.0.0.1:80", OPRC_GW_SERVER_CERT_DIR: "/cert" };
@@ -93,6 +98,7 @@ describe("parseGatewayEnv", () => {
     ["a port too large", { OPRC_GW_HTTP_PORT: "70000" }, "HTTP_PORT"],
     ["an address without port", { OPRC_GW_LISTEN: "127.0.0.1" }, "LISTEN"],
     ["insecure on all addresses", { OPRC_GW_INSECURE: "true" }, "insecure is allowed only on loop"],
+    ["a public address without a scheme", { OPRC_GW_PUBLIC_URL: "api.example" }, "PUBLIC_URL"],
     ["an origin with a path", { OPRC_GW_CORS_ORIGINS: "https://a.b/c" }, "CORS_ORIGINS"],
     ["any origin among others", { OPRC_GW_CORS_ORIGINS: "*,https://a.b" }, "the only entry"],
     [

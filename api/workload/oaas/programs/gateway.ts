@@ -51,6 +51,7 @@ export const GATEWAY_ENV = {
   corsCredentials: "CORS_CREDENTIALS",
   checkOrigins: "CHECK_ORIGINS",
   sandboxResponses: "SANDBOX_RESPONSES",
+  publicUrl: "PUBLIC_URL",
   trustedProxies: "TRUSTED_PROXIES",
   logLevel: "LOG_LEVEL",
   logFormat: "LOG_FORMAT",
@@ -139,6 +140,8 @@ export interface GatewayConfig {
   readonly checkOrigins: boolean;
   /** Tells browsers to run no scripts in a response, and not to guess its type. */
   readonly sandboxResponses: boolean;
+  /** The address by which outside clients reach the gateway, without a slash at its end. */
+  readonly publicUrl?: string;
   /** CIDR ranges of the proxies whose X-Forwarded-For counts. The gateway checks them at start. */
   readonly trustedProxies: readonly string[];
   /** HTTPS_PROXY and its relatives, for the Issuers that ask for them. May contain a password. */
@@ -240,6 +243,16 @@ function readCors(read: GatewayEnvReader): Pick<GatewayConfig, "corsOrigins" | "
     read.problems.push(`${credentials}: is for origins that ${name} lists by name`);
   }
   return { corsOrigins, corsCredentials };
+}
+
+function readPublicUrl(read: GatewayEnvReader): Pick<GatewayConfig, "publicUrl"> {
+  const text = read.text(GATEWAY_ENV.publicUrl);
+  if (text === undefined) return {};
+  if (!/^https?:\/\/[^\s/?#@]+(\/[^\s?#]*)?$/.test(text)) {
+    const name = GATEWAY_ENV_PREFIX + GATEWAY_ENV.publicUrl;
+    read.problems.push(`${name}: "${text}" is not an address such as https://api.example`);
+  }
+  return { publicUrl: text.replace(/\/$/, "") };
 }
 
 function readTargets(read: GatewayEnvReader): GatewayTargets {
@@ -421,6 +434,7 @@ export function parseGatewayEnv(env: Env): GatewayEnvResult {
     trustedProxies: read.list(GATEWAY_ENV.trustedProxies),
     proxyVariables: proxyVariablesOf(env),
     ...readCors(read),
+    ...readPublicUrl(read),
     checkOrigins: read.flag(GATEWAY_ENV.checkOrigins),
     sandboxResponses: read.flag(GATEWAY_ENV.sandboxResponses),
     ...readLogging(read, env),

@@ -1,8 +1,10 @@
 // The commands that change invocation records, their outcomes, and the encodings of both. One
 // release may apply a command that another wrote to the log, so a released kind keeps its number.
 import { assert, assertNever } from "#api/base/index.ts";
+import type { Suspension } from "#api/workload/oaas/calls/workflows.ts";
 import type { ByteReader } from "#workloads/core/grid/raft/index.ts";
 import { ByteWriter, decodeKind } from "#workloads/core/grid/raft/index.ts";
+import type { LaterCall } from "#workloads/core/grid/store/index.ts";
 
 import { isScopedId } from "./call-ids.ts";
 import type { AttemptFailure, LetterTerms, StoredRefusal } from "./details.ts";
@@ -73,6 +75,7 @@ export type InvocationCommand =
       readonly depth: number;
       readonly begins: boolean;
       readonly hold?: boolean | undefined;
+      readonly workflow?: boolean | undefined;
       readonly admittedBy?: string | undefined;
     } & InvocationHead)
   /** Ends the latest attempt of a durable call without a result, and sets the next due time. */
@@ -86,9 +89,28 @@ export type InvocationCommand =
       /** The attempt had no effects. Frees the object, unless an earlier attempt has kept it. */
       readonly releases?: boolean | undefined;
       readonly failure?: AttemptFailure | undefined;
+      /** See `Invocation.revision`. */
+      readonly revision?: string | undefined;
     }
-  /** Records a step of a durable call, if `attempt` is running and is its latest attempt. */
-  | ({ readonly kind: "step"; readonly id: string; readonly attempt: number } & RecordedStep)
+  /** Ends the latest attempt of a workflow, which is due again when its wait may be over. */
+  | {
+      readonly kind: "suspend";
+      readonly id: string;
+      readonly attempt: number;
+      readonly suspension: Suspension;
+      /** See `Invocation.revision`. */
+      readonly revision?: string | undefined;
+    }
+  /**
+   * Records a step of a durable call, if `attempt` is running and is its latest attempt. `send` is
+   * queued only if the step is new.
+   */
+  | ({
+      readonly kind: "step";
+      readonly id: string;
+      readonly attempt: number;
+      readonly send?: LaterCall | undefined;
+    } & RecordedStep)
   /** Deletes a durable call whose slot another partition serves; otherwise does nothing. */
   | { readonly kind: "forget"; readonly id: string }
   /**
@@ -144,6 +166,8 @@ export type InvocationOutcome =
   | { readonly kind: "done" }
   /** The step was not recorded, because the call has reached the limits of its steps. */
   | { readonly kind: "steps-full" }
+  /** The workflow was not stored, because its object has the most that it may have. */
+  | { readonly kind: "workflows-full" }
   /**
    * Another call holds the object. Nothing was changed, except that `accept` has stored its call.
    */
@@ -151,7 +175,7 @@ export type InvocationOutcome =
 
 const DURABLE_COMMANDS = ["accept", "retry", "step", "forget"] as const;
 const STEERING_COMMANDS = ["cancel", "hasten", "revive"] as const;
-const CALL_FORMAT_COMMANDS = ["finish", "seal", "receipts", "discard"] as const;
+const CALL_FORMAT_COMMANDS = ["finish", "seal", "receipts", "discard", "suspend"] as const;
 const COMMANDS = [
   "open",
   "start",
@@ -171,6 +195,7 @@ const OUTCOMES = [
   "done",
   "steps-full",
   "held",
+  "workflows-full",
 ] as const;
 
 /** Whether only releases that know durable functions can apply this command. */
@@ -221,6 +246,7 @@ function writeFields(writer: ByteWriter, command: InvocationCommand): void {
       writeResult(writer, command.result);
       break;
     case "drop":
+    case "suspend":
       writer.varint(command.attempt);
       break;
     case "retry":
@@ -317,6 +343,12 @@ export function decodeInvocationCommand(bytes: Uint8Array): InvocationCommand {
 
 function readCommand(reader: ByteReader, kind: InvocationCommand["kind"]): InvocationCommand {
   if (kind === "sweep") return { kind };
+  if (kind === "suspend") {
+    const [id, attempt] = [reader.text(reader.remaining), reader.varint()];
+    const { suspension, revision } = readDetails(reader);
+    assert(suspension !== undefined, "a suspension with its wait");
+    return { kind, id, attempt, suspension, revision };
+  }
   if (kind !== "finish") return Object.assign(readFields(reader, kind), readDetails(reader));
   const keyed = reader.bool() ? readKeyed(reader) : undefined;
   const { origin, owner, admittedBy } = readDetails(reader);
@@ -325,7 +357,7 @@ function readCommand(reader: ByteReader, kind: InvocationCommand["kind"]): Invoc
 
 function readFields(
   reader: ByteReader,
-  kind: Exclude<InvocationCommand["kind"], "finish" | "sweep">,
+  kind: Exclude<InvocationCommand["kind"], "finish" | "suspend" | "sweep">,
 ): InvocationCommand {
   if (kind === "receipts" || kind === "discard") return readBatch(reader, kind);
   if (kind === "seal") return { kind, ...readKeyed(reader) };

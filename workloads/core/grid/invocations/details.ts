@@ -1,7 +1,10 @@
 // The optional fields that call format 2 adds to records and commands. They follow all other
 // fields, as a varint with one bit for each and then the values of those that are present. Without
 // any, nothing is written, so the bytes are those of format 1.
+import type { BegunWait, Suspension, WaitName } from "#api/workload/oaas/calls/workflows.ts";
+import { WAIT_KINDS } from "#api/workload/oaas/calls/workflows.ts";
 import type { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
+import type { LaterCall } from "#workloads/core/grid/store/index.ts";
 
 const ORIGINS = ["client", "send", "alarm", "event"] as const;
 /** Maximum characters of a stored error. */
@@ -60,6 +63,12 @@ export interface StoredRefusal {
   readonly message: string;
 }
 
+/** The wait of a workflow, from its first suspension until its result is recorded. */
+export interface StoredWait extends BegunWait {
+  /** The object was deleted during the wait, so the next attempt gives the workflow up. */
+  readonly isOrphaned: boolean;
+}
+
 interface Values {
   origin: CallOrigin;
   owner: string;
@@ -72,6 +81,12 @@ interface Values {
   failure: AttemptFailure;
   letter: LetterTerms;
   refusal: StoredRefusal;
+  workflow: boolean;
+  wait: StoredWait;
+  resumedAtMs: number;
+  revision: string;
+  suspension: Suspension;
+  send: LaterCall;
 }
 
 /** The detail fields that any record or command may have. */
@@ -91,6 +106,18 @@ const NUMBER: Codec<number> = {
   read: (reader) => reader.varint(),
 };
 const FLAG: Codec<boolean> = { write: () => undefined, read: () => true };
+
+const WAIT_NAME: Codec<WaitName> = {
+  write: (writer, value) => {
+    writer.byte(WAIT_KINDS.indexOf(value.kind));
+    writer.text(value.name);
+  },
+  read: (reader) => {
+    const kind = WAIT_KINDS[reader.byte()];
+    if (kind === undefined) reader.fail();
+    return { kind: kind ?? "sleep", name: TEXT.read(reader) };
+  },
+};
 
 /** The position of a field here is its bit, so new fields go to the end. */
 const CODECS: { readonly [Name in keyof Values]: Codec<Values[Name]> } = {
@@ -150,6 +177,47 @@ const CODECS: { readonly [Name in keyof Values]: Codec<Values[Name]> } = {
       code: reader.varint(),
       reason: TEXT.read(reader),
       message: TEXT.read(reader),
+    }),
+  },
+  workflow: FLAG,
+  wait: {
+    write: (writer, value) => {
+      WAIT_NAME.write(writer, value);
+      writer.varint(value.sinceMs);
+      writer.varint(value.untilMs);
+      writer.byte(value.isOrphaned ? 1 : 0);
+    },
+    read: (reader) => ({
+      ...WAIT_NAME.read(reader),
+      sinceMs: reader.varint(),
+      untilMs: reader.varint(),
+      isOrphaned: reader.bool(),
+    }),
+  },
+  resumedAtMs: NUMBER,
+  revision: TEXT,
+  suspension: {
+    write: (writer, value) => {
+      WAIT_NAME.write(writer, value);
+      for (const number of [value.atMs, value.afterMs, value.version]) writer.varint(number);
+    },
+    read: (reader) => ({
+      ...WAIT_NAME.read(reader),
+      atMs: reader.varint(),
+      afterMs: reader.varint(),
+      version: reader.varint(),
+    }),
+  },
+  send: {
+    write: (writer, value) => {
+      writer.text(value.name);
+      writer.varint(value.afterMs);
+      writer.bytes(value.request ?? []);
+    },
+    read: (reader) => ({
+      name: TEXT.read(reader),
+      afterMs: reader.varint(),
+      request: reader.bytes(reader.remaining),
     }),
   },
 };

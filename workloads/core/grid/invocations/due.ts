@@ -3,6 +3,7 @@
 import type { Invocation } from "./invocation.ts";
 import { LATER_PREFIX, SEND_FUNCTION } from "./later.ts";
 import { isPromptSend } from "./send-order.ts";
+import { isSuspended } from "./workflows.ts";
 
 /**
  * A stored time that is more than this far ahead of the member's clock must come from a wrong
@@ -10,10 +11,15 @@ import { isPromptSend } from "./send-order.ts";
  */
 export const AHEAD_MS_MAX = 60_000;
 
-/** Whether a call that is in no queue of sends may start. */
-export function isDue(call: Invocation, nowMs: number): boolean {
-  const { atMs, attempt, lastError } = call;
+/**
+ * Whether a call that is in no queue of sends may start. `revision` is that of the code which now
+ * serves a workflow, and empty if it is unknown.
+ */
+export function isDue(call: Invocation, nowMs: number, revision = ""): boolean {
+  const { atMs, attempt, lastError, wait } = call;
   if (atMs <= nowMs) return true;
+  if (revision !== "" && (call.revision ?? revision) !== revision) return true;
+  if (isSuspended(call)) return wait?.kind === "call" && wait.sinceMs > nowMs + AHEAD_MS_MAX;
   if (call.durable === undefined) return call.fn !== SEND_FUNCTION || attempt > 0;
   if (attempt === 0 || call.state === "running") return true;
   if (atMs <= nowMs + AHEAD_MS_MAX) return false;

@@ -45,7 +45,7 @@ export function enterObject(
   entrant: Entrant & { readonly id: string },
   call: Invocation,
 ): Invocation | undefined {
-  if (call.durable === undefined || call.object === "") return call;
+  if (call.durable === undefined || call.object === "" || call.workflow === true) return call;
   if (isHeldAgainst(writer, call.object, entrant)) return undefined;
   if (call.hold !== true || call.heldSince !== undefined) return call;
   const ids = readHolderIds(writer, call.object);

@@ -83,3 +83,5 @@ export {
   sendQueueOf,
   sendQueuePrefix,
 } from "./send-order.ts";
+export { isSuspended, wakeWorkflows } from "./workflows.ts";
+export type { VersionOf } from "./workflows.ts";

@@ -9,7 +9,7 @@
 import { assert } from "#api/base/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 
-import type { CallOrigin, StoredError } from "./details.ts";
+import type { CallOrigin, StoredError, StoredWait } from "./details.ts";
 import { detailBitsOf, readDetails, writeDetails } from "./details.ts";
 
 /** The state of a durable invocation. A synchronous invocation starts in `running`. */
@@ -98,6 +98,13 @@ export interface Invocation extends InvocationHead {
   readonly lastError?: StoredError | undefined;
   /** Present exactly for a durable call with an `origin` that has ended. Epoch milliseconds. */
   readonly endedAtMs?: number | undefined;
+  /** True for a durable call that takes no turn and can suspend; see workflows.ts. */
+  readonly workflow?: boolean | undefined;
+  readonly wait?: StoredWait | undefined;
+  /** When the workflow last resumed, which began a new day of retries. Epoch milliseconds. */
+  readonly resumedAtMs?: number | undefined;
+  /** The code that the workflow has last run, if other code should run it before it is due. */
+  readonly revision?: string | undefined;
 }
 
 /** An invocation and the id under which it is stored. */

@@ -10,6 +10,7 @@
 //   21    object              slot, ids      the durable calls that hold it (holders.ts)
 //   22    expiry time | id    slot, owner    results that wait for their owner (receipts.ts)
 //   23    object | time | id  slot varint    durable calls that have ended (finished.ts)
+//   24    object              slot, ids      its pending workflows (workflow-records.ts)
 //
 // Times are milliseconds as twelve hexadecimal digits, so the indexes sort by time. Durable calls
 // have an index of their own, so that no number of them hides an alarm from the queue.
@@ -31,6 +32,7 @@ export const KIND = {
   holder: 21,
   receipt: 22,
   finished: 23,
+  workflows: 24,
 } as const;
 
 /** The record kinds of invocations are `first` to `last`. Two of them index pending calls. */
@@ -38,7 +40,7 @@ export const INVOCATION_KINDS = {
   first: KIND.invocation,
   waiting: KIND.waiting,
   durableWaiting: KIND.durableWaiting,
-  last: KIND.finished,
+  last: KIND.workflows,
 } as const;
 
 const TIME_MAX = 16 ** TIME_DIGITS - 1;

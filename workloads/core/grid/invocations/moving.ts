@@ -88,7 +88,8 @@ function brings(command: MoveCommand, isWanted: typeof isDurableRecord): boolean
  * Returns the slot with which a record moves; see `RecordSlots`. A move that does not mirror copies
  * no deletions, so the waiting index and the records of pending durable calls move after the
  * cut-over, when they cannot change any more. Otherwise the target would start an alarm that was
- * cancelled or postponed during the copy. Dead letters, sends and holders move then too.
+ * cancelled or postponed during the copy. Dead letters, sends, and the lists of holders and
+ * workflows move then too.
  */
 export function slotOfInvocationRecord(
   key: Uint8Array,
@@ -96,8 +97,8 @@ export function slotOfInvocationRecord(
 ): number | { readonly last: number } {
   const slot = storedSlotOf(key, value);
   const id = key[5] === KIND.invocation ? parseKey(key).entryKey : "";
-  if (key[5] === KIND.holder || id.startsWith(DEAD_PREFIX) || SEND_ID.test(id))
-    return { last: slot };
+  const isList = key[5] === KIND.holder || key[5] === KIND.workflows;
+  if (isList || id.startsWith(DEAD_PREFIX) || SEND_ID.test(id)) return { last: slot };
   return key[5] === KIND.waiting || isDurableRecord(key, value) ? { last: slot } : slot;
 }
 

@@ -8,6 +8,7 @@ import type { Invocation, InvocationResult } from "./invocation.ts";
 import { decodeInvocation, encodeInvocation, RESULT_BYTES_MAX } from "./invocation.ts";
 import { finishedKey, indexKey, KIND, queueKey } from "./keys.ts";
 import { deleteSteps } from "./steps.ts";
+import { listWorkflow } from "./workflow-records.ts";
 
 /**
  * Returns the invocation with this id, or undefined if there is none or it has expired. A receipt
@@ -113,6 +114,9 @@ export function storeResult(
     work: undefined,
     durable: undefined,
     heldSince: undefined,
+    wait: undefined,
+    resumedAtMs: undefined,
+    revision: undefined,
     endedAtMs: durable === undefined || origin === undefined ? undefined : nowMs,
   });
 }
@@ -132,13 +136,14 @@ export function putEnded(
   putInvocation(writer, id, call);
 }
 
-/** Deletes the index entries and steps of an invocation, and its hold on its object. */
+/** Deletes the index entries and steps of an invocation, and its entries in its object's lists. */
 function deleteDependents(writer: RecordWriter, id: string, call: Invocation): void {
   const { number } = writer;
   const { expiresAtMs, endedAtMs } = call;
   if (call.work !== undefined) writer.set(queueKey(number, id, call), undefined);
   if (call.durable !== undefined) deleteSteps(id, writer);
   if (call.heldSince !== undefined) releaseObject(writer, id, call);
+  if (call.workflow === true && call.work !== undefined) listWorkflow(writer, id, call, undefined);
   if (expiresAtMs !== undefined) {
     const kind = isReceipt(call) ? KIND.receipt : KIND.expiry;
     writer.set(indexKey(number, kind, expiresAtMs, id), undefined);

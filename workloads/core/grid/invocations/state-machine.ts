@@ -14,6 +14,7 @@ import { releaseObject } from "./holder-records.ts";
 import { enterObject } from "./holders.ts";
 import type { Invocation } from "./invocation.ts";
 import { indexKey, KIND, parseIndexKey, queueKey } from "./keys.ts";
+import { queueLater } from "./later.ts";
 import { putLetter } from "./letters.ts";
 import { expiredKeys } from "./listings.ts";
 import { changeReceipts } from "./receipts.ts";
@@ -32,7 +33,10 @@ import {
   putQueued,
   storeResult,
 } from "./records.ts";
-import { deleteSteps, putStep } from "./steps.ts";
+import { deleteSteps, hasStep, putStep } from "./steps.ts";
+import { listWorkflow } from "./workflow-records.ts";
+import type { VersionOf } from "./workflows.ts";
+import { hasRoomForWorkflow, passWait, resumed, suspend } from "./workflows.ts";
 
 /**
  * A `finish` command sweeps expired records only if its time is a multiple of this many
@@ -51,12 +55,14 @@ const CANCELLED: StoredRefusal = {
 
 /**
  * Applies an invocation command at time `nowMs`, after deleting some expired records. The caller
- * must have checked that this partition owns the invocation's slot, and `refusalOfCommit`.
+ * must have checked that this partition owns the invocation's slot, and `refusalOfCommit`. Only
+ * `suspend` uses `versionOf`.
  */
 export function runInvocation(
   command: InvocationCommand,
   writer: RecordWriter,
   nowMs: number,
+  versionOf: VersionOf = () => 0,
 ): InvocationOutcome {
   if (command.kind !== "finish" || nowMs % FINISH_SWEEP_MS === 0) sweep(writer, nowMs);
   switch (command.kind) {
@@ -74,6 +80,12 @@ export function runInvocation(
       return accept(command, writer, nowMs);
     case "retry":
       return retry(command, writer, nowMs);
+    case "suspend": {
+      const call = runningDurableCall(writer, command, nowMs);
+      if (call === undefined) return { kind: "superseded" };
+      suspend({ id: command.id, call }, command, writer, { nowMs, versionOf });
+      return { kind: "done" };
+    }
     case "step":
       return recordStep(command, writer, nowMs);
     case "cancel":
@@ -145,8 +157,14 @@ function accept(
   if (existing !== undefined) {
     if (existing.fingerprint !== head.fingerprint) return { kind: "reused" };
     if (existing.durable !== undefined || existing.state === "ended") return { kind: "known" };
-    deleteQueued(id, writer);
   }
+  const isWorkflow = head.workflow === true;
+  // A queued call that becomes a workflow was already accepted.
+  if (isWorkflow && existing === undefined && !hasRoomForWorkflow(writer, head.object)) {
+    return { kind: "workflows-full" };
+  }
+  if (existing !== undefined) deleteQueued(id, writer);
+  if (isWorkflow) listWorkflow(writer, id, head, false);
   const call: Invocation = {
     ...head,
     state: "queued",
@@ -168,7 +186,7 @@ function retry(
   writer: RecordWriter,
   nowMs: number,
 ): InvocationOutcome {
-  const { id, dueMs } = command;
+  const { id, dueMs, revision } = command;
   const existing = runningDurableCall(writer, command, nowMs);
   if (existing?.durable === undefined) return { kind: "superseded" };
   writer.set(indexKey(writer.number, KIND.durableWaiting, existing.atMs, id), undefined);
@@ -179,7 +197,7 @@ function retry(
   if (releases) releaseObject(writer, id, existing);
   const heldSince = releases ? undefined : existing.heldSince;
   const failed = withFailure(existing, command.failure, nowMs);
-  enqueue(writer, id, { ...failed, state: "queued", atMs: dueMs, durable, heldSince });
+  enqueue(writer, id, { ...failed, state: "queued", atMs: dueMs, durable, heldSince, revision });
   return { kind: "done" };
 }
 
@@ -240,8 +258,10 @@ function revive(letterId: string, writer: RecordWriter, nowMs: number): Invocati
   const durable = call.durable && { ...call.durable, interruptedMs };
   const attempt = durable === undefined ? 0 : call.attempt;
   const lastError = call.lastError && { ...call.lastError, count: 0 };
-  const afresh = { attempt, durable, lastError, heldSince: undefined };
-  enqueue(writer, id, { ...call, ...afresh, state: "queued", atMs: nowMs });
+  const wait = call.wait && { ...call.wait, isOrphaned: false };
+  const afresh = { attempt, durable, lastError, heldSince: undefined, resumedAtMs: undefined };
+  enqueue(writer, id, { ...call, ...afresh, wait, state: "queued", atMs: nowMs });
+  if (call.workflow === true) listWorkflow(writer, id, call, false);
   for (const step of steps) putStep(id, call, step, writer);
   return { kind: "done" };
 }
@@ -253,8 +273,13 @@ function recordStep(
 ): InvocationOutcome {
   const call = runningDurableCall(writer, command, nowMs);
   if (call === undefined) return { kind: "superseded" };
-  const isStored = putStep(command.id, call, command, writer);
-  return { kind: isStored ? "done" : "steps-full" };
+  const { id, name, send } = command;
+  if (hasStep(writer, id, name)) return { kind: "done" };
+  if (!putStep(id, call, command, writer)) return { kind: "steps-full" };
+  passWait({ id, call }, name, writer);
+  if (send !== undefined)
+    queueLater([send], { object: call.object, slot: call.slot }, writer, nowMs);
+  return { kind: "done" };
 }
 
 /** Returns the durable call if this attempt is running and is its latest. */
@@ -284,7 +309,7 @@ function start(
   if (existing?.work !== undefined) {
     const entered = enterObject(writer, { id, admittedBy }, existing);
     if (entered === undefined) return { kind: "held" };
-    return beginAttempt(writer, id, noteInterruption(writer, id, entered, nowMs));
+    return beginAttempt(writer, id, noteInterruption(writer, id, resumed(entered, nowMs), nowMs));
   }
   // The invocation has ended or was deleted. Its index entry can remain after a slot move by an
   // older release, which copies the entry but not its deletion.
@@ -302,10 +327,10 @@ function noteInterruption(
   const { durable, atMs } = call;
   if (durable === undefined || nowMs - atMs < INTERRUPTED_MS) return call;
   const interruptedMs = durable.interruptedMs + nowMs - atMs;
-  const resumed = { ...call, atMs: nowMs, durable: { ...durable, interruptedMs } };
+  const dueNow = { ...call, atMs: nowMs, durable: { ...durable, interruptedMs } };
   writer.set(indexKey(writer.number, KIND.durableWaiting, atMs, id), undefined);
-  putDurableIndexEntry(writer, id, resumed);
-  return resumed;
+  putDurableIndexEntry(writer, id, dueNow);
+  return dueNow;
 }
 
 function beginAttempt(writer: RecordWriter, id: string, existing: Invocation): InvocationOutcome {

@@ -20,6 +20,11 @@ export interface RecordedStep {
   readonly result: Uint8Array;
 }
 
+/** Whether the call has a step of this name. */
+export function hasStep(reader: RecordReader, id: string, name: string): boolean {
+  return reader.get(stepKey(reader.number, id, `=${name}`)) !== undefined;
+}
+
 /**
  * Stores a step, unless the call has one of that name. Returns false and stores nothing if the
  * call would exceed its limits. Only a call of format 2 has an origin.

@@ -174,6 +174,21 @@ const STREAMS: Paths = {
       },
     },
   },
+  "/objects/{oid}/streams/{fn}": {
+    post: {
+      operationId: "streamCall",
+      summary: "Call a method, and stream what it emits",
+      parameters: parameters("idempotencyKey"),
+      requestBody: PAYLOAD,
+      responses: {
+        200: {
+          description: "Events `chunk`, `reset` and `gap`, until a `result` or an `error`.",
+          content: EVENTS,
+        },
+        ...CALL_ERRORS,
+      },
+    },
+  },
   "/objects/{oid}/changes": {
     get: {
       operationId: "watchVersion",

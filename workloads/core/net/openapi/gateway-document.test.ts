@@ -39,14 +39,15 @@ function* candidates(): Iterable<string> {
   }
 }
 
-it("has exactly the routes of the router", () => {
+it("has exactly the routes of the router, except those that a method defines", () => {
   const routed = new Set<string>();
   for (const path of candidates()) {
     const probe = matchRoute("OPTIONS", path);
     if (probe.kind === "fault" && probe.fault.status === 404) continue;
     for (const method of ["GET", "PUT", "POST", "DELETE", "PATCH"]) {
       const match = matchRoute(method, path);
-      if (match.kind === "route") routed.add(`${method} ${match.route.template}`);
+      if (match.kind === "route" && !match.route.kind.startsWith("http-"))
+        routed.add(`${method} ${match.route.template}`);
     }
   }
   expect(documented).toEqual([...routed].sort());

@@ -1,5 +1,6 @@
 // The JSON bodies of the REST routes, as JSON Schema 2020-12.
 import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
+import { WAIT_KINDS } from "#api/workload/oaas/calls/workflows.ts";
 
 import type { Part, Parts } from "./model.ts";
 import { schemaRef } from "./model.ts";
@@ -131,6 +132,10 @@ export const SCHEMAS: Parts = {
       due_at: TIME,
       ended_at: TIME,
       holds: FLAG,
+      wait: record(
+        { kind: { type: "string", enum: WAIT_KINDS }, name: TEXT, since: TIME },
+        { deadline: TIME },
+      ),
       last_error: record({ code: TEXT }, { message: TEXT, at: TIME, step: schemaRef("CallStep") }),
     },
   ),

@@ -17,7 +17,7 @@ type Headers = Readonly<Record<string, string>>;
 
 /** The longest time for which browsers cache a preflight response. */
 const MAX_AGE_SECONDS = 7200;
-const METHODS = "GET, HEAD, POST, PUT, DELETE";
+const METHODS = "GET, HEAD, POST, PUT, PATCH, DELETE";
 const READ_METHODS: readonly string[] = ["GET", "HEAD", "OPTIONS"];
 /** A list of header names as a browser sends it. */
 const NAMES = /^[!#$%&'*+\-.^_`|~0-9A-Za-z, ]{1,8192}$/;

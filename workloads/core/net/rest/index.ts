@@ -71,3 +71,4 @@ export {
 export type { CallTarget } from "./target.ts";
 export { typedRequest, typedWrapping } from "./typed.ts";
 export { variablesProblem } from "./variables.ts";
+export { isBearer, methodRequestHeaders, methodResponseHeaders } from "./http-method.ts";

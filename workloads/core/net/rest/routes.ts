@@ -11,7 +11,9 @@
 //   /api/class/{cls}[/{pid}]/objects/{oid}/invokes[/{fn}]      POST
 //   .../objects/{oid}/invokes/{fn}/async/{id}                  PUT
 //   .../objects/{oid}/results/{fn}/async/{id}                  GET
+//   /api/class/{cls}[/{pid}][/objects/{oid}]/http/{fn}         those that the method declares
 //   /api/class/{cls}[/{pid}]/objects/{oid}/watches/{fn}        POST
+//   /api/class/{cls}[/{pid}]/objects/{oid}/streams/{fn}        POST
 //   /api/class/{cls}[/{pid}]/objects/{oid}/changes             GET
 //   /api/class/{cls}[/{pid}]/objects/{oid}/entries             GET
 //   /api/class/{cls}[/{pid}]/objects/{oid}/entries/{key}       GET PUT DELETE
@@ -23,6 +25,7 @@
 //   /api/openapi.json                                          GET
 //   /api/namespaces/{ns}/packages/{package}/openapi.json       GET
 //   /health /healthz /readyz                                   GET
+import { isSafeVerb } from "#api/workload/oaas/calls/http.ts";
 import { isNamespace } from "#api/workload/oaas/classes/class-address.ts";
 
 import type { RestFault } from "./fault.ts";
@@ -74,6 +77,20 @@ export type RestRoute = { readonly template: string; readonly verb: RestVerb } &
       readonly object: string;
       readonly fn: string;
       readonly id: string;
+    }
+  | {
+      /** Its `verb` is "get" for GET and HEAD, and otherwise "post". */
+      readonly kind: "http-class" | "http-object";
+      readonly scope: RestScope;
+      /** The object id; empty for a call on the class. */
+      readonly object: string;
+      readonly fn: string;
+    }
+  | {
+      readonly kind: "stream";
+      readonly scope: RestScope;
+      readonly object: string;
+      readonly fn: string;
     }
   | {
       readonly kind: "watch";
@@ -198,10 +215,8 @@ interface ClassPath {
 
 function matchClassPath({ method, scope, base, rest }: ClassPath): RouteMatch {
   const [head] = rest;
-  if (head === "invokes" || head === "results") {
-    return matchCall({ method, scope, base, rest }, "");
-  }
-  if (head === "calls") return matchStoredCalls({ method, scope, base, rest }, "");
+  const match = CALL_PATHS.get(head ?? "");
+  if (match !== undefined) return match({ method, scope, base, rest }, "");
   if (head !== "objects") return unknownPath();
   if (rest.length === 1) {
     const template = `${base}/objects`;
@@ -229,6 +244,15 @@ function matchCall({ method, scope, base, rest }: ClassPath, object: string): Ro
   return route({ ...named, kind: "invoke-object", object });
 }
 
+/** Matches a path whose `rest` begins with "http". The allowed HTTP methods are checked later. */
+function matchHttp({ method, scope, base, rest }: ClassPath, object: string): RouteMatch {
+  const [, fn = ""] = rest;
+  if (rest.length !== 2 || fn === "") return unknownPath();
+  const kind = object === "" ? "http-class" : "http-object";
+  const verb = isSafeVerb(method) ? "get" : "post";
+  return route({ kind, template: `${base}/http/{fn}`, verb, scope, object, fn });
+}
+
 /** Matches a path whose `rest` begins with "calls". */
 function matchStoredCalls({ method, scope, base, rest }: ClassPath, object: string): RouteMatch {
   const [, call, action] = rest;
@@ -243,10 +267,18 @@ function matchStoredCalls({ method, scope, base, rest }: ClassPath, object: stri
   return route({ ...at, kind: isAction ? `${action}-call` : "call", call });
 }
 
+/** The paths that a class and its objects both have, by their first segment. */
+const CALL_PATHS: ReadonlyMap<string, typeof matchCall> = new Map([
+  ["invokes", matchCall],
+  ["results", matchCall],
+  ["calls", matchStoredCalls],
+  ["http", matchHttp],
+]);
+
 function matchObjectPath({ method, scope, base, rest }: ClassPath): RouteMatch {
   const [object, part, name] = rest;
-  if (object !== undefined && (part === "invokes" || part === "results" || part === "calls")) {
-    const match = part === "calls" ? matchStoredCalls : matchCall;
+  const match = CALL_PATHS.get(part ?? "");
+  if (object !== undefined && match !== undefined) {
     const matched = match({ method, scope, base, rest: rest.slice(1) }, object);
     return object === "" && matched.kind === "route" ? emptyId(matched.route.template) : matched;
   }
@@ -262,6 +294,7 @@ function matchObjectPath({ method, scope, base, rest }: ClassPath): RouteMatch {
   if (part === "changes") return route({ kind: "changes", template, verb, scope, object });
   if (name === undefined) return route({ kind: "entries", template, verb, scope, object });
   if (part === "watches") return route({ kind: "watch", template, verb, scope, object, fn: name });
+  if (part === "streams") return route({ kind: "stream", template, verb, scope, object, fn: name });
   if (part === "files") return route({ kind: "file", template, verb, scope, object, key: name });
   return route({ kind: "entry", template, verb, scope, object, key: name });
 }
@@ -292,12 +325,12 @@ function objectShape(rest: readonly string[]): ObjectShape | undefined {
   if (rest.length !== 3 || name === "") return undefined;
   if (part === "entries") return { suffix: "/entries/{key}", allow: "write" };
   if (part === "files") return { suffix: "/files/{key}", allow: "file" };
-  if (part === "watches") return { suffix: "/watches/{fn}", allow: "post" };
+  if (part === "watches" || part === "streams") return { suffix: `/${part}/{fn}`, allow: "post" };
   return undefined;
 }
 
 /** The path segments that may follow the class and its partition. */
-const HEADS: ReadonlySet<string> = new Set(["objects", "invokes", "results", "calls"]);
+const HEADS: ReadonlySet<string> = new Set(["objects", ...CALL_PATHS.keys()]);
 
 /** Matches a method and a path (without its query). */
 export function matchRoute(method: string, path: string): RouteMatch {

@@ -56,6 +56,8 @@ const LAYOUTS: Readonly<Record<number, Layout>> = {
   [Method.CANCEL_CALL]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
   [Method.RETRY_CALL]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
   [Method.RECORD_STEP]: { cls: 1, partition: 2, object: 3, objectNumber: NONE, fn: NONE },
+  [Method.EMIT]: { cls: 1, partition: 2, object: 3, objectNumber: NONE, fn: NONE },
+  [Method.READ_STREAM]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
   [Method.LIST_STEPS]: { cls: 1, partition: 2, object: 3, objectNumber: NONE, fn: NONE },
   [Method.GET_INVOCATION]: { cls: 1, partition: 2, object: 3, objectNumber: NONE, fn: NONE },
 };
