@@ -6,6 +6,7 @@ import type { CallHealth } from "#api/gen/oaas-admin_pb.ts";
 import { CallHealthSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import type { CallKind } from "#api/workload/oaas/calls/call-inspection.ts";
+import { CODE_CHANGED } from "#api/workload/oaas/calls/workflows.ts";
 import { EVENT_RECORD } from "#workloads/core/grid/events/index.ts";
 import { kindRange } from "#workloads/core/grid/invocations/index.ts";
 
@@ -115,12 +116,7 @@ export function countPartition(at: LedPartition): Count {
     return readPage(at, { filter, from: FIRST_POSITION, limit: PAGE_WORK_MAX });
   });
   const calls = pages.flatMap((page) => page.calls);
-  const failing = [
-    ...calls
-      .filter(({ attempts, state }) => keepsFailing(attempts, state === "running"))
-      .map(exampleOf),
-    ...failingEvents(at.dispatcher),
-  ];
+  const failing = [...calls.filter(needsAttention).map(exampleOf), ...failingEvents(at.dispatcher)];
   const letters = trimLetters(at);
   const events = countDeadEvents(at);
   const [newest] = letters.kept;
@@ -152,6 +148,11 @@ function countDeadEvents({ invocations: { reader } }: LedPartition) {
 
 function runsCalls({ standing, events }: Shard): boolean {
   return standing.kind === "ready" && events?.isDeliverer === true;
+}
+
+/** A workflow that its code has left behind counts at once, because no retry can help it. */
+function needsAttention({ attempts, state, lastError }: StoredCall): boolean {
+  return lastError?.code === CODE_CHANGED || keepsFailing(attempts, state === "running");
 }
 
 function keepsFailing(attempts: number, isRunning: boolean): boolean {

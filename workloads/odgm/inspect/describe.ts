@@ -107,7 +107,16 @@ function headOf(at: LedPartition, found: Listed): StoredCall {
     endedAtMs: BigInt(found.kind === "finished" ? (found.call.endedAtMs ?? 0) : 0),
     holds: found.kind === "pending" && found.call.heldSince !== undefined,
     ...(failure === undefined ? {} : { lastError: errorOf(failure) }),
+    ...waitOf(found),
   });
+}
+
+function waitOf(found: Listed) {
+  const call = found.kind === "letter" ? found.dead.call : found.kind === "pending" && found.call;
+  if (call === false || call.wait === undefined) return {};
+  const { kind, name, sinceMs, untilMs } = call.wait;
+  const times = { sinceMs: BigInt(sinceMs), untilMs: BigInt(kind === "call" ? 0 : untilMs) };
+  return { wait: { kind, name, ...times } };
 }
 
 function callSubject({ id, call }: { readonly id: string; readonly call: Invocation }): Subject {
@@ -149,12 +158,15 @@ function progressOf(
         found.call.state === "running" && host.durable.runningFingerprint(run) !== undefined;
       // An alarm that is not due can have the `start` of the one that it has replaced.
       const isEarly = fn === SEND_FUNCTION && !isRunning && atMs > host.time.clock.nowMs();
-      const attempts = isEarly ? 0 : attempt;
+      // A workflow begins an attempt whenever it resumes, so only its failures count.
+      const ofWorkflow = (found.call.lastError?.count ?? 0) + (isRunning ? 1 : 0);
+      const attempts = found.call.workflow === true ? ofWorkflow : isEarly ? 0 : attempt;
       const pauseMs = host.queue.pauseMsOf(run);
       const dueAtMs = Math.max(atMs, pauseMs > 0 ? host.time.clock.nowMs() + pauseMs : 0);
       const noted = attempts > (isRunning ? 1 : 0) ? host.failures.lastOf(run) : undefined;
       const failure = found.call.lastError ?? noted;
-      return { state: stateOf(isRunning, attempts), attempts, dueAtMs, failure };
+      const state = stateOf(isRunning, found.call.workflow === true && failure ? 1 : attempts);
+      return { state, attempts, dueAtMs, failure };
     }
     case "finished": {
       const { attempt: attempts, endedAtMs = 0 } = found.call;

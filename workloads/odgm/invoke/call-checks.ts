@@ -71,6 +71,9 @@ export function checkCallable(
   const name = `function "${fn.name}" of class ${collection.name}`;
   const runsElsewhere = fn.disabled && collection.functions.isPartial(fn.name);
   if (fn.disabled && !runsElsewhere) throw refuse("FUNCTION_DISABLED", `${name} is disabled`);
+  if (fn.workflow && call.method !== Method.INVOKE_OBJ) {
+    throw refuse("OBJECT_REQUIRED", `${name} is a workflow: call it on an object`);
+  }
   if (needsObjectLock(fn) && call.method !== Method.INVOKE_OBJ) {
     const text = `${name}: concurrency ${fn.concurrency} applies only to calls on an object`;
     throw refuse("OBJECT_REQUIRED", text);

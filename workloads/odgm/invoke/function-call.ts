@@ -125,7 +125,8 @@ export function isInner({
 }
 
 /** Whether calls of the function need exclusive access to their object. */
-export function needsObjectLock({ concurrency, durable }: CollectionFunction): boolean {
+export function needsObjectLock({ concurrency, durable, workflow }: CollectionFunction): boolean {
+  if (workflow) return false;
   return durable || concurrency === "Exclusive" || concurrency === "Reentrant";
 }
 

@@ -38,6 +38,7 @@ import { METHOD_HEADERS, methodResponder } from "./durable/method-answers.ts";
 import type { QueueHost } from "./durable/queue.ts";
 import { InvocationQueue } from "./durable/queue.ts";
 import { Stages } from "./durable/stages.ts";
+import { checkWorkflowCaller } from "./durable/workflow-rules.ts";
 import type { CallingHost, Job } from "./function-call.ts";
 import { needsObjectLock, refuseUnmet } from "./function-call.ts";
 import { objectForFlow, withRun } from "./inner/macro.ts";
@@ -142,6 +143,7 @@ export class Invocations {
     checkCallable(collection, fn, call);
     if (isProtected(collection.spec)) checkProtectedRequest(fn, call, request.id);
     checkAccess(this.#host, collection, fn, call);
+    checkWorkflowCaller(fn, call);
     refuseUnmet(fn, call);
     const decoded = { collection, fn, request };
     if (fn.durable) {

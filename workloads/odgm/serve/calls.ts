@@ -41,6 +41,7 @@ import type { Member } from "../member/member.ts";
 import { answerMove } from "../moves/move-target.ts";
 import { readTables } from "../shards/objects.ts";
 import type { ReadWish, Shard } from "../shards/shard.ts";
+import { CallStreams } from "../watch/call-streams.ts";
 import { VersionPolls } from "../watch/version-polls.ts";
 import type { ObjectAccess } from "./answers.ts";
 import { answerRead, answerWrite, forCaller } from "./answers.ts";
@@ -92,6 +93,7 @@ export class Calls {
   readonly #files: FileHost;
   readonly #stopCleanup: () => void;
   readonly #inspection: CallInspection;
+  readonly #streams: CallStreams;
   readonly #turns: Turns;
   readonly #waits = new RetryWaits();
   /** Makes the calls that originate in this member. */
@@ -119,6 +121,7 @@ export class Calls {
     this.#inspection = new CallInspection(inspected, settings);
     this.census = new CallCensus(inspected);
     this.#polls = new VersionPolls(member, settings, nodeTime);
+    this.#streams = new CallStreams(member, settings, nodeTime);
     const secrets = new FileSecrets(settings.fileSecretsDir);
     this.#files = { member, settings, secrets, issuer, callers: parts.callers, read: this.#read };
     this.#stopCleanup = cleanUpFiles({ ...this.#files, data, log, time: cleanupTime });
@@ -132,6 +135,7 @@ export class Calls {
   close(): void {
     this.#waits.close();
     this.#polls.close();
+    this.#streams.close();
     this.#stopCleanup();
     this.census.close();
     this.#invocations.close();
@@ -208,11 +212,12 @@ export class Calls {
         return this.#withRetries(call, respond, (...one) => this.leaders.answer(...one));
       case Method.AWAIT_VERSION:
         return this.#polls.answer(this.#admit(call), respond);
+      case Method.READ_STREAM:
+        return this.#streams.answer(this.#admit(call), respond);
       case Method.RECORD_STEP:
       case Method.LIST_STEPS:
-        return this.#withRetries(call, respond, (now, answer) =>
-          answerSteps(this.#staging, now, this.#settings, answer),
-        );
+      case Method.EMIT:
+        return this.#withRetries(call, respond, this.#steps);
       case Method.SIGN_UPLOAD:
       case Method.SIGN_DOWNLOAD:
         return this.#withRetries(call, respond, (...one) => answerFile(this.#files, ...one));
@@ -259,6 +264,11 @@ export class Calls {
     const wish = collection.isMoving(read.id) ? { ...wished, strong: true } : wished;
     const work = { collection, shard, hidden, read, wish };
     return this.#orAtLeader(call, work, respond, readHere);
+  };
+
+  readonly #steps = (call: DataCall, respond: Responder): Cancel => {
+    const host = { ...this.#staging, queue: this.#invocations.queue, streams: this.#streams };
+    return answerSteps(host, call, this.#settings, respond);
   };
 
   readonly #write = (call: DataCall, given: Responder): Cancel => {

@@ -253,7 +253,8 @@ function refuseIfPrivate({ isPrivate }: DecodeSettings): void {
 
 const LATER_NAME_MAX = 160;
 
-function checkedLater(later: readonly LaterCall[]): readonly LaterCall[] {
+/** Returns the calls that a write queues. Throws INVALID_REQUEST if they exceed a limit. */
+export function checkedLater(later: readonly LaterCall[]): readonly LaterCall[] {
   if (later.length > LATER_MAX) {
     throw refuse("INVALID_REQUEST", `one write queues at most ${LATER_MAX} calls`);
   }

@@ -82,6 +82,7 @@ const METHODS: readonly (readonly [DescMethod, Method])[] = [
   [Invocations.method.getInvocation, Method.GET_INVOCATION],
   [Steps.method.recordStep, Method.RECORD_STEP],
   [Steps.method.listSteps, Method.LIST_STEPS],
+  [Steps.method.emit, Method.EMIT],
   [Files.method.signUpload, Method.SIGN_UPLOAD],
   [Files.method.signDownload, Method.SIGN_DOWNLOAD],
   [StoredCalls.method.listCalls, Method.LIST_CALLS],

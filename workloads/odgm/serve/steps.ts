@@ -1,18 +1,26 @@
 // Implements oaas.Steps, with which the running attempt of a durable call records steps and reads
 // those of earlier attempts. The attempt's staged token authorizes the request, and only the leader
 // that runs the attempt knows it. The run of an ordinary method accesses its notes in the same way.
+// A workflow has no token, and names the secret of its attempt instead. Each of them may also emit.
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { Step } from "#api/gen/oaas-steps_pb.ts";
+import type {
+  EmitRequest,
+  ListStepsRequest,
+  RecordStepRequest,
+  Step,
+} from "#api/gen/oaas-steps_pb.ts";
 import {
+  EmitRequestSchema,
   ListStepsRequestSchema,
   ListStepsResponseSchema,
   RecordStepRequestSchema,
   RecordStepResponseSchema,
 } from "#api/gen/oaas-steps_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
+import type { LaterCall as LaterCallMessage } from "#api/gen/oprc-data_pb.ts";
 import { CANCEL_POLL_MS, parseOpenSteps } from "#api/workload/oaas/calls/attempts.ts";
 import {
   journalLimits,
@@ -21,8 +29,10 @@ import {
   STEPS_MAX,
 } from "#api/workload/oaas/calls/durable.ts";
 import { parseFields } from "#api/workload/oaas/calls/json-fields.ts";
+import { EFFECT_BYTES_MAX } from "#api/workload/oaas/calls/write-limits.ts";
 import type { RecordedStep } from "#workloads/core/grid/invocations/index.ts";
 import { keyOfId, readSteps } from "#workloads/core/grid/invocations/index.ts";
+import type { LaterCall, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
@@ -32,11 +42,17 @@ import { refuse } from "../base/errors.ts";
 import type { NameSettings } from "../base/request-checks.ts";
 import { checkedId } from "../base/request-checks.ts";
 import { nodeTimers } from "../base/timers.ts";
-import type { RunningAttempt } from "../invoke/durable/stages.ts";
+import type { RunningAttempt, Stage } from "../invoke/durable/stages.ts";
 import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";
+import type { InvocationQueue } from "../invoke/durable/queue.ts";
+import type { LocalPartition } from "../invoke/plain-call.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
 import type { Member } from "../member/member.ts";
+import { withQueuingPrincipal } from "../meta/principals.ts";
+import { withWriteTrace } from "../meta/stored-trace.ts";
+import type { CallStreams } from "../watch/call-streams.ts";
+import { checkedLater } from "./decode.ts";
 import { stagingToken } from "./staged-data.ts";
 
 const POLLS_MAX = 64;
@@ -51,67 +67,123 @@ const CANCELLED_RESPONSE = toBinary(
 export interface StepsHost {
   readonly member: Member;
   readonly durable: DurableInvocations;
+  readonly queue: Pick<InvocationQueue, "ordered">;
+  readonly streams: Pick<CallStreams, "append">;
 }
 
-/**
- * Answers RecordStep and ListSteps, or forwards them to the leader. Refuses a request by throwing.
- */
+type StepsRequest = RecordStepRequest | ListStepsRequest | EmitRequest;
+
+/** A request on the leader of its object's partition. */
+interface LedRequest extends StepsHost, LocalPartition {
+  readonly call: DataCall;
+  readonly object: string;
+  readonly respond: Responder;
+}
+
+/** Answers a request of oaas.Steps, or forwards it to the leader. Refuses it by throwing. */
 export function answerSteps(
-  { member, durable }: StepsHost,
+  host: StepsHost,
   call: DataCall,
   settings: NameSettings,
   respond: Responder,
 ): Cancel {
-  const recording =
-    call.method === Method.RECORD_STEP ? decode(RecordStepRequestSchema, call.request) : undefined;
-  const request = recording ?? decode(ListStepsRequestSchema, call.request);
-  const { clsId, partitionId, objectId, invocationId: id } = request;
-  const step = recording && checkedStep(recording.step);
+  const { member, durable } = host;
+  const request = decodeRequest(call);
+  const { clsId, partitionId, objectId, invocationId: id, secret } = request;
+  const step =
+    request.$typeName === "oaas.RecordStepRequest" ? checkedStep(request.step) : undefined;
   const collection = calledCollection(member, call, clsId);
   const object = checkedId(objectId, collection.objectIds, settings);
   const token = stagingToken(call, collection.name, object);
-  if (token === undefined) throw staleAttempt(id);
+  if (token === undefined && secret === "") throw staleAttempt(id);
   const owner = collection.ownerOf(collection.partitionOf(object, partitionId));
   if (owner.kind === "remote") return forward(member, { call, collection, owner }, respond);
-  const { partition, lead, invocations } = owner.shard;
+  const { shard } = owner;
+  const { partition, lead } = shard;
   if (lead.kind !== "here") return toLeader(member, { call, collection, partition, lead }, respond);
   // This generation may still name the source of a move, which has deleted its copy of the steps.
-  const elsewhere = collection.refusalAt(owner.shard, object);
+  const elsewhere = collection.refusalAt(shard, object);
   if (elsewhere !== undefined) throw elsewhere;
-  const { attempt: running, notes } = durable.findStage(token) ?? {};
-  if (notes !== undefined) {
-    const onAdded = (failure?: GrpcFailure): void => {
-      // If this run has ended meanwhile, a later run may have started without the note.
-      if (failure === undefined && durable.findStage(token) !== undefined)
-        respond.ok([EMPTY_RESPONSE]);
-      else respond.fail(failure ?? staleAttempt(id));
-    };
-    if (step === undefined) respond.ok([listResponse({ isCancelled: false }, notes.list())]);
-    else notes.add(step, onAdded);
-    return undefined;
-  }
-  if (running === undefined || keyOfId(running.id) !== id || invocations === undefined)
-    throw staleAttempt(id);
-  if ("awaitCancel" in request && request.awaitCancel)
-    return awaitCancel(running, call.timeoutMs, respond);
-  if ("progress" in request && request.progress !== "") {
-    running.open = parseOpenSteps(parseFields(request.progress));
+  const findStage = (): Stage | undefined => token && durable.findStage(token);
+  const { attempt: staged, notes } = findStage() ?? {};
+  const named = durable.findAttempt({ collection, shard, id }, object);
+  const running = named?.secret === secret ? named : staged;
+  if (request.$typeName === "oaas.EmitRequest") {
+    if ((running ?? findStage()) === undefined) throw staleAttempt(id);
+    host.streams.append({ cls: collection.name, object, key: id }, request);
     respond.ok([EMPTY_RESPONSE]);
+  } else if (notes === undefined) {
+    if (running === undefined || keyOfId(running.id) !== id) throw staleAttempt(id);
+    return answerAttempt({ ...host, call, collection, shard, object, respond }, running, request);
+  } else if (step === undefined) respond.ok([listResponse({ isCancelled: false }, notes.list())]);
+  else {
+    notes.add(step, (failure) => {
+      // If this run has ended meanwhile, a later run may have started without the note.
+      if (failure === undefined && findStage() !== undefined) respond.ok([EMPTY_RESPONSE]);
+      else respond.fail(failure ?? staleAttempt(id));
+    });
+  }
+  return undefined;
+}
+
+function answerAttempt(
+  at: LedRequest,
+  running: RunningAttempt,
+  request: RecordStepRequest | ListStepsRequest,
+): Cancel {
+  const { call, shard, object, respond } = at;
+  const { invocations } = shard;
+  if (invocations === undefined) throw staleAttempt(request.invocationId);
+  if (request.$typeName === "oaas.ListStepsRequest") {
+    if (request.awaitCancel) return awaitCancel(running, call.timeoutMs, respond);
+    const isReport = request.progress !== "";
+    if (isReport) running.open = parseOpenSteps(parseFields(request.progress));
+    respond.ok([
+      isReport ? EMPTY_RESPONSE : listResponse(running, readSteps(invocations.reader, running.id)),
+    ]);
     return undefined;
   }
-  if (step === undefined) {
-    respond.ok([listResponse(running, readSteps(invocations.reader, running.id))]);
-    return undefined;
-  }
-  const { name, result } = step;
-  const command = { kind: "step" as const, id: running.id, attempt: running.number, name, result };
+  const { name, result } = checkedStep(request.step);
+  const send = request.send && queuedSend(request.send, at);
+  const { id, number: attempt } = running;
+  const command = { kind: "step" as const, id, attempt, name, result, send };
   invocations.run({ command, place: object }, (outcome) => {
     if (outcome instanceof GrpcFailure) respond.fail(outcome);
     else if (outcome.kind === "done")
       respond.ok([running.isCancelled ? CANCELLED_RESPONSE : EMPTY_RESPONSE]);
-    else respond.fail(outcome.kind === "steps-full" ? tooManySteps() : staleAttempt(id));
+    else respond.fail(outcome.kind === "steps-full" ? tooManySteps() : staleAttempt(keyOfId(id)));
   });
   return undefined;
+}
+
+function decodeRequest({ method, request }: DataCall): StepsRequest {
+  if (method === Method.EMIT) return decode(EmitRequestSchema, request);
+  return decode(
+    method === Method.RECORD_STEP ? RecordStepRequestSchema : ListStepsRequestSchema,
+    request,
+  );
+}
+
+/** Prepares the send of a workflow like that of a write: with its principal, position and trace. */
+function queuedSend(
+  { name, afterMs, request }: LaterCallMessage,
+  { queue, call, collection, shard, object: id }: LedRequest,
+): LaterCall | undefined {
+  if (request === undefined || !name.startsWith("send ") || request.byteLength > EFFECT_BYTES_MAX) {
+    throw refuse("INVALID_REQUEST", `a workflow sends a call of at most ${EFFECT_BYTES_MAX} bytes`);
+  }
+  const later = checkedLater([{ name, afterMs: Number(afterMs), request }]);
+  const write: ObjectWrite = {
+    kind: "mutate",
+    id,
+    sets: [],
+    deletes: [],
+    create: false,
+    terms: { later },
+  };
+  const ordered = queue.ordered(withQueuingPrincipal(write, collection.spec, call.headers), shard);
+  const traced = withWriteTrace(ordered, call.headers);
+  return traced.kind === "mutate" ? traced.terms?.later?.[0] : undefined;
 }
 
 /** Answers when the call is cancelled, when its function ends, or shortly before the deadline. */

@@ -5,10 +5,12 @@ import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type {
   InvocationCommand,
   InvocationOutcome,
+  VersionOf,
 } from "#workloads/core/grid/invocations/index.ts";
 import { discardLeftBehind, runInvocation } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader, RecordWriter, SlotLedger } from "#workloads/core/grid/moves/index.ts";
-import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import type { ObjectReader, ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import { recordAsOf } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
@@ -87,6 +89,15 @@ export interface ShardInvocations {
    * and has no effect, if the effects that end a call no longer match the object.
    */
   run(proposal: InvocationProposal, done: (outcome: InvocationOutcome | GrpcFailure) => void): void;
+}
+
+/** The versions of objects as a read at this time would report them. */
+export function versionsAt(objects: ObjectReader, nowMs: number): VersionOf {
+  return (object) => {
+    const stored = objects.record(object);
+    const record = stored && recordAsOf(stored, nowMs);
+    return record === undefined || record.tombstone ? 0 : record.version;
+  };
 }
 
 /** Another writer has changed data that the call depended on. */

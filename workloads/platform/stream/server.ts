@@ -72,7 +72,7 @@ class RunningCall extends Timed implements Responder {
     super();
     this.#exchange = exchange;
     this.id = id;
-    this.isLongPoll = method === Method.AWAIT_VERSION;
+    this.isLongPoll = method === Method.AWAIT_VERSION || method === Method.READ_STREAM;
     this.bytes = request.byteLength;
     this.endsAtMs = performance.now() + deadlineMs;
   }

@@ -30,7 +30,7 @@ export type Blame =
 /** A failed attempt. */
 export interface FailedRun {
   /** The call's record at the start of the attempt. */
-  readonly stored: Pick<Invocation, "attempt" | "lastError" | "origin">;
+  readonly stored: Pick<Invocation, "attempt" | "lastError" | "origin" | "resumedAtMs">;
   readonly durable: DurableOrigin;
   /** The function's limit of attempts; 0 if it has none. */
   readonly attempts: number;
@@ -52,12 +52,14 @@ export function planNextAttempt(
   const attempt = counts ? (stored.lastError?.count ?? 0) + 1 : stored.attempt;
   if (report?.isFatal === true || (counts && attempts > 0 && attempt >= attempts))
     return { kind: "give-up" };
-  const plan = planRetry({ ...durable, attempt, mayGiveUp: blame !== "platform" }, nowMs, rng);
+  const acceptedAtMs = stored.resumedAtMs ?? durable.acceptedAtMs;
+  const mayGiveUp = blame !== "platform";
+  const plan = planRetry({ ...durable, acceptedAtMs, attempt, mayGiveUp }, nowMs, rng);
   if (plan.kind === "give-up") return plan;
   if (report?.retryDelayMs !== undefined)
     return { kind: "retry", dueMs: nowMs + report.retryDelayMs };
   if (counts || !hasCount) return plan;
-  const ageMs = Math.max(YOUNG_MS, nowMs - durable.acceptedAtMs);
+  const ageMs = Math.max(YOUNG_MS, nowMs - acceptedAtMs);
   return { kind: "retry", dueMs: Math.min(plan.dueMs, nowMs + ageMs) };
 }
 

@@ -42,8 +42,8 @@ export function isBeingCancelled({ state, attempt, lastError }: Invocation): boo
 export async function cancelCall(host: DurableHost, at: CancelledCall): Promise<InvocationOutcome> {
   const { id, call } = at;
   const { attempt, atMs, object } = call;
-  const running = host.stages.attemptOn(at.collection.name, object);
-  if (running?.id !== id || running.number !== attempt || !running.isCancellable) {
+  const running = host.stages.findAttempt(at.collection.name, object, id);
+  if (running?.number !== attempt || !running.isCancellable) {
     const command = { kind: "cancel" as const, id, attempt, atMs };
     if (!mayHaveEffects(at)) return await propose(at, command);
     return await outcomeOf((done) =>

@@ -1,7 +1,11 @@
+import { randomUUID } from "node:crypto";
+
 import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import { ATTEMPT_MS_MAX, parseAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import { OTHER_VERSION_MESSAGE, STATE_AWAY_MESSAGE } from "#api/workload/oaas/programs/function.ts";
 import { OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
+import type { Suspension } from "#api/workload/oaas/calls/workflows.ts";
+import { CODE_CHANGED } from "#api/workload/oaas/calls/workflows.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import type {
   AttemptFailure,
@@ -29,10 +33,12 @@ import { failureText, LOGGED_MAX } from "./dead-call.ts";
 import { endCommands, superseded } from "./durable-call.ts";
 import { giveUp } from "./give-up.ts";
 import { letterReasonOf, pendingReasonOf } from "./letter-rules.ts";
+import { stillRunning } from "./method-answers.ts";
 import type { BegunAttempt } from "./ordinary-attempt.ts";
 import { attemptJob, effectsOf, endCommand, openStage } from "./ordinary-attempt.ts";
 import { splitReport, withInvocationId } from "./results.ts";
 import type { RunningAttempt, Stage } from "./stages.ts";
+import { orphaned, parkedUntilMs, workflowTermsOf } from "./workflow-rules.ts";
 
 const JITTER = { next: () => Math.random() };
 /**
@@ -52,19 +58,22 @@ type Result = Uint8Array | GrpcFailure;
 
 /**
  * One attempt of a durable function. A final response is committed with the staged writes and the
- * triggers. Anything else discards the writes, and stores the next due time or the dead letter.
+ * triggers. Anything else discards the writes, and stores the next due time or the dead letter. The
+ * attempt of a workflow has no writes, and can also end in a suspension.
  */
 export class DurableAttempt implements RunningAttempt {
   readonly id: string;
   readonly number: number;
   readonly isCancellable: boolean;
+  readonly secret: string | undefined;
   readonly polls = new Set<() => void>();
   readonly #begun: BegunAttempt;
   readonly #durable: DurableOrigin;
   /** Callbacks that wait for the end of a cancellation; undefined until `cancel` is called. */
   #cancellers: (() => void)[] | undefined;
-  /** `start` sets the stage and the abort function when it calls the function. */
+  /** `start` sets these when it calls the function. A workflow has no stage, but is registered. */
   #stage: Stage | undefined;
+  #unregister: (() => void) | undefined;
   #abort: (() => void) | undefined;
   /** The runner's report, as text and parsed. Set when the function ends. */
   #reportText: string | undefined;
@@ -77,7 +86,8 @@ export class DurableAttempt implements RunningAttempt {
     this.#durable = durable;
     this.id = begun.call.id;
     this.number = begun.stored.attempt;
-    this.isCancellable = begun.exclusive?.isLeased === true;
+    this.secret = begun.stored.workflow === true ? randomUUID() : undefined;
+    this.isCancellable = begun.exclusive?.isLeased === true || this.secret !== undefined;
   }
 
   get isCancelled(): boolean {
@@ -91,11 +101,14 @@ export class DurableAttempt implements RunningAttempt {
       const { why, report } = stored.lastError;
       this.#noteReport(report);
       this.#giveUp(new GrpcFailure(status.INTERNAL, "FUNCTION_STATUS", why), why);
+    } else if (stored.wait?.isOrphaned === true) {
+      this.#giveUp(orphaned(), failureText(orphaned()));
     } else if (refusal !== undefined) {
       this.#fail(refusal, refusal.code === "FUNCTION_DISABLED" ? "platform" : "workload");
     } else {
       this.#mayHaveEffects = true;
       this.#stage = openStage(this.#begun, this);
+      if (this.secret !== undefined) this.#unregister = host.stages.openWorkflow(call, this);
       const onEnd = (answer: Result, fate: CallFate): void => this.#onEnd(answer, fate);
       this.#abort = callFunction(host, this.#job(), guarded(onEnd, finish));
     }
@@ -116,7 +129,7 @@ export class DurableAttempt implements RunningAttempt {
   }
 
   #job(): Job {
-    const { host, call } = this.#begun;
+    const { host, call, stored } = this.#begun;
     const { acceptedAtMs } = this.#durable;
     const owner = durableOwner(call, acceptedAtMs, host.callers?.namespace);
     const headers = { ...call.headers, [OWNER_HEADER]: owner };
@@ -128,14 +141,18 @@ export class DurableAttempt implements RunningAttempt {
       this.isCancellable ? ATTEMPT_MS_MAX + wakeTimeoutMs : 0,
     );
     const begun = { ...this.#begun, call: { ...call, headers, timeLimitMs } };
+    const { secret } = this;
+    const workflow =
+      secret === undefined ? undefined : workflowTermsOf(stored, secret, memberClock.nowMs());
     return {
-      ...attemptJob(begun, this.#stage, methodMs),
+      ...attemptJob(begun, this.#stage, { methodMs, workflow }),
       durable: { acceptedAtMs, attempt: this.number },
     };
   }
 
   #close(): void {
     this.#stage?.close();
+    this.#unregister?.();
     for (const poll of this.polls) poll();
   }
 
@@ -150,7 +167,10 @@ export class DurableAttempt implements RunningAttempt {
     this.#noteReport(report);
     this.#mayHaveEffects =
       this.#report?.hadEffects ?? (fate !== "undone" || isLockConflict(answer));
+    const { suspension, isCodeChanged } = (this.secret !== undefined && this.#report) || {};
     if (this.isCancelled) this.#endCancelled();
+    else if (suspension !== undefined) this.#suspend(suspension);
+    else if (isCodeChanged === true) this.#park();
     else if (answer instanceof Uint8Array) {
       const response = withInvocationId(answer, keyOfId(this.id));
       if (isFinalStatus(responseStatus(answer))) this.#commit(response);
@@ -167,6 +187,31 @@ export class DurableAttempt implements RunningAttempt {
   #giveWay(conflict: GrpcFailure): void {
     const passed = this.#begun.giveWay(conflict);
     if (passed !== undefined) this.#retry({ dueMs: memberClock.nowMs() + GIVEN_WAY_MS }, passed);
+  }
+
+  #suspend(suspension: Suspension): void {
+    const { invocations, fn } = this.#begun.call;
+    const { id, number: attempt } = this;
+    const command = {
+      kind: "suspend" as const,
+      id,
+      attempt,
+      suspension,
+      revision: fn.codeRevision,
+    };
+    invocations.run({ command, place: this.#place }, (outcome) =>
+      this.#finishWith(stillRunning(keyOfId(id)), outcome),
+    );
+  }
+
+  /** Keeps a workflow pending until other code runs it. It is never given up meanwhile. */
+  #park(): void {
+    const { host, call, stored } = this.#begun;
+    const why = `${CODE_CHANGED}: ${this.#report?.failure?.message ?? ""}`;
+    host.failures.note(call, why);
+    const dueMs = parkedUntilMs(stored, memberClock.nowMs());
+    const retry = { dueMs, isInterrupted: true, failure: this.#failureOf(why) };
+    this.#retry(retry, stillRunning(keyOfId(this.id)));
   }
 
   #commit(response: Uint8Array): void {
@@ -289,6 +334,7 @@ export class DurableAttempt implements RunningAttempt {
       id: this.id,
       attempt: this.number,
       releases,
+      revision: stored.workflow === true ? call.fn.codeRevision : undefined,
     };
     call.invocations.run({ command, place: this.#place }, (outcome) =>
       this.#finishWith(result, outcome),

@@ -3,6 +3,7 @@ import type { Logger } from "#api/base/index.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
+import { WORKFLOWS_MAX } from "#api/workload/oaas/calls/workflows.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import { findInvocation, keyOfId, storedIdOf } from "#workloads/core/grid/invocations/index.ts";
@@ -196,6 +197,12 @@ export function keyReused(id: string): GrpcFailure {
     "KEY_REUSED",
     `idempotency key "${keyOfId(id)}" was already used for another request`,
   );
+}
+
+/** The failure for a workflow that its object has no room for. */
+export function tooManyWorkflows({ object = "" }: Pick<LedCall, "object">): GrpcFailure {
+  const text = `object "${object}" has ${WORKFLOWS_MAX} pending workflows, which is the limit`;
+  return refuse("INVALID_REQUEST", `${text}: start each workflow on an object of its own`);
 }
 
 /**

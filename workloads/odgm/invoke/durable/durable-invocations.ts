@@ -17,7 +17,13 @@ import { commitsOnce, MethodRun } from "../method-run.ts";
 import type { CancelledCall } from "./cancel.ts";
 import { cancelCall, cancelled } from "./cancel.ts";
 import type { DurableCall, DurableEnd, DurableHost, NewDurableCall, Run } from "./durable-call.ts";
-import { findStored, keyReused, respondWith, superseded } from "./durable-call.ts";
+import {
+  findStored,
+  keyReused,
+  respondWith,
+  superseded,
+  tooManyWorkflows,
+} from "./durable-call.ts";
 import { DurableRun } from "./durable-run.ts";
 import { acceptCommand, headOf, queueCommand } from "./first-commands.ts";
 import { acceptedResponse, replayResult } from "./results.ts";
@@ -119,6 +125,7 @@ export class DurableInvocations {
     const onOutcome = (outcome: InvocationOutcome | GrpcFailure): void => {
       if (outcome instanceof GrpcFailure) throw outcome;
       if (outcome.kind === "superseded") throw superseded(id);
+      if (outcome.kind === "workflows-full") throw tooManyWorkflows(call);
       const stored = findStored(call);
       if (outcome.kind === "reused" || stored === undefined) throw keyReused(id);
       respond.ok([acceptedResponse(keyOfId(id), stored)], { repeated: outcome.kind === "known" });
@@ -204,8 +211,7 @@ export class DurableInvocations {
 
   /** The attempt of a durable call, while its function runs on this member. */
   findAttempt({ collection, id }: RunPlace, object: string): RunningAttempt | undefined {
-    const attempt = this.#host.stages.attemptOn(collection.name, object);
-    return attempt?.id === id ? attempt : undefined;
+    return this.#host.stages.findAttempt(collection.name, object, id);
   }
 
   /** Returns the stage of the exclusive call with this token, if it runs on this member. */

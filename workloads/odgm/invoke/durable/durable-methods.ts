@@ -1,11 +1,16 @@
 import type { CancelTimer } from "#api/base/index.ts";
-import { GIVEN_UP_HEADER } from "#api/workload/oaas/calls/durable.ts";
+import { GIVEN_UP_HEADER, RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import type {
   Invocation,
   InvocationCommand,
   InvocationOutcome,
 } from "#workloads/core/grid/invocations/index.ts";
-import { findInvocation, isDue, keyOfId } from "#workloads/core/grid/invocations/index.ts";
+import {
+  findInvocation,
+  isDue,
+  isSuspended,
+  keyOfId,
+} from "#workloads/core/grid/invocations/index.ts";
 import { isFromTrustedTurn, isNested } from "#workloads/core/grid/turns/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
@@ -17,11 +22,11 @@ import { holderAt } from "../admission.ts";
 import { systemError } from "../runner-call.ts";
 import { GIVEN_WAY_MS } from "./durable-attempt.ts";
 import type { DurableCall, DurableEnd, DurableHost, NewDurableCall } from "./durable-call.ts";
-import { keyReused, superseded } from "./durable-call.ts";
+import { keyReused, superseded, tooManyWorkflows } from "./durable-call.ts";
 import type { DurableInvocations } from "./durable-invocations.ts";
 import { runKey } from "./durable-invocations.ts";
 import { acceptCommand } from "./first-commands.ts";
-import { stillRunning } from "./method-answers.ts";
+import { isStillRunning, stillRunning } from "./method-answers.ts";
 import { replayResult } from "./results.ts";
 
 /** Interval at which waiting callers are checked for a lost leadership or a moved slot. */
@@ -92,8 +97,8 @@ export class DurableMethods {
 
   /**
    * Stores and starts the call unless it is known, and responds with its final result. Responds
-   * with {@link stillRunning} shortly before its `waitMs` have passed. Throws if the id
-   * belongs to another request.
+   * with {@link stillRunning} when a workflow suspends, or shortly before `waitMs` have passed.
+   * Throws if the id belongs to another request.
    */
   answer(call: NewDurableCall, respond: Responder): Cancel {
     const { durable, turns, queue } = this.#host;
@@ -107,7 +112,8 @@ export class DurableMethods {
     const { share, minMs, maxMs } = MARGIN;
     const waitMs =
       call.waitMs - Math.min(Math.max(call.waitMs * share, minMs), maxMs, call.waitMs / 2);
-    const isFree = turns.current(call) === undefined && holderAt(call) === undefined;
+    const isFree =
+      call.fn.workflow || (turns.current(call) === undefined && holderAt(call) === undefined);
     const waiter = this.#wait(
       { call, fingerprint, respond, repeated, isNested: isNested(call.headers) },
       waitMs,
@@ -145,6 +151,7 @@ export class DurableMethods {
     const onStored = (outcome: InvocationOutcome | GrpcFailure): void => {
       if (outcome instanceof GrpcFailure) this.#answer(waiter, outcome);
       else if (outcome.kind === "superseded") this.#answer(waiter, superseded(call.id));
+      else if (outcome.kind === "workflows-full") this.#answer(waiter, tooManyWorkflows(call));
       else this.#check(runKey(call));
     };
     this.#host.queue.checkOwner(call, (failure) => {
@@ -219,7 +226,8 @@ export class DurableMethods {
       if (shard === undefined) return continuesElsewhere(call);
       if (stored?.durable === undefined && attempted !== undefined) return attempted;
       if (waiter.isNested && attempted?.code === "LOCK_CONFLICT") return attempted;
-      if (isLate)
+      const isResting = stored !== undefined && isSuspended(stored);
+      if (isLate || isResting || (attempted !== undefined && isStillRunning(attempted)))
         return stored?.durable === undefined ? notStored(call) : stillRunning(keyOfId(id));
       const isHere = shard.lead.kind === "here" && !collection.refusalAt(shard, object);
       return isHere ? undefined : continuesElsewhere(call);
@@ -260,8 +268,9 @@ interface EndedAttempt {
  * failure unless it is marked as final.
  */
 function finalResult(waiter: Waiter, result: Uint8Array | GrpcFailure): Uint8Array | GrpcFailure {
-  if (!waiter.isNested || result instanceof Uint8Array || FINAL_REASONS.has(result.code))
-    return result;
+  // The call of a workflow is not nested, because a workflow has no turn.
+  const isOfMethod = waiter.isNested || waiter.call.headers[RETRIED_BY_HEADER] === "durable";
+  if (!isOfMethod || result instanceof Uint8Array || FINAL_REASONS.has(result.code)) return result;
   const text = `${waiter.call.fn.name} was given up after ${result.code}: ${result.message}`;
   return systemError(text, { [GIVEN_UP_HEADER]: "true" });
 }

@@ -14,7 +14,7 @@ import type { Turn } from "../turns/turn.ts";
 import { cancelCall, cancelled, isBeingCancelled } from "./cancel.ts";
 import { DurableAttempt } from "./durable-attempt.ts";
 import type { DurableCall, DurableEnd, DurableHost, Run } from "./durable-call.ts";
-import { findStored, keyReused, superseded } from "./durable-call.ts";
+import { findStored, keyReused, superseded, tooManyWorkflows } from "./durable-call.ts";
 import type { BegunAttempt } from "./ordinary-attempt.ts";
 import { dropAttempt, runOrdinaryAttempt } from "./ordinary-attempt.ts";
 import { replayResult } from "./results.ts";
@@ -124,6 +124,7 @@ export class DurableRun implements Run {
     const { id, invocations, object = "" } = this.#call;
     if (outcome.kind === "known") this.#resumeExisting();
     else if (outcome.kind === "reused") this.#finish(keyReused(id));
+    else if (outcome.kind === "workflows-full") this.#finish(tooManyWorkflows(this.#call));
     else if (outcome.kind !== "begun") this.#finish(superseded(id));
     else if (this.#turn === undefined || this.#token !== undefined) this.#onBegun(outcome.attempt);
     else {

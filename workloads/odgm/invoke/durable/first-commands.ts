@@ -52,10 +52,11 @@ export function queueCommand(call: NewDurableCall) {
  */
 export function acceptCommand(call: NewDurableCall) {
   const depth = eventDepth(call.headers);
-  const hold = call.fn.hold && call.invocations.hasCallFormat() ? true : undefined;
+  const { workflow } = call.fn;
+  const hold = call.fn.hold && !workflow && call.invocations.hasCallFormat() ? true : undefined;
   const queued = queueCommand(call);
   const origin = queued.origin === "client" && isOlderEvent(call) ? "event" : queued.origin;
-  return { ...queued, kind: "accept" as const, origin, depth, hold, begins: false };
+  return { ...queued, kind: "accept" as const, origin, depth, hold, workflow, begins: false };
 }
 
 /**

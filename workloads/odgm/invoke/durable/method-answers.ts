@@ -33,6 +33,11 @@ export function stillRunning(id: string): GrpcFailure {
   return new GrpcFailure(status.DEADLINE_EXCEEDED, STILL_RUNNING, stillRunningMessage(id));
 }
 
+/** Whether the failure is that of {@link stillRunning}. */
+export function isStillRunning({ code }: GrpcFailure): boolean {
+  return code === STILL_RUNNING;
+}
+
 /**
  * Returns the responder for a call of a durable function, as it was received and with the id under
  * which it is stored. A gateway is told that the call is accepted, and any other caller that its

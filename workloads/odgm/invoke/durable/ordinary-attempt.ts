@@ -2,6 +2,7 @@
 // writes. Without one the attempt is dropped, which permits a retry.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { eventDepth } from "#workloads/core/grid/events/index.ts";
 import type { Invocation, InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
@@ -110,7 +111,7 @@ export function openStage(
 export function attemptJob(
   { call, stored, exclusive }: BegunAttempt,
   stage: Stage | undefined,
-  methodMs?: number,
+  { methodMs, workflow }: Pick<AttemptTerms, "methodMs" | "workflow"> = {},
 ): Job {
   const { id, invocations } = call;
   const { attempt, origin, hold } = stored;
@@ -123,7 +124,9 @@ export function attemptJob(
     headers,
     {
       terms: {
-        holds: hold === true,
+        // A workflow keeps no object, but it replays its reads and failures like a holder.
+        holds: hold === true || workflow !== undefined,
+        workflow,
         hasScopedKeys: origin !== undefined,
         methodMs,
         isNested,

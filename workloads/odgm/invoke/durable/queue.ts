@@ -106,12 +106,13 @@ export class InvocationQueue {
    * all the others.
    */
   take(
-    call: Pick<DurableCall, "collection" | "object" | "request" | "headers">,
+    call: Pick<DurableCall, "collection" | "fn" | "object" | "request" | "headers">,
   ): Release | undefined {
     const { collection, object = "", request, headers } = call;
     const cls = collection.name;
-    if (!this.#budget.hasRoom("durable", cls) && lockNames(headers).length === 0) return undefined;
-    const release = this.#budget.take("durable", cls, request.byteLength);
+    const kind = call.fn.workflow ? "workflow" : "durable";
+    if (!this.#budget.hasRoom(kind, cls) && lockNames(headers).length === 0) return undefined;
+    const release = this.#budget.take(kind, cls, request.byteLength);
     return () => {
       release();
       this.#scheduler.released(cls, object);

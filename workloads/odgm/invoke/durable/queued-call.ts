@@ -29,7 +29,8 @@ const SEND_BUILTIN = create(CollectionFunctionSchema, {
 /**
  * Builds the call for a queued invocation from the current class definition. Throws
  * FUNCTION_DISABLED while the function is disabled, which leaves the invocation queued. A durable
- * call gets that failure as its `refusal`, and stays durable regardless of the definition.
+ * call gets that failure as its `refusal`, and stays a durable call or a workflow regardless of
+ * the definition.
  */
 export function prepareQueued(
   host: Pick<CallingHost, "callers">,
@@ -57,14 +58,16 @@ export function prepareQueued(
   const refusal = disabled ?? (hasWorkload(fn) ? undefined : refuse("NO_FUNCTION", text));
   const depth = durable && durable.depth > 0 ? eventTrace(id, durable.depth, xxh3) : {};
   const trace = { ...depth, ...storedTraceOf(queued?.request) };
+  const workflow = invocation.workflow === true;
+  const headers = withPrincipal(trace, principal);
   return {
     collection,
-    fn: durable === undefined ? fn : { ...fn, durable: true },
+    fn: durable === undefined ? fn : { ...fn, durable: true, workflow },
     object: object === "" ? undefined : object,
     request: queued?.request ?? new Uint8Array(0),
     // In a lock conflict the older call wins. A queued call's age counts from its time in the
-    // queue, so it keeps its priority across attempts.
-    headers: chained(withPrincipal(trace, principal), durable?.acceptedAtMs ?? atMs),
+    // queue, so it keeps its priority across attempts. Each call of a workflow begins a chain.
+    headers: workflow ? headers : chained(headers, durable?.acceptedAtMs ?? atMs),
     timeLimitMs: timeLimitMsOf(fn, settings),
     refusal,
     // A retry after an unknown outcome is safe for an immutable function, and for an exclusive

@@ -17,7 +17,13 @@ it.each([
   { durable: true, given: 30 * DAY, by: "durable", want: 30 * DAY },
   { durable: true, given: 0, by: "send", want: 8 * DAY },
   { durable: false, given: 0, by: "send", want: HOUR },
+  { durable: false, given: 0, by: "outside", want: 8 * DAY },
 ])("durable: $durable, configured for $given s, retried by $by: kept for $want s", (row) => {
-  const fn = { durable: row.durable, resultTtlSeconds: row.given };
+  const fn = { durable: row.durable, resultTtlSeconds: row.given, workflow: false };
   expect(resultTtlMsOf(fn, { [RETRIED_BY_HEADER]: row.by })).toBe(row.want * 1000);
+});
+
+it("the result of a workflow is kept for eight days", () => {
+  const fn = { durable: true, resultTtlSeconds: 0, workflow: true };
+  expect(resultTtlMsOf(fn, {})).toBe(8 * DAY * 1000);
 });

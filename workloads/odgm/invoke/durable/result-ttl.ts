@@ -24,11 +24,12 @@ export const SENT_MS = 8 * DAY_MS;
  * functions get no more than other calls, because they can be too many to keep for a week.
  */
 export function resultTtlMsOf(
-  fn: Pick<CollectionFunction, "durable" | "resultTtlSeconds">,
+  fn: Pick<CollectionFunction, "durable" | "resultTtlSeconds" | "workflow">,
   headers: DataCall["headers"],
 ): number {
   const configuredMs = fn.resultTtlSeconds === 0 ? DEFAULT_MS : fn.resultTtlSeconds * 1000;
   const retrier = parseRetrier(headers[RETRIED_BY_HEADER]);
+  if (fn.workflow || retrier === "outside") return Math.max(configuredMs, SENT_MS);
   if (retrier === "durable") return Math.max(configuredMs, NESTED_MS);
   if (!fn.durable) return configuredMs;
   // Clients poll for the result of a durable call, or repeat the call to keep waiting.

@@ -2,6 +2,7 @@ import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import { EFFECT_BYTES_MAX } from "#api/workload/oaas/calls/write-limits.ts";
 import type { ExclusiveToken, HeldToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { renderExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
+import { keyOfId } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 
 import type { Member } from "../../member/member.ts";
@@ -22,6 +23,8 @@ export interface RunningAttempt {
    */
   readonly isCancellable: boolean;
   readonly isCancelled: boolean;
+  /** Authorizes the requests of a workflow's attempt, which has no token. */
+  readonly secret?: string | undefined;
   /** Called when the call is being cancelled or the function has ended. Each removes itself. */
   readonly polls: Set<() => void>;
   /** The steps that the attempt waits for. Each report of its runner replaces them. */
@@ -55,11 +58,13 @@ export interface Stage {
   readonly close: () => void;
 }
 
-/** The stages of the exclusive calls that run on this member. */
+/** The stages of the exclusive calls that run on this member, and its running workflows. */
 export class Stages {
   readonly #mayGrow: () => boolean;
   /** Stages by class and object. After a move within this member, the target's run takes over. */
   readonly #open = new Map<string, Stage>();
+  /** The attempts of workflows, by `workflowName`. */
+  readonly #workflows = new Map<string, RunningAttempt>();
 
   constructor(member: Pick<Member, "mayGrow">) {
     this.#mayGrow = () => member.mayGrow;
@@ -100,13 +105,28 @@ export class Stages {
     return stage?.token.term === term && stage.token.sequence === sequence ? stage : undefined;
   }
 
-  /** The durable attempt whose function runs on this object. */
-  attemptOn(cls: string, object: string): RunningAttempt | undefined {
-    return this.#open.get(`${cls}/${object}`)?.attempt;
+  /** Registers the attempt of a workflow, until the returned function is called. */
+  openWorkflow({ collection, object = "" }: StagingCall, attempt: RunningAttempt): () => void {
+    const name = workflowName(collection.name, object, attempt.id);
+    this.#workflows.set(name, attempt);
+    return () => {
+      if (this.#workflows.get(name) === attempt) this.#workflows.delete(name);
+    };
+  }
+
+  /** The running attempt of the durable call with this id or key. */
+  findAttempt(cls: string, object: string, id: string): RunningAttempt | undefined {
+    const attempt = this.#open.get(`${cls}/${object}`)?.attempt;
+    return attempt?.id === id ? attempt : this.#workflows.get(workflowName(cls, object, id));
   }
 
   /** Stops the durable attempts that can no longer record their steps or result. */
   abandonStale(): void {
     for (const { attempt } of this.#open.values()) attempt?.abandonIfStale();
+    for (const attempt of this.#workflows.values()) attempt.abandonIfStale();
   }
+}
+
+function workflowName(cls: string, object: string, id: string): string {
+  return `${cls} ${keyOfId(id)} ${object}`;
 }

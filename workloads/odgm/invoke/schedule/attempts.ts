@@ -157,12 +157,12 @@ function noteFailure(
 
 /** The command that makes a call durable which was queued before its function became durable. */
 function adoptCommand(
-  { id, fn: { hold } }: DurableCall,
+  { id, fn: { hold, workflow } }: DurableCall,
   invocation: Invocation,
 ): InvocationCommand | undefined {
   const { fingerprint, slot, fn, object, ttlMs, work, origin, owner } = invocation;
   if (work?.onObject !== true) return undefined;
   const head = { fingerprint, slot, fn, object, ttlMs, origin, owner };
-  const holding = hold && origin !== undefined ? { hold } : {};
-  return { kind: "accept", id, ...head, ...holding, work, depth: 0, begins: false };
+  const holding = hold && !workflow && origin !== undefined ? { hold } : {};
+  return { kind: "accept", id, ...head, ...holding, workflow, work, depth: 0, begins: false };
 }

@@ -121,7 +121,9 @@ export class Backlog {
     const nowMs = this.#host.time.clock.nowMs();
     if (name !== id) return firstSend(reader, name, nowMs, this.#marks);
     const call = findPendingCall(reader, id);
-    return call !== undefined && isDue(call, nowMs) ? { id, call } : undefined;
+    if (call === undefined) return undefined;
+    const revision = this.at.collection.functions.find(call.fn)?.codeRevision;
+    return isDue(call, nowMs, revision) ? { id, call } : undefined;
   }
 
   /** Forgets the call, and makes the next one of its lane ready. */

@@ -26,6 +26,8 @@ const SHARES = {
   durable: 1 / 2,
   /** A send that waits for the end of its durable target. */
   awaiting: 1 / 4,
+  /** A workflow, which may wait for calls of all other kinds. This share comes on top of theirs. */
+  workflow: 1 / 4,
 } as const;
 /** The smallest congestion window of a class. */
 const WINDOW_MIN = 64;
@@ -50,7 +52,7 @@ interface Pool extends Use {
 
 /**
  * Counts running attempts. A class may use all of a share while it is free, and always its equal
- * part of it, so that one class cannot stop the others. The total is at most twice the budget.
+ * part of it, so that one class cannot stop the others. The total is at most twice the shares.
  *
  * Ordinary calls and alarms can fail for good by timing out behind each other. So a class reaches
  * their share through a congestion window, which widens only while attempts end quickly.

@@ -51,6 +51,7 @@ export function standingOf(
     const fn = collection.functions.find(call.fn);
     return { kind: "ordinary", ...(fn && needsObjectLock(fn) ? inTurn : WITHOUT_TURN) };
   }
+  if (call.workflow === true) return { kind: "workflow", ...WITHOUT_TURN };
   const isHolder = holderOf(invocations.reader, object)?.id === listed.id;
   if (isHolder) return { kind: "resumed", ...WITHOUT_TURN };
   // This call has given way to the current holder. The calls in the object's lane wait for both.

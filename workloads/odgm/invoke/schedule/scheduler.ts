@@ -14,7 +14,7 @@ import type { LedPartition } from "./due-call.ts";
 /** The interval of the periodic scan, which is also the delay of a call that cannot start. */
 export const POLL_MS = 1_000;
 /** The kinds of attempts, in the order in which they are started. */
-const KINDS = ["alarm", "timed", "resumed", "ordinary", "durable"] as const;
+const KINDS = ["alarm", "timed", "resumed", "ordinary", "durable", "workflow"] as const;
 /** The maximum number of calls of one kind that are checked in one event-loop turn. */
 const TURN_MAX = 64;
 /** An attempt counts towards `Budget.startingMax` for this long. */

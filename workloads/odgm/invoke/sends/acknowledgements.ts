@@ -118,7 +118,7 @@ function isStoredWithoutTurn(call: NewDurableCall, stored: Invocation | undefine
   return call.invocations.hasCallFormat() && !areLettersFull(call);
 }
 
-function mayBeFollowed({ durable, hold, state, attempt }: Invocation): boolean {
-  if (durable === undefined) return true;
+function mayBeFollowed({ durable, workflow, hold, state, attempt }: Invocation): boolean {
+  if (durable === undefined || workflow === true) return true;
   return hold !== true && state === "queued" && attempt > 0;
 }

@@ -1,6 +1,6 @@
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
-import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
+import type { InvocationOutcome, VersionOf } from "#workloads/core/grid/invocations/index.ts";
 import {
   deleteMovedInvocation,
   isCallFormatCommand,
@@ -10,6 +10,7 @@ import {
   refusalOfCommit,
   runInvocation,
   storesLetter,
+  wakeWorkflows,
 } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader, RecordWriter, SlotLedger } from "#workloads/core/grid/moves/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
@@ -75,6 +76,7 @@ export interface BasicInvocationHost {
   /** Why this object or invocation id is not served here; undefined if it is. */
   refusalAt(place: string): GrpcFailure | undefined;
   isStale(object: string, token: ExclusiveToken): boolean;
+  readonly versionOf: VersionOf;
   /** Applies the write as part of the next commit. */
   write(write: ObjectWrite, depth: number): WritePlan["kind"];
   /** Applies the command as part of the next commit. */
@@ -210,6 +212,15 @@ export class BasicInvocations implements ShardInvocations {
     }, true);
   }
 
+  /** Wakes the workflows of an object, in the commit that changes it. */
+  objectChanged(object: string, isDeleted: boolean): void {
+    const written: WrittenRecord[] = [];
+    wakeWorkflows(this.#writer(written), { object, isDeleted }, memberClock.nowMs());
+    if (written.length === 0) return;
+    this.#host.add(written);
+    this.#host.committer.whenDurable(() => this.#settle(written), true);
+  }
+
   #writer(written: WrittenRecord[]): RecordWriter {
     const newest = this.#newest;
     return {
@@ -247,7 +258,7 @@ export class BasicInvocations implements ShardInvocations {
       if (host.write(write, effects?.depth ?? 0) !== "planned") return effectsOutdated();
     }
     for (const one of outbox) host.runOutbox(one);
-    return runInvocation(command, writer, nowMs);
+    return runInvocation(command, writer, nowMs, host.versionOf);
   }
 }
 

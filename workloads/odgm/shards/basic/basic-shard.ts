@@ -23,7 +23,7 @@ import { refuse } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";
 import type { CommitMember, Committer } from "../../storage/committer.ts";
 import { dueBatch, timedSource } from "../expiry.ts";
-import { tokenStale } from "../invocations.ts";
+import { tokenStale, versionsAt } from "../invocations.ts";
 import { listObjects } from "../listing.ts";
 import type { EventWrite } from "../local-events.ts";
 import { LocalEvents } from "../local-events.ts";
@@ -228,6 +228,7 @@ export class BasicShard implements Shard, CommitMember {
       committer: this.#committer,
       refusalAt: (place) => refusalOfMark(this.slots.markOf(place), this.partition),
       isStale: (object, token) => this.#tokens.isStale(object, token),
+      versionOf: (object) => versionsAt(this.#reader, this.#source.nowMs)(object),
       write: (write, depth) => this.#plan(write, depth).kind,
       recordWritten: (key, value, before) => this.slots.watcher?.recordWritten(key, value, before),
     });
@@ -529,6 +530,7 @@ export class BasicShard implements Shard, CommitMember {
     for (const event of events) writes.push({ ...event, index: this.#index });
     this.#commit(writes, this.isPersistent);
     this.slots.watcher?.objectWritten(id, plan.changes);
+    this.invocations.objectChanged(id, plan.objects < 0);
     this.#listener?.objectWritten(id);
   }
 

@@ -11,13 +11,14 @@ import {
   queueLater,
   refusalOfCommit,
   runInvocation,
+  wakeWorkflows,
 } from "#workloads/core/grid/invocations/index.ts";
 import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
 import { SlotMoves } from "#workloads/core/grid/moves/index.ts";
 import type { RequestOutcome, SessionSettings } from "#workloads/core/grid/raft/index.ts";
 import { DEFAULT_SESSION_SETTINGS, SessionTable } from "#workloads/core/grid/raft/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
-import type { ObjectWrite, StoreRange } from "#workloads/core/grid/store/index.ts";
+import type { ObjectChange, ObjectWrite, StoreRange } from "#workloads/core/grid/store/index.ts";
 import {
   keysIn,
   planEnding,
@@ -28,7 +29,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { GroupCommand, GroupMachine, GroupReader, GroupWriter } from "../../raft/group.ts";
 import { dueObjects, timedSource } from "../expiry.ts";
-import { runAcrossSlots } from "../invocations.ts";
+import { runAcrossSlots, versionsAt } from "../invocations.ts";
 import { failedCondition, keepChange, objectReader } from "../objects.ts";
 import type { PurgeBatch } from "../purge.ts";
 import { isMoving } from "../purge.ts";
@@ -304,17 +305,28 @@ export class RaftMachine implements GroupMachine {
     if (key !== undefined) return { kind: "condition-failed", key };
     const plan = planWrite(objectReader(state), write, this.timeMs);
     if (plan.kind !== "planned") return plan;
-    this.count += plan.objects;
     const planned = { write, plan, depth: at.depth, nowMs: this.timeMs };
     this.events.appendForWrite(planned, at, this.recordWriter(state));
-    for (const change of plan.changes) keepChange(change, state);
-    if (plan.changes.length > 0) this.watcher?.objectWritten(write.id, plan.changes);
+    if (plan.changes.length > 0) this.change(write.id, plan, state, at.timeMs);
     const later = termsOf(write)?.later;
     if (later !== undefined) {
       const of = { object: write.id, slot: slotOf(xxh3, write.id) };
       queueLater(later, of, this.recordWriter(state), at.timeMs);
     }
     return { kind: "done", version: plan.version, repeated: false };
+  }
+
+  /** Stores the changes of an object, and wakes the workflows that wait for it. */
+  private change(
+    object: string,
+    { changes, objects }: { readonly changes: readonly ObjectChange[]; readonly objects: number },
+    state: GroupWriter,
+    timeMs: number,
+  ): void {
+    this.count += objects;
+    for (const change of changes) keepChange(change, state);
+    this.watcher?.objectWritten(object, changes);
+    wakeWorkflows(this.recordWriter(state), { object, isDeleted: objects < 0 }, timeMs);
   }
 
   /** Applies an invocation command. The writes of an exclusive call are atomic with its end. */
@@ -341,7 +353,8 @@ export class RaftMachine implements GroupMachine {
     }
     if (fence !== undefined) this.issue(term, place, state, fence.after);
     for (const one of outbox) this.events.run(one, at, this.recordWriter(state));
-    const outcome = runInvocation(command, this.recordWriter(state), timeMs);
+    const versionOf = (id: string): number => versionsAt(objectReader(state), this.timeMs)(id);
+    const outcome = runInvocation(command, this.recordWriter(state), timeMs, versionOf);
     return { kind: "invocation", outcome };
   }
 
@@ -376,10 +389,8 @@ export class RaftMachine implements GroupMachine {
   private expire(limit: number, state: GroupWriter): void {
     for (const { key, id } of dueObjects(state, this.timeMs, limit)) {
       const ending = planEnding(objectReader(state), id, this.timeMs);
-      this.count += ending?.objects ?? 0;
-      for (const change of ending?.changes ?? []) keepChange(change, state);
+      if (ending !== undefined) this.change(id, ending, state, this.timeMs);
       state.set(key, undefined);
-      if (ending !== undefined) this.watcher?.objectWritten(id, ending.changes);
     }
   }
 
