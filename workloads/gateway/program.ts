@@ -168,6 +168,7 @@ function edges(
     cors: { origins: config.corsOrigins, credentials: config.corsCredentials },
     checksOrigins: config.checkOrigins,
     isSandboxed: config.sandboxResponses,
+    publicUrl: config.publicUrl,
     hostProblem: parts.embedding?.hostProblem,
     onFault: (cause) => log.error("a request has failed", { error: errorReasons(cause) }),
     onResponse: (seen) => metrics.rest(seen),

@@ -28,6 +28,7 @@ function recorder(isRefusing: boolean): Caller & { readonly seen: string[] } {
   return {
     seen,
     objectIdsOf: () => "Folded",
+    verbsOf: () => [],
     admit: ({ method }: CallHead) => {
       seen.push(`admit ${ruleOf(method)}`);
       return isRefusing ? { kind: "refused", fault } : { kind: "open" };
@@ -58,7 +59,9 @@ function restRequests(): readonly (readonly [string, string])[] {
   for (const base of bases) visit(base, 6);
   for (const base of bases) visit(`${base}/objects/x/files`, 2);
   for (const base of bases) visit(`${base}/objects/x/changes`, 1);
+  for (const base of bases) visit(`${base}/objects/x/streams`, 1);
   for (const owner of bases.flatMap((base) => [base, `${base}/objects/x`])) {
+    visit(`${owner}/http`, 1);
     for (const rest of ["", "/x/cancel", "/x/retry"]) visit(`${owner}/calls${rest}`, 2);
   }
   for (const path of ["/health", "/healthz", "/readyz"]) visit(path, 0);
@@ -84,7 +87,8 @@ function serve(method: string, path: string, isRefusing: boolean): readonly stri
   const cors = { origins: [], credentials: false };
   const onFault = (cause: unknown): void => void caller.seen.push(String(cause));
   const sink = { reply: () => undefined, fail: () => undefined };
-  const watches = { open: ({ call }: WatchRequest) => caller.call(call, sink) };
+  const open = ({ call }: Pick<WatchRequest, "call">) => caller.call(call, sink);
+  const watches = { open, openStream: open };
   const options = { caller, watches, cors, onFault, maxPayloadBytes: 10, ready: () => undefined };
   serveRest(exchange, { ...options, serveDocument: () => undefined }, serveApi);
   return caller.seen;
@@ -93,8 +97,8 @@ function serve(method: string, path: string, isRefusing: boolean): readonly stri
 describe("REST", () => {
   const requests = restRequests();
 
-  it("the search finds the 29 routes under both bases, and the three of health", () => {
-    expect(requests).toHaveLength(2 * 29 + 3);
+  it("the search finds the 40 routes under both bases, and the three of health", () => {
+    expect(requests).toHaveLength(2 * 40 + 3);
   });
 
   it.each(requests)("%s %s", (method, path) => {

@@ -50,6 +50,8 @@ export const METHOD_RULES: Readonly<Record<Method, RuleName>> = {
   [Method.LIST_DEAD_LETTERS]: "never",
   [Method.RECORD_STEP]: "never",
   [Method.LIST_STEPS]: "never",
+  [Method.EMIT]: "never",
+  [Method.READ_STREAM]: "never",
 };
 
 /** The operation of a route or gRPC method. The gateway answers `public` ones itself. */
@@ -71,12 +73,15 @@ const REST_OPERATIONS: Readonly<
   "batch-set": { post: Method.BATCH_SET_VALUES },
   "invoke-class": { post: Method.INVOKE_FN, put: Method.INVOKE_FN },
   "invoke-object": { post: Method.INVOKE_OBJ, put: Method.INVOKE_OBJ },
+  "http-class": { get: Method.INVOKE_FN, post: Method.INVOKE_FN },
+  "http-object": { get: Method.INVOKE_OBJ, post: Method.INVOKE_OBJ },
   result: { get: Method.GET_INVOCATION },
   calls: { get: Method.LIST_CALLS },
   call: { get: Method.GET_CALL },
   "cancel-call": { post: Method.CANCEL_CALL },
   "retry-call": { post: Method.RETRY_CALL },
   changes: { get: Method.GET },
+  stream: { post: Method.INVOKE_OBJ },
   watch: { post: Method.INVOKE_OBJ },
 };
 

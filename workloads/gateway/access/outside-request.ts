@@ -9,6 +9,7 @@ import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
+import { HTTP_MARK } from "#api/workload/oaas/calls/http.ts";
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 import type { CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
 import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
@@ -41,7 +42,7 @@ export function confined(call: GatewayCall, outside: OutsideCall): GatewayCall |
  * The key under which a partition stores a caller's write or call. Partitions find records by key
  * alone, and a caller cannot choose the hash, so it reaches no record of another caller or a class.
  */
-function scopedKey({ callerId }: OutsideCall, key: string): string {
+export function scopedKey({ callerId }: OutsideCall, key: string): string {
   return hash("sha256", JSON.stringify([callerId, key]), "base64url");
 }
 
@@ -99,6 +100,7 @@ function rebuiltInvocation(call: GatewayCall, outside: OutsideCall): Uint8Array 
   }
   if (call.isWatch === true)
     to.message(OPTIONS, (one) => one.text(1, WATCH_OPTION).text(2, "true"));
+  if (call.isHttp === true) to.message(OPTIONS, (one) => one.text(1, HTTP_MARK).text(2, "true"));
   if (payload !== undefined) to.bytes(PAYLOAD, payload);
   return fields.isWhole ? to.finish() : undefined;
 }

@@ -59,4 +59,6 @@ export interface Caller {
   call(call: GatewayCall, sink: CallSink): () => void;
   /** The object id rule of the class, which is looked up with the caller's credential. */
   objectIdsOf(subject: ClassSubject, credential: string | undefined): ObjectIds;
+  /** The HTTP methods of an `http` method, which is looked up likewise; none for any other name. */
+  verbsOf(subject: ClassSubject, fn: string, credential: string | undefined): readonly string[];
 }

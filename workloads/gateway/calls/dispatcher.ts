@@ -38,7 +38,7 @@ export class Dispatcher implements Caller {
   readonly leaders = new Leaders();
   readonly sessions = new ClientSessions((at, session, done) => this.#open(at, session, done));
   readonly guard: Guard;
-  /** Long polls in flight on each link. The number of watches bounds them. */
+  /** Long polls in flight on each link. The number of watches and streams bounds them. */
   readonly #polls = new WeakMap<StreamClient, number>();
 
   constructor(options: DispatcherOptions) {
@@ -110,6 +110,11 @@ export class Dispatcher implements Caller {
     return findClass(targets.routes, { ...subject, caller })?.objectIds ?? "Exact";
   }
 
+  verbsOf(subject: ClassSubject, fn: string, credential: string | undefined): readonly string[] {
+    const caller = this.#callerOf(credential);
+    return this.routeOf({ ...subject, caller })?.functions.get(fn)?.http ?? [];
+  }
+
   #callerOf(credential: string | undefined): CallingClass | undefined {
     const { callerOf } = this.options;
     return credential === undefined
@@ -157,7 +162,8 @@ export class Dispatcher implements Caller {
       onReply(failedReply(0, GrpcCode.unavailable, "INVALID_LINK", link));
       return () => undefined;
     }
-    if (call.method === Method.AWAIT_VERSION) return this.#poll(link, call, onReply);
+    const isPoll = call.method === Method.AWAIT_VERSION || call.method === Method.READ_STREAM;
+    if (isPoll) return this.#poll(link, call, onReply);
     if (link.inflight - (this.#polls.get(link) ?? 0) >= MEMBER_CALLS_MAX) {
       const message = "too many calls of this member are in flight";
       onReply(failedReply(0, GrpcCode.resourceExhausted, "OVERLOADED", message));

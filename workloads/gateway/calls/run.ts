@@ -61,6 +61,7 @@ const REPEATABLE: ReadonlySet<number> = new Set([
   ...READS,
   Method.OPEN_SESSION,
   Method.AWAIT_VERSION,
+  Method.READ_STREAM,
   Method.ASK_LEADER,
 ]);
 

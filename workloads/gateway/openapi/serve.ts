@@ -61,16 +61,19 @@ function describe(
   { route, functions }: ClassView,
   schemas: InputSchemas,
 ): readonly Promise<DescribedFunction>[] {
-  return functions.map(async (fn) => ({
-    cls: route.cls,
-    name: fn.name,
-    isProtected: route.rules !== undefined,
-    needsObject: !fn.stateless,
-    needsPartition: !fn.stateless && route.slots === undefined,
-    isReadonly: fn.immutable,
-    isDurable: fn.durable,
-    input: await schemas.find(route, fn),
-  }));
+  // An `http` method defines its own requests and responses, which its class does not describe.
+  return functions
+    .filter(({ http }) => http.length === 0)
+    .map(async (fn) => ({
+      cls: route.cls,
+      name: fn.name,
+      isProtected: route.rules !== undefined,
+      needsObject: !fn.stateless,
+      needsPartition: !fn.stateless && route.slots === undefined,
+      isReadonly: fn.immutable,
+      isDurable: fn.durable,
+      input: await schemas.find(route, fn),
+    }));
 }
 
 function noPackage(targets: Targets, { namespace, package: name }: PackageRoute): RestFault {

@@ -40,6 +40,8 @@ export interface FunctionTarget {
   readonly immutable: boolean;
   /** True if the data pods store and retry the function's calls. */
   readonly durable: boolean;
+  /** The HTTP methods of a method that only its `http` route calls; empty for other functions. */
+  readonly http: readonly string[];
   /** Maximum concurrent calls from this gateway; 0 for no limit. */
   readonly maxConcurrency: number;
   /**
@@ -199,6 +201,7 @@ function indexFunction(fn: FunctionRoute, { codeRevision }: ClsRouting): Functio
     timeoutMs: fn.timeoutMs,
     immutable: fn.immutable,
     durable: fn.durable,
+    http: fn.http,
     maxConcurrency: fn.maxConcurrency,
     wakeTimeoutMs: fn.wakeTimeoutMs,
     latencyGoalMs: fn.latencyGoalMs,

@@ -39,6 +39,10 @@ export interface CallSubject extends ClassSubject {
   /** True if a class only seals the key `invocation`, in which case no function runs. */
   readonly isSeal?: boolean;
   /**
+   * True for a request to an `http` route. It reaches only `http` methods, and they get no other.
+   */
+  readonly isHttp?: boolean | undefined;
+  /**
    * `isPublicOnly` is set when a class delivers a trigger that was written from outside its
    * package.
    */
@@ -107,6 +111,10 @@ export function resolveStandalone(
     const message = `a standalone odgm has no namespaces: request "${cls}" without a namespace`;
     return refuse(GrpcCode.notFound, "NO_CLASS", message);
   }
+  if (subject.isHttp === true) {
+    const message = "a gateway without a routing table serves no http methods";
+    return refuse(GrpcCode.unimplemented, "UNSUPPORTED", message);
+  }
   const invokesClass = subject.method === Method.INVOKE_FN;
   if (subject.partition === undefined && !invokesClass && !isInspection(subject.method)) {
     const message = "a standalone odgm needs the partition in the request";
@@ -136,6 +144,7 @@ export function resolveStandalone(
 const OWN_METHODS: ReadonlySet<number> = new Set([
   Method.OPEN_SESSION,
   Method.AWAIT_VERSION,
+  Method.READ_STREAM,
   Method.ASK_LEADER,
 ]);
 /** The stored calls of a disabled class can still be inspected and cancelled. */
@@ -206,6 +215,11 @@ function refuseFunction(
     const from = cls === undefined ? "outside" : `functions of ${cls}${where}`;
     const message = `function "${fn.name}" is ${fn.access} and cannot be called from ${from}`;
     return refuse(GrpcCode.permissionDenied, "ACCESS_DENIED", message);
+  }
+  if (fn.http.length > 0 !== (subject.isHttp === true)) {
+    const [is, route] = fn.http.length > 0 ? ["is", "http"] : ["is not", "invokes"];
+    const message = `"${fn.name}" ${is} an http method: call it at ${route}/${fn.name}`;
+    return refuse(GrpcCode.notFound, "NO_FUNCTION", message);
   }
   if (fn.disabled) {
     return refuse(

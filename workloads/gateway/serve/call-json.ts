@@ -6,6 +6,7 @@ import type {
   StoredCallError,
   StoredCallStep,
   StoredCallValue,
+  StoredCallWait,
 } from "#api/gen/oaas-calls_pb.ts";
 import { ListCallsResponseSchema, StoredCallSchema } from "#api/gen/oaas-calls_pb.ts";
 import type {
@@ -17,6 +18,7 @@ import type {
   CallStep,
   CallSummary,
   CallValue,
+  CallWait,
 } from "#api/workload/oaas/calls/call-inspection.ts";
 
 /** The latest time that RFC 3339 can express. An alarm may be set for a later one. */
@@ -71,7 +73,17 @@ function summaryOf(call: StoredCall): CallSummary {
     ...(dueAtMs === 0n ? {} : { due_at: timeOf(dueAtMs) }),
     ...(call.endedAtMs === 0n ? {} : { ended_at: timeOf(call.endedAtMs) }),
     ...(call.holds ? { holds: true } : {}),
+    ...(call.wait === undefined ? {} : { wait: waitOf(call.wait) }),
     ...(lastError === undefined ? {} : { last_error: errorOf(lastError) }),
+  };
+}
+
+function waitOf({ kind, name, sinceMs, untilMs }: StoredCallWait): CallWait {
+  return {
+    kind: kind as CallWait["kind"],
+    name,
+    since: timeOf(sinceMs),
+    ...(untilMs === 0n ? {} : { deadline: timeOf(untilMs) }),
   };
 }
 

@@ -36,6 +36,7 @@ import {
   typedWrapping,
 } from "#workloads/core/net/rest/index.ts";
 
+import { isAcceptance } from "../calls/acceptance.ts";
 import type { ApiRoute, RestCall } from "./rest.ts";
 import { encoded, headerOf, reader } from "./rest.ts";
 
@@ -124,14 +125,6 @@ export function serveResult(call: RestCall, route: Result): void {
       }
     },
   );
-}
-
-/**
- * Whether a member has answered in place of the function: to an asynchronous call, or to the call
- * of a durable method that has not ended by the caller's deadline.
- */
-function isAcceptance({ headers, payload, invocationId }: Response): boolean {
-  return INVOCATION_STATE_HEADER in headers && payload === undefined && invocationId !== "";
 }
 
 function accepted(call: RestCall, route: Invoke, response: Response): void {

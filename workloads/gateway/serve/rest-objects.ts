@@ -54,9 +54,10 @@ import {
 import { base64 } from "./base64.ts";
 import { serveCallList, serveStoredCall } from "./rest-calls.ts";
 import { serveFile } from "./rest-files.ts";
+import { serveHttp } from "./rest-http.ts";
 import { objectIdsAt, withCheckedId } from "./rest-ids.ts";
 import { serveInvoke, serveResult } from "./rest-invocations.ts";
-import { serveChanges, serveWatch } from "./rest-watches.ts";
+import { serveChanges, serveStream, serveWatch } from "./rest-watches.ts";
 import type { ApiRoute, RestCall } from "./rest.ts";
 import { encoded, headerOf, reader } from "./rest.ts";
 
@@ -107,6 +108,13 @@ function serveAdmitted(call: RestCall, route: ApiRoute): void {
     case "invoke-class":
     case "invoke-object":
       serveInvoke(call, route);
+      return;
+    case "http-class":
+    case "http-object":
+      serveHttp(call, route);
+      return;
+    case "stream":
+      serveStream(call, route);
       return;
     case "watch":
       serveWatch(call, route);

@@ -38,6 +38,9 @@ const BASES: Readonly<Record<RestRoute["kind"], string>> = {
   "cancel-call": BASE,
   "retry-call": BASE,
   watch: BASE,
+  stream: BASE,
+  "http-class": BASE,
+  "http-object": BASE,
 };
 
 function routesAt(method: string, path: string): readonly RestRoute[] {

@@ -1,22 +1,26 @@
-// Watches over REST: a method's results or an object's versions, as server-sent events of the hub.
+// The routes with server-sent events of the hub: a method's results, an object's versions, and the
+// chunks of one call.
+import { randomUUID } from "node:crypto";
+
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 import { NO_CALL_HEADERS } from "#workloads/core/grid/call-metadata/index.ts";
-import { typedRequest } from "#workloads/core/net/rest/index.ts";
+import { INVOCATION_HEADER, typedRequest } from "#workloads/core/net/rest/index.ts";
 
 import type { GatewayCall } from "../calls/call.ts";
 import type { WatchClient } from "../watch/parts.ts";
 import { answerInvocation } from "./rest-invocations.ts";
 import type { ApiRoute, RestCall } from "./rest.ts";
-import { encoded } from "./rest.ts";
+import { encoded, headerOf } from "./rest.ts";
 
 type Watch = Extract<ApiRoute, { readonly kind: "watch" }>;
+type Stream = Extract<ApiRoute, { readonly kind: "stream" }>;
 type Changes = Extract<ApiRoute, { readonly kind: "changes" }>;
 
 /** These options differ between clients and would keep them from sharing runs. */
 const DROPPED_OPTIONS: ReadonlySet<string> = new Set(["accept", "traceparent", "tracestate"]);
-const STREAM_HEADERS = {
+const STREAM_HEADERS: Readonly<Record<string, string>> = {
   "content-type": "text/event-stream",
   // A proxy that compresses the stream would also buffer it.
   "cache-control": "no-store, no-transform",
@@ -41,6 +45,45 @@ export function serveWatch(call: RestCall, route: Watch): void {
       payload: given.payload,
     });
     open(call, route, request);
+  });
+}
+
+/** Calls a method, and streams what it emits and then its result. */
+export function serveStream(call: RestCall, route: Stream): void {
+  call.withBody((body) => {
+    const given = typedRequest(call.exchange.headers, body);
+    if (given.kind === "invalid") {
+      call.fault(given.fault);
+      return;
+    }
+    const { scope, object, fn } = route;
+    const place = { partitionId: scope.partition ?? 0, clsId: scope.cls, objectId: object };
+    const { options, payload } = given;
+    const request = encoded(ObjectInvocationRequestSchema, {
+      ...place,
+      fnId: fn,
+      options,
+      payload,
+    });
+    const said = call.headers ?? NO_CALL_HEADERS;
+    const key = said.idempotencyKey ?? randomUUID();
+    const streamed: GatewayCall = {
+      method: Method.INVOKE_OBJ,
+      cls: scope.cls,
+      namespace: scope.namespace,
+      partition: scope.partition,
+      zeroIsNone: false,
+      object,
+      fn,
+      request,
+      timeoutMs: call.timeoutMs,
+      headers: { ...said, idempotencyKey: key, respondAsync: false },
+      pass: call.pass,
+    };
+    const cursor = headerOf(call.exchange, "last-event-id") ?? "";
+    const client = clientOf(call, { ...STREAM_HEADERS, [INVOCATION_HEADER]: key });
+    const asked = { head: call.headOf(route), call: streamed, key, cursor };
+    call.exchange.onGone(call.options.watches.openStream(asked, client));
   });
 }
 
@@ -78,10 +121,10 @@ function runOf(
   };
 }
 
-function clientOf(call: RestCall): WatchClient {
+function clientOf(call: RestCall, headers = STREAM_HEADERS): WatchClient {
   return {
     open: (onDrained) => {
-      if (call.exchange.method !== "HEAD") return call.openStream(STREAM_HEADERS, onDrained);
+      if (call.exchange.method !== "HEAD") return call.openStream(headers, onDrained);
       call.respond(200, STREAM_HEADERS);
       return undefined;
     },

@@ -34,12 +34,13 @@ function serve(
     caller: {
       admit: () => ({ kind: "open" as const }),
       objectIdsOf: () => "Folded" as const,
+      verbsOf: () => [],
       call: (_call: unknown, sink: CallSink) => {
         later.push(() => answer(sink));
         return () => undefined;
       },
     },
-    watches: { open: () => () => undefined },
+    watches: { open: () => () => undefined, openStream: () => () => undefined },
     maxPayloadBytes: 10,
     ready: () => undefined,
     serveDocument: () => undefined,

@@ -6,6 +6,7 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { assertNever, errorMessage } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { HTTP_BODY_BYTES_MAX } from "#api/workload/oaas/calls/http.ts";
 import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
 import type { CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
 import { readCallHeaders, SESSION_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
@@ -18,6 +19,7 @@ import type {
 import {
   corsHeaders,
   hostOf,
+  isBearer,
   isForeignWrite,
   isPreflight,
   matchRoute,
@@ -42,7 +44,7 @@ import type { Exchange, ResponseStream } from "./exchange.ts";
 /** The dependencies and settings of the REST edge. */
 export interface RestOptions {
   readonly caller: Caller;
-  readonly watches: Pick<WatchHub, "open">;
+  readonly watches: Pick<WatchHub, "open" | "openStream">;
   readonly serveDocument: (call: RestCall, route: DocumentRoute) => void;
   readonly maxPayloadBytes: number;
   /** Returns why the gateway is not ready; undefined if it is ready. */
@@ -56,6 +58,8 @@ export interface RestOptions {
   readonly checksOrigins?: boolean;
   /** If true, every response forbids browsers to run scripts in it. */
   readonly isSandboxed?: boolean;
+  /** The address by which outside clients reach the gateway, without a slash at its end. */
+  readonly publicUrl?: string | undefined;
   /** Why a request with this Host header is refused; undefined if it is served. */
   readonly hostProblem?: ((host: string) => string | undefined) | undefined;
   /** Called with an exception of the edge itself, after the caller was answered with 500. */
@@ -80,8 +84,12 @@ type Headers = Readonly<Record<string, string>>;
 const TEXT = { "content-type": "text/plain; charset=utf-8" };
 const JSON_TYPE = { "content-type": "application/json" };
 const NO_HEADERS: Headers = {};
-/** The largest body of a watch, which the gateway keeps for as long as the stream is open. */
-const WATCH_BYTES_MAX = 16 * 1024;
+const BODY_BYTES_MAX: Readonly<Partial<Record<RestRoute["kind"], number>>> = {
+  // The gateway keeps the body of a watch for as long as the stream is open.
+  watch: 16 * 1024,
+  "http-class": HTTP_BODY_BYTES_MAX.request,
+  "http-object": HTTP_BODY_BYTES_MAX.request,
+};
 /** No cache may give the answer of a protected class to another caller. */
 const UNCACHED = { "cache-control": "no-store" };
 /** All tenants share the gateway's origin, so an HTML answer of one must not run scripts on it. */
@@ -124,6 +132,8 @@ export interface RestWhat<Out> {
   /** Replaces the call headers that the caller sent. */
   readonly headers?: CallHeaders;
   readonly failed?: (fault: CallFault) => boolean;
+  /** See `CallSubject.isHttp`. */
+  readonly isHttp?: boolean;
 }
 
 const CONTENT_CODINGS = "gzip, deflate";
@@ -173,7 +183,8 @@ export class RestCall {
       readonly template: string;
       readonly timeoutMs: number | undefined;
       readonly headers: CallHeaders | undefined;
-      readonly isWatch?: boolean;
+      /** The route's own limit on the body, if it has one. */
+      readonly bodyBytesMax?: number | undefined;
     },
   ) {
     this.exchange = exchange;
@@ -181,8 +192,7 @@ export class RestCall {
     this.template = about.template;
     this.timeoutMs = about.timeoutMs;
     this.headers = about.headers;
-    const { maxPayloadBytes: bytesMax } = options;
-    this.#bodyBytesMax = about.isWatch === true ? Math.min(bytesMax, WATCH_BYTES_MAX) : bytesMax;
+    this.#bodyBytesMax = Math.min(options.maxPayloadBytes, about.bodyBytesMax ?? Infinity);
   }
 
   /** The guard's permission; undefined for an open class. */
@@ -211,7 +221,7 @@ export class RestCall {
     const told = about === undefined ? headers : { ...headers, ...aboutHeaders(about) };
     const cached = this.#pass === undefined ? told : { ...UNCACHED, ...told };
     const { cors, isSandboxed } = this.options;
-    const own = isSandboxed === true ? { ...cached, ...SANDBOXED } : cached;
+    const own = isSandboxed === true ? { ...SANDBOXED, ...cached } : cached;
     const isForPage =
       this.exchange.headers["origin"] !== undefined && !("access-control-allow-origin" in headers);
     return isForPage ? { ...own, ...corsHeaders(cors, this.exchange.headers, own) } : own;
@@ -267,7 +277,12 @@ export class RestCall {
       fn: "fn" in route ? route.fn : "",
       storedCall: "call" in route ? route.call : undefined,
       credential: this.headers?.caller,
-      header: (name) => headerOf(this.exchange, name),
+      header: (name) => {
+        const value = headerOf(this.exchange, name);
+        // Other schemes belong to an `http` method, so its caller is anonymous.
+        const isForMethod = name === "authorization" && isHttp(route) && !isBearer(value ?? "");
+        return isForMethod ? undefined : value;
+      },
       peerAddress: this.exchange.peerAddress,
     };
   }
@@ -308,7 +323,6 @@ export class RestCall {
 
   /** Reads the body, inflated if it was compressed; answers 413 and 415 itself. */
   withBody(use: (body: Buffer) => void): void {
-    const limit = this.#bodyBytesMax;
     const coding = contentCoding(headerOf(this.exchange, "content-encoding"));
     if (coding === "unknown") {
       const text = `the body may be compressed by ${CONTENT_CODINGS}`;
@@ -316,11 +330,16 @@ export class RestCall {
       this.respond(415, headers, renderFault(restFault(415, "UNSUPPORTED_MEDIA_TYPE", text)));
       return;
     }
+    this.withExactBody(coding === undefined ? use : (bytes) => this.#inflate(bytes, coding, use));
+  }
+
+  /** Reads the body as it was sent; answers 413 itself. */
+  withExactBody(use: (body: Buffer) => void): void {
+    const limit = this.#bodyBytesMax;
     this.#readBody(limit, (result) => {
       switch (result.kind) {
         case "body":
-          if (coding === undefined) this.run(() => use(result.bytes));
-          else this.#inflate(result.bytes, coding, use);
+          this.run(() => use(result.bytes));
           return;
         case "too-large":
           this.fault(restFault(413, "PAYLOAD_TOO_LARGE", `the body is over ${limit} bytes`));
@@ -373,6 +392,7 @@ export class RestCall {
       headers: what.headers ?? this.headers,
       invocation: "id" in route ? route.id : undefined,
       pass: this.#pass,
+      isHttp: what.isHttp,
     };
     let cancel = (): void => undefined;
     cancel = this.options.caller.call(call, {
@@ -410,9 +430,9 @@ export function serveRest(
   const timeoutMs = wish.kind === "ok" ? wish.timeoutMs : undefined;
   const said = readCallHeaders((name) => headerOf(exchange, name));
   const headers = said.kind === "ok" ? said.headers : undefined;
-  const isWatch = match.kind === "route" && match.route.kind === "watch";
-  const call = new RestCall(exchange, options, { template, timeoutMs, headers, isWatch });
-  if (answeredForBrowser(call)) return;
+  const bodyBytesMax = match.kind === "route" ? BODY_BYTES_MAX[match.route.kind] : undefined;
+  const call = new RestCall(exchange, options, { template, timeoutMs, headers, bodyBytesMax });
+  if (answeredForBrowser(call, match.kind === "route" && isHttp(match.route))) return;
   if (match.kind === "fault") {
     call.fault(match.fault);
     return;
@@ -458,17 +478,22 @@ export function serveRest(
 
 /**
  * Answers a preflight request, and refuses foreign hosts and origins. Returns false for all other
- * requests.
+ * requests. An `http` method takes posts from any origin, because its own sandboxed page has none.
  */
-function answeredForBrowser(call: RestCall): boolean {
+function answeredForBrowser(call: RestCall, isForMethod: boolean): boolean {
   const { method, headers } = call.exchange;
   const { cors, checksOrigins, hostProblem } = call.options;
   const problem = hostProblem?.(hostOf(headers));
   if (problem !== undefined) call.fault(restFault(403, "HOST_NOT_ALLOWED", problem));
   else if (cors.origins.length > 0 && isPreflight(method, headers)) answerPreflight(call);
-  else if (checksOrigins === true && isForeignWrite(cors, method, headers)) refuseOrigin(call);
+  else if (checksOrigins === true && !isForMethod && isForeignWrite(cors, method, headers))
+    refuseOrigin(call);
   else return false;
   return true;
+}
+
+function isHttp({ kind }: RestRoute): boolean {
+  return kind === "http-class" || kind === "http-object";
 }
 
 function refuseOrigin(call: RestCall): void {

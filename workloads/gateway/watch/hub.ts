@@ -7,6 +7,8 @@ import type { CallFault, RestFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, restFault, restFromCall } from "#workloads/core/net/rest/index.ts";
 
 import type { GatewayCall } from "../calls/call.ts";
+import type { StreamRequest } from "./call-stream.ts";
+import { CallStream } from "./call-stream.ts";
 import { failureOf } from "./outcomes.ts";
 import type { WatchClient, WatchHost, WatchRequest } from "./parts.ts";
 import { Query } from "./query.ts";
@@ -53,11 +55,12 @@ interface WatchedClass {
   watchers: number;
 }
 
-/** The watches of one gateway. */
+/** The watches of one gateway, and its streams of calls, which share their limits. */
 export class WatchHub {
   readonly #host: WatchHost;
   readonly #streamsMax: number;
   readonly #seats = new Map<Watcher, Seat>();
+  readonly #streams = new Set<CallStream>();
   readonly #classes = new Map<string, WatchedClass>();
   readonly #objects = new Map<string, WatchedObject>();
   /** The number of watches of each holder. */
@@ -79,9 +82,9 @@ export class WatchHub {
     this.#streamsMax = streamsMax;
   }
 
-  /** Watches, including those that wait for their first result. */
+  /** Watches and streams of calls, including those that wait for their first event. */
   get size(): number {
-    return this.#seats.size;
+    return this.#seats.size + this.#streams.size;
   }
 
   get objectCount(): number {
@@ -104,16 +107,46 @@ export class WatchHub {
     const full = this.#refusalOfLimits(holder, callerId === "");
     if (full !== undefined) return refuse(full);
     const watcher = new Watcher({ host: this.#host, owner: this.#owner, client }, request, target);
-    this.#held.set(holder, (this.#held.get(holder) ?? 0) + 1);
+    this.#count(holder, 1);
     this.#seat(watcher, holder);
     this.#scheduleTick();
     return () => watcher.leave();
   }
 
-  /** Ends every stream without an error, and refuses new watches. */
+  /** Starts a call and its stream, or refuses them. Call the result when the client leaves. */
+  openStream(request: StreamRequest, client: WatchClient): () => void {
+    const { calls } = this.#host;
+    const destination = calls.destinationOf(request.call);
+    const refuse = (fault: RestFault): (() => void) => {
+      client.refuse(failureOf(fault));
+      return () => undefined;
+    };
+    if (this.#isClosed) return refuse(restFromCall(SHUTTING_DOWN));
+    if (destination.kind === "fault") {
+      return refuse(restFromCall(calls.shownTo(request.call, destination.fault)));
+    }
+    const callerId = request.call.pass?.outside?.callerId ?? "";
+    const holder = digestOf(destination.namespace, callerId);
+    const full = this.#refusalOfLimits(holder, callerId === "");
+    if (full !== undefined) return refuse(full);
+    // The stream stays with this class, even if another namespace takes over the short address.
+    const namespace = destination.namespace || undefined;
+    const pinned = { head: { ...request.head, namespace }, call: { ...request.call, namespace } };
+    const stream = new CallStream(this.#host, client, { ...request, ...pinned }, () => {
+      this.#streams.delete(stream);
+      this.#count(holder, -1);
+    });
+    this.#streams.add(stream);
+    this.#count(holder, 1);
+    this.#scheduleTick();
+    stream.start();
+    return () => stream.leave();
+  }
+
+  /** Ends every stream so that its client reconnects, and refuses new ones. */
   close(): void {
     this.#isClosed = true;
-    for (const watcher of this.#seats.keys()) watcher.shutDown(SHUTTING_DOWN);
+    for (const one of [...this.#seats.keys(), ...this.#streams]) one.shutDown(SHUTTING_DOWN);
     this.#cancelTick?.();
   }
 
@@ -182,9 +215,13 @@ export class WatchHub {
     if (seat === undefined) return;
     this.#seats.delete(watcher);
     this.#unseat(watcher, seat);
-    const left = (this.#held.get(seat.holder) ?? 0) - 1;
-    if (left > 0) this.#held.set(seat.holder, left);
-    else this.#held.delete(seat.holder);
+    this.#count(seat.holder, -1);
+  }
+
+  #count(holder: string, change: number): void {
+    const count = (this.#held.get(holder) ?? 0) + change;
+    if (count > 0) this.#held.set(holder, count);
+    else this.#held.delete(holder);
   }
 
   #scheduleTick(): void {
@@ -193,6 +230,7 @@ export class WatchHub {
       this.#cancelTick = undefined;
       const nowMs = this.#host.clock.monotonicMs();
       for (const watcher of this.#seats.keys()) watcher.tick(nowMs);
+      for (const stream of this.#streams) stream.tick(nowMs);
       this.#scheduleTick();
     });
   }

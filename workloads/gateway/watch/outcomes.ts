@@ -36,9 +36,24 @@ export interface RunOutcome {
 /** A comment of the event stream, which keeps proxies from closing an idle stream. */
 export const HEARTBEAT: Uint8Array = Buffer.from(":\n\n");
 
-/** The last event of a stream that fails. */
-export function errorEvent({ status, code, message }: RestFault): Uint8Array {
-  return Buffer.from(`event: error\ndata: ${JSON.stringify({ status, code, message })}\n\n`);
+/** The last event of a stream that fails. `details` are further fields of its data. */
+export function errorEvent({ status, code, message }: RestFault, details: object = {}): Uint8Array {
+  const data = JSON.stringify({ status, code, message, ...details });
+  return Buffer.from(`event: error\ndata: ${data}\n\n`);
+}
+
+/** The failure in the response of a method that has not succeeded. */
+export function failureOfResponse(response: InvocationResponse): Failure {
+  const { status, code } = restFromResponseStatus(response.status);
+  const message = Buffer.from(response.payload ?? []).toString() || `the function answered ${code}`;
+  return { kind: "failure", fault: { status, code, message }, response };
+}
+
+/** The data of the `result` event for a response. Throws unless its payload is JSON. */
+export function resultDataOf({ headers, payload = new Uint8Array(0) }: InvocationResponse): string {
+  const note = headers[TYPE_NOTE] ?? "";
+  const types = note === "" ? "" : `,"types":${jsonLine(note)}`;
+  return `{"value":${jsonLine(utf8Decode(payload) ?? "")}${types}}`;
 }
 
 /** A failure without a response of the method. */
@@ -83,28 +98,23 @@ function failedRun(fault: RestFault): RunOutcome {
 }
 
 function outcomeOf(response: InvocationResponse): RunOutcome {
-  const { headers, payload = new Uint8Array(0) } = response;
+  const { headers } = response;
   const said = headers[READ_VERSION_HEADER] ?? "";
   const version = /^\d{1,15}$/.test(said) ? Number(said) : undefined;
   const run = { version, isShareable: headers[SHAREABLE_HEADER] === "true", isPassing: false };
-  if (response.status !== ResponseStatus.OKAY) {
-    const { status, code } = restFromResponseStatus(response.status);
-    const message = Buffer.from(payload).toString() || `the function answered ${code}`;
-    return { ...run, answer: { kind: "failure", fault: { status, code, message }, response } };
-  }
+  if (response.status !== ResponseStatus.OKAY)
+    return { ...run, answer: failureOfResponse(response) };
   if (version === undefined) {
     const message = "the function does not report what it has read: only methods of classes do";
     return failedRun(restFault(501, "UNSUPPORTED", message));
   }
-  const note = headers[TYPE_NOTE] ?? "";
-  const types = note === "" ? "" : `,"types":${jsonLine(note)}`;
-  const data = `{"value":${jsonLine(utf8Decode(payload) ?? "")}${types}}`;
+  const data = resultDataOf(response);
   const event = Buffer.from(`event: result\nid: ${version}\ndata: ${data}\n\n`);
   return { ...run, answer: { kind: "result", event, digest: hash("sha256", data, "base64") } };
 }
 
 /** Throws unless the text is JSON, in which line breaks can only be white space. */
-function jsonLine(text: string): string {
+export function jsonLine(text: string): string {
   JSON.parse(text);
   return text.replace(/[\r\n]/g, " ");
 }
