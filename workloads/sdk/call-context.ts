@@ -6,6 +6,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { createHash } from "node:crypto";
 
 import { assert } from "#api/base/index.ts";
+import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/oaas/calls/attempts.ts";
 import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
@@ -30,6 +31,7 @@ const HANDED_ON_WITH_RULES = [...HANDED_ON, PRINCIPAL_HEADER] as const;
 
 /** The context of one running handler. */
 interface Given {
+  readonly call: CallContext;
   readonly headers: Readonly<Record<string, string>>;
   /** The deadline of the call on the clock of `performance.now()`; infinite if it has none. */
   readonly deadlineAtMs: number;
@@ -64,7 +66,8 @@ export function runFor<T>(
   }
   const { deadlineAtMs } = call;
   const caller = admitted?.caller;
-  return current.run({ headers, deadlineAtMs, caller, wasCallerRead: false, hold: undefined }, run);
+  const given = { call, headers, deadlineAtMs, caller, wasCallerRead: false, hold: undefined };
+  return current.run(given, run);
 }
 
 /**
@@ -92,6 +95,11 @@ export function holdRequests(hold: () => Promise<void>): void {
 /** The promise that a request of the running call must await; see {@link holdRequests}. */
 export function requestHold(): Promise<void> | undefined {
   return current.getStore()?.hold?.();
+}
+
+/** The secret of the running attempt of a workflow; empty in any other call. */
+export function attemptSecret(): string {
+  return parseAttemptTerms(current.getStore()?.call.header(TERMS_HEADER))?.workflow?.secret ?? "";
 }
 
 /** Milliseconds until the deadline of the running call; undefined if it has none. */

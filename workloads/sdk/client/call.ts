@@ -7,7 +7,7 @@ import { CallError, faultOf, networkFault } from "./errors.ts";
 import type { Gateway, GatewayRequest } from "./gateway.ts";
 import { parseTyped } from "./gateway.ts";
 import { pause } from "./pause.ts";
-import type { CallOptions } from "./remote.ts";
+import type { CallHandle, CallOptions } from "./remote.ts";
 
 const KEY_HEADER = "idempotency-key";
 /** Codes that leave the outcome unknown: the answer was lost or late, or came from a proxy. */
@@ -35,6 +35,29 @@ export async function call(
     outcome = await withRetries(gateway, request, signal);
     if (outcome.kind === "answer") gateway.keyless.add(cls);
   }
+  return await awaitResult(gateway, outcome, key, signal);
+}
+
+/** Resolves when the call is stored. Rejects like {@link call}. */
+export async function startCall(
+  gateway: Gateway,
+  request: GatewayRequest,
+  { idempotencyKey: id = randomKey(), signal }: CallOptions,
+): Promise<CallHandle<unknown>> {
+  const headers = { ...request.headers, prefer: "respond-async" };
+  const outcome = await withRetries(gateway, withKey({ ...request, headers }, id), signal);
+  if (outcome.kind === "fault") throw new CallError(outcome.fault, id);
+  return { id, result: (options) => awaitResult(gateway, outcome, id, options?.signal) };
+}
+
+/** Follows a 202 until the call has ended. */
+async function awaitResult(
+  gateway: Gateway,
+  first: Outcome,
+  key: string | undefined,
+  signal: AbortSignal | undefined,
+): Promise<unknown> {
+  let outcome = first;
   for (let polls = 0; outcome.kind === "answer" && outcome.response.status === 202; polls += 1) {
     const path = outcome.response.headers.get("location") ?? "";
     await pause(polls, 0, signal);
@@ -83,13 +106,18 @@ async function withRetries(
   }
 }
 
-/** Turns a refusal into OUTCOME_UNKNOWN, for a call that may have run or may still run. */
 function inDoubt(outcome: Outcome): Outcome {
-  if (outcome.kind === "answer" || !REFUSALS.has(outcome.fault.status)) return outcome;
-  const { code, message: why } = outcome.fault;
+  return outcome.kind === "answer"
+    ? outcome
+    : { kind: "fault", fault: faultInDoubt(outcome.fault) };
+}
+
+/** Turns a refusal into OUTCOME_UNKNOWN, for a call that may have run or may still run. */
+export function faultInDoubt(fault: Fault): Fault {
+  if (!REFUSALS.has(fault.status)) return fault;
+  const { code, message: why } = fault;
   const message = `the call may have run, but asking for its result was refused: ${code}: ${why}`;
-  const cause = new CallError(outcome.fault);
-  return { kind: "fault", fault: { status: 502, code: "OUTCOME_UNKNOWN", message, cause } };
+  return { status: 502, code: "OUTCOME_UNKNOWN", message, cause: new CallError(fault) };
 }
 
 async function attempt(
@@ -116,16 +144,22 @@ async function attempt(
  */
 function mayRetry({ method, headers }: GatewayRequest, fault: Fault): boolean {
   if (method === "POST" && !(KEY_HEADER in headers)) return fault.status === 429;
-  return fault.retryAfterMs !== undefined || UNDECIDED.test(fault.code);
+  return isTemporary(fault);
 }
 
-function withKey(request: GatewayRequest, key: string | undefined): GatewayRequest {
+/** Whether a request with an idempotency key may succeed if it is repeated. */
+export function isTemporary({ retryAfterMs, code }: Fault): boolean {
+  return retryAfterMs !== undefined || UNDECIDED.test(code);
+}
+
+/** Returns the request with an idempotency key, if there is one. */
+export function withKey(request: GatewayRequest, key: string | undefined): GatewayRequest {
   if (key === undefined) return request;
   return { ...request, headers: { ...request.headers, [KEY_HEADER]: key } };
 }
 
 /** Returns a random key. `crypto.randomUUID` is missing in pages that are served without TLS. */
-function randomKey(): string {
+export function randomKey(): string {
   const bytes = [...crypto.getRandomValues(new Uint8Array(16))];
   return bytes.map((byte) => byte.toString(16).padStart(2, "0")).join("");
 }

@@ -1,11 +1,22 @@
 // The proxies through which a program calls and watches objects.
-import { call } from "./call.ts";
+import { FollowedCall } from "./call-stream.ts";
+import { call, startCall } from "./call.ts";
 import type { RemoteFiles } from "./files.ts";
 import { remoteFilesOf } from "./files.ts";
 import type { ConnectOptions } from "./gateway.ts";
 import { Gateway, requestOf, segment } from "./gateway.ts";
-import type { CallOptions, Remote, Untyped, Watched, WatchOptions } from "./remote.ts";
-import { follow } from "./stream.ts";
+import { methodsBy } from "./method-proxy.ts";
+import type {
+  CallOptions,
+  Remote,
+  Started,
+  Streamed,
+  StreamOptions,
+  Untyped,
+  Watched,
+  WatchOptions,
+} from "./remote.ts";
+import { follow } from "./watch.ts";
 
 /** Settings of an object's address. */
 export interface ObjectOptions {
@@ -29,9 +40,6 @@ interface Address {
   readonly cls: string;
   readonly path: string;
 }
-
-/** Names that JavaScript looks up on any value; a proxy that had `then` would be awaited. */
-const NO_METHODS: ReadonlySet<string> = new Set(["then", "toJSON"]);
 
 const objects = new WeakMap<object, Address>();
 
@@ -89,14 +97,58 @@ export function connect(options: ConnectOptions): Client {
  * ```
  */
 export function watch<R extends object>(object: R): Watched<R> {
-  const address = objects.get(object);
-  if (address === undefined)
-    throw new TypeError("watch takes what connect(...).object(...) returns");
-  const { gateway, path } = address;
+  const { gateway, path } = addressOf(object, "watch");
   return methodsBy((name) => (argument: unknown, options?: WatchOptions) => {
     const request = requestOf(`${path}/watches/${segment(name, "method")}`, name, argument);
     return follow(gateway, request, options?.signal);
   }) as Watched<R>;
+}
+
+/**
+ * Returns the methods of an object as calls that resolve once they are stored, to a handle for the
+ * result. Use it for workflows, which can take months. To get the handle again in another process,
+ * repeat the call with its `id` as the idempotency key. Throws like {@link watch}.
+ *
+ * @example
+ * ```ts
+ * import { connect, start } from "oaas/client";
+ *
+ * const client = connect({ url: "http://localhost:8080" });
+ * const booking = client.object<{ book(day: string): string }>("hotel.Booking", "b-17");
+ * const call = await start(booking).book("2030-05-01");
+ * console.log(call.id, await call.result());
+ * ```
+ */
+export function start<R extends object>(object: R): Started<R> {
+  const { gateway, path } = addressOf(object, "start");
+  return methodsBy((name) => async (argument: unknown, options?: CallOptions) => {
+    const request = requestOf(`${path}/invokes/${segment(name, "method")}`, name, argument);
+    return await startCall(gateway, request, options ?? {});
+  }) as Started<R>;
+}
+
+/**
+ * Returns the methods of an object as calls that yield what the method emits. A call starts when it
+ * is first read, and resumes after a lost connection. Throws like {@link watch}.
+ *
+ * @example
+ * ```ts
+ * import { connect, stream } from "oaas/client";
+ *
+ * const client = connect({ url: "http://localhost:8080" });
+ * const chat = client.object<{ ask(question: string): string }>("agent.Chat", "anna");
+ * let text = "";
+ * const call = stream(chat).ask<string>("Why?", { onReset: (words) => (text = words.join("")) });
+ * for await (const word of call) text += word;
+ * console.log(text, await call.result());
+ * ```
+ */
+export function stream<R extends object>(object: R): Streamed<R> {
+  const { gateway, path } = addressOf(object, "stream");
+  return methodsBy((name) => (argument: unknown, options?: StreamOptions<unknown>) => {
+    const request = requestOf(`${path}/streams/${segment(name, "method")}`, name, argument);
+    return new FollowedCall(gateway, request, options ?? {});
+  }) as Streamed<R>;
 }
 
 /**
@@ -113,10 +165,14 @@ export function watch<R extends object>(object: R): Watched<R> {
  * ```
  */
 export function files(object: object): RemoteFiles {
+  const { gateway, path } = addressOf(object, "files");
+  return remoteFilesOf(gateway, path);
+}
+
+function addressOf(object: object, user: string): Address {
   const address = objects.get(object);
-  if (address === undefined)
-    throw new TypeError("files takes what connect(...).object(...) returns");
-  return remoteFilesOf(address.gateway, address.path);
+  if (address !== undefined) return address;
+  throw new TypeError(`${user} takes what connect(...).object(...) returns`);
 }
 
 function remoteOf({ gateway, cls, path }: Address): object {
@@ -124,16 +180,4 @@ function remoteOf({ gateway, cls, path }: Address): object {
     const request = requestOf(`${path}/invokes/${segment(name, "method")}`, name, argument);
     return await call(gateway, cls, request, options ?? {});
   });
-}
-
-function methodsBy(make: (name: string) => unknown): object {
-  return new Proxy(
-    {},
-    {
-      get: (target, name): unknown =>
-        typeof name === "symbol" || name in target || NO_METHODS.has(name)
-          ? Reflect.get(target, name)
-          : make(name),
-    },
-  );
 }

@@ -83,7 +83,10 @@ export class CallError extends Error {
 const TEXT_MAX = 500;
 
 /** The fault in an answer of the gateway, of a function, or of a proxy in front of them. */
-export function faultOf({ status, headers }: Response, body: string): Fault {
+export function faultOf(
+  { status, headers }: Pick<Response, "status" | "headers">,
+  body: string,
+): Fault {
   const { error, issues } = objectIn(body);
   const told = (typeof error === "object" && error !== null ? error : { message: error }) as {
     readonly code?: unknown;

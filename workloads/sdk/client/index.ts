@@ -1,6 +1,6 @@
 // The module "oaas/client", for programs and web pages. It needs only `fetch`.
 // docs/reference/client.md is generated from it.
-export { connect, files, watch } from "./connect.ts";
+export { connect, files, start, stream, watch } from "./connect.ts";
 export type { Client, ObjectOptions } from "./connect.ts";
 export { CallError } from "./errors.ts";
 export type { Issue, Thrown } from "./errors.ts";
@@ -8,4 +8,14 @@ export { upload } from "./files.ts";
 export type { FileOptions, RemoteFiles, UploadOptions } from "./files.ts";
 export type { Upload } from "../classes/api/upload.ts";
 export type { ConnectOptions } from "./gateway.ts";
-export type { CallOptions, Remote, Watched, WatchOptions } from "./remote.ts";
+export type {
+  CallHandle,
+  CallOptions,
+  CallStream,
+  Remote,
+  Started,
+  Streamed,
+  StreamOptions,
+  Watched,
+  WatchOptions,
+} from "./remote.ts";

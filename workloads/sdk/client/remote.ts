@@ -13,6 +13,37 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
+/** Settings of one streamed call. */
+export interface StreamOptions<Chunk> extends CallOptions {
+  /**
+   * Called when chunks are withdrawn, because their step runs again, or lost, as after a failover.
+   * It gets the chunks that still count, to show them in place of all earlier ones. Without it, the
+   * iteration throws a `CallError` with the code `STREAM_RESET`.
+   */
+  readonly onReset?: (chunks: readonly Chunk[]) => void;
+}
+
+/**
+ * A call whose iteration yields what its method emits, and ends or throws when the call does.
+ * Leaving the loop does not stop the call. `result` then waits for its end.
+ */
+export interface CallStream<Chunk, Result> extends AsyncIterable<Chunk> {
+  /** The idempotency key of the call. */
+  readonly id: string;
+  /** The result of the call. Call it after the loop, or in place of it to skip the chunks. */
+  result(): Promise<Result>;
+}
+
+/**
+ * The methods of a {@link Remote} as calls that return a {@link CallStream}. Each takes the
+ * method's argument and {@link StreamOptions}. Its type parameter is the type of the chunks.
+ */
+export type Streamed<R> = {
+  readonly [K in keyof R]: <Chunk = unknown>(
+    ...args: ArgumentsOf<R[K], StreamOptions<Chunk>>
+  ) => CallStream<Chunk, ResultOf<R[K]>>;
+};
+
 /** Settings of one watch. */
 export interface WatchOptions {
   /** Ends the iteration without an error. */
@@ -47,6 +78,18 @@ type ArgumentsOf<F, Options> = F extends (...args: infer A) => unknown
       : [argument: A[0], options?: Options]
   : never;
 
+/** The methods of class `T`, each with its argument and these options, and an awaited result. */
+export type MethodsOf<T, Options> = {
+  readonly [K in keyof T as MethodName<T, K>]: (
+    ...args: ArgumentsOf<T[K], Options>
+  ) => Promise<ResultOf<T[K]>>;
+};
+
+/** The methods of a proxy with other options and one other result. */
+export type ResultsOf<R, Options, Result> = {
+  readonly [K in keyof R]: (...args: ArgumentsOf<R[K], Options>) => Result;
+};
+
 /** A method that returns nothing answers null. */
 type ResultOf<F> = F extends (...args: never[]) => infer R ? NullForVoid<Awaited<R>> : never;
 type NullForVoid<R> = R extends ReturnType<() => void> ? null : R;
@@ -56,10 +99,27 @@ type NullForVoid<R> = R extends ReturnType<() => void> ? null : R;
  * {@link CallOptions}, and resolves to its result, or to null if it returns nothing. A failed call
  * rejects with a `CallError`. The type also lists methods without `@method`, whose calls fail.
  */
-export type Remote<T> = {
-  readonly [K in keyof T as MethodName<T, K>]: (
-    ...args: ArgumentsOf<T[K], CallOptions>
-  ) => Promise<ResultOf<T[K]>>;
+export type Remote<T> = MethodsOf<T, CallOptions>;
+
+/** A call that is stored. */
+export interface CallHandle<Result> {
+  /** The idempotency key of the call. */
+  readonly id: string;
+  /**
+   * Waits for the end of the call, and resolves or rejects as the call itself would. The result of
+   * a workflow is kept for eight days.
+   */
+  result(options?: Pick<CallOptions, "signal">): Promise<Result>;
+}
+
+/**
+ * The methods of a {@link Remote} as calls that resolve to a {@link CallHandle}. Each takes the
+ * method's argument and {@link CallOptions}.
+ */
+export type Started<R> = {
+  readonly [K in keyof R]: (
+    ...args: ArgumentsOf<R[K], CallOptions>
+  ) => Promise<CallHandle<ResultOf<R[K]>>>;
 };
 
 /**

@@ -1,16 +1,10 @@
 // Follows a watch: reads its server-sent events, and reconnects until it is refused for good.
-import { createParser } from "eventsource-parser";
-import type { EventSourceMessage } from "eventsource-parser";
-
 import type { Fault } from "./errors.ts";
-import { CallError, faultOf, networkFault } from "./errors.ts";
+import { CallError, networkFault } from "./errors.ts";
+import { EVENT_STREAM, eventsOf } from "./events.ts";
 import type { Gateway, GatewayRequest } from "./gateway.ts";
 import { parseTyped } from "./gateway.ts";
 import { pause } from "./pause.ts";
-
-const EVENT_STREAM = "text/event-stream";
-/** The gateway sends a comment every 15 seconds, so a longer silence means a dead connection. */
-const SILENCE_MS = 45_000;
 
 /**
  * Yields the method's result now and after each change. A slow reader skips results. Throws a
@@ -84,33 +78,6 @@ async function* connection(
   } finally {
     signal?.removeEventListener("abort", close);
     close();
-  }
-}
-
-/** Yields the events of each chunk together. Aborts the request if the gateway stays silent. */
-async function* eventsOf(
-  answer: Promise<Response>,
-  closing: AbortController,
-): AsyncGenerator<readonly EventSourceMessage[], Fault | undefined> {
-  const inTime = async <T>(waiting: Promise<T>): Promise<T> => {
-    const timer = setTimeout(() => closing.abort(new Error("no sign of life")), SILENCE_MS);
-    return await waiting.finally(() => clearTimeout(timer));
-  };
-  const response = await inTime(answer);
-  if (!response.ok) return faultOf(response, await inTime(response.text()));
-  const { body, headers, status } = response;
-  if (body === null || headers.get("content-type")?.startsWith(EVENT_STREAM) !== true) {
-    const message = "the answer is not an event stream: check the url";
-    return { status, code: "DECODE_ERROR", message };
-  }
-  const events: EventSourceMessage[] = [];
-  const parser = createParser({ onEvent: (event) => void events.push(event) });
-  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
-  for (;;) {
-    const { done, value } = await inTime(reader.read());
-    if (done) return undefined;
-    parser.feed(value);
-    yield events.splice(0);
   }
 }
 

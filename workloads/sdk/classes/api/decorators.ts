@@ -3,6 +3,8 @@
 // even if the class was built with another copy of this module.
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 
+import type { HttpVerb } from "#api/workload/oaas/calls/http.ts";
+import { HTTP_VERBS, isSafeVerb } from "#api/workload/oaas/calls/http.ts";
 import { ATTEMPTS_MAX, METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/code.ts";
 
 const MARK = Symbol.for("oaas.member");
@@ -35,6 +37,21 @@ export interface MethodOptions {
    * OaaSError. Effects outside the object belong in `this.step`. Default false.
    */
   readonly durable?: boolean | DurableOptions;
+  /**
+   * A durable call that can {@link sleep} and wait {@link until} a condition holds. It has no
+   * fields, and changes its object by calling other methods. Default false.
+   */
+  readonly workflow?: boolean;
+  /**
+   * The method is called at the route `http/METHOD` with one of these HTTP methods. It gets a
+   * standard Request, and may return a Response. "GET" needs `readonly` or `stateless`.
+   */
+  readonly http?: readonly HttpVerb[];
+  /**
+   * "Private" admits only calls from this class, and "Internal" those from its package. Default
+   * "Public".
+   */
+  readonly access?: "Public" | "Internal" | "Private";
 }
 
 /** Settings of a durable method. */
@@ -72,8 +89,9 @@ export type MethodDecorator = (
  * The method gets the payload of the call as its only argument, and its result is the answer. When
  * it returns, its changes are stored atomically. If it throws, nothing is stored.
  *
- * The class fails to load with a TypeError if `durable` is combined with `readonly` or `stateless`,
- * if `durable` has an invalid option, or if `input` is not a Standard Schema.
+ * The class fails to load with a TypeError if an option is invalid, or excludes another one:
+ * `durable` and `workflow` exclude each other, `readonly` and `stateless`, and `http` excludes
+ * those two and `input`.
  *
  * @example
  * ```ts
@@ -110,12 +128,19 @@ export function method(options: MethodOptions = {}): MethodDecorator {
 function problemOf(options: MethodOptions): string | undefined {
   const other = (["readonly", "stateless"] as const).find((name) => options[name] === true);
   const durable = durableOf(options);
+  const kind = options.workflow === true ? "workflow" : "durable";
   if (durable !== undefined && other !== undefined) {
-    return `durable cannot be combined with ${other}, because the call is stored with its object`;
+    return `${kind} cannot be combined with ${other}, because the call is stored with its object`;
+  }
+  if (options.workflow === true && options.durable !== undefined) {
+    return "a workflow is always durable: remove the option durable";
   }
   // The source of a class is compiled without a type check, so the options are checked here.
-  const problem = durable && durableProblemOf(durable);
+  const problem = (durable && durableProblemOf(durable)) ?? httpProblemOf(options, kind);
   if (problem !== undefined) return problem;
+  if (![undefined, "Public", "Internal", "Private"].includes(options.access)) {
+    return 'access must be "Public", "Internal" or "Private"';
+  }
   const input = options.input as Partial<StandardSchemaV1> | null | undefined;
   if (input === undefined || typeof input?.["~standard"]?.validate === "function") return undefined;
   return "input must be a Standard Schema, such as z.object({ ... }) of Zod";
@@ -129,9 +154,24 @@ function durableProblemOf({ hold, attempts = 1, ...rest }: DurableOptions): stri
   return `durable.attempts must be a whole number from 1 to ${ATTEMPTS_MAX}`;
 }
 
-/** The settings of a durable method; undefined for any other. */
-export function durableOf({ durable }: MethodOptions): DurableOptions | undefined {
-  if (durable === true) return {};
+function httpProblemOf(options: MethodOptions, kind: string): string | undefined {
+  const { http, input, readonly, stateless } = options;
+  if (http === undefined) return undefined;
+  const known: readonly unknown[] = HTTP_VERBS;
+  if (!Array.isArray(http) || http.length === 0 || !http.every((one) => known.includes(one))) {
+    return `http must list some of ${HTTP_VERBS.join(", ")}, such as ["POST"]`;
+  }
+  if (durableOf(options) !== undefined) {
+    return `http cannot be combined with ${kind}: verify the request, and then send the work`;
+  }
+  if (input !== undefined) return "http cannot be combined with input: parse the request's body";
+  if (!http.some(isSafeVerb) || readonly === true || stateless === true) return undefined;
+  return "GET and HEAD need readonly or stateless, because mail scanners and crawlers follow links";
+}
+
+/** The settings of a durable method or a workflow; undefined for any other. */
+export function durableOf({ durable, workflow }: MethodOptions): DurableOptions | undefined {
+  if (durable === true || workflow === true) return {};
   return typeof durable === "object" && durable !== null ? durable : undefined;
 }
 

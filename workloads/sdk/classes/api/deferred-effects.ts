@@ -18,6 +18,25 @@ import type { World } from "./world.ts";
  */
 export type When = { readonly after: number } | { readonly at: Date | number };
 
+/** Settings of one send. */
+export interface SendOptions {
+  /**
+   * Only in a stateless method: its sends with the same key to one object take effect once within
+   * eight days. Give the id of the event that a webhook delivers.
+   */
+  readonly idempotencyKey?: string;
+}
+
+/** Stores sends at the sending object, which keeps them in order. */
+export interface Sender {
+  send(
+    ref: ObjectRef,
+    method: string,
+    payload: unknown,
+    when: When | undefined,
+  ): Promise<void> | void;
+}
+
 /** A method that a send or an alarm names. */
 export interface Target {
   readonly action: "send" | "setAlarm" | "cancelAlarm";
@@ -28,7 +47,7 @@ export interface Target {
 /**
  * Collects the sends, the changes of alarms and the deletion that one call of a method asks for.
  */
-export class Later {
+export class Later implements Sender {
   readonly #ref: ObjectRef;
   readonly #world: Pick<World, "warn">;
   readonly #calls = new Map<string, LaterCall>();
@@ -146,31 +165,31 @@ export class Later {
   }
 
   #put(name: string, when: When | undefined, call: LaterCall["call"]): void {
-    const afterMs = when === undefined ? 0 : this.#delayOf(when);
+    const afterMs = when === undefined ? 0 : delayOf(when, () => (this.#nowMs ??= Date.now()));
     // A call replaces an earlier one of the same name, and moves to the end of the order.
     this.#calls.delete(name);
     const later = { name, afterMs, call };
     this.#calls.set(name, later);
     if (when !== undefined && !("after" in when)) this.#timed.add(later);
   }
+}
 
-  /**
-   * Validates a time and converts it to a delay. Classes are compiled without a type check, and a
-   * time often comes from JSON.
-   */
-  #delayOf(when: When): number {
-    if (typeof when !== "object" || when === null || !("after" in when || "at" in when)) {
-      throw new OaaSError(`${shown(when)} is not a time: give { after } or { at }`);
-    }
-    const ms = "after" in when ? when.after : Number(when.at) - (this.#nowMs ??= Date.now());
-    if (ms > LATER_MS_MAX) throw new OaaSError(`${shown(when)} is not a time within ten years`);
-    if (Number.isFinite(ms)) return Math.max(0, ms);
-    throw new OaaSError(
-      "after" in when
-        ? `after must be a number of milliseconds, and is ${shown(when.after)}`
-        : `at must be a Date or a number, and is ${shown(when.at)}: convert a text with new Date()`,
-    );
+/**
+ * Validates a time and converts it to a delay. Classes are compiled without a type check, and a
+ * time often comes from JSON.
+ */
+export function delayOf(when: When, nowMs: () => number): number {
+  if (typeof when !== "object" || when === null || !("after" in when || "at" in when)) {
+    throw new OaaSError(`${shown(when)} is not a time: give { after } or { at }`);
   }
+  const ms = "after" in when ? when.after : Number(when.at) - nowMs();
+  if (ms > LATER_MS_MAX) throw new OaaSError(`${shown(when)} is not a time within ten years`);
+  if (Number.isFinite(ms)) return Math.max(0, ms);
+  throw new OaaSError(
+    "after" in when
+      ? `after must be a number of milliseconds, and is ${shown(when.after)}`
+      : `at must be a Date or a number, and is ${shown(when.at)}: convert a text with new Date()`,
+  );
 }
 
 function shown(value: unknown): string {

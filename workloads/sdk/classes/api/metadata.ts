@@ -1,4 +1,7 @@
 // Reads the metadata of a class from its decorators and fields.
+import type { HttpVerb } from "#api/workload/oaas/calls/http.ts";
+import { allowedVerbs } from "#api/workload/oaas/calls/http.ts";
+
 import { durableOf, membersOf, serviceOf, timeoutOf } from "./decorators.ts";
 import type { DurableOptions, MemberMark } from "./decorators.ts";
 import { migrationsOf } from "../state/migrations.ts";
@@ -11,6 +14,9 @@ export interface MethodMetadata extends DurableOptions {
   readonly readonly: boolean;
   readonly durable?: boolean;
   readonly timeoutMs?: number;
+  readonly workflow?: boolean;
+  readonly http?: readonly HttpVerb[];
+  readonly access?: "Internal" | "Private";
 }
 
 /** The fields and the decorated members of a class. */
@@ -75,10 +81,15 @@ export function extractPackageMetadata(target: new () => object): PackageMetadat
 
 function methodOf([name, mark]: readonly [string, MemberMark]): readonly MethodMetadata[] {
   if (mark.kind !== "method") return [];
-  const { stateless = false, readonly = false } = mark.options;
+  const { stateless = false, readonly = false, workflow, http, access = "Public" } = mark.options;
   const timeoutMs = timeoutOf(mark.options);
   const options = durableOf(mark.options);
   const durable = options === undefined ? {} : { durable: true, ...options };
   const timeout = timeoutMs === undefined ? {} : { timeoutMs };
-  return [{ name, stateless, readonly, ...durable, ...timeout }];
+  const reach = {
+    ...(workflow === true ? { workflow } : {}),
+    ...(http === undefined ? {} : { http: allowedVerbs(http) }),
+    ...(access === "Public" ? {} : { access }),
+  };
+  return [{ name, stateless, readonly, ...durable, ...timeout, ...reach }];
 }

@@ -2,11 +2,13 @@
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 
 import type { Caller } from "../../caller.ts";
+import type { Binding } from "./binding.ts";
+import { bindingOf, findBinding } from "./binding.ts";
 import type { Key } from "../errors.ts";
 import { OaaSError } from "../errors.ts";
 import type { Files } from "./files.ts";
 import { filesOf } from "./files.ts";
-import type { Later, When } from "./deferred-effects.ts";
+import type { Later, Sender, SendOptions, When } from "./deferred-effects.ts";
 import { ObjectRef } from "./object-ref.ts";
 import { readFields, readKeys } from "./proxy-reads.ts";
 import { parseEntry, setOf } from "../state/state.ts";
@@ -14,38 +16,13 @@ import type { Step } from "./step.ts";
 import { encodeValue } from "../state/values.ts";
 import type { LogLevel, World } from "./world.ts";
 
-/** The context that the host attaches to an object for the duration of one call. */
-export interface Binding {
-  readonly ref: ObjectRef;
-  readonly world: World;
-  readonly caller: () => Caller | undefined;
-  /** Undefined for a call that has no id, until the method reads it and gets a random one. */
-  callId: string | undefined;
-  readonly step: Step;
-  /**
-   * Collects the sends and alarms that are written with the state; undefined in a stateless method.
-   */
-  readonly later: Later | undefined;
-}
-
-const bindings = new WeakMap<object, Binding>();
-
-/** Attaches the context of a call to an object. */
-export function bind(object: object, binding: Binding): void {
-  bindings.set(object, binding);
-}
-
-function bindingOf(object: object): Binding {
-  const binding = bindings.get(object);
-  if (binding === undefined) {
-    throw new Error("ref, object() and log() are available in methods, not in the constructor");
-  }
-  return binding;
-}
+const KEY_WITH_STATE =
+  "only a stateless method gives an idempotencyKey: other sends take effect once without it";
 
 function laterOf(object: object, action: string): Later {
-  const { later } = bindingOf(object);
+  const { later, workflow } = bindingOf(object);
   if (later !== undefined) return later;
+  workflow?.refuseState(action);
   throw new Error(`${action} is written with the state, and a stateless method has none`);
 }
 
@@ -61,7 +38,7 @@ function defineReplaceable(
   Object.defineProperty(prototype, name, {
     configurable: true,
     get(this: object): unknown {
-      const binding = bindings.get(this);
+      const binding = findBinding(this);
       return binding === undefined ? undefined : read(binding, this);
     },
     set(this: object, value: unknown): void {
@@ -210,8 +187,9 @@ export class OaaSObject {
    * {@link OaaSError} if a string is not of the form "class/partition/id".
    */
   object(ref: ObjectRef | string): ObjectProxy {
-    const { world, later } = bindingOf(this);
-    return new ObjectProxy(typeof ref === "string" ? ObjectRef.parse(ref) : ref, world, later);
+    const binding = bindingOf(this);
+    const target = typeof ref === "string" ? ObjectRef.parse(ref) : ref;
+    return new ObjectProxy(target, binding.world, binding.later ?? binding.workflow);
   }
 
   /**
@@ -308,13 +286,13 @@ export class ObjectProxy {
   /** The address of the object. */
   readonly ref: ObjectRef;
   readonly #world: World;
-  readonly #later: Later | undefined;
+  readonly #sender: Sender | undefined;
 
-  /** With `later`, sends are collected there until the sending method returns. @internal */
-  constructor(ref: ObjectRef, world: World, later?: Later) {
+  /** Without `sender`, sends go to their target at once. @internal */
+  constructor(ref: ObjectRef, world: World, sender?: Sender) {
     this.ref = ref;
     this.#world = world;
-    this.#later = later;
+    this.#sender = sender;
   }
 
   /**
@@ -338,7 +316,7 @@ export class ObjectProxy {
     if (typeof name !== "string") {
       throw new OaaSError(`entry ${reference} of ${this.ref.toString()} is not a reference`);
     }
-    return new ObjectProxy(ObjectRef.parse(name), this.#world, this.#later);
+    return new ObjectProxy(ObjectRef.parse(name), this.#world, this.#sender);
   }
 
   /** Returns the bytes of an entry; undefined if the entry or the object does not exist. */
@@ -425,13 +403,23 @@ export class ObjectProxy {
    * the called method fails, the call becomes a dead letter.
    *
    * The running call fails if it is readonly, or if the target's class or method does not exist. A
-   * stateless method sends at once, and `when` is an error there.
+   * workflow stores the call before `send` resolves. So does a stateless method, where `when` is an
+   * error. Only a stateless method may give an idempotency key.
    */
-  async send(name: string, payload?: unknown, when?: When): Promise<void> {
-    if (this.#later !== undefined) this.#later.send(this.ref, name, payload, when);
-    else if (when === undefined) await this.#world.send(this.ref, name, payload);
-    else
+  async send(name: string, payload?: unknown, when?: When, options?: SendOptions): Promise<void> {
+    const key: unknown = options?.idempotencyKey;
+    const hasKey = options !== undefined && "idempotencyKey" in options;
+    if (hasKey && (typeof key !== "string" || key === "")) {
+      throw new Error(`send of ${name}: idempotencyKey must be a text that is not empty`);
+    }
+    if (this.#sender !== undefined) {
+      if (hasKey) throw new Error(`send of ${name}: ${KEY_WITH_STATE}`);
+      await this.#sender.send(this.ref, name, payload, when);
+    } else if (when === undefined) {
+      await this.#world.send(this.ref, name, payload, { key: options?.idempotencyKey });
+    } else {
       throw new Error("a delayed call is written with the state, and a stateless method has none");
+    }
   }
 
   #read<T>(query: readonly string[], read: () => Promise<T>): Promise<T> {

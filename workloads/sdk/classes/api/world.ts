@@ -2,8 +2,16 @@
 // in the cluster, and TestWorld in tests.
 import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
+import type { ChunkBatch } from "#workloads/core/grid/streams/index.ts";
 
-import type { Batch, EntryPage, EntryRange, EntryState, ObjectState } from "../../object-client.ts";
+import type {
+  Batch,
+  EntryPage,
+  EntryRange,
+  EntryState,
+  LaterCall,
+  ObjectState,
+} from "../../object-client.ts";
 import type { ObjectRef } from "./object-ref.ts";
 import type { Upload, UploadWish } from "./upload.ts";
 
@@ -16,6 +24,17 @@ export interface ReadOptions {
   readonly newest?: boolean;
   /** The entries whose key contains "/" are not needed. An older data pod sends them anyway. */
   readonly withoutRows?: boolean;
+}
+
+/** How a call is queued at its target. */
+export interface Queueing {
+  /** The idempotency key, and the key under call format 1. */
+  readonly key?: string | undefined;
+  readonly formerKey?: string | undefined;
+  /** The author has chosen the key, so the target remembers it for eight days. */
+  readonly isAuthorsKey?: boolean | undefined;
+  /** Ends the retries. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Access to other objects and to the log. */
@@ -48,14 +67,7 @@ export interface World {
     formerKey?: string,
   ): Promise<unknown>;
   /** Queues a call of a method, and does not wait for its result. */
-  send(
-    ref: ObjectRef,
-    method: string,
-    payload: unknown,
-    key?: string,
-    signal?: AbortSignal,
-    formerKey?: string,
-  ): Promise<void>;
+  send(ref: ObjectRef, method: string, payload: unknown, queueing?: Queueing): Promise<void>;
   /**
    * Why a call of this method would be refused; undefined if no reason is known. Calls nothing.
    * Without a method only the id is checked.
@@ -88,14 +100,20 @@ export interface HostWorld extends World {
   awaitSync?(ref: ObjectRef): Promise<void>;
   /** The steps that earlier attempts of a durable call have recorded, by name. */
   listSteps(ref: ObjectRef, callId: string): Promise<ReadonlyMap<string, Uint8Array>>;
-  /** Resolves when the step is durable, and says whether its call is being cancelled. */
+  /**
+   * Resolves when the step is durable, and says whether its call is being cancelled. `send` is
+   * queued if, and only if, the step is new.
+   */
   recordStep(
     ref: ObjectRef,
     callId: string,
     name: string,
     result: Uint8Array,
     signal?: AbortSignal,
+    send?: LaterCall,
   ): Promise<{ readonly isCancelled: boolean }>;
+  /** Passes chunks to the listeners of the running call. Absent where calls have no listeners. */
+  emit?(ref: ObjectRef, callId: string, batch: ChunkBatch): Promise<void>;
   /** Resolves when the running call is being cancelled. Absent where no call can be. */
   awaitCancel?(ref: ObjectRef, callId: string, signal: AbortSignal): Promise<void>;
   /**

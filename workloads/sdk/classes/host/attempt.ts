@@ -2,6 +2,7 @@
 // and those of an ordinary method go straight to its nested calls. When the method has ended, the
 // attempt decides the outcome of the run.
 import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
+import type { WorkflowTerms } from "#api/workload/oaas/calls/workflows.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import { EFFECT_TOO_LARGE } from "#api/workload/oaas/calls/write-limits.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
@@ -10,13 +11,19 @@ import { FunctionError, isLockConflict, notNow, ObjectError } from "../../errors
 import type { ObjectRef } from "../api/object-ref.ts";
 import type { Step } from "../api/step.ts";
 import { isOaaSError } from "../errors.ts";
+import type { ChunkSource } from "./emitter.ts";
+import { Emitter } from "./emitter.ts";
 import { failureOf, isGivenUp } from "./failure.ts";
 import type { MethodCall } from "./method-call.ts";
+import { authorsKey } from "./nested/keys.ts";
 import { NestedCalls } from "./nested/nested-calls.ts";
 import { Halt, Run, shielded } from "./run.ts";
 import { refusingStep } from "./steps/options.ts";
 import { Steps } from "./steps/steps.ts";
 import { readYield, recordYield } from "./steps/yields.ts";
+import { CodeChanged } from "./workflow/replay.ts";
+import type { CheckCondition } from "./workflow/workflow.ts";
+import { Suspended, Workflow } from "./workflow/workflow.ts";
 
 /** The most unreached steps that a report names. */
 const UNREACHED_MAX = 10;
@@ -29,11 +36,15 @@ interface Thrown {
 /** One run of a method, and the requests that it makes. */
 export class Attempt {
   readonly run: Run;
+  /** Set by `openWorkflow`. */
+  workflow: Workflow | undefined;
   readonly #what: MethodCall;
   /** Made on first use, because most methods make no request. */
   #nestedCalls: NestedCalls | undefined;
   /** Set by `openSteps`, only for a durable method. */
   #steps: Steps | undefined;
+  /** Made by the first `emit`. */
+  #emitter: Emitter | undefined;
 
   constructor(what: MethodCall) {
     this.#what = what;
@@ -53,7 +64,22 @@ export class Attempt {
   get step(): Step {
     const steps = this.#steps;
     if (steps === undefined) return refusingStep(this.#what.name);
-    return ((name, body, options) => shielded(steps.step(name, body, options))) as Step;
+    return ((name, body, options) => this.#request(() => steps.step(name, body, options))) as Step;
+  }
+
+  /** The method's `emit`. */
+  emit(value: unknown): void {
+    (this.#emitter ??= new Emitter(this.#what)).emit(value, this.#chunkSource());
+  }
+
+  /** Undefined if the calling code has outlived its step or its run, or has emitted this before. */
+  #chunkSource(): ChunkSource | undefined {
+    const scope = this.#steps?.scope;
+    if (scope !== undefined) return scope.state === "running" ? stepSource(scope.name) : undefined;
+    if (this.run.hasEnded || this.run.abandonment !== undefined) return undefined;
+    if (this.workflow === undefined) return { step: "", scope: "" };
+    const { isRepeating, position } = this.workflow.replay;
+    return isRepeating ? undefined : { step: "", scope: `$${position}` };
   }
 
   get #nested(): NestedCalls {
@@ -61,8 +87,20 @@ export class Attempt {
   }
 
   async openSteps(): Promise<void> {
+    this.#nested.resume(readYield((await this.#loadSteps()).journal));
+  }
+
+  async #loadSteps(): Promise<Steps> {
     this.#steps = await Steps.open(this.#what, this.run, this.#nested);
-    this.#nested.resume(readYield(this.#steps.journal));
+    this.#steps.onStepFailed = (name) => this.#emitter?.withdraw(stepSource(name));
+    return this.#steps;
+  }
+
+  async openWorkflow(terms: WorkflowTerms, check: CheckCondition): Promise<Workflow> {
+    const steps = await this.#loadSteps();
+    this.workflow = new Workflow(this.#what, { run: this.run, steps, terms, check });
+    steps.gate = this.workflow;
+    return this.workflow;
   }
 
   /** Loads the notes that earlier runs of an ordinary call have stored. */
@@ -109,26 +147,33 @@ export class Attempt {
 
   /** Makes a direct change of another object, such as `set` or `delete`. */
   write<T>(label: string, request: () => Promise<T>): Promise<T> {
+    if (this.#steps?.current === undefined) {
+      const fix = "put it into a step, or call a method of that object";
+      this.workflow?.refuse(`${label} would be repeated whenever the workflow resumes: ${fix}`);
+    }
     return shielded(this.#steps?.write(label, request) ?? this.#effect(label, request));
   }
 
   invoke(target: ObjectRef, method: string, payload: unknown): Promise<unknown> {
     const callee = this.#nested.calleeOf(target, method, payload);
-    if (this.#steps !== undefined) return shielded(this.#steps.invoke(callee));
+    const steps = this.#steps;
+    if (steps !== undefined) return this.#request(() => steps.invoke(callee));
     const { key, formerKey } = this.#nested.nextKeys(callee);
     return shielded(
       this.#effect(key, () => this.#nested.call({ ...callee, key, formerKey, name: key })),
     );
   }
 
-  /** Sends a call at once, for a stateless method. */
-  send(target: ObjectRef, method: string, payload: unknown): Promise<void> {
+  /** Sends a call at once, for a stateless method. `given` is the author's idempotency key. */
+  send(target: ObjectRef, method: string, payload: unknown, given?: string): Promise<void> {
     const callee = this.#nested.calleeOf(target, method, payload);
-    const { key, formerKey } = this.#nested.nextKeys(callee);
+    const keys =
+      given === undefined
+        ? this.#nested.nextKeys(callee)
+        : { key: authorsKey(this.#what, target, given), isAuthorsKey: true };
+    const queueing = { ...keys, signal: this.run.signal };
     const { world } = this.#what;
-    return this.write(key, () =>
-      world.send(target, method, callee.payload, key, this.run.signal, formerKey),
-    );
+    return this.write(keys.key, () => world.send(target, method, callee.payload, queueing));
   }
 
   /**
@@ -151,6 +196,7 @@ export class Attempt {
         if (!(cause instanceof Halt)) run.abandon(cause);
       });
     }
+    if (this.#emitter !== undefined) await this.#emitter.flush();
     stopWatching?.();
     this.#steps?.close();
     if (run.abandonment !== undefined) {
@@ -168,7 +214,9 @@ export class Attempt {
   report(thrown?: Thrown): AttemptReport {
     const { world, ref, name, call } = this.#what;
     const steps = this.#steps;
-    const isFinal = thrown === undefined || isFinalError(thrown.error);
+    const ending = this.run.abandonment?.error;
+    const suspension = ending instanceof Suspended ? ending.suspension : undefined;
+    const isFinal = thrown === undefined ? suspension === undefined : isFinalError(thrown.error);
     const unreached = (isFinal ? steps?.journal.unreached().slice(0, UNREACHED_MAX) : []) ?? [];
     if (unreached.length > 0) {
       const names = unreached.map((one) => JSON.stringify(one)).join(", ");
@@ -179,9 +227,16 @@ export class Attempt {
     const hadEffects = this.run.hasEffects || hasRecords;
     const isFatal = this.run.abandonment?.kind === "fatal" || isWriteTooLarge(thrown?.error);
     const report = { hadEffects, isFatal, unreached, forget: [] };
-    if (thrown === undefined) return report;
+    if (thrown === undefined) return { ...report, suspension };
+    if (ending instanceof CodeChanged) {
+      return { ...report, failure: failureOf(ending), isCodeChanged: true };
+    }
     const failed = steps?.failures.reportOf(thrown.error) ?? { failure: failureOf(thrown.error) };
     return { ...report, ...failed, open: steps?.openTasks.list() };
+  }
+
+  #request<T>(start: () => Promise<T>): Promise<T> {
+    return shielded(this.workflow?.request(start) ?? start());
   }
 
   async #effect<T>(name: string, request: () => Promise<T>): Promise<T> {
@@ -196,6 +251,7 @@ export class Attempt {
   async #settle(thrown: Thrown | undefined): Promise<void> {
     const steps = this.#steps;
     await steps?.drain();
+    this.workflow?.checkEnd(thrown);
     const isRetried = steps !== undefined && thrown !== undefined && !isFinalError(thrown.error);
     await this.#nested.settle(thrown, isRetried).finally(() => this.#recordYield());
     if (!isRetried || this.run.abandonment !== undefined) return;
@@ -222,6 +278,10 @@ export class Attempt {
     signal.addEventListener("abort", abort);
     return () => signal.removeEventListener("abort", abort);
   }
+}
+
+function stepSource(name: string): ChunkSource {
+  return { step: name, scope: name };
 }
 
 function isFinalError(error: unknown): boolean {

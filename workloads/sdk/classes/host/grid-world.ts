@@ -7,7 +7,12 @@ import { setTimeout as delay } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
 
 import type { Logger } from "#api/base/index.ts";
-import { ListStepsRequestSchema, RecordStepRequestSchema, Steps } from "#api/gen/oaas-steps_pb.ts";
+import {
+  EmitRequestSchema,
+  ListStepsRequestSchema,
+  RecordStepRequestSchema,
+  Steps,
+} from "#api/gen/oaas-steps_pb.ts";
 import {
   ObjectInvocationRequestSchema,
   OprcFunction,
@@ -17,6 +22,7 @@ import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
 import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import { CANCEL_POLL_MS } from "#api/workload/oaas/calls/attempts.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
+import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { GrpcCode, isNotDone } from "#api/workload/reasons.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import {
@@ -27,18 +33,20 @@ import {
   SEAL_HEADER,
   SEALED_PREFIX,
 } from "#workloads/core/grid/call-metadata/index.ts";
+import type { ChunkBatch } from "#workloads/core/grid/streams/index.ts";
 import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { ObjectError } from "../../errors.ts";
-import { handedOn, requestHold, timeLeftMs } from "../../call-context.ts";
-import { ObjectClient, throwAsObjectError } from "../../object-client.ts";
+import { attemptSecret, handedOn, requestHold, timeLeftMs } from "../../call-context.ts";
+import { ObjectClient, queued, throwAsObjectError } from "../../object-client.ts";
 import type {
   Batch,
   CallOptions,
   EntryPage,
   EntryRange,
   EntryState,
+  LaterCall,
   ObjectState,
 } from "../../object-client.ts";
 import { errorOfAnswer, messageOf } from "./error-codec.ts";
@@ -50,9 +58,10 @@ import { TargetProbe } from "./target-probe.ts";
 import type { Upload, UploadWish } from "../api/upload.ts";
 import { isPlainObject } from "../state/values.ts";
 import { Warnings } from "./warnings.ts";
-import type { HostWorld, LogLevel, ReadOptions, Sealed } from "../api/world.ts";
+import type { HostWorld, LogLevel, Queueing, ReadOptions, Sealed } from "../api/world.ts";
 
 const CALL_MS = 30_000;
+const EMIT_MS = 2_000;
 const PAUSE_MS = 50;
 const PAUSE_MS_MAX = 500;
 /**
@@ -149,14 +158,23 @@ export class GridWorld implements HostWorld {
     name: string,
     result: Uint8Array,
     signal?: AbortSignal,
+    send?: LaterCall,
   ): Promise<{ readonly isCancelled: boolean }> {
-    const step = { name, result };
-    const request = create(RecordStepRequestSchema, { ...callScope(ref, callId), step });
+    const fields = { step: { name, result }, ...(send && { send: queued(send) }) };
+    const request = create(RecordStepRequestSchema, { ...callScope(ref, callId), ...fields });
     const { cancelled } = await withRetries(() => {
       signal?.throwIfAborted();
       return this.#steps.recordStep(request, ownOptions()).catch(throwAsObjectError);
     });
     return { isCancelled: cancelled };
+  }
+
+  /** The member ignores a repeated batch. Chunks are provisional, so they get little time. */
+  async emit(ref: ObjectRef, callId: string, { run, batch, items }: ChunkBatch): Promise<void> {
+    const fields = { ...callScope(ref, callId), run, batch, items: [...items] };
+    const request = create(EmitRequestSchema, fields);
+    const options = { headers: handedOn(), timeoutMs: EMIT_MS };
+    await withRetries(() => this.#steps.emit(request, options).catch(throwAsObjectError), EMIT_MS);
   }
 
   async awaitCancel(ref: ObjectRef, callId: string, signal: AbortSignal): Promise<void> {
@@ -230,11 +248,10 @@ export class GridWorld implements HostWorld {
     ref: ObjectRef,
     method: string,
     payload: unknown,
-    key?: string,
-    signal?: AbortSignal,
-    formerKey?: string,
+    { key, formerKey, isAuthorsKey, signal }: Queueing = {},
   ): Promise<void> {
-    const headers = { [PREFER_HEADER]: "respond-async" };
+    const retrier = isAuthorsKey === true ? { [RETRIED_BY_HEADER]: "outside" } : {};
+    const headers = { [PREFER_HEADER]: "respond-async", ...retrier };
     await this.#call(ref, method, payload, { key, formerKey, signal, headers });
   }
 
@@ -342,9 +359,9 @@ export class GridWorld implements HostWorld {
 /**
  * Retries temporary failures, as of a data pod that is being replaced, while the method has time.
  */
-async function withRetries<T>(call: () => Promise<T>): Promise<T> {
+async function withRetries<T>(call: () => Promise<T>, limitMs = Infinity): Promise<T> {
   await requestHold();
-  const endMs = performance.now() + (timeLeftMs() ?? CALL_MS) - ANSWER_MS;
+  const endMs = performance.now() + Math.min(timeLeftMs() ?? CALL_MS, limitMs) - ANSWER_MS;
   for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
     try {
       return await call();
@@ -361,7 +378,8 @@ function ownOptions(): ClientCallOptions {
 }
 
 function callScope(ref: ObjectRef, invocationId: string) {
-  return { clsId: ref.cls, partitionId: ref.partition, objectId: ref.id, invocationId };
+  const { cls: clsId, partition: partitionId, id: objectId } = ref;
+  return { clsId, partitionId, objectId, invocationId, secret: attemptSecret() };
 }
 
 /** Calls of the data service may take as long as the method has time. */

@@ -1,10 +1,17 @@
 // Runs the methods of a class: reads the object, fills the fields, calls the method, and writes
 // what has changed at the version that was read.
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
+import type { WorkflowTerms } from "#api/workload/oaas/calls/workflows.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import type { Carried } from "../../inline-state.ts";
-import { FunctionError, ObjectError, stateAway, throwCommitFailure } from "../../errors.ts";
+import {
+  FunctionError,
+  needsRollout,
+  ObjectError,
+  stateAway,
+  throwCommitFailure,
+} from "../../errors.ts";
 import type { Answer, FunctionHandler, FunctionHandlers } from "../../serve.ts";
 import type { Alarms } from "../state/alarms.ts";
 import { ALARM_OPTION } from "../state/alarms.ts";
@@ -16,13 +23,15 @@ import { Later } from "../api/deferred-effects.ts";
 import type { HostedClass, MethodCall, ObjectClass } from "./method-call.ts";
 import { completedAnswer, completedFailure } from "./answers.ts";
 import { Attempt } from "./attempt.ts";
+import { encodeResponse, HttpAnswer, requestOf } from "./http.ts";
 import { parseInput } from "./input.ts";
 import type { Own } from "./method-world.ts";
 import { methodWorld } from "./method-world.ts";
 import { assertKnownMigrations, migrationsOf } from "../state/migrations.ts";
-import { bind } from "../api/oaas-object.ts";
+import type { Condition } from "../api/binding.ts";
+import { bind, runBound } from "../api/binding.ts";
 import { ObjectRef } from "../api/object-ref.ts";
-import { decodeArgument, encodeResult } from "../state/payloads.ts";
+import { decodeArgument, decodePayload, encodeArgument, encodeResult } from "../state/payloads.ts";
 import { isRowKey } from "../state/row-keys.ts";
 import { copyInitialValues, largeFields } from "../state/state.ts";
 import { Reruns } from "./nested/reruns.ts";
@@ -31,6 +40,8 @@ import type { Commit } from "./storage.ts";
 import { commitOutcome, entrySourceOf, loadObject, planDeletion } from "./storage.ts";
 import { runUnsynced } from "./unsynced.ts";
 import { withWatchHeaders } from "./watch-headers.ts";
+import type { CheckCondition } from "./workflow/workflow.ts";
+import { Suspended } from "./workflow/workflow.ts";
 import type { HostWorld } from "../api/world.ts";
 
 export type { ObjectClass } from "./method-call.ts";
@@ -46,6 +57,9 @@ const TRIES = 5;
  */
 const ANSWER_MS = 1_000;
 const ANSWER_SHARE = 1 / 20;
+const NOT_STORED =
+  "is a workflow, but this call was not stored as one: it is older, or call format 2 is deferred";
+const STORED = "is no longer a workflow, but this call was stored as one";
 
 /** A handler per decorated method of the class; no other name can be called. */
 export function classHandlers(
@@ -74,7 +88,8 @@ function handlerOf(hosted: HostedClass, name: string, options: MethodOptions): F
     const { remainingMs } = call;
     const endMs = performance.now() + remainingMs - Math.min(ANSWER_MS, remainingMs * ANSWER_SHARE);
     if (call.object === undefined && options.stateless !== true) {
-      const path = `/api/class/${call.class}/objects/ID/invokes/${name}`;
+      const route = options.http === undefined ? "invokes" : "http";
+      const path = `/api/class/${call.class}/objects/ID/${route}/${name}`;
       throw new FunctionError("INVALID_REQUEST", `${name} is a method of an object: call ${path}`);
     }
     if (WATCH_OPTION in call.options && options.readonly !== true) {
@@ -82,6 +97,9 @@ function handlerOf(hosted: HostedClass, name: string, options: MethodOptions): F
         "INVALID_REQUEST",
         `${name} is not readonly, so it cannot be watched`,
       );
+    }
+    if ((options.workflow === true) !== (call.terms?.workflow !== undefined)) {
+      throw needsRollout(options.workflow === true ? `${name} ${NOT_STORED}` : `${name} ${STORED}`);
     }
     const ref = ObjectRef.from(call.class, call.partition, call.object ?? "none");
     const what: MethodCall = { ...hosted, name, options, ref, call, endMs };
@@ -91,13 +109,8 @@ function handlerOf(hosted: HostedClass, name: string, options: MethodOptions): F
 }
 
 async function callStateless(what: MethodCall, attempt: Attempt): Promise<Answer> {
-  const { ref, world, call } = what;
-  const argument = decodeArgument(call);
-  if (ALARM_OPTION in call.options) {
-    const reading = { newest: true, withoutRows: true, isWriter: false };
-    const { system } = await loadObject(world, ref, reading);
-    if (isCancelledAlarm(what, system.alarms)) return answerOf(what, null);
-  }
+  const argument = argumentOf(what);
+  if (await isCancelledWithoutTurn(what)) return answerOf(what, null);
   const object = newObject(what);
   bindOwn(what, object, attempt, undefined);
   copyInitialValues(object);
@@ -108,14 +121,73 @@ async function callStateless(what: MethodCall, attempt: Attempt): Promise<Answer
   );
 }
 
+/** Runs a workflow until it ends or suspends. The attempt's report tells the member which. */
+async function callWorkflow(
+  what: MethodCall,
+  attempt: Attempt,
+  terms: WorkflowTerms,
+): Promise<Answer> {
+  const argument = argumentOf(what);
+  const workflow = await attempt.openWorkflow(terms, (condition) => check(what, condition));
+  const hasBegun = attempt.hasBegun || terms.wait !== undefined;
+  if (!hasBegun && (await isCancelledWithoutTurn(what))) return answerOf(what, null);
+  const object = newObject(what);
+  for (const field of Object.keys(object)) {
+    const refuse = (): never => workflow.refuseState(`the field ${field}`);
+    Object.defineProperty(object, field, { get: refuse, set: refuse });
+  }
+  bindOwn(what, object, attempt, undefined);
+  return await attempt
+    .perform(async () => answerOf(what, await runMethod(what, attempt.run, object, argument)))
+    .catch((cause: unknown) => {
+      if (cause instanceof Suspended) return answerOf(what, null);
+      throw cause;
+    });
+}
+
+/** Runs the condition of a workflow in this process, with the workflow's principal. */
+async function check(workflow: MethodCall, condition: Condition): ReturnType<CheckCondition> {
+  const { method: name, argument } = condition;
+  const { world, ref, methods } = workflow;
+  const { payload, options } = encodeArgument(argument, name, (text) => world.warn(text, ref));
+  const plain = { id: undefined, durable: undefined, terms: undefined };
+  const call = { ...workflow.call, ...plain, function: name, payload, options };
+  const what = { ...workflow, name, options: methods.get(name) ?? {}, call, isCondition: true };
+  const attempt = new Attempt(what);
+  const answer = await callOnObject(what, attempt, undefined).catch((cause: unknown) => {
+    throw cause instanceof FunctionError && cause.code === "APP_ERROR" ? cause.cause : cause;
+  });
+  return {
+    value: decodePayload(String(answer.payload), answer.headers),
+    version: attempt.run.version,
+  };
+}
+
+/** Whether the call is an alarm that was cancelled, for a method that does not load its object. */
+async function isCancelledWithoutTurn(what: MethodCall): Promise<boolean> {
+  if (!(ALARM_OPTION in what.call.options)) return false;
+  const reading = { newest: true, withoutRows: true, isWriter: false };
+  const { system } = await loadObject(what.world, what.ref, reading);
+  return isCancelledAlarm(what, system.alarms);
+}
+
+function argumentOf(what: MethodCall): unknown {
+  return requestOf(what) ?? decodeArgument(what.call);
+}
+
+function callOnce(what: MethodCall, attempt: Attempt, tries: number): Promise<Answer> {
+  const { options, call } = what;
+  if (call.terms?.workflow !== undefined) return callWorkflow(what, attempt, call.terms.workflow);
+  if (options.stateless === true) return callStateless(what, attempt);
+  return callOnObject(what, attempt, tries === 1 ? call.carried : undefined);
+}
+
 async function callWithRetries(what: MethodCall): Promise<Answer> {
   const isStateless = what.options.stateless === true;
   for (let tries = 1; ; tries += 1) {
     const attempt = new Attempt(what);
     try {
-      const answering = isStateless
-        ? callStateless(what, attempt)
-        : callOnObject(what, attempt, tries === 1 ? what.call.carried : undefined);
+      const answering = callOnce(what, attempt, tries);
       const isWatch = !isStateless && WATCH_OPTION in what.call.options;
       const answer = await (isWatch ? withWatchHeaders(answering, attempt.run) : answering);
       return completedAnswer(what, attempt, answer);
@@ -132,7 +204,7 @@ async function callWithRetries(what: MethodCall): Promise<Answer> {
 
 /** Checks the argument and calls the method, each within the time limit. */
 async function runMethod(
-  { name, options: { input } }: MethodCall,
+  { name, options: { input, http } }: MethodCall,
   run: Run,
   object: object,
   argument: unknown,
@@ -140,7 +212,9 @@ async function runMethod(
   const body = (object as Record<string, (argument: unknown) => unknown>)[name];
   const parsed =
     input === undefined ? argument : await run.within(() => parseInput(input, argument));
-  return await run.within(() => body?.call(object, parsed));
+  const result = await run.within(() => runBound(object, () => body?.call(object, parsed)));
+  if (http === undefined || !(result instanceof Response)) return result;
+  return await run.within(() => encodeResponse(name, result));
 }
 
 /**
@@ -166,7 +240,7 @@ async function callOnObject(
   carried: Carried | undefined,
 ): Promise<Answer> {
   const { name, options, ref, call, world, migrations } = what;
-  const argument = decodeArgument(call);
+  const argument = argumentOf(what);
   const { run } = attempt;
   if (durableOf(options) !== undefined) await attempt.openSteps();
   else if (call.terms?.notes === "some") await attempt.openNotes();
@@ -174,7 +248,7 @@ async function callOnObject(
   const isAlarm = ALARM_OPTION in call.options;
   const { stored, system, version } = await loadObject(world, ref, {
     // A replica that lags might not list the alarm yet.
-    newest: isAlarm,
+    newest: isAlarm || what.isCondition === true,
     withoutRows: !Object.keys(object).some(isRowKey),
     isWriter: options.readonly !== true,
     carried,
@@ -259,6 +333,8 @@ function bindOwn(what: MethodCall, object: object, attempt: Attempt, own: Own | 
   const { ref, call } = what;
   bind(object, {
     ref,
+    method: what.name,
+    workflow: attempt.workflow,
     world: methodWorld(what, attempt, own),
     later: own?.later,
     caller: () => {
@@ -267,10 +343,12 @@ function bindOwn(what: MethodCall, object: object, attempt: Attempt, own: Own | 
     },
     callId: call.id,
     step: attempt.step,
+    emit: (value) => attempt.emit(value),
   });
 }
 
 function answerOf({ name, world, ref }: MethodCall, result: unknown): Answer {
+  if (result instanceof HttpAnswer) return result;
   return encodeResult(result, name, (message) => world.warn(message, ref));
 }
 

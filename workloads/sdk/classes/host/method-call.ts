@@ -30,4 +30,6 @@ export interface MethodCall extends HostedClass {
   readonly call: Invocation;
   /** The latest time at which the method is abandoned, on the clock of performance.now(). */
   readonly endMs: number;
+  /** The method is the condition of a workflow, which reads the newest state and nothing else. */
+  readonly isCondition?: boolean;
 }

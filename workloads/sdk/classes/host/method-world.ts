@@ -23,14 +23,14 @@ export interface Own {
 
 /** The world of one run of a method. `own` is undefined for a stateless method. */
 export function methodWorld(what: MethodCall, attempt: Attempt, own: Own | undefined): World {
-  const { world } = what;
   const { run } = attempt;
+  const { world } = what;
   const asCaller = <T>(request: Promise<T>): Promise<T> => {
     run.dependsOnCaller = true;
     return request;
   };
   const read = <T>(request: () => Promise<T>): Promise<T> => asCaller(attempt.read(request));
-  return {
+  const open: World = {
     read: (ref, options) => read(() => world.read(ref, options)),
     readEntry: (ref, key) => read(() => world.readEntry(ref, key)),
     remember: (ref, query, request) => attempt.remember(ref, query, request),
@@ -45,12 +45,30 @@ export function methodWorld(what: MethodCall, attempt: Attempt, own: Own | undef
       // watch, which repeats them with every run anyway.
       return WATCH_OPTION in what.call.options ? run.waits.track(called) : called;
     },
-    send: (ref, name, payload) => asCaller(attempt.send(ref, name, payload)),
+    send: (ref, name, payload, how) => asCaller(attempt.send(ref, name, payload, how?.key)),
     signUpload: (ref, key, wish) => read(() => world.signUpload(ref, key, wish)),
     signDownload: (ref, key, name) => read(() => world.signDownload(ref, key, name)),
     refusalOf: (ref, name) => world.refusalOf(ref, name),
-    log: (level, message, ref) => world.log(level, message, ref),
+    log: (level, message, ref) => {
+      if (attempt.workflow?.replay.isRepeating !== true) world.log(level, message, ref);
+    },
     warn: (message, ref) => world.warn(message, ref),
+  };
+  if (what.isCondition !== true) return open;
+  // A change of another object would not wake the workflow.
+  const refuse = (ref: ObjectRef): never => {
+    const text = `${what.name} is the condition of a workflow, and cannot use ${ref}`;
+    const error = new Error(`${text}: let that object send its news to this one`);
+    run.abandon(error);
+    throw error;
+  };
+  return {
+    ...open,
+    read: refuse,
+    readEntry: refuse,
+    write: refuse,
+    delete: refuse,
+    invoke: refuse,
   };
 }
 

@@ -26,6 +26,7 @@ export function encodeResult(
   method: string,
   warn: (message: string) => void,
 ): Answer {
+  assertServable(result, method);
   const { json, note } = encodeValue(result ?? null, `result of ${method}`, { warn });
   return { payload: json, headers: { "content-type": "application/json", ...withNote(note) } };
 }
@@ -46,6 +47,22 @@ export function decodeArgument({ payload, options }: Invocation): unknown {
   } catch (cause: unknown) {
     const message = `the payload is not JSON: ${errorMessage(cause)}`;
     throw new FunctionError("INVALID_REQUEST", message, cause);
+  }
+}
+
+/** Throws for a result that has no fields, and would be answered as an empty object. */
+function assertServable(result: unknown, method: string): void {
+  if (typeof result !== "object" || result === null) return;
+  const tag: unknown = Reflect.get(result, Symbol.toStringTag);
+  if (tag === "Response") {
+    const fix = 'add an option such as http: ["POST"] to @method, or return a value';
+    throw new Error(`${method} has returned a Response, and is not an http method: ${fix}`);
+  }
+  if (tag === "Generator" || Symbol.asyncIterator in result) {
+    const fix = "pass each item to emit, and return the final result";
+    throw new Error(
+      `${method} has returned a generator or a stream, which cannot be stored: ${fix}`,
+    );
   }
 }
 

@@ -3,6 +3,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 
 import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/function-spec.funcs.ts";
+import { WORKFLOWS_MAX } from "#api/workload/oaas/calls/workflows.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Conflict, Parent, Waiter } from "#workloads/core/grid/turns/index.ts";
@@ -19,6 +20,7 @@ import type { Answer } from "../../serve.ts";
 import type { Sealed } from "../api/world.ts";
 import { MemoryClock } from "./memory-clock.ts";
 import type { MemoryDurableCall } from "./memory-durable.ts";
+import { MemoryWorkflows } from "./memory-workflows.ts";
 
 /** How a call has ended for one caller. */
 export type Outcome = { readonly answer: Answer } | { readonly error: unknown };
@@ -30,7 +32,7 @@ export interface CallRequest {
   readonly method: string;
   /** The idempotency key. */
   readonly id: string;
-  /** False for readonly and stateless methods. */
+  /** False for readonly and stateless methods, and for workflows. */
   readonly takesTurn: boolean;
   readonly durable: MemoryDurableCall | undefined;
   readonly run: () => Promise<Answer>;
@@ -53,6 +55,7 @@ export class WaitTimeout extends GrpcFailure {
 /** A running method. `turn` is its own, or that of the nearest method above it that has one. */
 interface Run {
   readonly turn: Parent | undefined;
+  readonly isWorkflow: boolean;
   /** The number of its nested calls that have no outcome yet. */
   waits: number;
 }
@@ -90,19 +93,25 @@ const current = new AsyncLocalStorage<Run>();
 /** Runs calls by the contract of docs/guides/contract.md. */
 export class MemoryCalls {
   readonly clock = new MemoryClock(() => [...this.#runs].every(({ waits }) => waits > 0));
+  readonly workflows: MemoryWorkflows;
   readonly #runs = new Set<Run>();
   readonly #places = new Map<string, Place>();
   readonly #byTurn = new Map<string, Place>();
   #names = 0;
+
+  /** `versionOf` gives the version of an object, or 0 if it does not exist. */
+  constructor(versionOf: (object: string) => number) {
+    this.workflows = new MemoryWorkflows(this.clock, versionOf);
+  }
 
   /** Whether the calling code runs inside a method. */
   get isInMethod(): boolean {
     return current.getStore() !== undefined;
   }
 
-  /** The recorded steps of a pending durable call. */
-  stepsOf(object: string, id: string): Map<string, Uint8Array> | undefined {
-    return this.#placeOf(object).pending.get(id)?.durable?.steps;
+  /** A durable call that has not ended. */
+  findDurable(object: string, id: string): MemoryDurableCall | undefined {
+    return this.#placeOf(object).pending.get(id)?.durable;
   }
 
   /** Makes a call for the running method or for the test. While the test waits, time advances. */
@@ -136,7 +145,8 @@ export class MemoryCalls {
       const error = "error" in known ? known.error : undefined;
       return error instanceof GrpcFailure && error.code === reason ? "sealed" : "taken";
     }
-    if (running?.call.id === id || (this.stepsOf(object, id)?.size ?? 0) > 0) return "taken";
+    if (running?.call.id === id || (this.findDurable(object, id)?.steps.size ?? 0) > 0)
+      return "taken";
     const outcome = { error: new GrpcFailure(GrpcCode.failedPrecondition, reason, message) };
     results.set(id, outcome);
     const call = pending.get(id);
@@ -157,26 +167,34 @@ export class MemoryCalls {
     }
     const known = at.pending.get(request.id);
     const parent = caller.from?.turn;
+    const refusal = request.durable?.isWorkflow === true && refusalOfWorkflow(request, at, parent);
+    if (refusal !== false && refusal !== undefined) {
+      caller.onEnd({
+        error: new GrpcFailure(GrpcCode.invalidArgument, "INVALID_REQUEST", refusal),
+      });
+      return undefined;
+    }
     const age = parent?.age ?? caller.id;
     const call = known ?? { ...request, at, callers: new Set(), parent, age, hasEffects: false };
     at.pending.set(call.id, call);
     call.callers.add(caller);
     if (caller.from !== undefined) caller.from.waits += 1;
-    if (!call.takesTurn) this.#run(call, parent);
-    else if (known === undefined || at.line.find(call.id) === call) this.#enqueue(call);
+    if (!call.takesTurn) {
+      if (known === undefined || call.durable === undefined) this.#run(call, parent);
+    } else if (known === undefined || at.line.find(call.id) === call) this.#enqueue(call);
     if (parent !== undefined) this.#breakCycles(at);
     return call;
   }
 
   /**
    * Sets the deadline of a waiting caller. The test waits for a durable call without one, as
-   * `oaas/client` does.
+   * `oaas/client` does, and a workflow waits for every call without one.
    */
   #limitWait(call: Call, caller: Caller): void {
     const { at, durable, method, object } = call;
     const isWaiting = (): boolean =>
       durable === undefined ? at.line.find(call.id) === call : caller.from !== undefined;
-    if (!isWaiting()) return;
+    if (!isWaiting() || caller.from?.isWorkflow === true) return;
     this.clock.set(caller, DEFAULT_FUNCTION_TIMEOUT_MS, () => {
       if (!isWaiting()) return;
       const holder = holderOf(at) ?? at.running?.call;
@@ -212,11 +230,12 @@ export class MemoryCalls {
   }
 
   #run(call: Call, turn: Parent | undefined): void {
-    const run = { turn, waits: 0 };
+    const run = { turn, isWorkflow: call.durable?.isWorkflow === true, waits: 0 };
     const onOutcome = (outcome: Outcome): void => {
       this.#runs.delete(run);
       if (call.takesTurn && turn !== undefined) this.#endTurn(call, turn.turn, outcome);
-      else this.#end(call, outcome);
+      else if (run.isWorkflow) this.#endAttempt(call, outcome);
+      else this.#endWithResult(call, outcome);
       this.clock.changed();
     };
     this.#runs.add(run);
@@ -226,6 +245,28 @@ export class MemoryCalls {
         (answer) => onOutcome({ answer }),
         (error: unknown) => onOutcome({ error }),
       );
+  }
+
+  /** Suspends a workflow, retries it, or ends it. */
+  #endAttempt(call: Call, outcome: Outcome): void {
+    const { durable, object } = call;
+    const resume = (): void => this.#run(call, undefined);
+    const rest = "answer" in outcome ? durable?.restAfter(outcome.answer) : undefined;
+    const pauseMs = "error" in outcome ? durable?.retryAfter(outcome.error) : undefined;
+    if (rest !== undefined) {
+      const text = `${object} was deleted while its workflow ${call.method} waited`;
+      const error = new GrpcFailure(GrpcCode.aborted, "CALL_CANCELLED", text);
+      const giveUp = (): void => this.#endWithResult(call, { error });
+      const isWaiting = durable?.isWaiting === true;
+      this.workflows.suspend(object, { ...rest, timer: call, isWaiting, resume, giveUp });
+    } else if (pauseMs !== undefined) this.clock.set(call, pauseMs, resume);
+    else this.#endWithResult(call, outcome);
+  }
+
+  /** Ends a call without a turn. Only a workflow's result is kept under its key. */
+  #endWithResult(call: Call, outcome: Outcome): void {
+    if (call.durable !== undefined) call.at.results.set(call.id, outcome);
+    this.#end(call, outcome);
   }
 
   #endTurn(call: Call, turn: string, outcome: Outcome): void {
@@ -334,6 +375,20 @@ export class MemoryCalls {
   #newName(): string {
     return String((this.#names += 1)).padStart(12, "0");
   }
+}
+
+function refusalOfWorkflow(
+  { id, method, object }: CallRequest,
+  { pending }: Place,
+  parent: Parent | undefined,
+): string | undefined {
+  if (parent !== undefined) {
+    const text = `"${method}" is a workflow, and a method cannot keep its object while that waits`;
+    return `${text}: start it with send`;
+  }
+  const others = [...pending.values()].filter((one) => one.durable?.isWorkflow && one.id !== id);
+  if (others.length < WORKFLOWS_MAX) return undefined;
+  return `${object} has ${WORKFLOWS_MAX} pending workflows, which is the limit`;
 }
 
 function holderOf({ holders }: Place): Call | undefined {

@@ -9,6 +9,8 @@ import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import { parseAttemptReport, REPORT_HEADER } from "#api/workload/oaas/calls/attempts.ts";
 import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
 import { DURABLE_RETRY_MS } from "#api/workload/oaas/calls/durable.ts";
+import type { BegunWait, WorkflowTerms } from "#api/workload/oaas/calls/workflows.ts";
+import { planWait } from "#api/workload/oaas/calls/workflows.ts";
 
 import { FunctionError } from "../../errors.ts";
 import type { Answer } from "../../serve.ts";
@@ -21,12 +23,23 @@ const PAUSE_MS_MAX = 300_000;
 export interface DurableRun {
   readonly durable: DurableAttempt;
   readonly isRehearsal: boolean;
+  readonly workflow: WorkflowTerms | undefined;
+}
+
+/** When a suspended workflow runs again. */
+export interface Rest {
+  readonly pauseMs: number;
+  /** The version of its object that a condition has seen; undefined for any other wait. */
+  readonly version: number | undefined;
 }
 
 /** The settings and the clock that a durable call gets from its world. */
 export interface DurableHost {
   readonly method: string;
   readonly holds: boolean;
+  readonly isWorkflow: boolean;
+  /** The time that `Date` shows to methods. */
+  readonly nowMs: () => number;
   /** The most attempts that the method allows. */
   readonly attempts: number | undefined;
   /** The time that the test has let pass. */
@@ -38,9 +51,15 @@ export interface DurableHost {
 export class MemoryDurableCall {
   readonly steps = new Map<string, Uint8Array>();
   readonly holds: boolean;
+  readonly isWorkflow: boolean;
   readonly #host: DurableHost;
   readonly #acceptedAtMs = Date.now();
-  readonly #startMs: number;
+  /** When the day of retries began. A workflow resets it whenever it resumes. */
+  #startMs: number;
+  /**
+   * The wait of a workflow, on the clock of `passedMs`. Set by a suspension, unset by its result.
+   */
+  #wait: BegunWait | undefined;
   #runs = 0;
   #failures = 0;
   #isRehearsed = false;
@@ -48,6 +67,7 @@ export class MemoryDurableCall {
   constructor(host: DurableHost) {
     this.#host = host;
     this.holds = host.holds;
+    this.isWorkflow = host.isWorkflow;
     this.#startMs = host.passedMs();
   }
 
@@ -58,13 +78,41 @@ export class MemoryDurableCall {
 
   /** Makes an attempt. The caller holds the object's turn. */
   async attempt(run: (run: DurableRun) => Promise<Answer>): Promise<Answer> {
+    if (this.#wait !== undefined && this.#failures === 0) this.#startMs = this.#host.passedMs();
     if (!this.#isRehearsed) {
-      await run(this.#nextRun()).catch((cause: unknown) => {
+      const answer = await run(this.#nextRun()).catch((cause: unknown) => {
         if (!(cause instanceof FunctionError && cause.code === "APP_ERROR")) throw cause;
       });
+      if (answer && suspensionOf(answer) !== undefined) return answer;
       this.#isRehearsed = true;
     }
     return await run(this.#nextRun());
+  }
+
+  /** Whether a workflow sleeps or waits for a condition. */
+  get isWaiting(): boolean {
+    return this.#wait !== undefined && this.#wait.kind !== "call";
+  }
+
+  /** Stores a step, and returns whether it is new. */
+  record(name: string, result: Uint8Array): boolean {
+    if (this.steps.has(name)) return false;
+    this.steps.set(name, result);
+    if (this.#wait?.kind === "call" || this.#wait?.name === name) this.#wait = undefined;
+    return true;
+  }
+
+  /** Notes the wait at which an attempt has ended; undefined if the answer is the call's result. */
+  restAfter(answer: Answer): Rest | undefined {
+    const suspension = suspensionOf(answer);
+    if (suspension === undefined) return undefined;
+    const { passedMs, nowMs } = this.#host;
+    const { kind, atMs, version } = suspension;
+    const afterMs = atMs === 0 ? suspension.afterMs : Math.max(0, atMs - nowMs());
+    this.#wait = planWait({ ...suspension, atMs: 0, afterMs }, this.#wait, passedMs());
+    this.#failures = 0;
+    const pauseMs = Math.max(0, this.#wait.untilMs - passedMs());
+    return { pauseMs, version: kind === "until" ? version : undefined };
   }
 
   /** Whether the call keeps its object after an attempt has ended with this error. */
@@ -79,7 +127,9 @@ export class MemoryDurableCall {
     const report = reportOf(error);
     const backoffMs = Math.min(FIRST_PAUSE_MS * 2 ** this.#failures, PAUSE_MS_MAX);
     this.#failures += 1;
-    const why = report?.isFatal === true ? "cannot succeed" : this.#exceededLimit();
+    // A data pod would park the workflow until a deploy, which a test never gets.
+    const isFatal = report?.isFatal === true || report?.isCodeChanged === true;
+    const why = isFatal ? "cannot succeed" : this.#exceededLimit();
     if (why !== undefined) {
       log("error", `${method} ${why} and is a dead letter: ${errorMessage(error)}`);
       return undefined;
@@ -98,8 +148,17 @@ export class MemoryDurableCall {
   #nextRun(): DurableRun {
     this.#runs += 1;
     const durable = { acceptedAtMs: this.#acceptedAtMs, attempt: this.#runs };
-    return { durable, isRehearsal: !this.#isRehearsed };
+    const wait = this.#wait && {
+      ...this.#wait,
+      isOver: this.#wait.untilMs <= this.#host.passedMs(),
+    };
+    const workflow = this.isWorkflow ? { secret: "test", wait } : undefined;
+    return { durable, isRehearsal: !this.#isRehearsed, workflow };
   }
+}
+
+function suspensionOf({ headers }: Answer): AttemptReport["suspension"] {
+  return parseAttemptReport(headers?.[REPORT_HEADER])?.suspension;
 }
 
 function reportOf(error: unknown): AttemptReport | undefined {

@@ -24,7 +24,7 @@ import type { CallRequest } from "./memory-calls.ts";
 import type { MemoryClock } from "./memory-clock.ts";
 import type { DurableRun } from "./memory-durable.ts";
 import { MemoryDurableCall } from "./memory-durable.ts";
-import { withShiftedDate } from "./shifted-date.ts";
+import { unshiftedNowMs, withShiftedDate } from "./shifted-date.ts";
 import { actAs } from "./test-callers.ts";
 
 const NO_HEADERS: CallContext = { deadlineAtMs: Number.POSITIVE_INFINITY, header: () => undefined };
@@ -91,25 +91,32 @@ export class MemoryMethods {
     const { ref, method, id } = call;
     const options = this.#classes.get(ref.cls)?.methods.get(method);
     const declared = options && durableOf(options);
-    const holds = declared !== undefined && (declared.hold ?? durableCalls === "Hold");
+    const isWorkflow = options?.workflow === true;
+    const holds =
+      declared !== undefined && (isWorkflow || (declared.hold ?? durableCalls === "Hold"));
     const durable =
       declared &&
       new MemoryDurableCall({
         method,
-        holds,
+        holds: holds && !isWorkflow,
+        isWorkflow,
+        nowMs: () => unshiftedNowMs() + clock.passedMs + this.#rehearsedMs,
         attempts: declared.attempts,
         passedMs: () => clock.passedMs,
         log: (level, message) => world.log(level, message, ref),
       });
     const once = (run?: DurableRun): Promise<Answer> => this.#run(call, holds, run);
     const takesTurn =
-      options !== undefined && options.readonly !== true && options.stateless !== true;
+      options !== undefined &&
+      options.readonly !== true &&
+      options.stateless !== true &&
+      !isWorkflow;
     return { object, method, id, takesTurn, durable, run: () => durable?.attempt(once) ?? once() };
   }
 
   async #run(call: TestCall, holds: boolean, durableRun: DurableRun | undefined): Promise<Answer> {
     const { ref, method, id, payload, options = {}, caller, isNested } = call;
-    const { durable, isRehearsal = false } = durableRun ?? {};
+    const { durable, isRehearsal = false, workflow } = durableRun ?? {};
     const known = this.#classes.get(ref.cls);
     const handler = (isRehearsal ? known?.rehearsals : known?.handlers)?.[method];
     if (known === undefined || handler === undefined)
@@ -125,7 +132,7 @@ export class MemoryMethods {
       caller,
       id,
       durable,
-      terms: { holds, hasScopedKeys: true, isNested, methodMs: durable && callMs },
+      terms: { holds, hasScopedKeys: true, isNested, methodMs: durable && callMs, workflow },
       options,
       payload,
       signal: new AbortController().signal,
@@ -133,10 +140,8 @@ export class MemoryMethods {
     };
     const run = async () => await runFor(NO_HEADERS, () => handler(invocation), { caller });
     try {
-      return await withShiftedDate(
-        () => this.#host.clock.passedMs + this.#rehearsedMs,
-        () => actAs({ cls: ref.cls, caller }, run),
-      );
+      const shiftMs = (): number => this.#host.clock.passedMs + this.#rehearsedMs;
+      return await withShiftedDate(shiftMs, () => actAs({ cls: ref.cls, caller }, run));
     } finally {
       if (isRehearsal) this.#rehearsedMs += 1;
     }

@@ -49,6 +49,11 @@ export class MemoryObjects {
     return { version: found.version, entries, notes };
   }
 
+  /** 0 if the object does not exist. */
+  versionOf(name: string): number {
+    return Number(this.#objects.get(name)?.version ?? 0n);
+  }
+
   readEntry(name: string, key: string): EntryState {
     const found = this.#objects.get(name);
     return { version: found?.version ?? 0n, value: undefined, ...found?.values.get(key) };

@@ -26,7 +26,7 @@ export class MemorySends {
 
   /**
    * Delivers one send. If the target is durable and does not hold its object, the next send
-   * proceeds after the first attempt.
+   * proceeds after the first attempt. After a send to a workflow it proceeds at once.
    */
   #deliver(queue: string, request: CallRequest): void {
     const { clock } = this.#calls;
@@ -51,5 +51,6 @@ export class MemorySends {
         acknowledge();
       },
     });
+    if (request.durable?.isWorkflow === true) acknowledge();
   }
 }

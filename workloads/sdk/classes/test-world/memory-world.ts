@@ -4,6 +4,7 @@ import type { DurableCalls } from "#api/oaas/v1alpha1/durable-calls.ts";
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
+import type { ChunkBatch } from "#workloads/core/grid/streams/index.ts";
 
 import { ObjectError } from "../../errors.ts";
 import type {
@@ -18,8 +19,9 @@ import { Later } from "../api/deferred-effects.ts";
 import { ObjectProxy } from "../api/oaas-object.ts";
 import { ObjectRef } from "../api/object-ref.ts";
 import type { Upload, UploadWish } from "../api/upload.ts";
-import type { HostWorld, LogLevel, ReadOptions, Sealed, World } from "../api/world.ts";
+import type { HostWorld, LogLevel, Queueing, ReadOptions, Sealed, World } from "../api/world.ts";
 import type { ObjectClass } from "../host/host.ts";
+import { decodeResponse, encodeRequest, HttpAnswer } from "../host/http.ts";
 import { Warnings } from "../host/warnings.ts";
 import { ALARM_OPTION } from "../state/alarms.ts";
 import { decodePayload, encodeArgument } from "../state/payloads.ts";
@@ -28,6 +30,7 @@ import { memoryUpload, memoryUrl } from "./memory-files.ts";
 import { errorForMethod, errorForTest, MemoryMethods } from "./memory-methods.ts";
 import { MemoryObjects } from "./memory-objects.ts";
 import { MemorySends } from "./memory-sends.ts";
+import { MemoryStreams } from "./memory-streams.ts";
 import type { TestCaller } from "./test-callers.ts";
 import { actAs, callerFor, classCaller, parseTestCaller } from "./test-callers.ts";
 
@@ -54,6 +57,9 @@ export interface TestWorldOptions {
  * Runs classes in memory, for tests. It applies the same rules for calls, values, ids and limits as
  * the servers. Each durable call runs twice, so a test notices an effect outside of a step. A
  * failed call rejects with the error that the method has thrown.
+ *
+ * Start a workflow with `send`, and let it run with `pass`; `invoke` advances the time until it has
+ * ended. An `http` method is called with a Request.
  *
  * @example
  * ```ts
@@ -84,9 +90,10 @@ export class TestWorld implements HostWorld {
   readonly #objectIds: ObjectIds;
   readonly #objects = new MemoryObjects();
   readonly #methods: MemoryMethods;
-  readonly #calls = new MemoryCalls();
+  readonly #calls = new MemoryCalls((object) => this.#objects.versionOf(object));
   readonly #clock = this.#calls.clock;
   readonly #sends = new MemorySends(this.#calls, (error) => this.#clock.fail(errorForTest(error)));
+  readonly #streams = new MemoryStreams();
   readonly #warnings = new Warnings();
 
   /**
@@ -125,7 +132,7 @@ export class TestWorld implements HostWorld {
       write: (ref, batch) => this.write(ref, batch),
       delete: (ref) => this.delete(ref),
       invoke: (ref, method, payload) => actAs(actor, () => this.invoke(ref, method, payload)),
-      send: (ref, method, payload) => actAs(actor, () => this.send(ref, method, payload)),
+      send: (...sent) => actAs(actor, () => this.send(...sent)),
       refusalOf: (ref, method) => this.refusalOf(ref, method),
       signUpload: (ref, key, wish) => this.signUpload(ref, key, wish),
       signDownload: (ref, key, name) => this.signDownload(ref, key, name),
@@ -133,6 +140,18 @@ export class TestWorld implements HostWorld {
       warn: (message, ref) => this.warn(message, ref),
     };
     return { object: (cls, id) => new ObjectProxy(ObjectRef.from(cls, 0, id), world) };
+  }
+
+  /**
+   * Returns the values that the calls of an object have emitted and not withdrawn, call by call.
+   */
+  emitted(cls: string, id: string): readonly unknown[] {
+    return this.#streams.valuesOf(this.#keyOf(ObjectRef.from(cls, 0, id)));
+  }
+
+  /** @internal */
+  emit(ref: ObjectRef, callId: string, batch: ChunkBatch): Promise<void> {
+    return Promise.resolve(this.#streams.append(this.#keyOf(ref), callId, batch));
   }
 
   /** @internal */
@@ -155,18 +174,22 @@ export class TestWorld implements HostWorld {
   async write(ref: ObjectRef, batch: Batch): Promise<void> {
     this.#objects.write(this.#keyOf(ref), batch);
     this.#queue(ref, batch.later ?? []);
+    this.#calls.workflows.objectChanged(this.#keyOf(ref), false);
     await Promise.resolve();
   }
 
   /** @internal */
   async delete(ref: ObjectRef, expectedVersion?: bigint): Promise<void> {
-    this.#objects.delete(this.#keyOf(ref), expectedVersion);
+    const object = this.#keyOf(ref);
+    const hasExisted = this.#objects.versionOf(object) > 0;
+    this.#objects.delete(object, expectedVersion);
+    if (hasExisted) this.#calls.workflows.objectChanged(object, true);
     await Promise.resolve();
   }
 
   /** @internal */
   listSteps(ref: ObjectRef, callId: string): Promise<ReadonlyMap<string, Uint8Array>> {
-    return Promise.resolve(new Map(this.#calls.stepsOf(this.#keyOf(ref), callId)));
+    return Promise.resolve(new Map(this.#calls.findDurable(this.#keyOf(ref), callId)?.steps));
   }
 
   /** @internal */
@@ -175,8 +198,11 @@ export class TestWorld implements HostWorld {
     callId: string,
     name: string,
     result: Uint8Array,
+    _signal?: AbortSignal,
+    send?: LaterCall,
   ): Promise<{ readonly isCancelled: boolean }> {
-    this.#calls.stepsOf(this.#keyOf(ref), callId)?.set(name, result);
+    const isNew = this.#calls.findDurable(this.#keyOf(ref), callId)?.record(name, result);
+    if (isNew === true && send !== undefined) this.#queue(ref, [send]);
     return Promise.resolve({ isCancelled: false });
   }
 
@@ -202,12 +228,16 @@ export class TestWorld implements HostWorld {
   }
 
   /** @internal */
-  async send(ref: ObjectRef, method: string, payload: unknown): Promise<void> {
+  async send(ref: ObjectRef, method: string, payload: unknown, how?: Queueing): Promise<void> {
     const refusal = await this.refusalOf(ref, method);
     if (refusal !== undefined) throw new Error(refusal);
     const later = new Later(ref, this);
     later.send(ref, method, payload, undefined);
-    this.#queue(undefined, later.calls);
+    const key = how?.key ?? crypto.randomUUID();
+    this.#queue(
+      undefined,
+      later.calls.map((one) => ({ ...one, call: one.call && { ...one.call, key } })),
+    );
   }
 
   /** @internal */
@@ -218,9 +248,10 @@ export class TestWorld implements HostWorld {
   }
 
   /**
-   * Advances the time by `ms` milliseconds, also for `Date` in methods. Runs the sends and alarms
-   * that are due by then, the earliest first, and those that they cause. Rejects if one of them
-   * fails. Only a durable call is retried, and it causes a rejection when its failure is final.
+   * Advances the time by `ms` milliseconds, also for `Date` in methods. Runs the sends, alarms
+   * and workflows that are due by then, the earliest first, and those that they cause. Rejects if
+   * one of them fails. Only a durable call is retried, and it causes a rejection when its failure
+   * is final.
    */
   async pass(ms = 0): Promise<void> {
     await this.#clock.pass(ms);
@@ -233,13 +264,17 @@ export class TestWorld implements HostWorld {
    * @internal
    */
   async invoke(ref: ObjectRef, method: string, payload: unknown, key?: string): Promise<unknown> {
-    const argument = encodeArgument(payload, method, (message) => this.warn(message, ref));
-    const id = key ?? crypto.randomUUID();
     const isNested = this.#calls.isInMethod;
+    const argument =
+      payload instanceof Request && !isNested
+        ? await encodeRequest(payload)
+        : encodeArgument(payload, method, (message) => this.warn(message, ref));
+    const id = key ?? crypto.randomUUID();
     const caller = callerFor(this.namespace, ref.cls);
     const call = { ...argument, ref, method, id, caller, isNested };
     const outcome = await this.#calls.call(this.#methods.requestOf(call, this.#keyOf(ref)));
     if ("error" in outcome) throw (isNested ? errorForMethod : errorForTest)(outcome.error);
+    if (outcome.answer instanceof HttpAnswer) return decodeResponse(outcome.answer);
     return decodePayload(String(outcome.answer.payload), outcome.answer.headers);
   }
 

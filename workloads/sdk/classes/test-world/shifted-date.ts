@@ -22,6 +22,11 @@ export async function withShiftedDate<T>(shiftMs: () => number, run: () => Promi
   }
 }
 
+/** The time without the shift of the calling method. */
+export function unshiftedNowMs(): number {
+  return shift.exit(() => Date.now());
+}
+
 function shiftedDate(real: DateConstructor): DateConstructor {
   const now = (): number => real.now() + (shift.getStore()?.() ?? 0);
   return new Proxy(real, {

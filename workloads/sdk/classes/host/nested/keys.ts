@@ -54,6 +54,11 @@ export function keysOf(
   };
 }
 
+/** The key of a send that its author has named. All calls of the sending class share it. */
+export function authorsKey({ world, ref }: MethodCall, target: ObjectRef, key: string): string {
+  return digestOf(["send", world.namespace, ref.cls, target.cls, key]).toString("base64url");
+}
+
 function unscopedKey(id: string, tail: string): string {
   return `${id.length > ID_LENGTH_MAX ? shortDigest(id) : id}.${tail}`;
 }

@@ -93,7 +93,10 @@ export class Failures {
   async add(task: Task, error: unknown, facts: StepFacts): Promise<StepFailure> {
     const { attempts } = task.options;
     const name = this.#nextName(task);
-    const about = { ...facts, step: task.callee === undefined ? task.slot : undefined };
+    const about = {
+      ...facts,
+      step: task.callee === undefined ? (task.title ?? task.slot) : undefined,
+    };
     const tries = this.#triesOf(name).length + 1;
     const isCounted = attempts !== undefined && !isLockConflict(error);
     this.noteOrigin(task, error, about);
@@ -205,7 +208,7 @@ export class Failures {
   noteOrigin(task: Task, error: unknown, facts: StepFacts): void {
     if (this.#origins.has(error)) return;
     const { failure = failureOf(error, task.site), startedAtMs, endedAtMs } = facts;
-    const step = stepTitleOf(task.slot, task.callee);
+    const step = stepTitleOf(task.title ?? task.slot, task.callee);
     this.#origins.set(error, { ...failure, step, startedAtMs, endedAtMs });
   }
 

@@ -15,12 +15,13 @@ import {
 } from "#api/workload/oaas/calls/step-records.ts";
 
 import { needsRollout } from "../../../errors.ts";
+import type { LaterCall } from "../../../object-client.ts";
 import type { Run } from "../run.ts";
 import { Halt } from "../run.ts";
 import { RESERVED_PREFIX } from "./options.ts";
 
-/** Stores one record durably. */
-export type StoreRecord = (name: string, bytes: Uint8Array) => Promise<void>;
+/** Stores one record durably, and with it a send of a workflow. */
+export type StoreRecord = (name: string, bytes: Uint8Array, send?: LaterCall) => Promise<void>;
 
 /** The records of earlier attempts and of this one. A failure to add one abandons the run. */
 export class Journal {
@@ -97,7 +98,7 @@ export class Journal {
     return [...this.#records.keys()].find((name) => !name.startsWith(RESERVED_PREFIX));
   }
 
-  /** The titles of the successful top-level steps that this attempt has not asked for. */
+  /** The titles of the successful top-level steps that this attempt has not asked for, in order. */
   unreached(): readonly string[] {
     const records = [...this.#records];
     // An older record does not name the step around it, so any replayed older step may contain it.
@@ -110,6 +111,7 @@ export class Journal {
         return kind === "value" && !this.#reached.has(name) && !this.#reached.has(within ?? name);
       })
       .filter(([, { number }]) => number !== undefined || !mayBeInner)
+      .sort(([, a], [, b]) => (a.number ?? 0) - (b.number ?? 0))
       .map(([name, record]) => record.within ?? stepTitleOf(name, record));
     return [...new Set(titles)];
   }
@@ -129,14 +131,14 @@ export class Journal {
   }
 
   /** Resolves when the record is durable. */
-  async add(name: string, label: string, record: StepRecord): Promise<void> {
+  async add(name: string, label: string, record: StepRecord, send?: LaterCall): Promise<void> {
     if (this.#run.signal.aborted) throw new Halt();
     if (isResult(record)) this.#countResult(name, label, record);
     const bytes = this.#encode(name, label, record);
     this.#count += 1;
     this.#bytes += Buffer.byteLength(name) + bytes.length;
     try {
-      await this.#store(name, bytes);
+      await this.#store(name, bytes, send);
     } catch (cause: unknown) {
       // The run ends, because the method could not tell an unrecorded step from one that did not
       // happen.

@@ -32,7 +32,10 @@ export class OpenTasks {
   list(): readonly OpenStep[] {
     return [...this.#tasks]
       .slice(0, OPEN_STEPS_MAX)
-      .map(([{ slot, callee }, startedAtMs]) => ({ name: stepTitleOf(slot, callee), startedAtMs }));
+      .map(([{ slot, title, callee }, startedAtMs]) => ({
+        name: stepTitleOf(title ?? slot, callee),
+        startedAtMs,
+      }));
   }
 
   add(task: Task, startedAtMs: number): void {

@@ -20,11 +20,12 @@ import { Bodies } from "./bodies.ts";
 import { Delivery } from "./delivery.ts";
 import type { StepFailure } from "./failures.ts";
 import { Failures } from "./failures.ts";
+import type { StoreRecord } from "./journal.ts";
 import { Journal } from "./journal.ts";
 import { OpenTasks } from "./open-tasks.ts";
 import { assertStep, RESERVED_PREFIX } from "./options.ts";
 import { Reads } from "./reads.ts";
-import type { Settled, Task } from "./task.ts";
+import type { Settled, Task, TaskGate } from "./task.ts";
 import { briefRecord } from "./task.ts";
 
 interface StoredCall {
@@ -39,6 +40,10 @@ export class Steps {
   readonly failures: Failures;
   readonly openTasks: OpenTasks;
   readonly reads: Reads;
+  /** Set by a workflow before its method starts. */
+  gate: TaskGate | undefined;
+  /** Called when the function of a step has failed. Set before the method starts. */
+  onStepFailed: ((name: string) => void) | undefined;
   readonly #run: Run;
   readonly #nested: NestedCalls;
   readonly #bodies: Bodies;
@@ -78,8 +83,8 @@ export class Steps {
     this.#warn = (message) => world.warn(message, ref);
     this.#bodies = new Bodies(what, run, id, () => nested.withdraw());
     this.openTasks = new OpenTasks(what, id);
-    const store = async (name: string, bytes: Uint8Array): Promise<void> => {
-      const { isCancelled } = await world.recordStep(ref, id, name, bytes, run.signal);
+    const store: StoreRecord = async (name, bytes, send) => {
+      const { isCancelled } = await world.recordStep(ref, id, name, bytes, run.signal, send);
       if (isCancelled) this.#bodies.cancel();
     };
     this.journal = new Journal(run, records, store, what.call.terms);
@@ -99,6 +104,11 @@ export class Steps {
     return new Steps(what, run, nested, { ...durable, id, records });
   }
 
+  /** The innermost step that the calling code belongs to, even if that has ended. */
+  get scope(): Scope | undefined {
+    return this.#bodies.scope;
+  }
+
   /** The running step that the calling code belongs to. */
   get current(): string | undefined {
     return scopesOf(this.#bodies.scope).find(({ state }) => state === "running")?.name;
@@ -108,15 +118,16 @@ export class Steps {
   async step(name: string, body: StepBody, options: StepOptions = {}): Promise<unknown> {
     assertStep(name, options);
     const label = `step ${JSON.stringify(name)}`;
-    if (this.#taken.has(name)) {
-      throw new Error(`${label} is used twice in one call: in a loop, put an id into the name`);
-    }
+    this.assertUnused(name, label);
     const around = this.#bodies.scope;
     const root = around?.root ?? name;
     if (around === undefined && this.#isAhead) this.#newSteps.add(name);
     const scope: Scope = { name, root, around, inner: [], open: new Set(), state: "running" };
     const effect = (): Promise<unknown> =>
-      this.#bodies.run(scope, body, this.#keyOf(name), options);
+      this.#bodies.run(scope, body, this.#keyOf(name), options).catch((cause: unknown) => {
+        this.onStepFailed?.(name);
+        throw cause;
+      });
     const task: Task = { slot: name, label, around, options, site: new Error(label), effect };
     return await this.#track(around, this.#perform(task, scope.inner));
   }
@@ -130,11 +141,7 @@ export class Steps {
     const { target, method, json } = call;
     const around = this.#bodies.scope;
     // The partition is left out: that of a Hashed object changes when its slot moves.
-    const digest = digestOf([around?.name ?? "", target.cls, target.id, method, json]);
-    const equal = `${RESERVED_PREFIX}${digest.toString("base64url")}`;
-    let count = 1;
-    while (this.#taken.has(`${equal}.${count}`)) count += 1;
-    const slot = `${equal}.${count}`;
+    const slot = this.nextSlot([target.cls, target.id, method, json]);
     const label = `the call of ${method} on ${target}`;
     const callee = { target: target.toString(), method };
     const isNew = around === undefined ? this.#isAhead : this.#newSteps.has(around.root);
@@ -149,6 +156,30 @@ export class Steps {
       });
     const task: Task = { slot, label, around, options: {}, callee, site: new Error(label), effect };
     return await this.#track(around, this.#perform(task, []));
+  }
+
+  /** Runs or replays a wait or a send of a workflow. */
+  async perform(
+    given: Pick<Task, "slot" | "label" | "title" | "send" | "effect">,
+  ): Promise<unknown> {
+    const around = this.#bodies.scope;
+    const task = { ...given, around, options: {}, site: new Error(given.label) };
+    return await this.#track(around, this.#perform(task, []));
+  }
+
+  /** Throws if this attempt has used the name of a step or a wait. */
+  assertUnused(name: string, label: string): void {
+    if (!this.#taken.has(name)) return;
+    throw new Error(`${label} is used twice in one call: in a loop, put an id into the name`);
+  }
+
+  /** The slot of the next task that these parts and the step around it identify. */
+  nextSlot(parts: readonly string[]): string {
+    const digest = digestOf([this.#bodies.scope?.name ?? "", ...parts]);
+    const equal = `${RESERVED_PREFIX}${digest.toString("base64url")}`;
+    let count = 1;
+    while (this.#taken.has(`${equal}.${count}`)) count += 1;
+    return `${equal}.${count}`;
   }
 
   /** Runs an effect that leaves no record, such as a write to another object. */
@@ -210,6 +241,7 @@ export class Steps {
     this.#taken.add(slot);
     for (const scope of scopesOf(around)) scope.inner.push(slot);
     const replayed = this.#replay(task);
+    this.gate?.reach(task);
     const end = await (replayed ?? this.#execute(task));
     const isAlone = around === undefined && this.#open.size === 1 && this.#run.waits.isEmpty;
     if (replayed === undefined && isAlone) this.#isAhead = true;
@@ -267,6 +299,8 @@ export class Steps {
   }
 
   async #execute(task: Task): Promise<StepRecord | StepFailure> {
+    const caughtUp = this.gate?.admit(task);
+    if (caughtUp !== undefined) await caughtUp;
     const admitted = this.#admit(task);
     if (admitted !== undefined) await admitted;
     const name = this.#nameOf(task);
@@ -275,16 +309,19 @@ export class Steps {
     const startedAtMs = Date.now();
     this.openTasks.add(task, startedAtMs);
     if (task.callee !== undefined) this.#bodies.watchCancel();
+    const onEnded = this.gate?.begin(task);
     const settled = await task.effect(name).then(
       (value): Settled => ({ value }),
       (error: unknown): Settled => ({ error }),
     );
+    onEnded?.();
     if ("error" in settled && settled.error instanceof Halt) throw settled.error;
     this.openTasks.delete(task);
     const number = this.journal.nextNumber();
     const within = task.around?.root;
     const failure = "error" in settled ? failureOf(settled.error, task.site) : undefined;
-    const facts = { ...task.callee, number, startedAtMs, endedAtMs: Date.now(), within, failure };
+    const times = { startedAtMs, endedAtMs: Date.now() };
+    const facts = { ...task.callee, step: task.title, number, ...times, within, failure };
     // The timer pauses, so that the method cannot time out before a finished effect is recorded.
     const recorded = this.#record(task, name, settled, facts).finally(this.#run.pause());
     return await this.#delivery.inOrder(number, recorded);
@@ -302,7 +339,7 @@ export class Steps {
     if ("value" in settled || isOaaSError(settled.error)) {
       const record = this.#recordOf(task, settled, facts);
       await sealInner();
-      await this.journal.add(name, label, record);
+      await this.journal.add(name, label, record, "value" in settled ? task.send : undefined);
       return record;
     }
     const { error } = settled;

@@ -2,6 +2,7 @@
 import { cutText } from "#api/base/index.ts";
 import type { StepFacts, StepKind, StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 
+import type { LaterCall } from "../../../object-client.ts";
 import type { StepOptions } from "../../api/step.ts";
 import { failureOf } from "../failure.ts";
 import type { Scope } from "./bodies.ts";
@@ -22,10 +23,24 @@ export interface Task {
   readonly options: StepOptions;
   /** The target of a nested call; undefined for a step. */
   readonly callee?: Pick<StepFacts, "target" | "method">;
+  /** The name by which people see a task whose slot is a digest, unless it is a nested call. */
+  readonly title?: string;
+  /** A send of a workflow, which is stored together with the task's result. */
+  readonly send?: LaterCall;
   /** An error whose stack has the source line that started the task. */
   readonly site: Error;
   /** Makes the effect whose result is recorded under `name`. */
   readonly effect: (name: string) => Promise<unknown>;
+}
+
+/** The checks that a workflow adds to the tasks of its attempt. */
+export interface TaskGate {
+  /** Called when the method has asked for a task, also for one that is replayed. */
+  reach(task: Task): void;
+  /** Returns a promise that a task without a record must await; it rejects with Halt. */
+  admit(task: Task): Promise<void> | undefined;
+  /** Called when the effect of a task begins. The returned function is called when it has ended. */
+  begin(task: Task): () => void;
 }
 
 /** The value or the error of a task. */

@@ -1,0 +1,105 @@
+// The two ways in which a workflow waits.
+import type { WorkflowBinding } from "./binding.ts";
+import { runningBinding } from "./binding.ts";
+import type { When } from "./deferred-effects.ts";
+import { remoteMethodOf } from "./remote.ts";
+
+/** Settings of {@link until}. Without `after` and `at`, the deadline is in a year. */
+export interface UntilOptions<Argument> {
+  /** The argument of the method. */
+  readonly argument?: Argument;
+  /** Milliseconds until the deadline. */
+  readonly after?: number;
+  /** The deadline, as a Date or in milliseconds since 1970. */
+  readonly at?: Date | number;
+}
+
+/**
+ * Suspends a workflow until a time that is at most a year away. The time is stored once, so neither
+ * a restart nor a deploy moves it. `name` must differ from all other steps and waits of the call.
+ *
+ * The call fails if its method is not a workflow, or if a step, a nested call or another wait has
+ * not ended. Rejects with {@link OaaSError} for an invalid time.
+ *
+ * @example
+ * ```ts
+ * import { method, OaaSObject, remote, sleep } from "oaas";
+ *
+ * export default class Trial extends OaaSObject {
+ *   isOver = false;
+ *
+ *   @method({ workflow: true })
+ *   async run(days: number) {
+ *     await sleep("trial", { after: days * 86_400_000 });
+ *     await remote<Trial>(this.ref).end();
+ *   }
+ *
+ *   @method({ access: "Private" })
+ *   end() {
+ *     this.isOver = true;
+ *   }
+ * }
+ * ```
+ */
+export async function sleep(name: string, when: When): Promise<void> {
+  await workflowOf("sleep").wait(name, when);
+}
+
+/**
+ * Suspends a workflow until a readonly method of its own object returns a truthy value, and
+ * resolves to that value. At the deadline the method is called once more, and if it is still falsy,
+ * the result is undefined. The method may read only its object, and should not depend on the time.
+ *
+ * A value that holds only briefly can be missed, and may have changed again when the workflow goes
+ * on. So the method that acts on it must check it again. The limits of {@link sleep} apply.
+ *
+ * @example
+ * ```ts
+ * import { method, OaaSObject, remote, until } from "oaas";
+ *
+ * export default class Expense extends OaaSObject {
+ *   approver = "";
+ *
+ *   @method({ workflow: true })
+ *   async submit() {
+ *     const self = remote<Expense>(this.ref);
+ *     return (await until("approval", self.approvedBy, { after: 86_400_000 })) ?? "nobody";
+ *   }
+ *
+ *   @method()
+ *   approve(name: string) {
+ *     this.approver = name;
+ *   }
+ *
+ *   @method({ readonly: true })
+ *   approvedBy() {
+ *     return this.approver;
+ *   }
+ * }
+ * ```
+ */
+export async function until<Argument, Result>(
+  name: string,
+  method: (argument: Argument) => Promise<Result>,
+  options: UntilOptions<NoInfer<Argument>> = {},
+): Promise<Exclude<Result, false | null | undefined> | undefined> {
+  const workflow = workflowOf("until");
+  const { argument, after, at, ...rest } = options;
+  const [unknown] = Object.keys(rest);
+  if (unknown !== undefined) {
+    return workflow.refuse(`until has no option ${unknown}: use argument, after or at`);
+  }
+  const target = remoteMethodOf(method);
+  if (target === undefined) {
+    return workflow.refuse("until takes a readonly method of remote(this.ref), without calling it");
+  }
+  const when = after === undefined ? (at === undefined ? undefined : { at }) : { after };
+  const value = await workflow.wait(name, when, { ...target, argument });
+  return value as Exclude<Result, false | null | undefined> | undefined;
+}
+
+function workflowOf(user: string): WorkflowBinding {
+  const { workflow, method } = runningBinding(user);
+  if (workflow !== undefined) return workflow;
+  throw new Error(`${user} needs a workflow: put @method({ workflow: true }) on ${method}`);
+}

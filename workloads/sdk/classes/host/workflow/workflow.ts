@@ -1,0 +1,226 @@
+// The waits and sends of one attempt of a workflow. Both are tasks with a record, like steps. A
+// wait that is not over abandons the run, so its promise never settles and no `catch` or `finally`
+// runs. The member then suspends the call, and a later attempt replays the method up to that wait.
+import { clearTimeout, setTimeout } from "node:timers";
+
+import { stepTitleOf } from "#api/workload/oaas/calls/step-records.ts";
+import type { Suspension, WorkflowTerms } from "#api/workload/oaas/calls/workflows.ts";
+import { WAIT_MS_MAX } from "#api/workload/oaas/calls/workflows.ts";
+import { EFFECT_BYTES_MAX, EFFECT_TOO_LARGE } from "#api/workload/oaas/calls/write-limits.ts";
+
+import type { Condition, WorkflowBinding } from "../../api/binding.ts";
+import type { When } from "../../api/deferred-effects.ts";
+import { delayOf, Later } from "../../api/deferred-effects.ts";
+import type { ObjectRef } from "../../api/object-ref.ts";
+import { isOaaSError, OaaSError } from "../../errors.ts";
+import { batchBytes } from "../../state/write-size.ts";
+import { messageOf } from "../error-codec.ts";
+import type { MethodCall } from "../method-call.ts";
+import type { Run } from "../run.ts";
+import { shielded } from "../run.ts";
+import { assertStep } from "../steps/options.ts";
+import type { Steps } from "../steps/steps.ts";
+import type { Task, TaskGate } from "../steps/task.ts";
+import { Replay } from "./replay.ts";
+
+/** A workflow that only awaits nested calls suspends after this long; sooner the second time. */
+const PATIENCE_MS = { first: 5_000, repeated: 1_000 };
+const NO_TIME = { atMs: 0, afterMs: 0, version: 0 };
+
+/** Ends a run at a wait. */
+export class Suspended extends Error {
+  readonly suspension: Suspension;
+
+  constructor(suspension: Suspension) {
+    super(`the workflow waits for ${suspension.name}`);
+    this.suspension = suspension;
+  }
+}
+
+/** Runs a readonly method on the newest state of the workflow's object. */
+export type CheckCondition = (
+  condition: Condition,
+) => Promise<{ readonly value: unknown; readonly version: bigint }>;
+
+/** The parts of an attempt that a workflow builds on. */
+export interface WorkflowParts {
+  readonly run: Run;
+  readonly steps: Steps;
+  readonly terms: WorkflowTerms;
+  readonly check: CheckCondition;
+}
+
+/** One attempt of a workflow. */
+export class Workflow implements WorkflowBinding, TaskGate {
+  readonly replay: Replay;
+  readonly #what: MethodCall;
+  readonly #parts: WorkflowParts;
+  /** The steps and nested calls that the method has asked for, and that have not settled. */
+  #requests = 0;
+  /** The label of the wait that has not settled. */
+  #waiting: string | undefined;
+  /** The tasks whose effect is running, and the timer that is set while all are nested calls. */
+  readonly #effects = new Set<Task>();
+  #patience: NodeJS.Timeout | undefined;
+  /** Settles when the latest send is stored. Each send awaits the one before it. */
+  #lastSend: Promise<unknown> = Promise.resolve();
+
+  constructor(what: MethodCall, parts: WorkflowParts) {
+    this.#what = what;
+    this.#parts = parts;
+    this.replay = new Replay(what.name, parts.run, parts.steps.journal, parts.terms);
+  }
+
+  /** Makes a step or a nested call, which must not overlap with a wait. */
+  async request<T>(start: () => Promise<T>): Promise<T> {
+    if (this.#waiting !== undefined) this.#refuseOverlap(this.#waiting);
+    this.#requests += 1;
+    try {
+      return await start();
+    } finally {
+      this.#requests -= 1;
+    }
+  }
+
+  wait(name: string, when: When | undefined, condition?: Condition): Promise<unknown> {
+    return shielded(this.#wait(name, when, condition));
+  }
+
+  send(ref: ObjectRef, method: string, payload: unknown, when: When | undefined): Promise<void> {
+    const { run, steps } = this.#parts;
+    const { world, ref: own } = this.#what;
+    if (this.#waiting !== undefined) this.#refuseOverlap(this.#waiting);
+    const later = new Later(own, world);
+    later.send(ref, method, payload, when);
+    const [send] = later.calls;
+    if (send?.call === undefined || batchBytes({ later: [send] }) > EFFECT_BYTES_MAX) {
+      return this.refuse(`send of ${method} to ${ref}: ${EFFECT_TOO_LARGE}`);
+    }
+    const previous = this.#lastSend;
+    const effect = async (): Promise<null> => {
+      await previous;
+      run.assertAlive(true);
+      const isOwn = ref.cls === own.cls && this.#what.methods.has(method);
+      const refusal = await world.refusalOf(ref, isOwn ? undefined : method);
+      if (refusal !== undefined) throw new Error(`send of ${method} on ${ref}: ${refusal}`);
+      return null;
+    };
+    const title = `send of ${method} to ${ref}`;
+    const slot = steps.nextSlot(["send", ref.cls, ref.id, method, String(send.call.payload)]);
+    const sent = steps.perform({ slot, label: `the ${title}`, title, send, effect });
+    this.#lastSend = Promise.allSettled([previous, sent]);
+    return shielded(sent.then(() => undefined));
+  }
+
+  refuseState(what: string): never {
+    const fix = "call a method of the object instead, through remote(this.ref)";
+    return this.refuse(`${this.#what.name} is a workflow, and cannot use ${what}: ${fix}`);
+  }
+
+  /** During a replay the fault is that of new code, which must not end the calls of the old one. */
+  refuse(message: string): never {
+    const error = new Error(message);
+    if (this.replay.isBehind) this.replay.park(`has failed with "${message}"`);
+    else this.#parts.run.abandon(error, "fatal");
+    throw error;
+  }
+
+  reach(task: Task): void {
+    this.replay.reach(task);
+  }
+
+  admit(task: Task): Promise<void> | undefined {
+    return this.replay.admit(task);
+  }
+
+  /** The method's timer pauses during a nested call, whose wait the patience limits. */
+  begin(task: Task): () => void {
+    const resume = this.#parts.run.pause();
+    this.#effects.add(task);
+    this.#restartPatience();
+    return () => {
+      resume();
+      this.#effects.delete(task);
+      this.#restartPatience();
+    };
+  }
+
+  /** Parks the call if its method has ended before the records did. */
+  checkEnd(thrown: { readonly error: unknown } | undefined): void {
+    if (this.#parts.run.abandonment !== undefined || !this.replay.isBehind) return;
+    if (thrown === undefined) this.replay.park("has returned");
+    else this.replay.park(`has thrown "${messageOf(thrown.error)}"`, thrown.error);
+  }
+
+  async #wait(name: string, when: When | undefined, condition?: Condition): Promise<unknown> {
+    const { run, steps, terms } = this.#parts;
+    const kind = condition === undefined ? "sleep" : "until";
+    assertStep(name, {});
+    const label = `${kind} ${JSON.stringify(name)}`;
+    steps.assertUnused(name, label);
+    if (condition !== undefined) this.#assertOwnReadonly(label, condition);
+    const deadline = deadlineOf(when ?? (condition && { after: WAIT_MS_MAX }));
+    if (this.#waiting !== undefined || this.#requests > 0) this.#refuseOverlap(label);
+    const effect = async (): Promise<unknown> => {
+      const { value, version = 0n } = condition === undefined ? {} : await this.#check(condition);
+      if (value) return value;
+      if (terms.wait?.kind === kind && terms.wait.name === name && terms.wait.isOver) return null;
+      throw run.abandon(new Suspended({ kind, name, ...deadline, version: Number(version) }));
+    };
+    this.#waiting = label;
+    try {
+      // A send that the method has not awaited is stored first.
+      await steps.drain();
+      return (await steps.perform({ slot: name, label, effect })) ?? undefined;
+    } finally {
+      this.#waiting = undefined;
+    }
+  }
+
+  /** Only an OaaSError of the condition reaches the method. Any other failure retries the call. */
+  async #check(condition: Condition): Promise<Partial<Awaited<ReturnType<CheckCondition>>>> {
+    const { run, check } = this.#parts;
+    return await check(condition).catch((cause: unknown) => {
+      throw isOaaSError(cause) ? cause : run.abandon(cause);
+    });
+  }
+
+  #assertOwnReadonly(label: string, { ref, method }: Condition): void {
+    const { ref: own, methods } = this.#what;
+    if (ref.cls !== own.cls || ref.id !== own.id) {
+      const fix = "let the other object send its news to this one";
+      this.refuse(`${label} waits for ${ref}, and can wait only for its own object: ${fix}`);
+    }
+    const { readonly, stateless, http } = methods.get(method) ?? {};
+    if (readonly === true && stateless !== true && http === undefined) return;
+    this.refuse(`${label} needs a readonly method: put @method({ readonly: true }) on ${method}`);
+  }
+
+  #refuseOverlap(label: string): never {
+    const fix = "await each of them in turn, and use one condition for several events";
+    return this.refuse(`${label} overlaps with a step, a nested call or another wait: ${fix}`);
+  }
+
+  #restartPatience(): void {
+    const { run, terms } = this.#parts;
+    clearTimeout(this.#patience);
+    const tasks = [...this.#effects];
+    const [first] = tasks;
+    if (first === undefined || tasks.some(({ callee }) => callee === undefined)) return;
+    const name = stepTitleOf(first.slot, first.callee);
+    const isRepeated = terms.wait?.kind === "call" && terms.wait.name === name;
+    // The next attempt repeats the calls under their keys, as after a crash.
+    const suspend = (): void => run.abort(new Suspended({ kind: "call", name, ...NO_TIME }));
+    this.#patience = setTimeout(suspend, isRepeated ? PATIENCE_MS.repeated : PATIENCE_MS.first);
+  }
+}
+
+/** Validates the time of a wait. `at` is passed on, so the runner's clock cannot shift it. */
+function deadlineOf(when: When | undefined): Pick<Suspension, "atMs" | "afterMs"> {
+  if (when === undefined) throw new OaaSError("sleep needs a time: give { after } or { at }");
+  const afterMs = Math.ceil(delayOf(when, Date.now));
+  if (afterMs > WAIT_MS_MAX) {
+    throw new OaaSError("a wait lasts at most a year: use an alarm, or wait several times");
+  }
+  return { atMs: "after" in when ? 0 : Math.max(1, Math.ceil(Number(when.at))), afterMs };
+}
