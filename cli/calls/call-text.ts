@@ -6,7 +6,12 @@ import type {
   CallSummary,
   CallValue,
 } from "#api/workload/oaas/calls/call-inspection.ts";
-import { absenceOf, durationOf, hasSucceeded } from "#api/workload/oaas/calls/call-inspection.ts";
+import {
+  absenceOf,
+  durationOf,
+  hasSucceeded,
+  waitText,
+} from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { printable, printableLines } from "../printable.ts";
 
@@ -28,7 +33,7 @@ export function renderCalls(calls: readonly CallSummary[], nowMs: number): strin
     call.object ?? ABSENT,
     call.kind,
     call.function,
-    call.holds === true ? `${call.state} (holds)` : stateText(call),
+    listedStateText(call),
     String(call.attempts),
     nextText(call, nowMs),
     call.last_error === undefined ? ABSENT : shortError(call.last_error),
@@ -39,7 +44,7 @@ export function renderCalls(calls: readonly CallSummary[], nowMs: number): strin
 
 /** Formats one call with a field per line. Further lines of a value are indented. */
 export function renderCall(call: CallDetail, nowMs: number): string {
-  const { target, last_error: error, held_by: holder } = call;
+  const { target, last_error: error, held_by: holder, wait } = call;
   const time = (at: string | undefined): string | undefined =>
     at && `${at} (${relativeTime(at, nowMs)})`;
   const shown = (value: CallValue | undefined): string =>
@@ -58,6 +63,8 @@ export function renderCall(call: CallDetail, nowMs: number): string {
     State: stateText(call),
     Holds: call.holds === true ? "its object, so other writing calls wait" : undefined,
     "Held by": holder && `${holder.function}, call ${holder.id}`,
+    Waiting: wait && `${waitText(wait)}, since ${time(wait.since)}`,
+    Deadline: time(wait?.deadline),
     Attempts: String(call.attempts),
     Accepted: time(call.accepted_at),
     Next: time(call.due_at),
@@ -81,6 +88,14 @@ export function renderCall(call: CallDetail, nowMs: number): string {
       return text === "" ? [] : [`${label}:`.padEnd(LABEL_WIDTH) + text];
     })
     .join("\n");
+}
+
+function listedStateText(call: CallSummary): string {
+  const { state, holds, wait } = call;
+  if (holds === true) return `${state} (holds)`;
+  return wait !== undefined && state === "waiting"
+    ? `${state} (${waitText(wait)})`
+    : stateText(call);
 }
 
 function stateText(call: CallSummary): string {

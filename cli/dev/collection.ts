@@ -52,7 +52,11 @@ export function collectionOf(
         hold: method !== undefined && effectiveHold(method, durableCalls),
         attempts: method?.attempts ?? 0,
         method: true,
-        access: "Public",
+        workflow: method?.workflow ?? false,
+        // Every start of the class has an address of its own.
+        codeRevision: method?.workflow === true ? url : "",
+        http: [...(method?.http ?? [])],
+        access: binding.access ?? "Public",
         timeoutMs: callTimeoutOf(method?.timeoutMs, DEFAULT_FUNCTION_TIMEOUT_MS),
         concurrency: binding.concurrency ?? "Shared",
       });

@@ -4,7 +4,7 @@ import { create } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { ClsRouting } from "#api/gen/oprc-route_pb.ts";
-import { ClsRoutingSchema, Partitioning } from "#api/gen/oprc-route_pb.ts";
+import { AccessModifier, ClsRoutingSchema, Partitioning } from "#api/gen/oprc-route_pb.ts";
 import type { ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
 import { accessOf } from "#api/workload/oaas/access/class-access.ts";
 
@@ -14,6 +14,11 @@ import { DEV_NAMESPACE } from "./callers.ts";
 
 /** The rules of a project. `open`: it has none. `invalid`: every outside call is refused. */
 export type DevRules = ProjectRules | "open" | "invalid";
+
+const ACCESS: Readonly<Record<string, AccessModifier>> = {
+  Internal: AccessModifier.INTERNAL,
+  Private: AccessModifier.PRIVATE,
+};
 
 /** The route to a collection of the object grid whose link is at `linkAddress`. */
 export function routeOf(spec: CollectionSpec, rules: DevRules, linkAddress: string): ClsRouting {
@@ -41,6 +46,8 @@ export function routeOf(spec: CollectionSpec, rules: DevRules, linkAddress: stri
       stateless: fn.stateless,
       immutable: fn.immutable,
       durable: fn.durable,
+      http: fn.http,
+      access: ACCESS[fn.access] ?? AccessModifier.PUBLIC,
       timeoutMs: fn.timeoutMs,
       allow: functions.find((ruled) => ruled.name === fn.name)?.allow ?? "",
     })),

@@ -8,6 +8,7 @@ import {
   CALL_KINDS,
   CALL_STATES,
   durationOf,
+  waitText,
   type CallDetail,
   type CallError,
   type CallValue,
@@ -146,7 +147,7 @@ function LastError({ error }: { readonly error: CallError }): ReactNode {
 }
 
 function Detail({ cls, call }: { readonly cls: ClassRef; readonly call: CallDetail }): ReactNode {
-  const { object, target, last_error: error, held_by: holder } = call;
+  const { object, target, last_error: error, held_by: holder, wait } = call;
   const isFinished = call.state === "finished";
   return (
     <>
@@ -163,6 +164,17 @@ function Detail({ cls, call }: { readonly cls: ClassRef; readonly call: CallDeta
             {holder.function}
           </a>
           . This call cannot run until that one ends.
+        </Alert>
+      )}
+      {wait && (
+        <Alert color="gray" className="stored">
+          This workflow waits at {waitText(wait)}, begun <When time={wait.since} />.
+          {wait.deadline && (
+            <>
+              {" "}
+              Its deadline is <When time={wait.deadline} />.
+            </>
+          )}
         </Alert>
       )}
       {call.open_steps?.map(({ name, started_at: since }, at) => (

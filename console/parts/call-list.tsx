@@ -2,6 +2,8 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 
+import { waitText } from "#api/workload/oaas/calls/call-inspection.ts";
+
 import {
   listCalls,
   type CallCursor,
@@ -49,6 +51,7 @@ const COLUMNS: readonly Column<PlacedCall>[] = [
       <>
         <State state={call.state} />
         {call.holds && <small className="below">holds its object</small>}
+        {call.wait && <small className="below stored">{waitText(call.wait)}</small>}
       </>
     ),
   ],

@@ -40,6 +40,7 @@ import { planBundles } from "./plan/bundle.ts";
 import { withKnative } from "./plan/knative.ts";
 import { withFreeze } from "./plan/freeze.ts";
 import { withFunctionUrl } from "./plan/function-urls.ts";
+import { codeRevisionOf } from "./plan/code-revision.ts";
 import { methodsOf, withMethods } from "./plan/methods.ts";
 import type { FunctionPlan, ObservedEnvironment, ObservedRuntime } from "./plan/observed.ts";
 import { budgetProblems, withinBudget } from "./plan/goals/budget.ts";
@@ -97,6 +98,8 @@ export interface RuntimePlan {
   readonly functions: readonly FunctionPlan[];
   /** Methods of the class's code. */
   readonly methods: readonly MethodStatus[];
+  /** Identifies the code that serves them; undefined for a class without code. */
+  readonly codeRevision: string | undefined;
   /** The plan of the class's collection; undefined for a class without data. */
   readonly collection: CollectionPlan | undefined;
   /** Labels of the nodes on which everything runs. */
@@ -161,6 +164,7 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
     templateReason: choice.reason,
     functions,
     methods,
+    codeRevision: codeRevisionOf(observed.runtime, observed.pods),
     collection,
     nodeSelector: environment.nodeSelector,
     zenohRouters: environment.zenohRouters,

@@ -353,7 +353,7 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
       {
         name: binding.name,
         stateless: binding.stateless,
-        ...(isMethod ? methodRouteOf(runtime, method) : {}),
+        ...(isMethod ? methodRouteOf(runtime, method, plan) : {}),
         ...routeTimeouts(runtime, target, method),
         ...way,
         ...(target.protocol === "Grpc" ? {} : { protocol: target.protocol }),
@@ -371,9 +371,12 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
 function methodRouteOf(
   { spec }: ClassRuntime,
   method: MethodStatus,
-): Pick<FunctionRoute, "method" | "durable" | "hold" | "attempts"> {
+  plan: RuntimePlan,
+): Omit<FunctionRoute, "name"> {
+  const { durable, attempts, workflow, http } = method;
   const hold = effectiveHold(method, spec.durableCalls) || undefined;
-  return present({ method: true, durable: method.durable, hold, attempts: method.attempts });
+  const codeRevision = workflow === true ? plan.codeRevision : undefined;
+  return present({ method: true, durable, hold, attempts, workflow, codeRevision, http });
 }
 
 /**

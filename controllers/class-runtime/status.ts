@@ -31,7 +31,6 @@ import type { FunctionPlan, ObservedRuntime, RuntimePlan } from "./plan.ts";
 import { workloadFields } from "./plan/knative.ts";
 import { functionChildName } from "./render/names.ts";
 import { addressOf, elsewhere } from "./status/address.ts";
-import { codeRevisionOf } from "./status/code-revision.ts";
 import { withConnections } from "./status/connections.ts";
 import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 import type { GoalsEvent } from "./status/goals.ts";
@@ -104,7 +103,7 @@ export function computeStatus(
       address: addressOf(observed)?.path,
       functions: functions.length === 0 ? undefined : functions.map((fn) => fn.status),
       methods: nonEmpty(plan.methods),
-      codeRevision: codeRevisionOf(observed.runtime, observed.pods),
+      codeRevision: plan.codeRevision,
       migrations: migrationCountsOf(observed),
       collection: collectionSummary(observed.collection),
       confirmedRules: rules?.confirmedRules,

@@ -128,8 +128,8 @@ function forwarded(
   return functions.map((fn) => {
     const other = fn.disabled ? running.find(({ name }) => name === fn.name) : undefined;
     if (other === undefined) return fn;
-    const { timeoutMs, wakeTimeoutMs, durable, requiredVariables } = other;
-    const terms = { timeoutMs, wakeTimeoutMs, durable, requiredVariables };
+    const { timeoutMs, wakeTimeoutMs, durable, http, requiredVariables } = other;
+    const terms = { timeoutMs, wakeTimeoutMs, durable, http, requiredVariables };
     const way = { disabled: false, stateless: false, url: "" };
     return create(FunctionRouteSchema, { ...fn, ...terms, ...way });
   });

@@ -83,6 +83,7 @@ function collectionRoute(routed: RoutedCollection, clusterUid: string): ClsRouti
       external: fn.external,
       stateless: fn.stateless,
       durable: fn.durable,
+      http: fn.http,
       access: ACCESS[fn.access],
       disabled: fn.disabled,
       timeoutMs: fn.timeoutMs,

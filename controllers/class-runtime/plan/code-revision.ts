@@ -1,11 +1,12 @@
-// The versions of a class's code that calls can reach. Gateways run watched methods again when this
-// changes, so it must not change when the class only scales, not even to zero.
+// The versions of a class's code that calls can reach. When this changes, gateways run watched
+// methods again, and workflows check their conditions. So it must not change when the class only
+// scales, not even to zero.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { LABELS, labelValue } from "#api/meta/index.ts";
 import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 
-import { HASH_LABEL } from "../plan/replica-sets.ts";
+import { HASH_LABEL } from "./replica-sets.ts";
 
 /** The `maxLength` of the field. */
 const LENGTH_MAX = 128;

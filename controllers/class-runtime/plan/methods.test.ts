@@ -83,6 +83,13 @@ describe("methods of a class's code", () => {
     ]);
     expect(bindingsOf(runtime(methods)).map(({ name }) => name)).toEqual(["add", "list", "now"]);
   });
+
+  it("take no turn if they are workflows, and bind with their access", () => {
+    const book = { name: "book", durable: true, workflow: true, access: "Internal" } as const;
+    expect(withMethods([], "Cart.code", [book])).toEqual([
+      { name: "book", access: "Internal", function: "Cart.code" },
+    ]);
+  });
 });
 
 describe("during a rollout", () => {
@@ -113,6 +120,21 @@ describe("during a rollout", () => {
       name: "a stateless old version",
       pods: [pod("methods pay:s"), starting],
       want: { durable: true },
+    },
+    {
+      name: "a new workflow",
+      pods: [old, pod("methods pay:dw")],
+      want: { durable: true, workflow: true },
+    },
+    {
+      name: "a stricter access",
+      pods: [pod("methods pay:n"), pod("methods pay:p"), old],
+      want: { access: "Private" },
+    },
+    {
+      name: "a further HTTP method",
+      pods: [pod("methods pay:v4"), pod("methods pay:v1")],
+      want: { http: ["GET", "HEAD", "POST"] },
     },
     { name: "a new pod that crashes", pods: [old, crashing], want: {} },
     { name: "a version that starts to write", pods: [pod("methods pay:r"), old], want: {} },

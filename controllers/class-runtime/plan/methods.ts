@@ -8,6 +8,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { LABELS, labelValue } from "#api/meta/index.ts";
 import type { ClassRuntime, FunctionBinding, MethodStatus } from "#api/oaas/v1alpha1/index.ts";
+import { allowedVerbs } from "#api/workload/oaas/calls/http.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { callTimeoutOf, METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/code.ts";
 import { podTrouble, present } from "#controllers/objects/index.ts";
@@ -44,6 +45,8 @@ export function methodsOf(runtime: ClassRuntime, pods: readonly Pod[]): readonly
         ...(isDurable ? durableOptionsOf(asDurable) : {}),
         // During a rollout the route gets the longest timeout; each pod enforces its own.
         timeoutMs: Math.max(...versions.map((one) => one.timeoutMs ?? 0)) || undefined,
+        workflow: asDurable.some((one) => one.workflow) || undefined,
+        ...reachOf(versions),
       });
     })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
@@ -61,6 +64,16 @@ function durableOptionsOf(
   });
 }
 
+/** While versions of a method differ, the stricter access wins, and each pod checks `http`. */
+function reachOf(versions: readonly CodeMethod[]): Pick<MethodStatus, "access" | "http"> {
+  const http = allowedVerbs(versions.flatMap((one) => one.http ?? []));
+  const accesses = versions.map(({ access }) => access);
+  return present({
+    access: (["Private", "Internal"] as const).find((one) => accesses.includes(one)),
+    http: http.length === 0 ? undefined : http,
+  });
+}
+
 /** The bindings as written, and one for each method that none of them names. */
 export function withMethods(
   written: readonly FunctionBinding[],
@@ -74,10 +87,12 @@ export function withMethods(
     const method = byName.get(binding.name);
     const isOurs = binding.function === undefined || binding.function === functionName;
     if (method === undefined || !isOurs) return binding;
-    const { stateless, readonly } = method;
+    const { stateless, readonly, workflow, access } = method;
+    const writes = readonly !== true && stateless !== true && workflow !== true;
     return present({
       // Read-modify-write methods would lose updates if they ran concurrently.
-      concurrency: readonly === true || stateless === true ? undefined : ("Exclusive" as const),
+      concurrency: writes ? ("Exclusive" as const) : undefined,
+      access,
       immutable: readonly,
       stateless,
       ...binding,

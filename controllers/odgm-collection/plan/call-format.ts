@@ -47,6 +47,9 @@ export function withinCallFormat(spec: CollectionSpec): CollectionSpec {
     method: false,
     hold: false,
     attempts: 0,
+    workflow: false,
+    codeRevision: "",
+    http: [],
   });
   const sites = spec.sites.map((site) => ({ ...site, functions: site.functions.map(plain) }));
   return { ...spec, functions: spec.functions.map(plain), sites };

@@ -34,6 +34,11 @@ export interface RoutedFunction {
   readonly hold: boolean;
   /** Maximum number of attempts of a durable call; 0 means no limit. */
   readonly attempts: number;
+  /** A durable method that takes no turn, and the code that serves it. */
+  readonly workflow: boolean;
+  readonly codeRevision: string;
+  /** The HTTP methods of a method that gets a Request. */
+  readonly http: string[];
   /** Only one replica of a partition calls the function at a time. */
   readonly standby: boolean;
   /** Ordinals of the members that are preferred for calling a standby function. */
@@ -96,6 +101,9 @@ export function routedFunctions({
       durable: given.durable ?? false,
       hold: given.hold ?? false,
       attempts: given.attempts ?? 0,
+      workflow: given.workflow ?? false,
+      codeRevision: given.codeRevision ?? "",
+      http: [...(given.http ?? [])],
       standby,
       activeOrdinals: standby ? (given.activeGroup ?? []).map((number) => number - 1) : [],
       disabled,
@@ -118,11 +126,11 @@ export function routedFunctions({
 /** Returns a problem for each route whose durable settings the members cannot serve. */
 export function durableProblems(spec: OdgmCollectionSpec): readonly Problem[] {
   return (spec.routes ?? []).flatMap((route, at): readonly Problem[] => {
-    const { name, durable, stateless, hold, attempts } = route;
+    const { name, durable, stateless } = route;
     const path = `spec.routes[${at}]`;
     if (durable !== true) {
-      if (hold !== true && attempts === undefined) return [];
-      const field = hold === true ? "hold" : "attempts";
+      const field = (["hold", "attempts", "workflow"] as const).find((one) => route[one]);
+      if (field === undefined) return [];
       return [
         invalid(`${path}.${field}`, `${name} is not durable: set durable, or remove ${field}`),
       ];

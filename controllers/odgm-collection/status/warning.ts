@@ -23,9 +23,12 @@ export function collectionWarning(
 
 function idleDurableOptions({ collection }: Observed): readonly FieldProblem[] {
   const { routes = [] } = collection.spec;
-  const at = routes.findIndex(({ hold, attempts }) => hold === true || attempts !== undefined);
+  const at = routes.findIndex(
+    (one) => one.hold === true || one.attempts !== undefined || one.workflow === true,
+  );
+  const options = routes[at]?.workflow === true ? "workflows" : "hold and attempts";
   const message =
-    `hold and attempts have no effect until spec.callFormat is ${CALL_FORMAT} ` +
+    `${options} have no effect until spec.callFormat is ${CALL_FORMAT} ` +
     "and all data pods are upgraded";
   return at < 0 ? [] : [{ reason: REASONS.NoEffect, path: `spec.routes[${at}]`, message }];
 }

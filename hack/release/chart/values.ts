@@ -258,6 +258,7 @@ function gatewayCallers(): Group["values"] {
       SWITCH,
       false,
     ),
+    publicUrl: value("The address in the URL that an http method sees.", TEXT, ""),
     trustedProxies: value("CIDR ranges of proxies whose X-Forwarded-For counts.", listOf(TEXT), []),
     idleTimeoutSeconds: value(
       "How long an idle HTTP/1.1 connection is kept; 75 if null. Google's load balancers need 620.",

@@ -42,6 +42,7 @@ const FLAGS: Readonly<Record<string, readonly (readonly [flag: string, value: st
   gateway: [
     ["max-watches", '$.Values.gateway.maxWatches | int | toString | trimPrefix "0"'],
     ["cors-origins", 'join "," ($.Values.gateway.cors).origins'],
+    ["public-url", "$.Values.gateway.publicUrl"],
     ["trusted-proxies", 'join "," $.Values.gateway.trustedProxies'],
     [
       "idle-timeout-ms",
