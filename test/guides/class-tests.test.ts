@@ -1,4 +1,4 @@
-// The test in docs/guides/classes.md, run with `oaas test` in a new project.
+// The tests in the guides to classes, workflows and webhooks, run with `oaas test` in a new project.
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -43,3 +43,18 @@ it("oaas test passes the guide's test, and fails with the line of a wrong one", 
     stdout: expect.stringContaining(`wrong.test.ts:${line}:`),
   });
 }, 120_000);
+
+it.each([
+  ["workflows", "booking", "only an approved booking is confirmed"],
+  ["webhooks", "invoice", "a signed payment counts once"],
+])(
+  "oaas test passes the class and the test of %s.md",
+  async (page, name, title) => {
+    const guide = await readFile(join(ROOT, `docs/guides/${page}.md`), "utf8");
+    for (const { info, text } of readBlocks(guide)) {
+      if (info.startsWith(name)) await writeFile(join(folder, info), text);
+    }
+    expect((await oaasTest(`${name}.test.ts`)).stdout).toContain(title);
+  },
+  120_000,
+);

@@ -52,10 +52,10 @@ export class OaasDev {
     this.#seen = this.#output.indexOf(text, this.#seen) + text.length;
   }
 
-  /** Stops the process as Ctrl-C does, and returns the exit code. */
-  async stop(): Promise<unknown> {
+  /** Stops the process, by default as Ctrl-C does, and returns the exit code. */
+  async stop(signal: NodeJS.Signals = "SIGINT"): Promise<unknown> {
     const ended = once(this.#child, "exit");
-    this.#child.kill("SIGINT");
+    this.#child.kill(signal);
     const [code] = (await ended) as readonly unknown[];
     return code;
   }

@@ -104,6 +104,12 @@ const OTHERS: readonly E2eSuite[] = [
     cluster: "own",
   },
   { name: "denied-egress", minutes: 2, isNamespaced: true, about: [...OPERATOR, ODGM] },
+  {
+    name: "workflows",
+    minutes: 3,
+    isNamespaced: true,
+    about: ["workloads/odgm/invoke", "workloads/gateway/watch", ...CLASSES],
+  },
   { name: "class-suite", minutes: 1, isNamespaced: true, about: CLASSES },
   {
     name: "model",

@@ -5,6 +5,7 @@ import { expect, it } from "@jest/globals";
 import ts from "typescript";
 
 import { LEDGER_SOURCE } from "#test/support/class-suite/ledger-source.ts";
+import { bookingSource, CHAT_SOURCE, MAIL_SOURCE } from "#test/support/workflow-suite/sources.ts";
 
 const SDK = join(import.meta.dirname, "..", "..", "..", "workloads/sdk/classes/index.ts");
 
@@ -30,6 +31,28 @@ export default class Account extends OaaSObject {
   recent() {
     return this.payments.list({ reverse: true, limit: 20 });
   }
+}`,
+  "booking.ts": bookingSource(),
+  "mail.ts": MAIL_SOURCE,
+  "chat.ts": CHAT_SOURCE,
+  "typed.ts": `import { remote, send, until } from "oaas";
+import type Booking from "./booking.ts";
+import type Mail from "./mail.ts";
+
+export async function wrong() {
+  const mail = remote<Mail>("hotel.Mail", "a");
+  const notes: string[] = await mail.show();
+  // @ts-expect-error
+  await mail.note(1);
+  // @ts-expect-error
+  await send(mail).note();
+  // @ts-expect-error
+  await mail.notes;
+  // @ts-expect-error
+  const sent: string[] = await send(mail).show();
+  const approved: true | undefined = await until("a", remote<Booking>("hotel.Booking", "a").isApproved);
+  // @ts-expect-error
+  await until("b", mail.note, { argument: 1 });
 }`,
   "others.ts": `import { OaaSObject, Table } from "oaas";
 

@@ -1,0 +1,332 @@
+// Workflows, webhooks and streams through a gateway, in `oaas dev` and on a cluster.
+import { gzipSync } from "node:zlib";
+
+import { describe, expect, it } from "@jest/globals";
+
+import type { CallPage, CallSummary } from "#api/workload/oaas/calls/call-inspection.ts";
+import { connect, start, stream } from "#workloads/sdk/client/index.ts";
+
+import { waitUntil } from "../wait.ts";
+import { bookingSource } from "./sources.ts";
+
+/** The platform under test, which serves the classes of sources.ts. */
+export interface WorkflowBed {
+  /** The gateway, as http://host:port. */
+  url(): string;
+  /** Resolves when this source serves Booking. */
+  deploy(source: string): Promise<void>;
+  /** Kills the processes that hold the objects, and resolves when they serve again. */
+  crash(): Promise<void>;
+}
+
+interface Booking {
+  book(order: { cents: number; waitMs: number; eveMs: number }): string;
+  bookFor(id: string): string;
+  bookInTurn(id: string): void;
+  reserve(): void;
+  approve(): void;
+  remove(): void;
+  show(): { state: string; charges: number };
+}
+
+interface Chat {
+  ask(question: { text: string; needsApproval?: boolean }): { answer: string; at: Date };
+  count(order: { to: number; bytes?: number; fails?: boolean }): number;
+  approve(): void;
+}
+
+const ORDER = { cents: 500, waitMs: 3_600_000, eveMs: 50 };
+const PATIENCE_MS = 120_000;
+
+class Hotel {
+  readonly #bed: WorkflowBed;
+
+  constructor(bed: WorkflowBed) {
+    this.#bed = bed;
+  }
+
+  urlOf(path: string): string {
+    return `${this.#bed.url()}/api/class/hotel.${path}`;
+  }
+
+  object<T>(cls: string, id: string) {
+    return connect({ url: this.#bed.url() }).object<T>(`hotel.${cls}`, id);
+  }
+
+  booking(id: string) {
+    return this.object<Booking>("Booking", id);
+  }
+
+  /** Resolves to the first stored call of a booking that matches. */
+  async callOf(
+    id: string,
+    matches: (call: CallSummary) => boolean,
+  ): Promise<CallSummary | undefined> {
+    let found: CallSummary | undefined;
+    const isListed = async (): Promise<boolean> => {
+      const response = await fetch(this.urlOf(`Booking/objects/${id}/calls`));
+      found = ((await response.json()) as Partial<CallPage>).calls?.find(matches);
+      return found !== undefined;
+    };
+    await waitUntil(isListed, { deadlineMs: PATIENCE_MS, what: `a call of ${id}` });
+    return found;
+  }
+
+  awaitsApproval(id: string): Promise<CallSummary | undefined> {
+    return this.callOf(id, ({ state, wait }) => state === "waiting" && wait?.name === "approval");
+  }
+
+  async mails(id: string, count: number): Promise<string[]> {
+    const mail = this.object<{ show(): string[] }>("Mail", id);
+    const isSent = async (): Promise<boolean> => (await mail.show()).length >= count;
+    await waitUntil(isSent, { deadlineMs: PATIENCE_MS, what: `the mail of ${id}` });
+    return await mail.show();
+  }
+}
+
+/** Declares the tests. */
+export function describeWorkflows(bed: WorkflowBed): void {
+  const hotel = new Hotel(bed);
+  describe("a workflow", () => describeWaits(hotel));
+  describe("an http method", () => describeHttp(hotel));
+  describe("a stream", () => describeStreams(hotel));
+  describe("a waiting workflow", () => describeChanges(hotel, bed));
+}
+
+function describeWaits(hotel: Hotel): void {
+  it("answers 202 when it suspends, shows its wait, and goes on after the approval", async () => {
+    const headers = { "idempotency-key": "first" };
+    const body = JSON.stringify(ORDER);
+    const response = await fetch(hotel.urlOf("Booking/objects/a/invokes/book"), {
+      method: "POST",
+      headers,
+      body,
+    });
+    expect(response.status).toBe(202);
+    const { wait, attempts } = (await hotel.awaitsApproval("a")) ?? {};
+    expect([attempts, Date.parse(wait?.deadline ?? "") - Date.parse(wait?.since ?? "")]).toEqual([
+      0,
+      ORDER.waitMs,
+    ]);
+    await hotel.booking("a").approve();
+    expect(await hotel.booking("a").book(ORDER, { idempotencyKey: "first" })).toBe("paid");
+    expect([await hotel.booking("a").show(), await hotel.mails("a", 1)]).toEqual([
+      { state: "paid", charges: 1 },
+      ["remind"],
+    ]);
+  });
+
+  it("expires at its deadline, and throws the error of a nested call", async () => {
+    expect(await hotel.booking("b").book({ ...ORDER, waitMs: 200 })).toBe("expired");
+    await expect(hotel.booking("b").book(ORDER)).rejects.toMatchObject({
+      thrown: { code: "taken" },
+    });
+  });
+
+  it(
+    "suspends while it waits for another workflow, which a method may not do",
+    async () => {
+      const parent = await start(hotel.booking("parent")).bookFor("child");
+      await hotel.callOf("parent", ({ wait }) => wait?.kind === "call");
+      await hotel.booking("child").approve();
+      expect(await parent.result()).toBe("paid");
+      await expect(hotel.booking("parent").bookInTurn("other")).rejects.toThrow(
+        "start it with send",
+      );
+    },
+    PATIENCE_MS,
+  );
+
+  it("becomes a dead letter when its object is deleted, or it is cancelled", async () => {
+    const calls = await Promise.all(
+      ["gone", "cancelled"].map((id) => start(hotel.booking(id)).book(ORDER)),
+    );
+    await hotel.awaitsApproval("gone").then(() => hotel.booking("gone").remove());
+    const { id = "" } = (await hotel.awaitsApproval("cancelled")) ?? {};
+    await fetch(hotel.urlOf(`Booking/objects/cancelled/calls/${id}/cancel`), { method: "POST" });
+    for (const call of calls)
+      await expect(call.result()).rejects.toMatchObject({ code: "CALL_CANCELLED" });
+    const letter = await hotel.callOf("gone", ({ state }) => state === "dead");
+    expect(letter?.last_error?.message).toBe("the object was deleted while its workflow waited");
+  });
+
+  it("keeps its Private methods from clients", async () => {
+    await expect(hotel.booking("c").reserve()).rejects.toMatchObject({ status: 403 });
+  });
+}
+
+function describeHttp(hotel: Hotel): void {
+  it("sees exactly the bytes that were sent, and no cookie", async () => {
+    const body = gzipSync(Buffer.of(0xff, 0, 0x0d, 0x0a));
+    const headers = {
+      "content-encoding": "gzip",
+      cookie: "a=1",
+      authorization: "Basic eA==",
+      "idempotency-key": "k",
+    };
+    const url = hotel.urlOf("Mail/http/hook?a=%2F&b");
+    const seen = (await (await fetch(url, { method: "PATCH", body, headers })).json()) as {
+      headers: object;
+    };
+    const { cookie: _, ...passed } = headers;
+    expect(seen).toMatchObject({
+      method: "PATCH",
+      url,
+      hex: body.toString("hex"),
+      headers: passed,
+    });
+    expect(seen.headers).not.toHaveProperty("cookie");
+  });
+
+  it("sends once for twenty deliveries of one event", async () => {
+    const deliver = (event: string) =>
+      fetch(hotel.urlOf("Mail/http/hook"), {
+        method: "POST",
+        body: event,
+        headers: { "x-event": event },
+      });
+    const answers = await Promise.all(Array.from({ length: 20 }, () => deliver("1")));
+    expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([200]));
+    await hotel.mails("hook", 1).then(() => deliver("2"));
+    expect(await hotel.mails("hook", 2)).toEqual(["31", "32"]);
+  });
+
+  it("shows a form in a sandbox, whose post approves a booking", async () => {
+    const call = await start(hotel.booking("form")).book(ORDER);
+    const { headers } = await fetch(hotel.urlOf("Booking/objects/form/http/form"));
+    expect([headers.get("content-security-policy"), headers.get("set-cookie")]).toEqual([
+      expect.stringContaining("sandbox allow-forms"),
+      null,
+    ]);
+    const post = {
+      method: "POST",
+      body: new URLSearchParams({ answer: "yes" }),
+      headers: { origin: "null" },
+    };
+    const answer = await fetch(hotel.urlOf("Booking/objects/form/http/confirm"), {
+      ...post,
+      redirect: "manual",
+    });
+    expect([answer.status, answer.headers.get("location"), await call.result()]).toEqual([
+      303,
+      "form",
+      "paid",
+    ]);
+  });
+
+  it.each([
+    ["GET", "Booking/objects/x/http/confirm", 405, "allows POST"],
+    ["GET", "Booking/objects/x/http/approve", 404, "call it at invokes/approve"],
+    ["POST", "Booking/objects/x/invokes/confirm", 404, "call it at http/confirm"],
+    ["POST", "Booking/http/confirm", 400, "applies only to calls on an object"],
+  ])("%s %s is refused with %i", async (method, path, status, text) => {
+    const response = await fetch(hotel.urlOf(path), { method });
+    expect([response.status, await response.text()]).toEqual([
+      status,
+      expect.stringContaining(text),
+    ]);
+  });
+
+  it("refuses a body of more than 1 MiB", async () => {
+    const body = Buffer.alloc(2 ** 20 + 1);
+    expect((await fetch(hotel.urlOf("Mail/http/hook"), { method: "POST", body })).status).toBe(413);
+  });
+}
+
+function describeStreams(hotel: Hotel): void {
+  const chat = (id: string) => hotel.object<Chat>("Chat", id);
+
+  it("brings the chunks of an ordinary method with their types, and then its result or error", async () => {
+    const call = stream(chat("a")).count({ to: 3 });
+    expect([await Array.fromAsync(call), await call.result()]).toEqual([[1n, 2n, 3n], 3]);
+    const failing = Array.fromAsync(stream(chat("a")).count({ to: 1, fails: true }));
+    await expect(failing).rejects.toMatchObject({
+      status: 422,
+      message: "no",
+      thrown: { code: "refused" },
+    });
+  });
+
+  it("withdraws the chunks of a step that breaks, or throws without onReset", async () => {
+    let [words, resets] = [[] as readonly string[], 0];
+    const onReset = (kept: readonly string[]): void => void ([words, resets] = [kept, resets + 1]);
+    const text = "do not break it";
+    const call = stream(chat("b")).ask<string>({ text }, { onReset });
+    for await (const word of call) words = [...words, word];
+    expect([words.join(" "), resets, await call.result()]).toEqual([
+      text,
+      1,
+      { answer: text, at: new Date(0) },
+    ]);
+    await expect(Array.fromAsync(stream(chat("b")).ask({ text }))).rejects.toMatchObject({
+      code: "STREAM_RESET",
+    });
+  });
+
+  it("stays open while its workflow waits, and resumes after the last event", async () => {
+    const call = stream(chat("c")).ask({ text: "one two", needsApproval: true });
+    const words: unknown[] = [];
+    for await (const word of call) if (words.push(word) === 3) break;
+    const rest = Array.fromAsync(call);
+    await chat("c").approve();
+    expect([...words, ...(await rest)]).toEqual(["one", "two", "approve?", "thanks"]);
+  });
+
+  it("reports a gap after an overflow, and delays no method", async () => {
+    const kept: unknown[] = [];
+    const call = stream(chat("d")).count(
+      { to: 100, bytes: 60_000 },
+      { onReset: (left) => kept.push(left) },
+    );
+    expect((await Array.fromAsync(call)).length).toBeLessThan(100);
+    expect([kept[0], await call.result()]).toEqual([[], 100]);
+  });
+}
+
+function describeChanges(hotel: Hotel, bed: WorkflowBed): void {
+  it(
+    "is parked by a renamed step, and goes on once the name is back",
+    async () => {
+      const call = await start(hotel.booking("renamed")).book(ORDER);
+      await hotel.awaitsApproval("renamed");
+      await bed.deploy(bookingSource("pay"));
+      const parked = await hotel.callOf(
+        "renamed",
+        ({ last_error }) => last_error?.code === "CODE_CHANGED",
+      );
+      expect(parked).toMatchObject({ state: "failing", wait: { name: "approval" } });
+      expect(parked?.last_error?.message).toContain(
+        'has come to step "pay" before its earlier steps "charge"',
+      );
+      await hotel.booking("renamed").approve();
+      await bed.deploy(bookingSource());
+      expect([await call.result(), await hotel.booking("renamed").show()]).toEqual([
+        "paid",
+        { state: "paid", charges: 1 },
+      ]);
+    },
+    4 * PATIENCE_MS,
+  );
+
+  it(
+    "of twenty callers survives a crash, and each ends paid once or expired",
+    async () => {
+      const ids = Array.from({ length: 20 }, (_, at) => `crash-${at}`);
+      const isPaid = (at: number): boolean => at % 2 === 0;
+      const calls = await Promise.all(
+        ids.map((id, at) =>
+          start(hotel.booking(id)).book(isPaid(at) ? ORDER : { ...ORDER, waitMs: 500 }),
+        ),
+      );
+      await bed.crash();
+      await Promise.all(ids.filter((_, at) => isPaid(at)).map((id) => hotel.booking(id).approve()));
+      const states = ids.map((_, at) => (isPaid(at) ? "paid" : "expired"));
+      expect(await Promise.all(calls.map((call) => call.result()))).toEqual(states);
+      expect(await Promise.all(ids.map((id) => hotel.booking(id).show()))).toEqual(
+        states.map((state) => ({ state, charges: 1 })),
+      );
+      expect(await hotel.mails("crash-0", 1)).toEqual(["remind"]);
+    },
+    2 * PATIENCE_MS,
+  );
+}
