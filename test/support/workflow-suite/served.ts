@@ -23,6 +23,9 @@ interface Booking {
   book(order: { cents: number; waitMs: number; eveMs: number }): string;
   bookFor(id: string): string;
   bookInTurn(id: string): void;
+  bookAtRandom(): void;
+  report(): string;
+  nap(): void;
   reserve(): void;
   approve(): void;
   remove(): void;
@@ -33,6 +36,7 @@ interface Chat {
   ask(question: { text: string; needsApproval?: boolean }): { answer: string; at: Date };
   count(order: { to: number; bytes?: number; fails?: boolean }): number;
   approve(): void;
+  approved(): boolean;
 }
 
 const ORDER = { cents: 500, waitMs: 3_600_000, eveMs: 50 };
@@ -88,6 +92,7 @@ class Hotel {
 export function describeWorkflows(bed: WorkflowBed): void {
   const hotel = new Hotel(bed);
   describe("a workflow", () => describeWaits(hotel));
+  describe("a workflow", () => describeNested(hotel));
   describe("an http method", () => describeHttp(hotel));
   describe("a stream", () => describeStreams(hotel));
   describe("a waiting workflow", () => describeChanges(hotel, bed));
@@ -155,6 +160,30 @@ function describeWaits(hotel: Hotel): void {
   });
 }
 
+function describeNested(hotel: Hotel): void {
+  it(
+    "awaits a slow call that its target does not store, and is parked if a stored one changes",
+    async () => {
+      const report = hotel.booking("slow").report();
+      await start(hotel.booking("chance")).bookAtRandom();
+      const parked = await hotel.callOf("chance", ({ state }) => state === "failing");
+      expect(parked?.last_error?.message).toContain('"start of book on hotel.Booking/0/random"');
+      expect(await report).toBe("report");
+    },
+    PATIENCE_MS,
+  );
+
+  it(
+    "is refused with 429 if its object has 64",
+    async () => {
+      await Promise.all(Array.from({ length: 64 }, () => start(hotel.booking("full")).nap()));
+      const url = hotel.urlOf("Booking/objects/full/invokes/nap");
+      expect((await fetch(url, { method: "POST" })).status).toBe(429);
+    },
+    PATIENCE_MS,
+  );
+}
+
 function describeHttp(hotel: Hotel): void {
   it("sees exactly the bytes that were sent, and no cookie", async () => {
     const body = gzipSync(Buffer.of(0xff, 0, 0x0d, 0x0a));
@@ -162,7 +191,7 @@ function describeHttp(hotel: Hotel): void {
       "content-encoding": "gzip",
       cookie: "a=1",
       authorization: "Basic eA==",
-      "idempotency-key": "k",
+      "idempotency-key": "event 17",
     };
     const url = hotel.urlOf("Mail/http/hook?a=%2F&b");
     const seen = (await (await fetch(url, { method: "PATCH", body, headers })).json()) as {
@@ -179,13 +208,14 @@ function describeHttp(hotel: Hotel): void {
   });
 
   it("sends once for twenty deliveries of one event", async () => {
-    const deliver = (event: string) =>
+    const deliver = (event: string, body = event) =>
       fetch(hotel.urlOf("Mail/http/hook"), {
         method: "POST",
-        body: event,
+        body,
         headers: { "x-event": event },
       });
     const answers = await Promise.all(Array.from({ length: 20 }, () => deliver("1")));
+    answers.push(await deliver("1", "changed"));
     expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([200]));
     await hotel.mails("hook", 1).then(() => deliver("2"));
     expect(await hotel.mails("hook", 2)).toEqual(["31", "32"]);
@@ -236,7 +266,7 @@ function describeHttp(hotel: Hotel): void {
 function describeStreams(hotel: Hotel): void {
   const chat = (id: string) => hotel.object<Chat>("Chat", id);
 
-  it("brings the chunks of an ordinary method with their types, and then its result or error", async () => {
+  it("brings the typed chunks of an ordinary method, and then its result or error", async () => {
     const call = stream(chat("a")).count({ to: 3 });
     expect([await Array.fromAsync(call), await call.result()]).toEqual([[1n, 2n, 3n], 3]);
     const failing = Array.fromAsync(stream(chat("a")).count({ to: 1, fails: true }));
@@ -270,6 +300,14 @@ function describeStreams(hotel: Hotel): void {
     const rest = Array.fromAsync(call);
     await chat("c").approve();
     expect([...words, ...(await rest)]).toEqual(["one", "two", "approve?", "thanks"]);
+  });
+
+  it("of one method does not bring the chunks of another", async () => {
+    const idempotencyKey = "shared";
+    await chat("e").count({ to: 1 }, { idempotencyKey });
+    expect(
+      await Array.fromAsync(stream(chat("e")).approved(undefined, { idempotencyKey })),
+    ).toEqual([]);
   });
 
   it("reports a gap after an overflow, and delays no method", async () => {

@@ -32,6 +32,26 @@ export default class Booking extends OaaSObject {
     return await remote<Booking>("hotel.Booking", id).book({ cents: 1, waitMs: 600_000, eveMs: 0 });
   }
 
+  @method({ workflow: true })
+  async bookAtRandom() {
+    await remote<Booking>("hotel.Booking", "random").book({ cents: Math.random(), waitMs: 600_000, eveMs: 0 });
+  }
+
+  @method({ workflow: true })
+  async report() {
+    return await remote<Booking>(this.ref).slowly();
+  }
+
+  @method({ readonly: true })
+  async slowly() {
+    return await new Promise((resolve) => setTimeout(resolve, 6_000, "report"));
+  }
+
+  @method({ workflow: true })
+  async nap() {
+    await sleep("nap", { after: 600_000 });
+  }
+
   @method()
   async bookInTurn(id: string) {
     await remote<Booking>("hotel.Booking", id).book({ cents: 1, waitMs: 0, eveMs: 0 });

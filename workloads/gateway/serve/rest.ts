@@ -418,6 +418,9 @@ export class RestCall {
   }
 }
 
+/** On an `http` route, these headers belong to the method. */
+const METHODS_OWN: ReadonlySet<string> = new Set(["idempotency-key", "prefer"]);
+
 /** Starts to serve a request. */
 export function serveRest(
   exchange: Exchange,
@@ -428,11 +431,14 @@ export function serveRest(
   const template = match.kind === "route" ? match.route.template : match.template;
   const wish = parseTimeoutMs(exchange.headers);
   const timeoutMs = wish.kind === "ok" ? wish.timeoutMs : undefined;
-  const said = readCallHeaders((name) => headerOf(exchange, name));
+  const isToMethod = match.kind === "route" && isHttp(match.route);
+  const said = readCallHeaders((name) =>
+    isToMethod && METHODS_OWN.has(name) ? undefined : headerOf(exchange, name),
+  );
   const headers = said.kind === "ok" ? said.headers : undefined;
   const bodyBytesMax = match.kind === "route" ? BODY_BYTES_MAX[match.route.kind] : undefined;
   const call = new RestCall(exchange, options, { template, timeoutMs, headers, bodyBytesMax });
-  if (answeredForBrowser(call, match.kind === "route" && isHttp(match.route))) return;
+  if (answeredForBrowser(call, isToMethod)) return;
   if (match.kind === "fault") {
     call.fault(match.fault);
     return;

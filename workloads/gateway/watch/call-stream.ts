@@ -147,6 +147,7 @@ export class CallStream {
       partitionId: partition ?? 0,
       objectId: object,
       invocationId: pass?.outside === undefined ? key : scopedKey(pass.outside, key),
+      fnId: call.fn,
       cursor: this.#cursor,
       waits,
       awaitsEnd: this.#state === "stored",

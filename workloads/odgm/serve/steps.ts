@@ -110,7 +110,7 @@ export function answerSteps(
   const running = named?.secret === secret ? named : staged;
   if (request.$typeName === "oaas.EmitRequest") {
     if ((running ?? findStage()) === undefined) throw staleAttempt(id);
-    host.streams.append({ cls: collection.name, object, key: id }, request);
+    host.streams.append({ cls: collection.name, object, fn: request.fnId, key: id }, request);
     respond.ok([EMPTY_RESPONSE]);
   } else if (notes === undefined) {
     if (running === undefined || keyOfId(running.id) !== id) throw staleAttempt(id);

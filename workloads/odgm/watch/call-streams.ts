@@ -35,6 +35,7 @@ const BUFFER_BYTES = 1_024;
 export interface StreamedCall {
   readonly cls: string;
   readonly object: string;
+  readonly fn: string;
   readonly key: string;
 }
 
@@ -46,6 +47,8 @@ interface Poll {
   /** When the poll is answered without events, on the monotonic clock. */
   readonly endMs: number;
   readonly respond: Responder;
+  /** The index of the shard at which the call had no result. Set by each check of that. */
+  pendingAt?: number;
 }
 
 /** The streams of the calls that run on this member. */
@@ -99,7 +102,7 @@ export class CallStreams {
       throw refuse("OVERLOADED", `a data pod serves at most ${POLLS_MAX} streams`);
     }
     const waitMs = request.waits ? Math.min(STREAM_POLL_MS, call.timeoutMs / 2) : 0;
-    const streamed = { cls: collection.name, object, key: request.invocationId };
+    const streamed = { cls: collection.name, object, fn: request.fnId, key: request.invocationId };
     const endMs = this.#time.clock.monotonicMs() + waitMs;
     const poll = { request, collection, shard, call: streamed, endMs, respond };
     const name = nameOf(streamed);
@@ -134,7 +137,8 @@ export class CallStreams {
     }
   }
 
-  #responseTo({ request, collection, shard, call, endMs }: Poll): Uint8Array | undefined {
+  #responseTo(poll: Poll): Uint8Array | undefined {
+    const { request, collection, shard, call, endMs, pendingAt } = poll;
     const { clock } = this.#time;
     if (shard.lead.kind !== "here" || !collection.ownShards.includes(shard)) {
       throw refuse("NO_LEADER", "the partition has another leader now");
@@ -144,7 +148,9 @@ export class CallStreams {
     const { cursor, awaitsEnd } = request;
     const chunks = this.#buffers.get(nameOf(call))?.chunks;
     const events = chunks?.read(cursor) ?? (cursor === "" ? [] : [LOST_STREAM]);
-    const reader = awaitsEnd ? shard.invocations?.reader : undefined;
+    poll.pendingAt = shard.appliedIndex;
+    const mayHaveEnded = awaitsEnd && pendingAt !== poll.pendingAt;
+    const reader = mayHaveEnded ? shard.invocations?.reader : undefined;
     const hasEnded = reader && findByKey(reader, call, clock.nowMs())?.call.result !== undefined;
     if (events.length === 0 && hasEnded !== true && clock.monotonicMs() < endMs) return undefined;
     const fields = { events: [...events], hasEnded: hasEnded === true };
@@ -192,8 +198,8 @@ export class CallStreams {
   }
 }
 
-function nameOf({ cls, object, key }: StreamedCall): string {
-  return `${cls} ${key} ${object}`;
+function nameOf({ cls, object, fn, key }: StreamedCall): string {
+  return JSON.stringify([cls, object, fn, key]);
 }
 
 function decode(bytes: Uint8Array): ReadStreamRequest {

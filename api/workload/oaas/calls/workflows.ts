@@ -58,7 +58,7 @@ export function planWait(
   nowMs: number,
 ): BegunWait {
   const same = before?.kind === kind && before.name === name ? before : undefined;
-  const sinceMs = same?.sinceMs ?? nowMs;
+  const sinceMs = Math.min(same?.sinceMs ?? nowMs, nowMs);
   if (kind !== "call") {
     const untilMs = Math.min(atMs === 0 ? nowMs + afterMs : atMs, nowMs + WAIT_MS_MAX);
     return { kind, name, sinceMs, untilMs: same?.untilMs ?? untilMs };

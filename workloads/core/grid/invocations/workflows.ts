@@ -13,8 +13,10 @@ import { queueKey } from "./keys.ts";
 import { enqueue, findPendingCall, putInvocation } from "./records.ts";
 import { listWorkflow, readWorkflows } from "./workflow-records.ts";
 
-/** The least time between two checks of a condition, so that a busy object causes few. */
-const RECHECK_MS = 100;
+/**
+ * Two checks of a condition are this part of the time waited apart, so a busy object causes few.
+ */
+const RECHECK = { share: 0.01, minMs: 100, maxMs: 2_000 };
 
 /** The version of an object with all decided writes; 0 if the object does not exist. */
 export type VersionOf = (object: string) => number;
@@ -88,6 +90,9 @@ export function wakeWorkflows(
   }
 }
 
-function recheckAtMs({ resumedAtMs = 0 }: Invocation, latestMs: number, nowMs: number): number {
-  return Math.min(latestMs, Math.max(nowMs, Math.min(resumedAtMs, nowMs) + RECHECK_MS));
+function recheckAtMs(call: Invocation, latestMs: number, nowMs: number): number {
+  const { resumedAtMs = 0, wait } = call;
+  const shareMs = Math.floor((nowMs - (wait?.sinceMs ?? nowMs)) * RECHECK.share);
+  const pauseMs = Math.min(Math.max(shareMs, RECHECK.minMs), RECHECK.maxMs);
+  return Math.min(latestMs, Math.max(nowMs, Math.min(resumedAtMs, nowMs) + pauseMs));
 }

@@ -55,6 +55,8 @@ export class ChunkBuffer {
 
   append({ run, batch, items }: ChunkBatch): void {
     if (run === this.#latest?.run && batch <= this.#latest.batch) return;
+    // The earlier batches went to another leader, or to a buffer that was dropped.
+    if (this.#latest === undefined && batch > 1) this.#push("gap", "{}");
     this.#latest = { run, batch };
     for (const item of items) {
       if (item.kind === "gap") this.#push("gap", "{}");

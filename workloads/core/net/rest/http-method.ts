@@ -1,7 +1,6 @@
 // The headers that pass between the outside and an `http` method. All packages share the gateway's
 // origin, so no method may see another's credentials or set anything that applies to the origin.
 import type { HeaderSource } from "./headers.ts";
-import { isHeaderValue } from "./headers.ts";
 
 /** One header. Its name is in lower case. */
 export interface NamedHeader {
@@ -10,6 +9,8 @@ export interface NamedHeader {
 }
 
 const NAME = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/;
+/** A field value of RFC 9110, 5.5, which may have any byte above ASCII. */
+const VALUE = /^[\t\x20-\x7e\x80-\xff]*$/;
 const BEARER = /^\s*bearer(\s|$)/i;
 /** Headers of one connection (RFC 9110, 7.6.1), and those of the platform. */
 const NEVER_PASSED =
@@ -42,7 +43,7 @@ export function methodResponseHeaders(headers: readonly NamedHeader[]): Record<s
   const isPassed = passedWith(headers.find(({ name }) => name === "connection")?.value ?? "");
   const kept = headers.filter(
     ({ name, value }) =>
-      isPassed(name) && !NOT_ANSWERED.some((one) => one.test(name)) && isHeaderValue(value),
+      isPassed(name) && !NOT_ANSWERED.some((one) => one.test(name)) && VALUE.test(value),
   );
   const answered = Object.fromEntries(kept.map(({ name, value }) => [name, value]));
   const own = answered["content-security-policy"];

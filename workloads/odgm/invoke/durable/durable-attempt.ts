@@ -103,6 +103,8 @@ export class DurableAttempt implements RunningAttempt {
       this.#giveUp(new GrpcFailure(status.INTERNAL, "FUNCTION_STATUS", why), why);
     } else if (stored.wait?.isOrphaned === true) {
       this.#giveUp(orphaned(), failureText(orphaned()));
+    } else if (refusal?.code === "NO_FUNCTION" && this.secret !== undefined) {
+      this.#park(`the class has no workflow "${fn.name}" any more: restore it, or cancel the call`);
     } else if (refusal !== undefined) {
       this.#fail(refusal, refusal.code === "FUNCTION_DISABLED" ? "platform" : "workload");
     } else {
@@ -170,7 +172,7 @@ export class DurableAttempt implements RunningAttempt {
     const { suspension, isCodeChanged } = (this.secret !== undefined && this.#report) || {};
     if (this.isCancelled) this.#endCancelled();
     else if (suspension !== undefined) this.#suspend(suspension);
-    else if (isCodeChanged === true) this.#park();
+    else if (isCodeChanged === true) this.#park(this.#report?.failure?.message ?? "");
     else if (answer instanceof Uint8Array) {
       const response = withInvocationId(answer, keyOfId(this.id));
       if (isFinalStatus(responseStatus(answer))) this.#commit(response);
@@ -205,9 +207,9 @@ export class DurableAttempt implements RunningAttempt {
   }
 
   /** Keeps a workflow pending until other code runs it. It is never given up meanwhile. */
-  #park(): void {
+  #park(message: string): void {
     const { host, call, stored } = this.#begun;
-    const why = `${CODE_CHANGED}: ${this.#report?.failure?.message ?? ""}`;
+    const why = `${CODE_CHANGED}: ${message}`;
     host.failures.note(call, why);
     const dueMs = parkedUntilMs(stored, memberClock.nowMs());
     const retry = { dueMs, isInterrupted: true, failure: this.#failureOf(why) };

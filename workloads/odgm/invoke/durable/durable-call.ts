@@ -202,7 +202,7 @@ export function keyReused(id: string): GrpcFailure {
 /** The failure for a workflow that its object has no room for. */
 export function tooManyWorkflows({ object = "" }: Pick<LedCall, "object">): GrpcFailure {
   const text = `object "${object}" has ${WORKFLOWS_MAX} pending workflows, which is the limit`;
-  return refuse("INVALID_REQUEST", `${text}: start each workflow on an object of its own`);
+  return refuse("FUNCTION_BUSY", `${text}: spread the workflows over more objects`);
 }
 
 /**

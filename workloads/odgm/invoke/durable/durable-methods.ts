@@ -35,6 +35,8 @@ const CHECK_MS = 250;
  * A caller is answered before its deadline by this fraction of its timeout, within these bounds.
  */
 const MARGIN = { share: 0.1, minMs: 50, maxMs: 1_000 };
+/** A calling workflow is told after this long that its call goes on, so that it can suspend. */
+const WORKFLOW_WAIT_MS = { first: 4_000, again: 250 };
 /** The stored failures that a calling method takes as final. */
 const FINAL_REASONS: ReadonlySet<string> = new Set([
   "CALL_CANCELLED",
@@ -114,9 +116,11 @@ export class DurableMethods {
       call.waitMs - Math.min(Math.max(call.waitMs * share, minMs), maxMs, call.waitMs / 2);
     const isFree =
       call.fn.workflow || (turns.current(call) === undefined && holderAt(call) === undefined);
+    const isInTurn = isNested(call.headers);
+    const isOfWorkflow = !isInTurn && call.headers[RETRIED_BY_HEADER] === "durable";
     const waiter = this.#wait(
-      { call, fingerprint, respond, repeated, isNested: isNested(call.headers) },
-      waitMs,
+      { call, fingerprint, respond, repeated, isNested: isInTurn },
+      isOfWorkflow ? Math.min(waitMs, WORKFLOW_WAIT_MS[repeated ? "again" : "first"]) : waitMs,
     );
     const leave = (): void => void this.#leave(waiter);
     if ((stored?.result ?? stored?.durable ?? running) !== undefined) {

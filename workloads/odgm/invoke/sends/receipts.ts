@@ -13,8 +13,11 @@ import { isSend } from "./call-origin.ts";
 import type { AskOwners, OwnerState } from "./owner-questions.ts";
 import { OWNERS_MAX } from "./owner-questions.ts";
 
-/** A receipt whose owner may still exist is checked again after this time. */
-const KEPT_MS = 3_600_000;
+/**
+ * A receipt whose owner may still exist is checked again after an hour, or after a tenth of its
+ * age, because a workflow can wait for months.
+ */
+const KEPT = { minMs: 3_600_000, share: 0.1 };
 /**
  * The age at which an `unknown` owner counts as finished, because its retries and its dead letter
  * have expired.
@@ -81,12 +84,11 @@ export class Receipts {
     if (due.length === 0) return;
     this.#sweeping.add(at.shard);
     this.#askAll(at.collection.name, due, (states) => {
-      const untilMs = this.#time.clock.nowMs() + KEPT_MS;
       const receipts = due.map((receipt) => {
         const { id, atMs, owner } = receipt;
         return this.#mayDelete(at, receipt, states.get(owner))
           ? { id, atMs }
-          : { id, atMs, untilMs };
+          : { id, atMs, untilMs: this.#nextCheckMs(at, id) };
       });
       at.invocations.run({ command: { kind: "receipts", receipts }, place: "" }, (outcome) => {
         this.#sweeping.delete(at.shard);
@@ -100,8 +102,17 @@ export class Receipts {
   #mayDelete(at: LedPartition, { id, owner }: Receipt, state: OwnerState = "unknown"): boolean {
     if (this.#checks.has(owner)) return false;
     if (state !== "unknown") return state === "finished";
-    const call = this.#guard.run(() => findInvocation(at.invocations.reader, id, 0));
-    return (call?.atMs ?? 0) + ORPHAN_MS <= this.#time.clock.nowMs();
+    return (this.#storedAtMs(at, id) ?? 0) + ORPHAN_MS <= this.#time.clock.nowMs();
+  }
+
+  #nextCheckMs(at: LedPartition, id: string): number {
+    const nowMs = this.#time.clock.nowMs();
+    const ageMs = Math.min(nowMs - (this.#storedAtMs(at, id) ?? nowMs), ORPHAN_MS);
+    return nowMs + Math.max(KEPT.minMs, Math.floor(ageMs * KEPT.share));
+  }
+
+  #storedAtMs(at: LedPartition, id: string): number | undefined {
+    return this.#guard.run(() => findInvocation(at.invocations.reader, id, 0))?.atMs;
   }
 
   /** Asks for the states of the receipts' owners, with one request per object. */

@@ -6,6 +6,9 @@ import { runningBinding } from "./binding.ts";
  * stores nothing: a chunk is provisional until the call has returned. If the step or the method
  * that has emitted it runs again, the chunk is withdrawn. A step that is replayed emits nothing.
  *
+ * It finds its call by the code that calls it. A callback of a connection that several calls share
+ * belongs to the call that opened it, so use the `emit` of the {@link StepContext} there.
+ *
  * Throws in a readonly or stateless method, and for a value that cannot be stored or has more than
  * 64 KiB as JSON.
  *

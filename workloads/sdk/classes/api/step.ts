@@ -20,6 +20,8 @@ export interface StepOptions {
 export interface StepContext {
   /** Aborted when the step times out or its call is cancelled. */
   readonly signal: AbortSignal;
+  /** {@link emit} for this step. It also works in a callback of a connection that calls share. */
+  readonly emit: (value: unknown) => void;
 }
 
 /**

@@ -89,6 +89,8 @@ export async function until<Argument, Result>(
   if (unknown !== undefined) {
     return workflow.refuse(`until has no option ${unknown}: use argument, after or at`);
   }
+  if (after !== undefined && at !== undefined)
+    return workflow.refuse("until takes after or at, not both");
   const target = remoteMethodOf(method);
   if (target === undefined) {
     return workflow.refuse("until takes a readonly method of remote(this.ref), without calling it");

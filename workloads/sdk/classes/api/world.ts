@@ -113,7 +113,7 @@ export interface HostWorld extends World {
     send?: LaterCall,
   ): Promise<{ readonly isCancelled: boolean }>;
   /** Passes chunks to the listeners of the running call. Absent where calls have no listeners. */
-  emit?(ref: ObjectRef, callId: string, batch: ChunkBatch): Promise<void>;
+  emit?(ref: ObjectRef, callId: string, batch: ChunkBatch, method: string): Promise<void>;
   /** Resolves when the running call is being cancelled. Absent where no call can be. */
   awaitCancel?(ref: ObjectRef, callId: string, signal: AbortSignal): Promise<void>;
   /**

@@ -9,7 +9,7 @@ import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { FunctionError, isLockConflict, notNow, ObjectError } from "../../errors.ts";
 import type { ObjectRef } from "../api/object-ref.ts";
-import type { Step } from "../api/step.ts";
+import type { Step, StepContext } from "../api/step.ts";
 import { isOaaSError } from "../errors.ts";
 import type { ChunkSource } from "./emitter.ts";
 import { Emitter } from "./emitter.ts";
@@ -18,6 +18,7 @@ import type { MethodCall } from "./method-call.ts";
 import { authorsKey } from "./nested/keys.ts";
 import { NestedCalls } from "./nested/nested-calls.ts";
 import { Halt, Run, shielded } from "./run.ts";
+import type { Scope, StepBody } from "./steps/bodies.ts";
 import { refusingStep } from "./steps/options.ts";
 import { Steps } from "./steps/steps.ts";
 import { readYield, recordYield } from "./steps/yields.ts";
@@ -27,6 +28,8 @@ import { Suspended, Workflow } from "./workflow/workflow.ts";
 
 /** The most unreached steps that a report names. */
 const UNREACHED_MAX = 10;
+const OUTSIDE_STEPS: ChunkSource = { step: "", scope: "" };
+const LATE_EMIT = "in a callback of a shared connection, use the emit that the step is given";
 
 /** Wraps a thrown value, which may also be undefined. */
 interface Thrown {
@@ -64,20 +67,43 @@ export class Attempt {
   get step(): Step {
     const steps = this.#steps;
     if (steps === undefined) return refusingStep(this.#what.name);
-    return ((name, body, options) => this.#request(() => steps.step(name, body, options))) as Step;
+    return ((name, body, options) =>
+      this.#request(() => steps.step(name, this.#withEmit(body), options))) as Step;
+  }
+
+  /** Gives a step the `emit` that keeps to it, whatever code calls it. */
+  #withEmit(body: (key: string, context: StepContext) => unknown): StepBody {
+    return (key, context) => {
+      const scope = this.#steps?.scope;
+      const emit = (value: unknown): void => this.#emit(value, scope);
+      return body(key, Object.assign(context, { emit }));
+    };
   }
 
   /** The method's `emit`. */
   emit(value: unknown): void {
-    (this.#emitter ??= new Emitter(this.#what)).emit(value, this.#chunkSource());
+    this.#emit(value, this.#steps?.scope);
+  }
+
+  /** Withdraws the chunks outside of steps, because the method will run again. */
+  async withdrawChunks(): Promise<void> {
+    this.#emitter?.withdraw(OUTSIDE_STEPS);
+    await this.#emitter?.flush();
+  }
+
+  #emit(value: unknown, scope: Scope | undefined): void {
+    const { world, name, ref } = this.#what;
+    if (scope === undefined ? this.run.hasEnded : scope.state !== "running") {
+      world.warn(`${name} has called emit after it or its step had ended: ${LATE_EMIT}`, ref);
+    }
+    (this.#emitter ??= new Emitter(this.#what)).emit(value, this.#chunkSource(scope));
   }
 
   /** Undefined if the calling code has outlived its step or its run, or has emitted this before. */
-  #chunkSource(): ChunkSource | undefined {
-    const scope = this.#steps?.scope;
+  #chunkSource(scope: Scope | undefined): ChunkSource | undefined {
     if (scope !== undefined) return scope.state === "running" ? stepSource(scope.name) : undefined;
     if (this.run.hasEnded || this.run.abandonment !== undefined) return undefined;
-    if (this.workflow === undefined) return { step: "", scope: "" };
+    if (this.workflow === undefined) return OUTSIDE_STEPS;
     const { isRepeating, position } = this.workflow.replay;
     return isRepeating ? undefined : { step: "", scope: `$${position}` };
   }
@@ -170,7 +196,7 @@ export class Attempt {
     const keys =
       given === undefined
         ? this.#nested.nextKeys(callee)
-        : { key: authorsKey(this.#what, target, given), isAuthorsKey: true };
+        : { key: authorsKey(this.#what, target, method, given), isAuthorsKey: true };
     const queueing = { ...keys, signal: this.run.signal };
     const { world } = this.#what;
     return this.write(keys.key, () => world.send(target, method, callee.payload, queueing));
@@ -196,6 +222,8 @@ export class Attempt {
         if (!(cause instanceof Halt)) run.abandon(cause);
       });
     }
+    const hasFailed = run.abandonment !== undefined || ("error" in end && !isFinalError(end.error));
+    if (hasFailed) this.#emitter?.withdraw(OUTSIDE_STEPS);
     if (this.#emitter !== undefined) await this.#emitter.flush();
     stopWatching?.();
     this.#steps?.close();

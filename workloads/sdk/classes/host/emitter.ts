@@ -49,7 +49,7 @@ export class Emitter {
     this.#add({ ...source, kind: "chunk", value: json, types: note });
   }
 
-  /** Withdraws the chunks of a step that has failed. */
+  /** Withdraws the chunks of a step or a run that has failed. */
   withdraw(source: ChunkSource): void {
     if (this.#scopes.delete(source.scope)) this.#add({ ...GAP, ...source, kind: "withdraw" });
   }
@@ -77,14 +77,14 @@ export class Emitter {
   }
 
   async #post(id: string): Promise<void> {
-    const { world, ref } = this.#what;
+    const { world, ref, name } = this.#what;
     // The chunks that the method emits without a pause share one batch.
     await Promise.resolve();
     try {
       while (this.#items.length > 0) {
         const batch = { run: this.#run, batch: (this.#batches += 1), items: this.#items.splice(0) };
         this.#bytes = 0;
-        await world.emit?.(ref, id, batch);
+        await world.emit?.(ref, id, batch, name);
       }
     } catch (cause: unknown) {
       this.#drop();

@@ -22,7 +22,7 @@ import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
 import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import { CANCEL_POLL_MS } from "#api/workload/oaas/calls/attempts.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
-import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
+import { RETRIED_BY_HEADER, STILL_RUNNING_TEXT } from "#api/workload/oaas/calls/durable.ts";
 import { GrpcCode, isNotDone } from "#api/workload/reasons.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import {
@@ -58,6 +58,7 @@ import { TargetProbe } from "./target-probe.ts";
 import type { Upload, UploadWish } from "../api/upload.ts";
 import { isPlainObject } from "../state/values.ts";
 import { Warnings } from "./warnings.ts";
+import { reportStored } from "./workflow/stored-calls.ts";
 import type { HostWorld, LogLevel, Queueing, ReadOptions, Sealed } from "../api/world.ts";
 
 const CALL_MS = 30_000;
@@ -170,8 +171,13 @@ export class GridWorld implements HostWorld {
   }
 
   /** The member ignores a repeated batch. Chunks are provisional, so they get little time. */
-  async emit(ref: ObjectRef, callId: string, { run, batch, items }: ChunkBatch): Promise<void> {
-    const fields = { ...callScope(ref, callId), run, batch, items: [...items] };
+  async emit(
+    ref: ObjectRef,
+    callId: string,
+    { run, batch, items }: ChunkBatch,
+    fnId: string,
+  ): Promise<void> {
+    const fields = { ...callScope(ref, callId), fnId, run, batch, items: [...items] };
     const request = create(EmitRequestSchema, fields);
     const options = { headers: handedOn(), timeoutMs: EMIT_MS };
     await withRetries(() => this.#steps.emit(request, options).catch(throwAsObjectError), EMIT_MS);
@@ -252,7 +258,13 @@ export class GridWorld implements HostWorld {
   ): Promise<void> {
     const retrier = isAuthorsKey === true ? { [RETRIED_BY_HEADER]: "outside" } : {};
     const headers = { [PREFER_HEADER]: "respond-async", ...retrier };
-    await this.#call(ref, method, payload, { key, formerKey, signal, headers });
+    await this.#call(ref, method, payload, { key, formerKey, signal, headers }).catch(
+      (cause: unknown) => {
+        // A provider may change the body of an event that it delivers again.
+        const isReused = cause instanceof GrpcFailure && cause.code === "KEY_REUSED";
+        if (!isReused || isAuthorsKey !== true) throw cause;
+      },
+    );
   }
 
   async seal(
@@ -321,6 +333,7 @@ export class GridWorld implements HostWorld {
           headers = plain;
           continue;
         }
+        if (cause.message.endsWith(STILL_RUNNING_TEXT)) reportStored();
         const outcome = outcomeOf(cause);
         if (outcome === "refused" && mayHaveRun && sealFor(cause) === undefined) {
           const text = `${method} on ${ref} may have run before it was refused: ${cause.message}`;

@@ -57,8 +57,9 @@ const TRIES = 5;
  */
 const ANSWER_MS = 1_000;
 const ANSWER_SHARE = 1 / 20;
-const NOT_STORED =
-  "is a workflow, but this call was not stored as one: it is older, or call format 2 is deferred";
+const NOT_STORED = "is a workflow, but this call is older, or call format 2 is deferred";
+const KEEP_KIND =
+  "restore the method until its calls have ended, and give the new one another name";
 const STORED = "is no longer a workflow, but this call was stored as one";
 
 /** A handler per decorated method of the class; no other name can be called. */
@@ -99,7 +100,10 @@ function handlerOf(hosted: HostedClass, name: string, options: MethodOptions): F
       );
     }
     if ((options.workflow === true) !== (call.terms?.workflow !== undefined)) {
-      throw needsRollout(options.workflow === true ? `${name} ${NOT_STORED}` : `${name} ${STORED}`);
+      const text = `${name} ${options.workflow === true ? NOT_STORED : STORED}`;
+      // No rollout changes a stored call, so that one fails until it is given up.
+      if (call.durable === undefined) throw needsRollout(text);
+      throw new FunctionError("SYSTEM_ERROR", `${text}: ${KEEP_KIND}`);
     }
     const ref = ObjectRef.from(call.class, call.partition, call.object ?? "none");
     const what: MethodCall = { ...hosted, name, options, ref, call, endMs };
@@ -196,6 +200,7 @@ async function callWithRetries(what: MethodCall): Promise<Answer> {
       const isOfState = !isStateless && !isFatal && cause instanceof ObjectError;
       if (isOfState && isPassing(what, cause)) throw stateAway(cause);
       const isRace = isOfState && cause.code === "VERSION_MISMATCH";
+      if (isRace) await attempt.withdrawChunks();
       if (isRace && isRepeatable(what, attempt.run) && tries < TRIES) continue;
       throw completedFailure(what, attempt, cause);
     }

@@ -92,7 +92,7 @@ describe("a workflow", () => {
     expect(await notes()).toEqual(["nobody"]);
   });
 
-  it("sees an event that came before its wait, and passes the argument of the condition", async () => {
+  it("sees an event that came before its wait, and passes its argument", async () => {
     const { item } = open((self) => until("two", self.hasNotes, { argument: 2, after: 0 }));
     await item.invoke("note", 1);
     expect(await item.invoke("run")).toBeNull();
@@ -220,7 +220,7 @@ describe("code that no longer leads to the recorded steps", () => {
       await sleep("eve", { after: DAY });
     });
     await expect(item.invoke("run")).rejects.toThrow(
-      "take every time and random value from a step",
+      "put every pause, time and random value into a step",
     );
     expect(await notes()).toHaveLength(1);
   });
@@ -431,5 +431,52 @@ describe("emit", () => {
     await expect(open(() => emit("x".repeat(65_535)), {}).item.invoke("run")).rejects.toThrow(
       "emit it in parts",
     );
+  });
+});
+
+describe("natural code of a workflow", () => {
+  it("fails for a send to a missing method, even if it does not await it", async () => {
+    const { item } = open(async function () {
+      void send(remote("t.Missing", "x")).note?.(1);
+      await sleep("nap", { after: DAY });
+    });
+    await expect(item.invoke("run")).rejects.toThrow("the test has no class t.Missing");
+  });
+
+  it("sleeps after a Promise.all whose other branch is still running", async () => {
+    const { item } = open(async function (self) {
+      const slow = async () => {
+        await this.step("slow", () => new Promise((resolve) => setTimeout(resolve, 10)));
+        await self.note("slow");
+      };
+      const refused = this.step("refused", () => Promise.reject(new OaaSError("no")));
+      await Promise.all([refused, slow()]).catch(() => sleep("retry", { after: DAY }));
+      return await self.note("awake");
+    });
+    expect(await item.invoke("run")).toBe(2);
+  });
+
+  it("keeps the chunks of a shared connection with the step that owns them", async () => {
+    const jobs: (() => void)[] = [];
+    const connection = setInterval(() => jobs.shift()?.(), 1);
+    const { world, item } = open(async function () {
+      await this.step("model", (_key, { emit }) => {
+        return new Promise((resolve) => jobs.push(() => resolve(emit("word"))));
+      });
+    });
+    await item.invoke("run").finally(() => clearInterval(connection));
+    expect(world.emitted("t.Item", "a")).toEqual(["word"]);
+  });
+
+  it("withdraws the chunks of a failed attempt, although the next one emits none", async () => {
+    let runs = 0;
+    const body = (): void => {
+      if ((runs += 1) > 2) return;
+      emit("draft");
+      throw new Error("down");
+    };
+    const { world, item } = open(body, { durable: true });
+    await item.invoke("run");
+    expect(world.emitted("t.Item", "a")).toEqual([]);
   });
 });

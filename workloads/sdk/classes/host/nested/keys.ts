@@ -55,8 +55,13 @@ export function keysOf(
 }
 
 /** The key of a send that its author has named. All calls of the sending class share it. */
-export function authorsKey({ world, ref }: MethodCall, target: ObjectRef, key: string): string {
-  return digestOf(["send", world.namespace, ref.cls, target.cls, key]).toString("base64url");
+export function authorsKey(
+  { world, ref }: MethodCall,
+  { cls, id }: ObjectRef,
+  method: string,
+  key: string,
+): string {
+  return digestOf(["send", world.namespace, ref.cls, cls, id, method, key]).toString("base64url");
 }
 
 function unscopedKey(id: string, tail: string): string {

@@ -15,7 +15,7 @@ const STEP_TIMEOUT_MS = 300_000;
 const POLL_AFTER_MS = 250;
 
 /** The function of a step. */
-export type StepBody = (key: string, context: StepContext) => unknown;
+export type StepBody = (key: string, context: Pick<StepContext, "signal">) => unknown;
 
 /** One run of a step's function. */
 export interface Scope {
@@ -96,7 +96,7 @@ export class Bodies {
 
   async #timed(
     scope: Scope,
-    body: (context: StepContext) => unknown,
+    body: (context: Pick<StepContext, "signal">) => unknown,
     { timeout = this.#defaultTimeoutMs() }: StepOptions,
   ): Promise<unknown> {
     const controller = new AbortController();

@@ -309,12 +309,11 @@ export class Steps {
     const startedAtMs = Date.now();
     this.openTasks.add(task, startedAtMs);
     if (task.callee !== undefined) this.#bodies.watchCancel();
-    const onEnded = this.gate?.begin(task);
-    const settled = await task.effect(name).then(
+    const effect = this.gate?.perform(task, () => task.effect(name)) ?? task.effect(name);
+    const settled = await effect.then(
       (value): Settled => ({ value }),
       (error: unknown): Settled => ({ error }),
     );
-    onEnded?.();
     if ("error" in settled && settled.error instanceof Halt) throw settled.error;
     this.openTasks.delete(task);
     const number = this.journal.nextNumber();

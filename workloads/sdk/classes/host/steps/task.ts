@@ -39,8 +39,8 @@ export interface TaskGate {
   reach(task: Task): void;
   /** Returns a promise that a task without a record must await; it rejects with Halt. */
   admit(task: Task): Promise<void> | undefined;
-  /** Called when the effect of a task begins. The returned function is called when it has ended. */
-  begin(task: Task): () => void;
+  /** Runs the effect of a task. */
+  perform(task: Task, effect: () => Promise<unknown>): Promise<unknown>;
 }
 
 /** The value or the error of a task. */

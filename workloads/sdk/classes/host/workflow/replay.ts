@@ -17,7 +17,7 @@ const STUCK_MS = 1_000;
 const NAMED_MAX = 3;
 const FIX =
   "restore the code up to there, and put the change into a workflow of another name; " +
-  "if the code is unchanged, take every time and random value from a step";
+  "if the code is unchanged, put every pause, time and random value into a step";
 
 /** The error of an attempt whose code has not reached the recorded steps. */
 export class CodeChanged extends Error {}

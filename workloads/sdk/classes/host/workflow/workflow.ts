@@ -2,6 +2,7 @@
 // wait that is not over abandons the run, so its promise never settles and no `catch` or `finally`
 // runs. The member then suspends the call, and a later attempt replays the method up to that wait.
 import { clearTimeout, setTimeout } from "node:timers";
+import { setImmediate } from "node:timers/promises";
 
 import { stepTitleOf } from "#api/workload/oaas/calls/step-records.ts";
 import type { Suspension, WorkflowTerms } from "#api/workload/oaas/calls/workflows.ts";
@@ -22,9 +23,10 @@ import { assertStep } from "../steps/options.ts";
 import type { Steps } from "../steps/steps.ts";
 import type { Task, TaskGate } from "../steps/task.ts";
 import { Replay } from "./replay.ts";
+import { watchingStored } from "./stored-calls.ts";
 
-/** A workflow that only awaits nested calls suspends after this long; sooner the second time. */
-const PATIENCE_MS = { first: 5_000, repeated: 1_000 };
+/** A workflow suspends when it has awaited nothing but stored calls for this long. */
+const PATIENCE_MS = 1_000;
 const NO_TIME = { atMs: 0, afterMs: 0, version: 0 };
 
 /** Ends a run at a wait. */
@@ -57,10 +59,13 @@ export class Workflow implements WorkflowBinding, TaskGate {
   readonly #parts: WorkflowParts;
   /** The steps and nested calls that the method has asked for, and that have not settled. */
   #requests = 0;
+  /** Whether one of those has settled while others were open, as in Promise.race. */
+  #hasLeftRequests = false;
   /** The label of the wait that has not settled. */
   #waiting: string | undefined;
-  /** The tasks whose effect is running, and the timer that is set while all are nested calls. */
-  readonly #effects = new Set<Task>();
+  /** The tasks whose effect is running, and whether each is a call that its target has stored. */
+  readonly #effects = new Map<Task, boolean>();
+  /** Set while all of those are stored calls. */
   #patience: NodeJS.Timeout | undefined;
   /** Settles when the latest send is stored. Each send awaits the one before it. */
   #lastSend: Promise<unknown> = Promise.resolve();
@@ -79,6 +84,7 @@ export class Workflow implements WorkflowBinding, TaskGate {
       return await start();
     } finally {
       this.#requests -= 1;
+      this.#hasLeftRequests = this.#requests > 0;
     }
   }
 
@@ -101,8 +107,9 @@ export class Workflow implements WorkflowBinding, TaskGate {
       await previous;
       run.assertAlive(true);
       const isOwn = ref.cls === own.cls && this.#what.methods.has(method);
-      const refusal = await world.refusalOf(ref, isOwn ? undefined : method);
-      if (refusal !== undefined) throw new Error(`send of ${method} on ${ref}: ${refusal}`);
+      // The method may not await its send, so a failure must end the attempt to be noticed.
+      const refusal = await world.refusalOf(ref, isOwn ? undefined : method).catch(messageOf);
+      if (refusal !== undefined) throw run.abandon(`send of ${method} on ${ref}: ${refusal}`);
       return null;
     };
     const title = `send of ${method} to ${ref}`;
@@ -126,6 +133,7 @@ export class Workflow implements WorkflowBinding, TaskGate {
   }
 
   reach(task: Task): void {
+    if (task.callee !== undefined) this.#parts.steps.journal.reach(startOf(task));
     this.replay.reach(task);
   }
 
@@ -133,16 +141,20 @@ export class Workflow implements WorkflowBinding, TaskGate {
     return this.replay.admit(task);
   }
 
-  /** The method's timer pauses during a nested call, whose wait the patience limits. */
-  begin(task: Task): () => void {
+  /** The method's timer pauses during a nested call, which has a time limit of its own. */
+  async perform(task: Task, effect: () => Promise<unknown>): Promise<unknown> {
     const resume = this.#parts.run.pause();
-    this.#effects.add(task);
+    this.#effects.set(task, false);
     this.#restartPatience();
-    return () => {
+    let noting: Promise<void> | undefined;
+    const onStored = (): void => void (noting ??= shielded(this.#noteStored(task)));
+    try {
+      return await (task.callee === undefined ? effect() : watchingStored(onStored, effect));
+    } finally {
       resume();
       this.#effects.delete(task);
       this.#restartPatience();
-    };
+    }
   }
 
   /** Parks the call if its method has ended before the records did. */
@@ -160,6 +172,7 @@ export class Workflow implements WorkflowBinding, TaskGate {
     steps.assertUnused(name, label);
     if (condition !== undefined) this.#assertOwnReadonly(label, condition);
     const deadline = deadlineOf(when ?? (condition && { after: WAIT_MS_MAX }));
+    if (this.#hasLeftRequests && steps.current === undefined) await this.#awaitRequests();
     if (this.#waiting !== undefined || this.#requests > 0) this.#refuseOverlap(label);
     const effect = async (): Promise<unknown> => {
       const { value, version = 0n } = condition === undefined ? {} : await this.#check(condition);
@@ -201,18 +214,43 @@ export class Workflow implements WorkflowBinding, TaskGate {
     return this.refuse(`${label} overlaps with a step, a nested call or another wait: ${fix}`);
   }
 
-  #restartPatience(): void {
-    const { run, terms } = this.#parts;
-    clearTimeout(this.#patience);
-    const tasks = [...this.#effects];
-    const [first] = tasks;
-    if (first === undefined || tasks.some(({ callee }) => callee === undefined)) return;
-    const name = stepTitleOf(first.slot, first.callee);
-    const isRepeated = terms.wait?.kind === "call" && terms.wait.name === name;
-    // The next attempt repeats the calls under their keys, as after a crash.
-    const suspend = (): void => run.abort(new Suspended({ kind: "call", name, ...NO_TIME }));
-    this.#patience = setTimeout(suspend, isRepeated ? PATIENCE_MS.repeated : PATIENCE_MS.first);
+  /** Awaits the branches that a Promise.race or a failed Promise.all has left running. */
+  async #awaitRequests(): Promise<void> {
+    while (this.#requests > 0) {
+      await this.#parts.steps.drain();
+      await setImmediate();
+    }
   }
+
+  /** The record parks code that would later make this call with another argument, and so again. */
+  async #noteStored(task: Task): Promise<void> {
+    const { journal } = this.#parts.steps;
+    if (task.around !== undefined) return;
+    if (journal.get(startOf(task)) === undefined) {
+      const step = `start of ${stepTitleOf(task.slot, task.callee)}`;
+      await journal.add(startOf(task), step, { kind: "value", note: "", json: "null", step });
+    }
+    if (this.#effects.has(task)) this.#effects.set(task, true);
+    this.#restartPatience();
+  }
+
+  #restartPatience(): void {
+    clearTimeout(this.#patience);
+    const [first] = this.#effects.keys();
+    if (first === undefined || [...this.#effects.values()].includes(false)) return;
+    const name = stepTitleOf(first.slot, first.callee);
+    // The next attempt repeats the calls under their keys, as after a crash.
+    const suspension = { kind: "call", name, ...NO_TIME } as const;
+    this.#patience = setTimeout(
+      () => this.#parts.run.abort(new Suspended(suspension)),
+      PATIENCE_MS,
+    );
+  }
+}
+
+/** The name of the record that a nested call has begun. */
+function startOf({ slot }: Task): string {
+  return `${slot}.start`;
 }
 
 /** Validates the time of a wait. `at` is passed on, so the runner's clock cannot shift it. */
