@@ -614,6 +614,45 @@ spec:
                         name. The operator sets it in the OdgmCollection. Not served in
                         ClassRuntime: the operator derives it from the class's code. Default false."
                       type: boolean
+                    indexes:
+                      description: "The indexes that its code declares, the oldest first. The operator sets them in the
+                        OdgmCollection. Not served in ClassRuntime: the operator derives them from
+                        the class's code."
+                      type: array
+                      items:
+                        description: An index on fields of a class's objects.
+                        type: object
+                        properties:
+                          fields:
+                            description: The fields, in the order by which they sort.
+                            type: array
+                            items:
+                              description: The name or the initial value of an indexed field.
+                              type: string
+                              maxLength: 1024
+                            minItems: 1
+                            maxItems: 4
+                            x-kubernetes-list-type: atomic
+                          initial:
+                            description: For each field, the JSON of the value that counts while an object has not stored it.
+                            type: array
+                            items:
+                              description: The name or the initial value of an indexed field.
+                              type: string
+                              maxLength: 1024
+                            maxItems: 4
+                            x-kubernetes-list-type: atomic
+                          name:
+                            description: The name by which queries choose it. Two versions of the code may give it different
+                              fields.
+                            type: string
+                            maxLength: 63
+                        required:
+                          - fields
+                          - initial
+                          - name
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
                     keys:
                       description: Declared entries of the state; undeclared ones are allowed.
                       type: array

@@ -55,6 +55,7 @@ export const REASON_ROWS = {
   // The request is invalid.
   INVALID_REQUEST: { code: invalidArgument, http: 400 },
   INVALID_OBJECT_ID: { code: invalidArgument, http: 400 },
+  INVALID_QUERY: { code: invalidArgument, http: 400 },
   INVALID_KEY: { code: invalidArgument, http: 400, rest: "KEY_ERROR" },
   /** A value is not of the type that its class declares, or a required entry is missing. */
   INVALID_ENTRY: { code: invalidArgument, http: 400 },
@@ -165,6 +166,8 @@ export const REASON_ROWS = {
   WINDOW_FULL: { code: resourceExhausted, http: 503, later: true },
   /** The Secret with the keys of the class's bucket is not mounted, or lacks a key. */
   FILES_UNAVAILABLE: { code: failedPrecondition, http: 503, later: true },
+  /** A partition is still building the index of a query. */
+  INDEX_NOT_READY: { code: unavailable, http: 503, later: true },
   STORAGE_FULL: { code: resourceExhausted, http: 507 },
   /** A commit failed, so writes that were in flight may or may not be on the disk. */
   STORE_SUSPECT: { code: unavailable, http: 503, later: true },

@@ -13,7 +13,14 @@ import type {
   Time,
 } from "../../meta/index.ts";
 
-import type { Access, BindingName, HttpVerb, ObjectIds, ResolvedClass } from "./class-spec.ts";
+import type {
+  Access,
+  BindingName,
+  HttpVerb,
+  ObjectIds,
+  IndexDefinition,
+  ResolvedClass,
+} from "./class-spec.ts";
 import type { CollectionShape, ShardType } from "./collection-spec.ts";
 import type { DurableCalls } from "./durable-calls.ts";
 import type { FunctionName, FunctionSpec } from "./function-spec.ts";
@@ -235,6 +242,13 @@ export interface ClassRuntimeStatus extends StatusBase {
    * @maxLength 128
    */
   readonly codeRevision?: string;
+  /**
+   * The indexes that the pods of its code declare, the oldest first.
+   *
+   * @maxItems 32
+   * @x-kubernetes-list-type atomic
+   */
+  readonly indexes?: readonly IndexDefinition[];
   /** Set once code with migrations has served. */
   readonly migrations?: MigrationCounts;
   /**

@@ -509,4 +509,44 @@ export interface ResolvedClass extends ClassBody {
    * from the class's code. Default false.
    */
   readonly hasTables?: boolean;
+  /**
+   * The indexes that its code declares, the oldest first. The operator sets them in the
+   * OdgmCollection. Not served in ClassRuntime: the operator derives them from the class's code.
+   *
+   * @maxItems 32
+   * @x-kubernetes-list-type atomic
+   */
+  readonly indexes?: readonly IndexDefinition[];
 }
+
+/** An index on fields of a class's objects. */
+export interface IndexDefinition {
+  /**
+   * The name by which queries choose it. Two versions of the code may give it different fields.
+   *
+   * @maxLength 63
+   */
+  readonly name: string;
+  /**
+   * The fields, in the order by which they sort.
+   *
+   * @minItems 1
+   * @maxItems 4
+   * @x-kubernetes-list-type atomic
+   */
+  readonly fields: readonly IndexText[];
+  /**
+   * For each field, the JSON of the value that counts while an object has not stored it.
+   *
+   * @maxItems 4
+   * @x-kubernetes-list-type atomic
+   */
+  readonly initial: readonly IndexText[];
+}
+
+/**
+ * The name or the initial value of an indexed field.
+ *
+ * @maxLength 1024
+ */
+export type IndexText = string;

@@ -1,8 +1,10 @@
 // The report in which the runner lists a class's methods for the operator. It is the termination
 // message of a pod's init container, which holds 4,096 bytes. This file also has the names and
 // limits that the runner shares with the gateway, the data pods and the command line.
+import type { IndexDefinition } from "../../../oaas/v1alpha1/index.ts";
 import type { HttpVerb } from "../calls/http.ts";
 import { HTTP_VERBS } from "../calls/http.ts";
+import { encodeIndexes, parseIndexes } from "./indexes.ts";
 
 /** Maximum size of a container's termination message. */
 export const REPORT_BYTES_MAX = 4096;
@@ -62,6 +64,7 @@ export interface CodeReport {
   readonly methods: readonly CodeMethod[];
   /** The class has a `Table` field. */
   readonly hasTables?: boolean;
+  readonly indexes?: readonly IndexDefinition[];
   /** The length of the class's list of migrations; absent if that is 0. */
   readonly migrations?: number;
   /** The highest format of stored calls that the runner supports; absent for the first one. */
@@ -75,10 +78,11 @@ const NAME = /^[A-Za-z_][A-Za-z0-9_]{0,127}$/;
  * The flags are `s` (stateless), `r` (readonly), `d` (durable), `h` (hold), `i` (interleave), `aN`
  * (attempts), `w` (workflow), `vN` (a bit per HTTP method), `n` (Internal) and `p` (Private). Only
  * the first word has the last part, with `t` (tables), `mN` (migrations) and `fN` (call format).
- * Older operators ignore what they do not know.
+ * Its indexes follow as a further part. Older operators ignore what they do not know.
  */
 export function encodeCodeReport(report: CodeReport): string {
-  const ofClass = encodeFlags({ t: report.hasTables, m: report.migrations, f: report.callFormat });
+  const { hasTables: t, migrations: m, callFormat: f, indexes } = report;
+  const ofClass = `${encodeFlags({ t, m, f })}:${indexes ? encodeIndexes(indexes) : ""}`;
   const words = report.methods.map((method, at) => {
     const { name, stateless: s, readonly: r, durable: d, hold, attempts, timeoutMs } = method;
     const { workflow: w, http = [], access } = method;
@@ -108,7 +112,8 @@ export function parseCodeReport(text: string): CodeReport | undefined {
   if (head !== "methods" || words.length === 0) return undefined;
   const methods = words.map(parseMethod);
   if (!methods.every(({ name }) => NAME.test(name))) return undefined;
-  const ofClass = words[0]?.split(":")[3] ?? "";
+  const [ofClass = "", declared = ""] = words[0]?.split(":").slice(3) ?? [];
+  const indexes = parseIndexes(declared);
   const migrations = parseCount(ofClass, "m");
   const callFormat = parseCount(ofClass, "f");
   return {
@@ -116,6 +121,7 @@ export function parseCodeReport(text: string): CodeReport | undefined {
     ...(ofClass.includes("t") ? { hasTables: true } : {}),
     ...(migrations > 0 ? { migrations } : {}),
     ...(callFormat > 0 ? { callFormat } : {}),
+    ...(indexes === undefined ? {} : { indexes }),
   };
 }
 
@@ -146,12 +152,14 @@ function parseMethod(word: string): CodeMethod {
 export function mstProblemOf({
   methods,
   hasTables,
+  indexes = [],
   migrations = 0,
 }: CodeReport): string | undefined {
   const used = [
     ...(methods.some((one) => one.durable === true && !one.workflow) ? ["durable methods"] : []),
     ...(methods.some(({ workflow }) => workflow === true) ? ["workflows"] : []),
     ...(hasTables === true ? ["tables"] : []),
+    ...(indexes.length > 0 ? ["indexes"] : []),
     ...(migrations > 0 ? ["migrations"] : []),
   ];
   if (used.length === 0) return undefined;

@@ -17,7 +17,7 @@ export { pageWithDefaults, withDefaults } from "./defaults.ts";
 export type { EntryPage } from "./defaults.ts";
 export { blobNameOf, blobOwnerOf, commitProblem, isBlobOf, issueBlobName } from "./files.ts";
 export type { FileEntry } from "./files.ts";
-export { entryOfJson, jsonOfEntry } from "./json.ts";
+export { dataOf, entryOfJson, jsonOfEntry } from "./json.ts";
 export { notAName, parseName } from "./references.ts";
 export type { RelatedClasses } from "./references.ts";
 export { parseTables } from "./tables.ts";

@@ -5,6 +5,7 @@ import { base64Encode } from "@bufbuild/protobuf/wire";
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { KeyType } from "#api/oaas/v1alpha1/index.ts";
 import { entryValueOfJson } from "#api/workload/oaas/classes/entry-values.ts";
+import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 
 /** Returns the JSON value of an entry. Bytes that are not valid text are encoded as base64. */
 export function jsonOfEntry(
@@ -28,4 +29,13 @@ export function jsonOfEntry(
  */
 export function entryOfJson(type: KeyType | undefined, text: string): Uint8Array | undefined {
   return type === undefined ? utf8Encode(text) : entryValueOfJson(type, text);
+}
+
+/** The data of an encoded oprc.ValData. */
+export function dataOf(value: Uint8Array): Uint8Array {
+  let data: Uint8Array = new Uint8Array(0);
+  scanFields(value, (number, _varint, bytes) => {
+    if (number === 1) data = bytes;
+  });
+  return data;
 }

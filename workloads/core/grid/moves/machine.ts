@@ -72,6 +72,8 @@ export interface MoveHost {
   adopt(key: Uint8Array, value: Uint8Array): boolean;
   /** Returns the keys outside an object's key range that must be deleted with the object. */
   beside(shard: number, id: string): readonly Uint8Array[];
+  /** Reports the objects that a command has changed in `writer`, for the shard's indexes. */
+  changed?(ids: Iterable<string>, writer: RecordWriter): void;
 }
 
 /** The record kind under which the slot ledger is stored. The shard types define the others. */
@@ -196,6 +198,7 @@ export class SlotMoves {
           if (change.kind === "wipe") objects -= wipe(writer, change.id, scanned.get(change.id));
           else objects += this.applyChange(change, writer);
         }
+        this.host.changed?.(objectsOf(command.changes, writer.number), writer);
         // A restore can also delete objects that it did not copy here. Those were counted as
         // served, so any deficit is subtracted from the served objects instead of the move's count.
         const copiedObjects =
@@ -282,6 +285,7 @@ export class SlotMoves {
         if (writer.get(key) !== undefined) writer.set(key, undefined);
       }
     }
+    this.host.changed?.(batch.ids, writer);
     this.currentLedger.cleaned(id, last);
     return this.saveLedger(writer, { kind: last === undefined ? "done" : "more" }, objects);
   }
@@ -297,6 +301,15 @@ export class SlotMoves {
     const small = new Map([...objects].filter(([, { bytes }]) => bytes <= SMALL_BYTES_MAX));
     return { small, cutId, ids: all.filter((object) => isMoving(slotOf(this.hasher, object))) };
   }
+}
+
+/** The objects that a part changes. They are found only if the result is read. */
+function* objectsOf(changes: readonly PartChange[], shard: number): Iterable<string> {
+  const ids = changes.map((change) => {
+    if (change.kind === "wipe") return change.id;
+    return change.key[0] === 0 ? "" : parseKey(withShardPrefix(shard, change.key)).id;
+  });
+  yield* new Set(ids.filter((id) => id !== ""));
 }
 
 /** The keys of the objects after the object `after`, or of all objects if that is empty. */

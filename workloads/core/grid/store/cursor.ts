@@ -1,10 +1,10 @@
 // Cursors of listings. A cursor is opaque to the caller and valid only for the listing that issued
 // it. It holds a position rather than an item, so it survives the deletion of that item.
 //
-//   | 0x01 | kind u8: 'o', 'v' or 'r' | length of scope u8 | scope | position, UTF-8 |
+//   | 0x01 | kind u8: 'o', 'v', 'r', 'q' or 'p' | length of scope u8 | scope | position, UTF-8 |
 //
 // Scope is the object id of ListValues and empty for ListObjects. Kind 'r' is a ListValues in
-// reverse order.
+// reverse order. Kinds 'q' and 'p' are a query and its reverse, whose scope names the index.
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 
 const VERSION = 1;
@@ -12,7 +12,11 @@ const VERSION = 1;
 /** Which listing a cursor belongs to. */
 export type CursorScope =
   | { readonly kind: "objects" }
-  | { readonly kind: "values"; readonly id: string; readonly reverse?: boolean | undefined };
+  | {
+      readonly kind: "values" | "query";
+      readonly id: string;
+      readonly reverse?: boolean | undefined;
+    };
 
 /** Encodes a cursor that continues a listing after `position`. */
 export function encodeCursor(scope: CursorScope, position: string): Uint8Array {
@@ -44,5 +48,6 @@ export function pageLimit(asked: number): number {
 
 function parts(scope: CursorScope): { readonly kind: number; readonly name: Uint8Array } {
   if (scope.kind === "objects") return { kind: 0x6f, name: new Uint8Array(0) };
-  return { kind: scope.reverse === true ? 0x72 : 0x76, name: utf8Encode(scope.id) };
+  const [forward, backward] = scope.kind === "query" ? [0x71, 0x70] : [0x76, 0x72];
+  return { kind: scope.reverse === true ? backward : forward, name: utf8Encode(scope.id) };
 }

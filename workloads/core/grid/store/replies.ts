@@ -85,6 +85,16 @@ export interface ObjectItem {
   readonly id: string;
   readonly version: number;
   readonly entryCount: number;
+  /** Only in a query: its place in the index, and its selected fields as encoded oprc.ValData. */
+  readonly position?: string;
+  readonly fields?: readonly Entry[];
+}
+
+/** Encodes the last message of a query's page. */
+export function encodeQueryEnd(nextCursor: Uint8Array | undefined): Uint8Array {
+  const writer = new WireWriter();
+  if (nextCursor !== undefined) writer.bytes(4, nextCursor);
+  return writer.varint(1002, 1).finish();
 }
 
 /** Encodes an oprc.ObjectMetaEnvelope. */
@@ -95,6 +105,10 @@ export function encodeObjectEnvelope(
   const writer = new WireWriter();
   writer.text(1, item.id).varint(2, item.version).varint(3, item.entryCount);
   if (nextCursor !== undefined) writer.bytes(4, nextCursor);
+  for (const { key, value } of item.fields ?? []) {
+    writer.bytes(1000, new WireWriter().text(1, key).bytes(2, value).finish());
+  }
+  if (item.position !== undefined) writer.text(1001, item.position);
   return writer.finish();
 }
 

@@ -66,6 +66,8 @@ export interface ListRequest extends Addressed {
   readonly slots: Uint8Array | undefined;
   /** For ListObjects: true if the page may end early, with a message that has only a cursor. */
   readonly allowsShortPage?: boolean;
+  /** For ListObjects: the JSON of a query. */
+  readonly query?: string;
 }
 
 /** The request of ListValues. */
@@ -227,6 +229,7 @@ export function decodeListObjectsRequest(bytes: Uint8Array): ListRequest | undef
     else if (fields.number === 5) request.cursor = fields.bytes();
     else if (fields.number === 1000) request.slots = fields.bytes();
     else if (fields.number === 1001) request.allowsShortPage = fields.varint > 0;
+    else if (fields.number === 1002) request.query = fields.text();
   }
   return fields.isWhole ? request : undefined;
 }

@@ -87,7 +87,10 @@ function invoke(operationId: string, summary: string): Operation {
 
 const OBJECTS: Paths = {
   "/objects": {
-    get: list("listObjects", "List objects", "ObjectPage", [...parameters("prefix"), ...READ]),
+    get: list("listObjects", "List objects", "ObjectPage", [
+      ...parameters("prefix", "index", "where", "select", "reverse"),
+      ...READ,
+    ]),
   },
   "/objects/{oid}": {
     get: {

@@ -57,6 +57,9 @@ export const PARAMETERS = {
   id: path("id", NAME, "The id of the call in a listing."),
   invocation: path("id", INVOCATION_ID, "The invocation id."),
   prefix: query("prefix", TEXT, "Only ids or keys that begin with this."),
+  index: query("index", TEXT, "Lists the objects in the order of this index of the class."),
+  where: query("where", TEXT, "With `index`: JSON with values or a range for its first fields."),
+  select: query("select", TEXT, "With `index`: the fields to return, separated by commas."),
   limit: query(
     "limit",
     { ...COUNT, maximum: 9_999_999_999 },

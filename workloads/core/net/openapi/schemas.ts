@@ -100,7 +100,10 @@ export const SCHEMAS: Parts = {
       expected_object_version: orNull(SAFE_COUNT, { type: "string", pattern: "^[0-9]{1,20}$" }),
     },
   ),
-  ObjectPage: pageOf("objects", record({ object_id: TEXT, version: COUNT, entry_count: COUNT })),
+  ObjectPage: pageOf(
+    "objects",
+    record({ object_id: TEXT, version: COUNT, entry_count: COUNT }, { fields: mapOf({}) }),
+  ),
   EntryPage: pageOf(
     "entries",
     record({ key: TEXT, value: orNull(schemaRef("Value")), version: COUNT }),

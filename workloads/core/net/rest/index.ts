@@ -45,6 +45,7 @@ export {
   isUnchanged,
   LIST_LIMIT_MAX,
   parseEtag,
+  parseIndexQuery,
   parseListQuery,
   parsePrecondition,
   parseQuery,

@@ -1,6 +1,7 @@
 // Query strings, cursors and conditional headers, without any web API.
 import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
 
+import { parseJson } from "#api/workload/oaas/classes/indexes.ts";
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { parseIdPrefix } from "#api/workload/oaas/classes/object-ids.ts";
 
@@ -82,6 +83,22 @@ export function parseListQuery(query: string, of: ObjectIds | "entries"): Parsed
   const cursor = decodeCursor(cursorText);
   if (cursor === undefined) return fault("INVALID_CURSOR", "the cursor is not base64url");
   return { kind: "ok", value: { ...value, cursor } };
+}
+
+/**
+ * Parses a listing with `index`, `where`, `select` and `reverse`, which become its query's JSON.
+ */
+export function parseIndexQuery(query: string): Parsed<ListQuery & { readonly query: string }> {
+  const [page, parsed] = [parseListQuery(query, "entries"), parseQuery(query)];
+  if (parsed.kind === "fault") return parsed;
+  if (page.kind === "fault") return page;
+  const reverse = parseFlag(parsed.value, "reverse");
+  if (reverse.kind === "fault") return reverse;
+  const where = parseJson(parsed.value.get("where") ?? "{}");
+  if (where === undefined) return fault("INVALID_QUERY", 'where must be JSON, such as {"day":1}');
+  const select = parsed.value.get("select")?.split(",").filter(Boolean);
+  const options = { index: parsed.value.get("index"), where, reverse: reverse.value, select };
+  return { kind: "ok", value: { ...page.value, query: JSON.stringify(options) } };
 }
 
 /** The parameter `limit` of any listing: 1 to {@link LIST_LIMIT_MAX}. */
