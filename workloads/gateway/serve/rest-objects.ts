@@ -58,6 +58,7 @@ import { serveHttp } from "./rest-http.ts";
 import { objectIdsAt, withCheckedId } from "./rest-ids.ts";
 import { serveInvoke, serveResult } from "./rest-invocations.ts";
 import { serveChanges, serveStream, serveWatch } from "./rest-watches.ts";
+import { isQuery, serveQuery } from "./rest-queries.ts";
 import type { ApiRoute, RestCall } from "./rest.ts";
 import { encoded, headerOf, reader } from "./rest.ts";
 
@@ -84,7 +85,8 @@ export function serveApi(call: RestCall, matched: ApiRoute): void {
 function serveAdmitted(call: RestCall, route: ApiRoute): void {
   switch (route.kind) {
     case "list-objects":
-      listObjects(call, route);
+      if (isQuery(call.exchange.query)) serveQuery(call, route);
+      else listObjects(call, route);
       return;
     case "object":
       if (route.verb === "get") getObject(call, route);

@@ -33,6 +33,7 @@ import { SlotMover } from "../moves/slot-mover.ts";
 import { Calls } from "../serve/calls.ts";
 import { ZenohServing } from "../serve/zenoh/serving.ts";
 import { sweepExpired } from "../shards/expiry-sweeper.ts";
+import { keepIndexes } from "../shards/indexes.ts";
 import { MstShard } from "../shards/mst/mst-shard.ts";
 import { RaftShard } from "../shards/raft/raft-shard.ts";
 import type { Shard } from "../shards/shard.ts";
@@ -106,6 +107,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
     member.clockCheck?.isAwaited === true || options.isHeld?.(cls) === true;
   const mover = new SlotMover(member, log, nodeTimers);
   const stopSweeping = sweepExpired(member, nodeTime, log);
+  const stopIndexing = keepIndexes(member, nodeTime, log);
   const functions = new FunctionPool();
   // Fixed members have only Public functions, and hand them no credentials.
   // A private collection has no functions, and hides no entry from its client.
@@ -155,6 +157,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
       { name: "moves", run: () => mover.close() },
       { name: "invocations", run: () => calls.close() },
       { name: "endings", run: stopSweeping },
+      { name: "indexes", run: stopIndexing },
       { name: "leadership", run: () => member.handOver() },
       { name: "events", run: () => events.close() },
       { name: "listeners", run: () => closeServers(servers, DRAIN_MS) },

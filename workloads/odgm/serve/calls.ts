@@ -55,6 +55,7 @@ import { answerFile, checkFileWrite } from "./files.ts";
 import { answerLookup } from "./invocation-lookup.ts";
 import { answerEverywhere } from "./list-everywhere.ts";
 import { answerObjectList, answerStats } from "./listings.ts";
+import { prepareQuery } from "./queries.ts";
 import { whenReadable, wishOf } from "./readable.ts";
 import { withRetries } from "./retries.ts";
 import { RetryWaits } from "./retry-waits.ts";
@@ -395,7 +396,10 @@ export class Calls {
   }
 
   readonly #listObjects = (call: DataCall, respond: Responder): Cancel => {
-    const { request, page, spans } = decodeObjectList(call.request);
+    const { request, page, spans } = decodeObjectList(call.request, (query, cls) => {
+      const queried = this.#member.collection(cls);
+      return prepareQuery(query, queried, hiddenFromCaller(queried.spec, this.#callers, call));
+    });
     const collection = this.#member.collection(request.cls);
     const everywhere = collection.isHashed && request.partition === 0 && !call.forwarded;
     if (everywhere) return answerEverywhere(this.#member, { call, collection, page }, respond);

@@ -34,6 +34,7 @@ import { refuse } from "../base/errors.ts";
 import type { NameSettings } from "../base/request-checks.ts";
 import { checkedId, wellFormed } from "../base/request-checks.ts";
 import type { ValuesPage } from "../shards/shard.ts";
+import type { PageQuery } from "./queries.ts";
 
 const NO_KEYS: readonly string[] = [];
 
@@ -50,6 +51,8 @@ export interface Page {
   readonly limit: number;
   /** See `allow_short_page` of oprc.ListObjectsRequest. */
   readonly mayBeShort?: boolean;
+  /** With a query, `after` is a position in its index. */
+  readonly query?: PageQuery;
 }
 
 /** A read of one object. `id` is the validated id; `request` is the request as received. */
@@ -96,8 +99,11 @@ function valuesPageOf(request: ValuesRequest, id: string, settings: DecodeSettin
   return { ...pageOf(request, { kind: "values", id, reverse }), start, end, reverse };
 }
 
-/** Decodes a ListObjects request. Throws if the request is refused. */
-export function decodeObjectList(bytes: Uint8Array): {
+/** Decodes a ListObjects request, and has its query prepared. Throws if the request is refused. */
+export function decodeObjectList(
+  bytes: Uint8Array,
+  prepare: (query: string, cls: string) => PageQuery,
+): {
   readonly request: Addressed;
   readonly page: Page;
   /** If set, the listing covers only the objects in these slots. */
@@ -105,6 +111,11 @@ export function decodeObjectList(bytes: Uint8Array): {
 } {
   const request = wellFormed(decodeListObjectsRequest(bytes));
   const spans = request.slots === undefined ? undefined : decodeSpans(request.slots);
+  if (request.query !== undefined && request.query !== "") {
+    if (request.prefix !== "") throw refuse("INVALID_QUERY", "a query cannot have a prefix");
+    const query = prepare(request.query, request.cls);
+    return { request, page: { ...pageOf(request, query.scope), mayBeShort: true, query }, spans };
+  }
   const mayBeShort = request.allowsShortPage === true;
   return { request, page: { ...pageOf(request, { kind: "objects" }), mayBeShort }, spans };
 }

@@ -21,7 +21,8 @@ import type { Member } from "../member/member.ts";
 import type { ObjectPage, Shard } from "../shards/shard.ts";
 import type { Page } from "./decode.ts";
 import { encodeSpans } from "./decode.ts";
-import { decodePage, encodePage, listHere } from "./listings.ts";
+import { listHere } from "./listings.ts";
+import { decodePage, encodePage, scopeOf } from "./pages.ts";
 
 /** Delay before a retry. A moving slot is unavailable for only a few round trips. */
 const RETRY_MS = 20;
@@ -166,8 +167,9 @@ class EveryPartition {
       .varint(2, partition)
       .bytes(3, utf8Encode(page.prefix))
       .varint(4, page.limit);
-    if (page.after !== undefined) request.bytes(5, encodeCursor({ kind: "objects" }, page.after));
+    if (page.after !== undefined) request.bytes(5, encodeCursor(scopeOf(page), page.after));
     if (page.mayBeShort === true) request.varint(1001, 1);
+    if (page.query !== undefined) request.text(1002, page.query.json);
     const responses = await this.#member.peers.linkTo(member).request(
       {
         method: Method.LIST_OBJECTS,
@@ -180,6 +182,6 @@ class EveryPartition {
       },
       this.#signal,
     );
-    return decodePage(responses);
+    return decodePage(responses, page);
   }
 }

@@ -8,7 +8,8 @@ import { BasicShard } from "../shards/basic/basic-shard.ts";
 import { SKIPPED_MAX } from "../shards/listing.ts";
 import { countedStore } from "../shards/testing/row-beds.ts";
 import type { ObjectListing } from "./listings.ts";
-import { decodePage, encodePage, listHere } from "./listings.ts";
+import { listHere } from "./listings.ts";
+import { decodePage, encodePage } from "./pages.ts";
 
 const OPTIONS = { mayGrow: true, view: false };
 
@@ -74,6 +75,7 @@ it.each([
     return { items, resumeAfter: end };
   };
   const pages = [pageOf("af", "g"), pageOf("b", "d"), pageOf("cez")];
-  const merged = encodePage(pages, { prefix: "", after: undefined, limit });
-  expect(decodePage(merged)).toEqual(pageOf(ids, resumeAfter));
+  const page = { prefix: "", after: undefined, limit };
+  const merged = encodePage(pages, page);
+  expect(decodePage(merged, page)).toEqual(pageOf(ids, resumeAfter));
 });

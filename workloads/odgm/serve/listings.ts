@@ -1,20 +1,11 @@
 // Answers ListObjects for one partition, and Stats. `list-everywhere.ts` lists all partitions of a
 // Hashed collection. If a member cannot be reached, the call fails instead of giving a partial
 // result.
-import { fromBinary } from "@bufbuild/protobuf";
-
-import { assert } from "#api/base/index.ts";
-import { ObjectMetaEnvelopeSchema } from "#api/gen/oprc-data_pb.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
+import { fieldBytesOf, QUERY_PAGE_BYTES } from "#workloads/core/grid/indexes/index.ts";
 import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectItem } from "#workloads/core/grid/store/index.ts";
-import {
-  compareText,
-  decodeCursor,
-  encodeCursor,
-  encodeObjectEnvelope,
-  encodeStats,
-} from "#workloads/core/grid/store/index.ts";
+import { encodeStats } from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
@@ -25,12 +16,10 @@ import type { ServedCollection } from "../member/collection.ts";
 import type { Member } from "../member/member.ts";
 import { isProtected } from "../meta/class-settings.ts";
 import type { ObjectPage, PageOf, ReadWish, Shard } from "../shards/shard.ts";
-import { stillMoving } from "../shards/slots.ts";
+import { hasHere, stillMoving } from "../shards/slots.ts";
 import type { Page } from "./decode.ts";
+import { encodePage } from "./pages.ts";
 import { wishOf } from "./readable.ts";
-
-/** The placeholder that carries the cursor in the last message of a short page. */
-const NO_OBJECT: ObjectItem = { id: "", version: 0, entryCount: 0 };
 
 /** A request for one page of a local partition. */
 export interface ObjectListing {
@@ -64,6 +53,7 @@ export function listHere(
   const endsAtMs = performance.now() + call.timeoutMs;
   const halfTimeMs = endsAtMs - call.timeoutMs / 2;
   const items: ObjectItem[] = [];
+  let bytes = 0;
   let wish = listWish(listing);
   const step = (after: string | undefined): void => {
     shard.whenReadable(wish, (failure, holds) => {
@@ -75,8 +65,9 @@ export function listHere(
   };
   const accept = ({ items: more, resumeAfter }: ObjectPage): void => {
     for (const item of more) items.push(item);
-    const endsEarly = page.mayBeShort === true && performance.now() >= halfTimeMs;
-    if (resumeAfter === undefined || endsEarly) {
+    for (const item of more) bytes += fieldBytesOf(item);
+    const isLate = page.mayBeShort === true && performance.now() >= halfTimeMs;
+    if (resumeAfter === undefined || isLate || bytes >= QUERY_PAGE_BYTES) {
       done({ items, resumeAfter });
       return;
     }
@@ -95,10 +86,12 @@ export function listHere(
   step(page.after);
 }
 
-/** The consistency of a read. Strong while slots move, which a lagging replica may not know. */
+/** The consistency of a read. Strong for a query, and while slots move. */
 function listWish(listing: ObjectListing): ReadWish {
   const wish = wishOf({ ...listing, partition: listing.shard.partition });
-  return { ...wish, strong: wish.strong || listing.collection.isRebalancing };
+  // A lagging replica may not know that slots move.
+  const isQuery = listing.page.query !== undefined;
+  return { ...wish, strong: wish.strong || isQuery || listing.collection.isRebalancing };
 }
 
 /**
@@ -113,7 +106,12 @@ function listStep(
     const refusal = collection.refusalOfSpans(shard, asked) ?? refusalWhileFilling(shard, spans);
     if (refusal !== undefined) return refusal;
     const has = spans === undefined ? undefined : collection.filterOf(shard, spans);
-    return shard.listObjects({ ...rest, prefix: page.prefix, has });
+    if (page.query === undefined) return shard.listObjects({ ...rest, prefix: page.prefix, has });
+    const served = shard.slots && hasHere(shard.slots, has);
+    const found = shard.indexes?.scan(page.query, { ...rest, has: served });
+    const { name } = page.query.definition;
+    const text = `partition ${shard.partition} is still building index ${name}`;
+    return found ?? refuse("INDEX_NOT_READY", text);
   } catch (cause: unknown) {
     return toFailure(cause);
   }
@@ -160,41 +158,4 @@ export function answerStats(member: Member, call: DataCall, respond: Responder):
       respond.fail(toFailure(cause));
     });
   return () => abort.abort();
-}
-
-/**
- * Merges pages into one sorted page with the cursor for the next one. The result ends where the
- * first short page ends, because that partition may have further objects from there on.
- */
-export function encodePage(pages: readonly ObjectPage[], page: Page): readonly Uint8Array[] {
-  const [end] = pages.flatMap(({ resumeAfter }) => resumeAfter ?? []).sort(compareText);
-  const merged = pages
-    .flatMap(({ items }) => items)
-    .filter(({ id }) => end === undefined || compareText(id, end) <= 0)
-    .sort((a, b) => compareText(a.id, b.id))
-    .slice(0, page.limit);
-  const cursorAfter = (id: string): Uint8Array => encodeCursor({ kind: "objects" }, id);
-  const envelopes = merged.map((item, at) =>
-    encodeObjectEnvelope(item, at === page.limit - 1 ? cursorAfter(item.id) : undefined),
-  );
-  if (end === undefined || merged.length === page.limit) return envelopes;
-  return [...envelopes, encodeObjectEnvelope(NO_OBJECT, cursorAfter(end))];
-}
-
-/**
- * Decodes the responses that {@link encodePage} has encoded for one partition. Throws if a message
- * is malformed.
- */
-export function decodePage(responses: readonly Uint8Array[]): ObjectPage {
-  const envelopes = responses.map((bytes) => fromBinary(ObjectMetaEnvelopeSchema, bytes));
-  const items = envelopes
-    .filter(({ objectId }) => objectId !== NO_OBJECT.id)
-    .map(({ objectId: id, version, entryCount }) => {
-      return { id, version: Number(version), entryCount: Number(entryCount) };
-    });
-  if (items.length === envelopes.length) return { items, resumeAfter: undefined };
-  const cursor = envelopes.at(-1)?.nextCursor;
-  const resumeAfter = cursor && decodeCursor({ kind: "objects" }, cursor);
-  assert(resumeAfter !== undefined, "a short page ends with a cursor");
-  return { items, resumeAfter };
 }

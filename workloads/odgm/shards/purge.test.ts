@@ -2,25 +2,21 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
-import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
 import { SlotCopy } from "#workloads/core/grid/moves/index.ts";
-import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { afterShard, firstObject } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-import { TestGrid } from "../raft/testing/grid.ts";
-import { BasicShard } from "./basic/basic-shard.ts";
+import type { BasicShard } from "./basic/basic-shard.ts";
 import { SKIPPED_MAX } from "./listing.ts";
 import { objectReader } from "./objects.ts";
 import { FIRST_PURGE_MS, PURGE_PAUSE_MS, PURGE_STEP_RECORDS } from "./purge.ts";
 import { tokensAfter } from "./raft/raft-records.ts";
-import { RaftShard } from "./raft/raft-shard.ts";
-import { countedStore } from "./testing/row-beds.ts";
+import type { RaftShard } from "./raft/raft-shard.ts";
+import { basicShard, raftShard } from "./testing/single-shards.ts";
 
-const ABC = ["a", "b", "c"] as unknown as readonly MemberId[];
 const SPANS = [{ first: 0, last: 4095 }];
 const SETS = [{ key: "n", value: Uint8Array.of(1) }];
 
@@ -121,32 +117,13 @@ class Bed {
 }
 
 async function basic(isAllowed = true): Promise<Bed> {
-  const { store, committer } = await countedStore();
-  const shard = new BasicShard({ partition: 0, number: 0, incarnation: "i", store, committer });
-  shard.callFormat.isAllowed = isAllowed;
-  return new Bed(shard, () => committer.drain());
+  const { shard, settle } = await basicShard(isAllowed);
+  return new Bed(shard, settle);
 }
 
 async function raft(hasCallFormat = true): Promise<Bed> {
-  const grid = new TestGrid(seededRng(1));
-  const [shard] = ABC.map((self) => {
-    const { host } = grid.start(self);
-    return new RaftShard({
-      partition: 0,
-      number: 1,
-      self,
-      history: "h",
-      settings: { wanted: { generation: 1n, members: ABC }, leaseReads: false, hasCallFormat },
-      timers: host.world.timers,
-      open: (parts) => host.open({ ...parts, group: 1 as GroupId, name: "p0", founders: ABC }),
-      onChange: () => undefined,
-    });
-  });
-  assert(shard !== undefined, "a preferred leader");
-  await grid.time.until(() => shard.lead.kind === "here", "the first one leads");
-  const bed = new Bed(shard, () => grid.time.pass(500));
-  await bed.settle();
-  return bed;
+  const { shard, settle } = await raftShard(hasCallFormat);
+  return new Bed(shard, settle);
 }
 
 /** A partition that has purged the object "old" at version 3. */

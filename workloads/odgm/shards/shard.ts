@@ -15,6 +15,7 @@ import type {
 } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
+import type { ShardIndexes } from "./indexes.ts";
 import type { ShardInvocations } from "./invocations.ts";
 import type { ShardEvents } from "./shard-events.ts";
 import type { ChangeListener, ShardSlots, SlotPlaces } from "./slots.ts";
@@ -134,6 +135,8 @@ export interface Shard {
    * duplicates.
    */
   readonly invocations?: ShardInvocations;
+  /** Absent on shards with several writers. */
+  readonly indexes?: ShardIndexes;
   /** Present if the shard honors `WriteTerms.conditions`; no other may be given such a write. */
   readonly checksConditions?: true;
   /** False while a Raft leader refuses growth. Other shards depend on `Member.mayGrow`. */

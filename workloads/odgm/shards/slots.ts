@@ -3,6 +3,7 @@
 import { assertNever } from "#api/base/index.ts";
 import { callRanges, slotOfCall } from "#workloads/core/grid/backup/index.ts";
 import { EVENT_RECORD } from "#workloads/core/grid/events/index.ts";
+import { INDEX_KINDS } from "#workloads/core/grid/indexes/index.ts";
 import { INVOCATION_KINDS } from "#workloads/core/grid/invocations/index.ts";
 import type {
   MirroredRecords,
@@ -15,7 +16,7 @@ import type {
   SweptRecords,
 } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectChange } from "#workloads/core/grid/store/index.ts";
-import { isVersionFloorKey } from "#workloads/core/grid/store/index.ts";
+import { isVersionFloorKey, RECORD_KIND } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -34,6 +35,11 @@ export const MIRRORED_CALLS: MirroredRecords = {
     (kind >= INVOCATION_KINDS.first && kind <= INVOCATION_KINDS.last),
   slotOf: (key, value) => slotOfCall(xxh3, key, value),
 };
+
+/**
+ * The kinds of records that each partition derives from its objects, so that no move sends them.
+ */
+export const DERIVED_KINDS = [RECORD_KIND.due, INDEX_KINDS.position, INDEX_KINDS.object];
 
 /** Notified of every change as it is decided, before it can be read. */
 export interface SlotWatcher {
@@ -93,7 +99,7 @@ export interface ShardSlots extends SlotPlaces {
   readonly reader: RecordReader;
   /** Maps each of the shard's own records to the slot that it moves with. */
   readonly slotOfRecord: RecordSlots;
-  /** The kinds of the shard's own records that grow with its size and are copied early. */
+  /** The kinds of the shard's own records that grow with its size, and are not sent last. */
   readonly earlyKinds: readonly number[];
   /**
    * Whether moves from this shard mirror the records of calls and may be reopened. Once a `begin`

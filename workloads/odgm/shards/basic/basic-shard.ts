@@ -51,6 +51,7 @@ import type {
 } from "../shard.ts";
 import type { ChangeListener } from "../slots.ts";
 import { hasHere, refusalOfMark } from "../slots.ts";
+import { BasicIndexes } from "./basic-indexes.ts";
 import { BasicInvocations } from "./basic-invocations.ts";
 import { basicPurge } from "./basic-purge.ts";
 import type { PendingObject } from "./basic-records.ts";
@@ -112,6 +113,7 @@ export class BasicShard implements Shard, CommitMember {
   readonly slots: BasicSlots;
   readonly events: LocalEvents;
   readonly invocations: BasicInvocations;
+  readonly indexes: BasicIndexes;
   readonly purge: Purge;
   #listener: ChangeListener | undefined;
   #tokens: ExclusiveTokens;
@@ -167,7 +169,28 @@ export class BasicShard implements Shard, CommitMember {
     const format = new FormatGate(options.allowExtendedFormat);
     this.callFormat = new CallFormatGate(options.allowCallFormat);
     this.callFormat.isUsed = counters.usesCallFormat;
-    this.slots = new BasicSlots(this.#source, {
+    this.slots = this.#makeSlots(format);
+    this.invocations = this.#makeInvocations(format);
+    this.purge = this.#makePurge();
+    this.#reader = {
+      record: (id) => this.#newestRecord(id),
+      entry: (id, key) => this.#newestEntry(id, key),
+      keys: (id) => objectReader(this.#newestState(id)).keys(id),
+      // Until a purge is durable, its tombstones are read instead of its floor.
+      versionFloor: () => this.#durable.versionFloor(),
+    };
+    this.indexes = new BasicIndexes(this.#source, {
+      gate: this.gate,
+      callFormat: this.callFormat,
+      committer: this.#committer,
+      slots: this.slots,
+      objects: this.#reader,
+      add: (writes) => this.#add(writes, this.isPersistent),
+    });
+  }
+
+  #makeSlots(format: FormatGate): BasicSlots {
+    return new BasicSlots(this.#source, {
       gate: this.gate,
       partition: this.partition,
       format,
@@ -180,6 +203,7 @@ export class BasicShard implements Shard, CommitMember {
       whenDurable: (done) => this.#committer.whenDurable(done),
       tokenTerm: () => this.#term,
       arrived: (objects, term) => this.#arrived(objects, term),
+      changed: (ids, writer) => this.indexes.reindex(ids, objectReader(writer)),
       events: {
         noteImported: (key) => this.events.noteImported(key),
         onMoveCommand: (command, writer) => {
@@ -188,15 +212,6 @@ export class BasicShard implements Shard, CommitMember {
         },
       },
     });
-    this.invocations = this.#makeInvocations(format);
-    this.purge = this.#makePurge();
-    this.#reader = {
-      record: (id) => this.#newestRecord(id),
-      entry: (id, key) => this.#newestEntry(id, key),
-      keys: (id) => objectReader(this.#newestState(id)).keys(id),
-      // Until a purge is durable, its tombstones are read instead of its floor.
-      versionFloor: () => this.#durable.versionFloor(),
-    };
   }
 
   #makePurge(): Purge {
@@ -470,12 +485,12 @@ export class BasicShard implements Shard, CommitMember {
   }
 
   /** Adds records that do not belong to an object write to the next commit. */
-  #add(writes: readonly Omit<StoreWrite, "index">[]): void {
+  #add(writes: readonly Omit<StoreWrite, "index">[], sync = true): void {
     assert(!this.gate.isClosed, "a shard that is being converted does not write");
     this.#index += 1;
     const index = this.#index;
     const indexed = writes.map((write) => ({ ...write, index }));
-    this.#commit(indexed, true);
+    this.#commit(indexed, sync);
   }
 
   #commit(writes: readonly StoreWrite[], sync: boolean): void {
@@ -532,6 +547,7 @@ export class BasicShard implements Shard, CommitMember {
     this.slots.watcher?.objectWritten(id, plan.changes);
     this.invocations.objectChanged(id, plan.objects < 0);
     this.#listener?.objectWritten(id);
+    this.indexes.reindex([id]);
   }
 
   #pendingOf(id: string, batch: number): PendingObject {

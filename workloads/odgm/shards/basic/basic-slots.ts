@@ -7,6 +7,7 @@ import {
 } from "#workloads/core/grid/invocations/index.ts";
 import type {
   MoveCommand,
+  MoveHost,
   MoveOutcome,
   RecordReader,
   RecordSlots,
@@ -24,7 +25,7 @@ import { memberClock } from "../../base/member-clock.ts";
 import { callFormatDeferred } from "../invocations.ts";
 import type { LocalEvents } from "../local-events.ts";
 import type { ShardSlots, SlotWatcher } from "../slots.ts";
-import { bringsVersionFloor, SWEPT_CALLS } from "../slots.ts";
+import { bringsVersionFloor, DERIVED_KINDS, SWEPT_CALLS } from "../slots.ts";
 import type { CallFormatGate, FormatGate } from "./format-gate.ts";
 import {
   isIdempotencyRecord,
@@ -42,6 +43,7 @@ export interface BasicSlotHost {
   tokenTerm(): number;
   /** Counts arrived objects and raises the token term to `term`. Call it before {@link add}. */
   arrived(objects: number, term: number): void;
+  readonly changed: NonNullable<MoveHost["changed"]>;
   readonly gate: Pick<WriteGate, "refusal">;
   readonly events: Pick<LocalEvents, "noteImported" | "onMoveCommand">;
   readonly partition: number;
@@ -56,7 +58,7 @@ export interface BasicSlotHost {
 export class BasicSlots implements ShardSlots {
   /** Always true, because there is no other replica that might not read the commands. */
   readonly mayMove = true;
-  readonly earlyKinds = [RECORD_KIND.remembered];
+  readonly earlyKinds = [RECORD_KIND.remembered, ...DERIVED_KINDS];
   readonly reader: RecordReader;
   watcher: SlotWatcher | undefined;
   readonly #host: BasicSlotHost;
@@ -72,6 +74,7 @@ export class BasicSlots implements ShardSlots {
       swept: SWEPT_CALLS,
       adopt: (key, value) => this.#adopt(key, value),
       beside: () => [],
+      changed: host.changed,
     });
     this.#moves.load(reader);
   }

@@ -8,20 +8,28 @@ import type { PurgeBatch } from "../purge.ts";
 
 /** Appends the encoded purge batch to `writer`. */
 export function encodePurge(writer: ByteWriter, batch: PurgeBatch): void {
-  for (const ids of [batch.tombstones, batch.tokens, batch.keys]) {
-    writer.varint(ids.length);
-    for (const id of ids) writer.text(id);
-  }
+  for (const ids of [batch.tombstones, batch.tokens, batch.keys]) encodeTexts(writer, ids);
   writer.varint(batch.tokenFloor);
 }
 
 /** Decodes the fields that {@link encodePurge} has encoded. */
 export function readPurge(reader: ByteReader): PurgeBatch {
-  const lists = { tombstones: readIds(reader), tokens: readIds(reader), keys: readIds(reader) };
+  const lists = {
+    tombstones: readTexts(reader),
+    tokens: readTexts(reader),
+    keys: readTexts(reader),
+  };
   return { ...lists, tokenFloor: reader.varint() };
 }
 
-function readIds(reader: ByteReader): readonly string[] {
+/** Appends a list of texts, after their number. */
+export function encodeTexts(writer: ByteWriter, texts: readonly string[]): void {
+  writer.varint(texts.length);
+  for (const text of texts) writer.text(text);
+}
+
+/** Decodes a list that {@link encodeTexts} has encoded. */
+export function readTexts(reader: ByteReader): readonly string[] {
   const ids: string[] = [];
   for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
     ids.push(reader.text(reader.remaining));

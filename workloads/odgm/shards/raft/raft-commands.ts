@@ -31,7 +31,7 @@ import type { Entry, ObjectWrite, WriteTerms } from "#workloads/core/grid/store/
 
 import type { InvocationProposal } from "../invocations.ts";
 import type { PurgeBatch } from "../purge.ts";
-import { encodePurge, readPurge } from "./purge-command.ts";
+import { encodePurge, encodeTexts, readPurge, readTexts } from "./purge-command.ts";
 import { encodeTerms, readTerms } from "./write-terms.ts";
 
 /** A write with its identity and options. */
@@ -73,6 +73,8 @@ export type PartitionCommand =
   | { readonly kind: "store-keys" }
   /** Tombstones and tokens are replaced by floors, and expired keys are removed. */
   | { readonly kind: "purge"; readonly batch: PurgeBatch }
+  /** One step towards the indexes with these contents. */
+  | { readonly kind: "index"; readonly wanted: readonly string[] }
   /** Advances the partition's time, and removes up to `limit` expired objects. */
   | { readonly kind: "expire"; readonly limit: number };
 
@@ -114,6 +116,7 @@ export const COMMAND_LEVELS: Readonly<Record<PartitionCommand["kind"], number>> 
   rewind: 12,
   purge: PURGE_LEVEL,
   "store-keys": PURGE_LEVEL,
+  index: 12,
 };
 
 /** The feature level that a write with terms needs; see {@link COMMAND_LEVELS}. */
@@ -173,6 +176,7 @@ const COMMANDS = [
   "rewind",
   "purge",
   "store-keys",
+  "index",
 ] as const;
 const OUTCOMES = [
   "done",
@@ -238,6 +242,9 @@ export function encodeCommand(command: PartitionCommand): Rope {
     case "purge":
       encodePurge(writer, command.batch);
       break;
+    case "index":
+      encodeTexts(writer, command.wanted);
+      break;
     default:
       assertNever(command);
   }
@@ -268,6 +275,8 @@ function readCommand(reader: ByteReader, kind: (typeof COMMANDS)[number]): Parti
       return { kind, limit: reader.varint() };
     case "purge":
       return { kind, batch: readPurge(reader) };
+    case "index":
+      return { kind, wanted: readTexts(reader) };
     case "open-session":
     case "close-session":
       return { kind, session: readText(reader) };

@@ -5,6 +5,7 @@ import { assertNever } from "#api/base/index.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { isOlderToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
+import { Indexes } from "#workloads/core/grid/indexes/index.ts";
 import {
   deleteMovedInvocation,
   isQueueKey,
@@ -13,7 +14,7 @@ import {
   runInvocation,
   wakeWorkflows,
 } from "#workloads/core/grid/invocations/index.ts";
-import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
+import type { MoveCommand, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import { SlotMoves } from "#workloads/core/grid/moves/index.ts";
 import type { RequestOutcome, SessionSettings } from "#workloads/core/grid/raft/index.ts";
 import { DEFAULT_SESSION_SETTINGS, SessionTable } from "#workloads/core/grid/raft/index.ts";
@@ -73,6 +74,7 @@ interface WriteMoment extends Pick<GroupCommand, "index" | "timeMs"> {
 export class RaftMachine implements GroupMachine {
   /** Tracks which slots this partition serves. */
   readonly moves: SlotMoves;
+  readonly indexes = new Indexes();
   /** Notified of all writes while slots are copied away. */
   watcher: SlotWatcher | undefined;
   /** See `ShardInvocations.onQueued`. */
@@ -103,6 +105,7 @@ export class RaftMachine implements GroupMachine {
       swept: SWEPT_CALLS,
       adopt: (key, value) => this.adopt(key, value),
       beside: (shard, id) => [tokenKey(shard, id)],
+      changed: (ids, writer) => this.reindex(ids, writer),
     });
   }
 
@@ -139,6 +142,7 @@ export class RaftMachine implements GroupMachine {
     this.storedKeys = undefined;
     if (counters.storesKeys) this.storeKeys();
     this.moves.load(state);
+    this.indexes.load(state);
     this.events.outbox.load(state);
   }
 
@@ -202,6 +206,9 @@ export class RaftMachine implements GroupMachine {
         return encodeOutcome(this.invocation(asked, command, state));
       case "purge":
         this.purge(asked.batch, state);
+        return DONE;
+      case "index":
+        this.indexes.step(asked.wanted, { records: state, objects: objectReader(state) });
         return DONE;
       case "expire":
         this.expire(asked.limit, state);
@@ -325,8 +332,15 @@ export class RaftMachine implements GroupMachine {
   ): void {
     this.count += objects;
     for (const change of changes) keepChange(change, state);
+    this.reindex([object], state);
     this.watcher?.objectWritten(object, changes);
     wakeWorkflows(this.recordWriter(state), { object, isDeleted: objects < 0 }, timeMs);
+  }
+
+  private reindex(ids: Iterable<string>, records: RecordWriter): void {
+    if (this.indexes.isEmpty) return;
+    const writer = { records, objects: objectReader(records) };
+    for (const id of ids) this.indexes.reindex(id, writer);
   }
 
   /** Applies an invocation command. The writes of an exclusive call are atomic with its end. */

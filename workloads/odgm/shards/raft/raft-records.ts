@@ -28,6 +28,8 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { encodeToken, readToken } from "./raft-commands.ts";
 
+import { DERIVED_KINDS } from "../slots.ts";
+
 const SESSION = 4;
 const ANSWER = 5;
 const KEY = 6;
@@ -132,7 +134,7 @@ export function decodeSealed(bytes: Uint8Array): SealedCounters {
 }
 
 /** See `ShardSlots.earlyKinds`. */
-export const EARLY_KINDS: readonly number[] = [KEY, TOKEN];
+export const EARLY_KINDS: readonly number[] = [KEY, TOKEN, ...DERIVED_KINDS];
 
 /** Maps each of the partition's own records to the slot that it moves with. */
 export const slotOfRecord: RecordSlots = (key, value) => {

@@ -20,6 +20,7 @@ import type {
   WantedGroup,
 } from "../../raft/group.ts";
 import { timedSource } from "../expiry.ts";
+import type { ShardIndexes } from "../indexes.ts";
 import { effectsOutdated } from "../invocations.ts";
 import { listObjects } from "../listing.ts";
 import type { ObjectSource } from "../objects.ts";
@@ -53,6 +54,7 @@ import {
   REPLACE_LEVEL,
 } from "./raft-commands.ts";
 import { RaftEvents } from "./raft-events.ts";
+import { raftIndexes } from "./raft-indexes.ts";
 import { RaftInvocations } from "./raft-invocations.ts";
 import { isLeaseToken } from "./raft-leases.ts";
 import { RaftMachine } from "./raft-machine.ts";
@@ -119,6 +121,7 @@ export class RaftShard implements Shard {
   readonly slots: ShardSlots;
   readonly events: RaftEvents;
   readonly invocations: RaftInvocations;
+  readonly indexes: ShardIndexes;
   readonly purge: Purge;
 
   constructor(options: RaftShardOptions) {
@@ -151,8 +154,10 @@ export class RaftShard implements Shard {
       timers: options.timers,
       decode: (outcome) => this.invocationOutcome(outcome),
     });
-    this.purge = raftPurge({ group, machine, invocations: this.invocations });
-    this.sweeper = new RaftSweep({ group, machine, invocations: this.invocations });
+    const host = { group, machine, invocations: this.invocations };
+    this.indexes = raftIndexes({ ...host, source: this.source });
+    this.purge = raftPurge(host);
+    this.sweeper = new RaftSweep(host);
     this.isOpen = true;
     this.allowCallFormat(options.settings);
   }

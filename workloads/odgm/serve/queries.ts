@@ -1,0 +1,48 @@
+// Prepares a listing that has a query: chooses its index, and checks what the caller may see. The
+// files of listings then read and merge its pages.
+import { utf8Encode } from "#api/base/index.ts";
+import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
+import { contentOf, parseQuery } from "#api/workload/oaas/classes/indexes.ts";
+import type { HiddenEntries } from "#workloads/core/grid/entries/index.ts";
+import { hiddenAccess } from "#workloads/core/grid/entries/index.ts";
+import type { IndexScan } from "#workloads/core/grid/indexes/index.ts";
+import { chooseIndex } from "#workloads/core/grid/indexes/index.ts";
+import type { CursorScope } from "#workloads/core/grid/store/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+
+import { refuse } from "../base/errors.ts";
+import type { ServedCollection } from "../member/collection.ts";
+import { indexesOf } from "../shards/indexes.ts";
+import { refuseHidden } from "./class-state.ts";
+
+/** A query that an index of its class can serve. */
+export interface PageQuery extends IndexScan {
+  /** As the caller has sent it. */
+  readonly json: string;
+  /** Names the index and the direction, so that no cursor continues in another order. */
+  readonly scope: CursorScope;
+}
+
+/** Throws the refusal of a query that is invalid, or that names a hidden field. */
+export function prepareQuery(
+  json: string,
+  { name, spec, isHashed }: Pick<ServedCollection, "isHashed" | "name" | "spec">,
+  hidden: HiddenEntries,
+): PageQuery {
+  const query = parseQuery(json);
+  if (typeof query === "string") throw refuse("INVALID_QUERY", query);
+  if (spec.shardType === "Mst" || !isHashed) {
+    throw refuse("UNSUPPORTED", "queries need Hashed partitioning on Basic or Raft shards");
+  }
+  if (!hasCallFormat(spec)) {
+    throw refuse("UNSUPPORTED", `class ${name} has no indexes while it defers new formats`);
+  }
+  const scan = chooseIndex(query, indexesOf(spec));
+  if (typeof scan === "string") throw refuse("INVALID_QUERY", `class ${name}: ${scan}`);
+  // The order and the cursor show the values of all fields of the index.
+  const { definition, select, reverse } = scan;
+  const closed = [...definition.fields, ...select].find((key) => hiddenAccess(key, hidden));
+  if (closed !== undefined) throw refuseHidden(name, closed, hidden);
+  const id = xxh3(utf8Encode(contentOf(definition))).toString(16);
+  return { ...scan, json, scope: { kind: "query", id, reverse } };
+}

@@ -1,0 +1,32 @@
+// The indexes of a Raft partition. The leader logs the wanted contents, and each replica derives
+// the same step from them.
+import type { Group } from "../../raft/group.ts";
+import type { ShardIndexes } from "../indexes.ts";
+import { scanSource } from "../indexes.ts";
+import type { ObjectSource } from "../objects.ts";
+import { reportingDamage } from "./damage-reports.ts";
+import { COMMAND_LEVELS, encodeCommand } from "./raft-commands.ts";
+import type { RaftInvocations } from "./raft-invocations.ts";
+import type { RaftMachine } from "./raft-machine.ts";
+
+/** The parts of a shard that its indexes need. */
+export interface RaftIndexHost {
+  readonly group: Pick<Group, "isLeading" | "propose" | "reaches" | "stateDamaged">;
+  readonly machine: Pick<RaftMachine, "indexes">;
+  readonly invocations: Pick<RaftInvocations, "hasCallFormat">;
+  readonly source: ObjectSource;
+}
+
+/** The group's feature level rises with its first index. */
+export function raftIndexes({ group, machine, invocations, source }: RaftIndexHost): ShardIndexes {
+  return {
+    needsStep: (wanted) =>
+      group.isLeading &&
+      !machine.indexes.isSettled(wanted) &&
+      invocations.hasCallFormat() &&
+      // A generation allows call format 2 only after every member has confirmed its release.
+      group.reaches(COMMAND_LEVELS.index, true),
+    step: (wanted, done) => group.propose(encodeCommand({ kind: "index", wanted }), done),
+    scan: (scan, page) => reportingDamage(group, () => scanSource(source, scan, page)),
+  };
+}
