@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 
+import { indexesOf } from "#workloads/sdk/classes/api/indexes.ts";
 import { extractPackageMetadata } from "#workloads/sdk/classes/index.ts";
 import { noteModule } from "#workloads/sdk/classes/state/own-migrations.ts";
 
@@ -40,8 +41,10 @@ export function reportOf(target: new () => object): CodeReport {
     throw new Error("the class has no method to call: put @method() before one");
   }
   const { tables = [], migrations = 0 } = described ?? {};
+  const indexes = indexesOf(target);
   return {
     methods,
+    ...(indexes.length > 0 ? { indexes } : {}),
     ...(tables.length > 0 ? { hasTables: true } : {}),
     ...(migrations > 0 ? { migrations } : {}),
   };

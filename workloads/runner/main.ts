@@ -23,6 +23,7 @@ import { logUnhandledErrors } from "./unhandled.ts";
 /** Kubernetes shows this file's content as the container's termination message. */
 const TERMINATION_LOG = "/dev/termination-log";
 const MODULE = "class.mjs";
+const TOO_LONG = `its methods and indexes take over ${REPORT_BYTES_MAX} bytes to list: split it`;
 
 function tell(text: string): void {
   const bytes = Buffer.from(text).subarray(0, REPORT_BYTES_MAX);
@@ -43,7 +44,9 @@ async function check(
         : await checkBundle({ folder: source, parts: Number(parts), sha256: bundle }, path);
     const problem = process.env[RUNNER_ENV.shardType] === "Mst" ? mstProblemOf(report) : undefined;
     if (problem !== undefined) throw new SourceError(problem);
-    tell(encodeCodeReport({ ...report, callFormat: CALL_FORMAT }));
+    const text = encodeCodeReport({ ...report, callFormat: CALL_FORMAT });
+    if (text.length > REPORT_BYTES_MAX) throw new SourceError(TOO_LONG);
+    tell(text);
     // Exit explicitly, because the module may have started timers or connections.
     process.exit(0);
   } catch (cause: unknown) {

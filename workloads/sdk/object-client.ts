@@ -29,6 +29,8 @@ import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts
 import type { ObjectErrorCode } from "./errors.ts";
 import { ObjectError } from "./errors.ts";
 import { handedOn } from "./call-context.ts";
+import type { FoundPage, PageRequest } from "./object-queries.ts";
+import { foundIn, listingOf } from "./object-queries.ts";
 
 /** The address of an object. */
 export interface ObjectRef {
@@ -350,6 +352,12 @@ export class ObjectClient {
         throwAsObjectError(cause);
       }
     } while (cursor !== undefined);
+  }
+
+  /** @internal */
+  async find(request: PageRequest, options?: CallOptions): Promise<FoundPage> {
+    const envelopes = this.#client.listObjects(listingOf(request), this.#call(options));
+    return foundIn(await Array.fromAsync(envelopes).catch(throwAsObjectError));
   }
 
   /** Yields all entries of an object whose key begins with `prefix`, in byte order. */

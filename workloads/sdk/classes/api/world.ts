@@ -12,6 +12,7 @@ import type {
   LaterCall,
   ObjectState,
 } from "../../object-client.ts";
+import type { FoundPage, PageRequest } from "../../object-queries.ts";
 import type { ObjectRef } from "./object-ref.ts";
 import type { Upload, UploadWish } from "./upload.ts";
 
@@ -46,6 +47,8 @@ export interface World {
     key: string,
     options?: Pick<ReadOptions, "newest">,
   ): Promise<EntryState>;
+  /** One page of a query. */
+  find(request: PageRequest): Promise<FoundPage>;
   /** Runs a read that `query` identifies, unless an earlier attempt has recorded its value. */
   remember?<T>(ref: ObjectRef, query: readonly string[], read: () => Promise<T>): Promise<T>;
   /**

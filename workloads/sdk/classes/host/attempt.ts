@@ -153,6 +153,17 @@ export class Attempt {
     return steps.reads.valueOf(ref, query, read);
   }
 
+  /** Refuses a read that is not recorded in a durable call, unless a step records its result. */
+  checkInsideStep(action: string): void {
+    if (this.#steps === undefined || this.#steps.current !== undefined) return;
+    const fix = "a retry would get another result, so put it into this.step";
+    const message = `${action} is outside a step of the durable ${this.#what.name}: ${fix}`;
+    this.workflow?.refuse(message);
+    const error = new Error(message);
+    this.run.abandon(error, "fatal");
+    throw error;
+  }
+
   /**
    * Refuses a send, an alarm or a deletion inside a step. If the call does not hold its object, it
    * only logs a warning.

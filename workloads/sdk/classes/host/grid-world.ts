@@ -49,6 +49,8 @@ import type {
   LaterCall,
   ObjectState,
 } from "../../object-client.ts";
+import type { FoundPage, PageRequest } from "../../object-queries.ts";
+import { OaaSError } from "../errors.ts";
 import { errorOfAnswer, messageOf } from "./error-codec.ts";
 import { outcomeOf, sealFor } from "./nested/outcomes.ts";
 import { GridFiles } from "./grid-files.ts";
@@ -143,6 +145,15 @@ export class GridWorld implements HostWorld {
     return withRetries(() =>
       this.#of(ref).listEntries(scope(ref), range, { ...inTime(), headers: NEWEST }),
     );
+  }
+
+  async find(request: PageRequest): Promise<FoundPage> {
+    const client = this.#of({ cls: request.class });
+    return await withRetries(() => client.find(request, inTime())).catch((cause: unknown) => {
+      const failure = cause instanceof ObjectError ? cause.cause : undefined;
+      const isCursor = failure instanceof GrpcFailure && failure.code === "INVALID_CURSOR";
+      throw isCursor ? new OaaSError(failure.message) : cause;
+    });
   }
 
   async listSteps(ref: ObjectRef, callId: string): Promise<ReadonlyMap<string, Uint8Array>> {
@@ -364,7 +375,7 @@ export class GridWorld implements HostWorld {
     this.#files.close();
   }
 
-  #of(ref: ObjectRef): ObjectClient {
+  #of(ref: Pick<ObjectRef, "cls">): ObjectClient {
     return ref.cls === this.#options.class ? this.#own : this.#others;
   }
 }

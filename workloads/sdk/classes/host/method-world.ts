@@ -33,6 +33,10 @@ export function methodWorld(what: MethodCall, attempt: Attempt, own: Own | undef
   const open: World = {
     read: (ref, options) => read(() => world.read(ref, options)),
     readEntry: (ref, key) => read(() => world.readEntry(ref, key)),
+    find: (request) => {
+      attempt.checkInsideStep("query");
+      return read(() => world.find(request));
+    },
     remember: (ref, query, request) => attempt.remember(ref, query, request),
     write: (ref, batch) => {
       if (own !== undefined && mayBeSame(ref, what.ref)) own.isWritten = true;
@@ -56,7 +60,7 @@ export function methodWorld(what: MethodCall, attempt: Attempt, own: Own | undef
   };
   if (what.isCondition !== true) return open;
   // A change of another object would not wake the workflow.
-  const refuse = (ref: ObjectRef): never => {
+  const refuse = (ref: ObjectRef | string): never => {
     const text = `${what.name} is the condition of a workflow, and cannot use ${ref}`;
     const error = new Error(`${text}: let that object send its news to this one`);
     run.abandon(error);
@@ -66,6 +70,7 @@ export function methodWorld(what: MethodCall, attempt: Attempt, own: Own | undef
     ...open,
     read: refuse,
     readEntry: refuse,
+    find: (request) => refuse(`a query of ${request.class}`),
     write: refuse,
     delete: refuse,
     invoke: refuse,

@@ -1,5 +1,6 @@
 // Runs the methods of a TestWorld's classes through the runner's host, with the terms that a data
 // pod would send.
+import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import type { DurableCalls } from "#api/oaas/v1alpha1/durable-calls.ts";
 import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/function-spec.funcs.ts";
@@ -14,22 +15,24 @@ import type { TargetCall } from "../../object-client.ts";
 import type { Answer, FunctionHandlers, Invocation } from "../../serve.ts";
 import type { MethodOptions } from "../api/decorators.ts";
 import { callableMethods, durableOf, timeoutOf } from "../api/decorators.ts";
+import { indexesOf } from "../api/indexes.ts";
 import type { ObjectRef } from "../api/object-ref.ts";
 import type { HostWorld } from "../api/world.ts";
 import { errorOfAnswer } from "../host/error-codec.ts";
 import type { ObjectClass } from "../host/host.ts";
 import { classHandlers } from "../host/host.ts";
 import { classWarnings } from "../host/warnings.ts";
+import { unshiftedNowMs, withShiftedDate } from "../shifted-date.ts";
 import type { CallRequest } from "./memory-calls.ts";
 import type { MemoryClock } from "./memory-clock.ts";
 import type { DurableRun } from "./memory-durable.ts";
 import { MemoryDurableCall } from "./memory-durable.ts";
-import { unshiftedNowMs, withShiftedDate } from "./shifted-date.ts";
 import { actAs } from "./test-callers.ts";
 
 const NO_HEADERS: CallContext = { deadlineAtMs: Number.POSITIVE_INFINITY, header: () => undefined };
 
 interface TestClass {
+  readonly indexes: readonly IndexDefinition[];
   readonly methods: ReadonlyMap<string, MethodOptions>;
   readonly handlers: FunctionHandlers;
   /** A second set of handlers, which discard their writes. */
@@ -71,8 +74,16 @@ export class MemoryMethods {
         handlers: classHandlers(target, host.world),
         rehearsals: classHandlers(target, host.world, () => Promise.resolve()),
         warnings: classWarnings(target),
+        indexes: indexesOf(target),
       });
     }
+  }
+
+  /** Throws if the test has no such class. */
+  indexesOf(cls: string): readonly IndexDefinition[] {
+    const found = this.#classes.get(cls);
+    if (found === undefined) throw new Error(`the test has no class ${cls}`);
+    return found.indexes;
   }
 
   /** Why this method cannot be called; undefined if it can. */

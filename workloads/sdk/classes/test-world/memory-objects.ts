@@ -49,6 +49,10 @@ export class MemoryObjects {
     return { version: found.version, entries, notes };
   }
 
+  get names(): readonly string[] {
+    return [...this.#objects.keys()];
+  }
+
   /** 0 if the object does not exist. */
   versionOf(name: string): number {
     return Number(this.#objects.get(name)?.version ?? 0n);

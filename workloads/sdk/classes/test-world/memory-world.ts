@@ -15,9 +15,12 @@ import type {
   LaterCall,
   ObjectState,
 } from "../../object-client.ts";
+import type { FoundPage, PageRequest } from "../../object-queries.ts";
 import { Later } from "../api/deferred-effects.ts";
 import { ObjectProxy } from "../api/oaas-object.ts";
 import { ObjectRef } from "../api/object-ref.ts";
+import type { QueryOptions, QueryPage } from "../api/query.ts";
+import { queryIn } from "../api/query.ts";
 import type { Upload, UploadWish } from "../api/upload.ts";
 import type { HostWorld, LogLevel, Queueing, ReadOptions, Sealed, World } from "../api/world.ts";
 import type { ObjectClass } from "../host/host.ts";
@@ -29,6 +32,7 @@ import { MemoryCalls } from "./memory-calls.ts";
 import { memoryUpload, memoryUrl } from "./memory-files.ts";
 import { errorForMethod, errorForTest, MemoryMethods } from "./memory-methods.ts";
 import { MemoryObjects } from "./memory-objects.ts";
+import { findInMemory } from "./memory-queries.ts";
 import { MemorySends } from "./memory-sends.ts";
 import { MemoryStreams } from "./memory-streams.ts";
 import type { TestCaller } from "./test-callers.ts";
@@ -133,6 +137,7 @@ export class TestWorld implements HostWorld {
       delete: (ref) => this.delete(ref),
       invoke: (ref, method, payload) => actAs(actor, () => this.invoke(ref, method, payload)),
       send: (...sent) => actAs(actor, () => this.send(...sent)),
+      find: (request) => this.find(request),
       refusalOf: (ref, method) => this.refusalOf(ref, method),
       signUpload: (ref, key, wish) => this.signUpload(ref, key, wish),
       signDownload: (ref, key, name) => this.signDownload(ref, key, name),
@@ -147,6 +152,25 @@ export class TestWorld implements HostWorld {
    */
   emitted(cls: string, id: string): readonly unknown[] {
     return this.#streams.valuesOf(this.#keyOf(ObjectRef.from(cls, 0, id)));
+  }
+
+  /** Runs a query as {@link query} does in a method. */
+  query<T = Record<string, unknown>>(
+    cls: string,
+    index: string,
+    options: QueryOptions<NoInfer<T>> = {},
+  ): Promise<QueryPage<T>> {
+    return queryIn(this, cls, index, options);
+  }
+
+  /** @internal */
+  async find(request: PageRequest): Promise<FoundPage> {
+    const objects = this.#objects.names.flatMap((name) => {
+      const [{ cls, id }, state] = [ObjectRef.parse(name), this.#objects.read(name, true)];
+      return cls === request.class && state !== undefined ? [[id, state] as const] : [];
+    });
+    const indexes = this.#methods.indexesOf(request.class);
+    return await Promise.resolve(findInMemory(request, indexes, objects));
   }
 
   /** @internal */

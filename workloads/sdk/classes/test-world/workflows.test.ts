@@ -437,7 +437,7 @@ describe("emit", () => {
 describe("natural code of a workflow", () => {
   it("fails for a send to a missing method, even if it does not await it", async () => {
     const { item } = open(async function () {
-      void send(remote("t.Missing", "x")).note?.(1);
+      void send(remote<Base>("t.Missing", "x")).note(1);
       await sleep("nap", { after: DAY });
     });
     await expect(item.invoke("run")).rejects.toThrow("the test has no class t.Missing");

@@ -72,6 +72,7 @@ export class ScriptedCall {
     log: (_level, message) => void this.lines.push(message),
     warn: (message) => void this.lines.push(message),
     readEntry: unscripted,
+    find: unscripted,
     listEntries: unscripted,
     delete: unscripted,
     send: unscripted,

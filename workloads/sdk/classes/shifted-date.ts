@@ -1,5 +1,6 @@
-// Lets methods in a TestWorld see the time that the test has let pass. `Date` is replaced only
-// while such a method runs; code outside of it, such as the test or another world, sees no shift.
+// Shifts `Date`, so that methods in a TestWorld see the time that the test has let pass. It is
+// replaced only while such code runs; code outside of it, such as the test or another world, sees
+// no shift.
 import { AsyncLocalStorage } from "node:async_hooks";
 
 const shift = new AsyncLocalStorage<() => number>();
@@ -19,6 +20,17 @@ export async function withShiftedDate<T>(shiftMs: () => number, run: () => Promi
     running -= 1;
     // A test's fake timers may have replaced Date meanwhile.
     if (running === 0 && Date === replaced?.shifted) globalThis.Date = replaced.real;
+  }
+}
+
+/** Runs a synchronous function with a `Date` that is `shiftMs` ahead. */
+export function runShifted<T>(shiftMs: number, run: () => T): T {
+  const real = Date;
+  globalThis.Date = shiftedDate(real);
+  try {
+    return shift.run(() => shiftMs, run);
+  } finally {
+    globalThis.Date = real;
   }
 }
 
