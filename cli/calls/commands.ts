@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { nameOf, OBJECT, print, reading, withTarget, writing } from "./gateway-command.ts";
 import { addInspectCommands } from "./inspect-commands.ts";
 import { requireObject } from "./object-name.ts";
+import type { Listing } from "./objects.ts";
 import {
   deleteObject,
   getObject,
@@ -98,10 +99,14 @@ function addObjectCommands(objects: Command): void {
     });
   withTarget(objects.command("list <class>").description("prints the ids of the objects"))
     .option("--prefix <text>", "list only ids with this prefix", "")
-    .action(async (cls: string, options: TargetOptions & { readonly prefix: string }) => {
+    .option("--index <name>", "list in the order of this index, with the indexed fields")
+    .option("--where <json>", 'values or a range for its first fields: {"day":{"lt":"2031"}}')
+    .option("--select <fields>", "print these fields instead, separated by commas")
+    .option("--reverse", "begin with the highest values of the index")
+    .action(async (cls: string, options: TargetOptions & Listing) => {
       const name = await nameOf(cls);
       await reading(options, async (gateway) => {
-        for await (const id of listObjects(gateway, name, options.prefix)) print(id);
+        for await (const line of listObjects(gateway, name, options)) print(line);
       });
     });
 }

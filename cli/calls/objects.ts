@@ -92,23 +92,43 @@ export async function deleteObject(gateway: GatewayClient, name: ObjectName): Pr
   await gateway.ask({ method: "DELETE", path: pathOf(name), isRepeatable: true });
 }
 
-/** The ids of a class that begin with `prefix`, page by page. */
+/** The objects that a listing has: those with a prefix, or the results of a query. */
+export interface Listing {
+  readonly prefix: string;
+  readonly index?: string;
+  readonly where?: string;
+  readonly select?: string;
+  readonly reverse?: boolean;
+}
+
+/** A line for each listed object, page by page: its id, and in a query a tab and its fields. */
 export async function* listObjects(
   gateway: GatewayClient,
   name: ObjectName,
-  prefix: string,
+  { prefix, index, where, select, reverse }: Listing,
 ): AsyncGenerator<string> {
+  const given = Object.entries({ index, where, select, reverse }).flatMap(([key, value]) =>
+    value === undefined ? [] : [[key, String(value)] as const],
+  );
+  if (index === undefined && given[0] !== undefined) {
+    throw new Problem(`--${given[0][0]} belongs to a query`, "name its index with --index");
+  }
   let cursor: string | undefined;
   do {
     const query = new URLSearchParams({ limit: String(PAGE), prefix });
+    for (const [key, value] of given) query.set(key, value);
     if (cursor !== undefined) query.set("cursor", cursor);
     const path = `${pathOf(name)}/objects?${query.toString()}`;
     const text = await gateway.ask({ method: "GET", path, isRepeatable: true });
     const page = JSON.parse(text) as {
-      readonly objects: readonly { readonly object_id: string }[];
+      readonly objects: readonly { readonly object_id: string; readonly fields?: object }[];
       readonly next_cursor?: string;
     };
-    for (const { object_id: id } of page.objects) yield id;
+    for (const { object_id: id, fields } of page.objects) {
+      if (index === undefined) yield id;
+      else if (fields !== undefined) yield `${id}\t${JSON.stringify(fields)}`;
+      else throw new Problem("the gateway has ignored the query", "upgrade it");
+    }
     cursor = page.next_cursor;
   } while (cursor !== undefined);
 }

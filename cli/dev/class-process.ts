@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 
 import { FUNCTION_ENV } from "#api/workload/oaas/programs/function.ts";
+import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 
@@ -68,6 +69,7 @@ export interface ClassProcess {
   /** Wire id "package.Class". */
   readonly name: string;
   readonly methods: readonly CodeMethod[];
+  readonly indexes: readonly IndexDefinition[];
   /** The length of its list of migrations. */
   readonly migrations: number;
   readonly url: string;
@@ -140,6 +142,7 @@ function running(
   return {
     name: loaded.name,
     methods: loaded.methods,
+    indexes: loaded.indexes,
     migrations: loaded.migrations,
     url: `http://127.0.0.1:${port}`,
     ended,

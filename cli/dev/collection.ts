@@ -4,7 +4,7 @@ import { create } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionFunctionSchema, CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
-import type { DurableCalls } from "#api/oaas/v1alpha1/index.ts";
+import type { DurableCalls, IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import { DEFAULT_FUNCTION_TIMEOUT_MS, effectiveHold } from "#api/oaas/v1alpha1/index.ts";
 import { callTimeoutOf } from "#api/workload/oaas/classes/code.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
@@ -20,11 +20,12 @@ export interface ServedClass {
   /** The URL at which its methods are served, as http://host:port. */
   readonly url: string;
   readonly methods: readonly CodeMethod[];
+  readonly indexes?: readonly IndexDefinition[];
 }
 
 /** The collection of a class; without methods for one whose file is gone. */
 export function collectionOf(
-  { name, url, methods }: ServedClass,
+  { name, url, methods, indexes = [] }: ServedClass,
   objectIds: ObjectIds,
   durableCalls?: DurableCalls,
 ): CollectionSpec {
@@ -36,6 +37,7 @@ export function collectionOf(
     shardType: "Basic",
     objectIds: objectIds === "Exact" ? objectIds : "",
     persistent: true,
+    resolvedClassJson: indexes.length === 0 ? "" : JSON.stringify({ indexes }),
     callFormat: CALL_FORMAT,
     disabled: methods.length === 0,
     members: [{ id: 1n, ordinal: 0 }],

@@ -13,6 +13,7 @@ import {
   parseGatewayEnv,
 } from "#api/workload/oaas/programs/gateway.ts";
 import { ODGM_ENV, parseOdgmEnv } from "#api/workload/oaas/programs/odgm.ts";
+import { parseClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import type { Embedding, Gateway } from "#workloads/gateway/program.ts";
 import { startGateway } from "#workloads/gateway/program.ts";
 import { RouteTable } from "#workloads/gateway/routing/table.ts";
@@ -223,11 +224,13 @@ class Routes {
     this.#publish();
   }
 
-  /** The grid needs to know only whether a class has rules, and its File keys. */
-  #classJsonOf({ collection }: CollectionSpec): string {
+  /** The grid needs to know only whether a class has rules, its File keys and its indexes. */
+  #classJsonOf({ collection, resolvedClassJson }: CollectionSpec): string {
     const files = this.#files.get(collection.slice(collection.lastIndexOf(".") + 1));
-    if (this.#rules !== "open") return JSON.stringify({ allow: {}, ...files });
-    return files === undefined ? "" : JSON.stringify(files);
+    const { indexes } = parseClassSettings(resolvedClassJson) ?? {};
+    const allow = this.#rules === "open" ? undefined : {};
+    const json = JSON.stringify({ allow, ...files, indexes });
+    return json === "{}" ? "" : json;
   }
 
   #apply(spec: CollectionSpec): Promise<void> {

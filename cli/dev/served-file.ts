@@ -150,14 +150,14 @@ export class ServedFile {
 
   async #takeOver(next: ClassProcess): Promise<string | undefined> {
     const { owners, serve } = this.#host;
-    const { name, url, methods } = next;
+    const { name, url, methods, indexes } = next;
     const owner = owners.get(name) ?? this.#file;
     if (owner !== this.#file) {
       await next.stop();
       return `${this.#file}: ${owner} has a class ${name}, too: give one another name`;
     }
     try {
-      await serve({ name, url, methods });
+      await serve({ name, url, methods, indexes });
     } catch (cause: unknown) {
       await next.stop();
       return `${this.#file}: ${errorMessage(cause)}`;

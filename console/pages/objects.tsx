@@ -1,12 +1,20 @@
-// Finds objects by id or prefix. The gateway pages, so the number of objects does not matter.
-import { Button, Group, NativeSelect, NumberInput, TextInput } from "@mantine/core";
+// Finds objects by id, prefix or index. The gateway pages, so the number of objects does not
+// matter.
+import { Autocomplete, Button, Group, NativeSelect, NumberInput, TextInput } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
 import type { ReactNode, SyntheticEvent } from "react";
 
 import { gatewayUrl, POLL_MS, useJson } from "../client/gateway.ts";
 import { useCluster } from "../client/use-cluster.ts";
 import { setQuery, useRoute } from "../client/use-route.ts";
-import { classesOf, classKeyOf, hasData, selectClass, type ClassRef } from "../model/classes.ts";
+import {
+  classesOf,
+  classKeyOf,
+  hasData,
+  selectClass,
+  type ClassRef,
+  type ClassView,
+} from "../model/classes.ts";
 import { objectHref } from "../model/routes.ts";
 import { emptyTextOf } from "../parts/items.tsx";
 import { Note, Page, Section } from "../parts/layout.tsx";
@@ -18,13 +26,14 @@ interface ObjectListing {
     readonly object_id: string;
     readonly version: number;
     readonly entry_count: number;
+    readonly fields?: object;
   }[];
   readonly next_cursor?: string;
 }
 
 /** The search for objects. */
 export function ObjectsPage(): ReactNode {
-  const { class: key, prefix = "", partition } = useRoute().query;
+  const { class: key, prefix = "", partition, index = "", where = "" } = useRoute().query;
   const cluster = useCluster();
   const all = classesOf(cluster).filter(hasData);
   const chosen = key ? selectClass(all, key) : all[0];
@@ -48,7 +57,9 @@ export function ObjectsPage(): ReactNode {
           label="Class"
           data={[...new Set([...all, cls].map(classKeyOf))]}
           value={classKeyOf(cls)}
-          onChange={({ target }) => setQuery({ class: target.value, partition: undefined })}
+          onChange={({ target }) =>
+            setQuery({ class: target.value, partition: undefined, index: undefined })
+          }
         />
         {cls.partition !== undefined && (
           <NumberInput
@@ -65,21 +76,54 @@ export function ObjectsPage(): ReactNode {
           label="Id or prefix"
           w={320}
           value={prefix}
-          onChange={({ target }) => setQuery({ prefix: target.value })}
+          onChange={({ target }) => setQuery({ prefix: target.value, index: undefined })}
         />
         <Button type="submit" disabled={prefix === ""}>
           Open this id
         </Button>
       </Group>
-      <Listing cls={cls} typed={prefix} />
+      <QueryForm view={all.find((one) => classKeyOf(one) === classKeyOf(cls))} />
+      <Listing cls={cls} typed={JSON.stringify(filterOf(prefix, index, where))} />
     </Page>
   );
 }
 
+function filterOf(prefix: string, index: string, where: string): Record<string, string> {
+  return index === "" ? { prefix } : { index, where: where || "{}" };
+}
+
+/** A class of `oaas dev` has no runtime that lists its indexes, so the name is typed. */
+function QueryForm({ view }: { readonly view: ClassView | undefined }): ReactNode {
+  const { index = "", where = "" } = useRoute().query;
+  const indexes = view?.runtimes.flatMap(({ status }) => status?.indexes ?? []) ?? [];
+  if (indexes.length === 0 && view?.runtimes.length !== 0) return null;
+  const fields = indexes.find(({ name }) => name === index)?.fields ?? [];
+  return (
+    <Group align="end">
+      <Autocomplete
+        label="Index"
+        data={[...new Set(indexes.map(({ name }) => name))]}
+        value={index}
+        onChange={(name) => setQuery({ index: name, prefix: undefined })}
+      />
+      <TextInput
+        label={fields.length === 0 ? "Where, as JSON" : `Where, as JSON: ${fields.join(", ")}`}
+        placeholder='{"state":"unpaid","day":{"lt":"2031"}}'
+        w={420}
+        disabled={index === ""}
+        value={where}
+        onChange={({ target }) => setQuery({ where: target.value })}
+      />
+    </Group>
+  );
+}
+
+/** `typed` is the JSON of the listing's parameters. */
 function Listing({ cls, typed }: { readonly cls: ClassRef; readonly typed: string }): ReactNode {
-  const [prefix] = useDebouncedValue(typed, 250);
-  const paging = usePaging<string>(objectHref(cls, prefix));
-  const page = { prefix, limit: String(PAGE_ROWS), cursor: paging.trail.at(-1) };
+  const [json] = useDebouncedValue(typed, 250);
+  const filter = JSON.parse(json) as Record<string, string>;
+  const paging = usePaging<string>(objectHref(cls, json));
+  const page = { ...filter, limit: String(PAGE_ROWS), cursor: paging.trail.at(-1) };
   const query = useJson<ObjectListing>(gatewayUrl(cls, undefined, ["objects"], page), {
     pollMs: POLL_MS,
   });
@@ -106,7 +150,12 @@ function Listing({ cls, typed }: { readonly cls: ClassRef; readonly typed: strin
                 ),
               ],
               ["Version", ({ version }) => version],
-              ["Entries", ({ entry_count: count }) => count],
+              "index" in filter
+                ? [
+                    "Fields",
+                    ({ fields }) => <span className="stored">{JSON.stringify(fields)}</span>,
+                  ]
+                : ["Entries", ({ entry_count: count }) => count],
             ]}
           />
         )}

@@ -73,6 +73,7 @@ export const CLASS_RUNTIME_UNSERVED: readonly string[] = [
   "collection.group.members[].address",
   "requirements.locality",
   "resolvedClass.hasTables",
+  "resolvedClass.indexes",
 ];
 
 /** Finds values that the schema allows in supported fields, but that are not supported yet. */

@@ -12,6 +12,7 @@ import type {
   FunctionConstraints,
   FunctionRequirements,
   FunctionSpec,
+  IndexDefinition,
   MethodStatus,
   NfrDecision,
 } from "#api/oaas/v1alpha1/index.ts";
@@ -41,6 +42,7 @@ import { withKnative } from "./plan/knative.ts";
 import { withFreeze } from "./plan/freeze.ts";
 import { withFunctionUrl } from "./plan/function-urls.ts";
 import { codeRevisionOf } from "./plan/code-revision.ts";
+import { indexesOf } from "./plan/indexes.ts";
 import { methodsOf, withMethods } from "./plan/methods.ts";
 import type { FunctionPlan, ObservedEnvironment, ObservedRuntime } from "./plan/observed.ts";
 import { budgetProblems, withinBudget } from "./plan/goals/budget.ts";
@@ -98,6 +100,7 @@ export interface RuntimePlan {
   readonly functions: readonly FunctionPlan[];
   /** Methods of the class's code. */
   readonly methods: readonly MethodStatus[];
+  readonly indexes: readonly IndexDefinition[];
   /** Identifies the code that serves them; undefined for a class without code. */
   readonly codeRevision: string | undefined;
   /** The plan of the class's collection; undefined for a class without data. */
@@ -164,6 +167,7 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
     templateReason: choice.reason,
     functions,
     methods,
+    indexes: indexesOf(observed.runtime, observed.pods),
     codeRevision: codeRevisionOf(observed.runtime, observed.pods),
     collection,
     nodeSelector: environment.nodeSelector,

@@ -304,7 +304,8 @@ function classWithFunctions(
   const isSaid =
     plan.methods.length > 0 ||
     bindings.some((one) => (one.immutable ?? one.outputClass) !== undefined);
-  return isSaid ? { ...resolvedClass, functions: bindings } : resolvedClass;
+  if (!isSaid && plan.indexes.length === 0) return resolvedClass;
+  return present({ ...resolvedClass, functions: bindings, indexes: nonEmpty(plan.indexes) });
 }
 
 /**

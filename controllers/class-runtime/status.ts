@@ -103,6 +103,7 @@ export function computeStatus(
       address: addressOf(observed)?.path,
       functions: functions.length === 0 ? undefined : functions.map((fn) => fn.status),
       methods: nonEmpty(plan.methods),
+      indexes: nonEmpty(plan.indexes),
       codeRevision: plan.codeRevision,
       migrations: migrationCountsOf(observed),
       collection: collectionSummary(observed.collection),

@@ -29,6 +29,7 @@ export const served: readonly string[] = [
   "resolvedClass.ancestors",
   "resolvedClass.callers",
   "resolvedClass.hasTables",
+  "resolvedClass.indexes",
   "resolvedClass.relatedClasses",
   ...servedClassFields("resolvedClass"),
   "resources",

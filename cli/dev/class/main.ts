@@ -41,10 +41,10 @@ async function serve(order: Extract<ClassOrder, { kind: "serve" }>): Promise<voi
   await tell({ kind: "loading" });
   try {
     const target = await loadClass(module);
-    const { methods, migrations = 0 } = reportOf(target);
+    const { methods, indexes = [], migrations = 0 } = reportOf(target);
     const [described] = extractPackageMetadata(target).classes;
     name = `${packageName}.${servedName(described?.name ?? target.name, file)}`;
-    await tell({ kind: "loaded", name, methods, migrations });
+    await tell({ kind: "loaded", name, methods, indexes, migrations });
   } catch (cause: unknown) {
     await tell({ kind: "refused", problem: faultOf(cause, file, folder) });
     process.exit(1);

@@ -1,4 +1,5 @@
 // The messages between `oaas dev` and the process of a class.
+import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 
 /** A message from a class's process about its loading. `name` is the wire id "package.Class". */
@@ -9,6 +10,7 @@ export type ClassReport =
       readonly kind: "loaded";
       readonly name: string;
       readonly methods: readonly CodeMethod[];
+      readonly indexes: readonly IndexDefinition[];
       readonly migrations: number;
     }
   | { readonly kind: "refused"; readonly problem: string };

@@ -9,7 +9,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { LABELS, labelValue } from "#api/meta/index.ts";
 import type { ClassRuntime, FunctionBinding, MethodStatus } from "#api/oaas/v1alpha1/index.ts";
 import { allowedVerbs } from "#api/workload/oaas/calls/http.ts";
-import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
+import type { CodeMethod, CodeReport } from "#api/workload/oaas/classes/code.ts";
 import { callTimeoutOf, METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/code.ts";
 import { podTrouble, present } from "#controllers/objects/index.ts";
 
@@ -19,17 +19,13 @@ import { wakeTimeoutOf } from "./sleep.ts";
 
 /** The methods that can be called; those of the last status while no pod serves. */
 export function methodsOf(runtime: ClassRuntime, pods: readonly Pod[]): readonly MethodStatus[] {
-  const { spec, status } = runtime;
-  const code = (spec.functions ?? []).find((fn) => fn.provision?.code !== undefined);
-  if (code === undefined) return [];
-  const own = pods.filter(
-    (pod) => pod.metadata?.labels?.[LABELS.function] === labelValue(code.name),
-  );
+  const own = codePodsOf(runtime, pods);
+  if (own === undefined) return [];
   const reports = reportsOf(own.filter(isReady)).map(({ methods }) => methods);
   const [first, ...others] = reports;
-  if (first === undefined) return status?.methods ?? [];
+  if (first === undefined) return runtime.status?.methods ?? [];
   // A route takes a moment to reach the members, so starting and draining pods count, too.
-  const running = reportsOf(own.filter((pod) => podTrouble(pod) === undefined || isReady(pod)));
+  const running = runningReportsOf(runtime, pods) ?? [];
   const durable = running.flatMap(({ methods }) => methods.filter((one) => one.durable === true));
   return first
     .filter(({ name }) => others.every((report) => report.some((method) => method.name === name)))
@@ -72,6 +68,21 @@ function reachOf(versions: readonly CodeMethod[]): Pick<MethodStatus, "access" |
     access: (["Private", "Internal"] as const).find((one) => accesses.includes(one)),
     http: http.length === 0 ? undefined : http,
   });
+}
+
+/** The reports of the pods that start, serve or drain; undefined for a class without code. */
+export function runningReportsOf(
+  runtime: ClassRuntime,
+  pods: readonly Pod[],
+): readonly CodeReport[] | undefined {
+  const own = codePodsOf(runtime, pods);
+  return own && reportsOf(own.filter((pod) => podTrouble(pod) === undefined || isReady(pod)));
+}
+
+function codePodsOf({ spec }: ClassRuntime, pods: readonly Pod[]): readonly Pod[] | undefined {
+  const code = (spec.functions ?? []).find((fn) => fn.provision?.code !== undefined);
+  if (code === undefined) return undefined;
+  return pods.filter((pod) => pod.metadata?.labels?.[LABELS.function] === labelValue(code.name));
 }
 
 /** The bindings as written, and one for each method that none of them names. */
