@@ -1,4 +1,5 @@
-// The tests in the guides to classes, workflows and webhooks, run with `oaas test` in a new project.
+// The tests in the guides to classes, workflows, queries and webhooks, run with `oaas test` in a
+// new project.
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -46,6 +47,7 @@ it("oaas test passes the guide's test, and fails with the line of a wrong one", 
 
 it.each([
   ["workflows", "booking", "only an approved booking is confirmed"],
+  ["queries", "ticket", "unpaid tickets are found by their day"],
   ["webhooks", "invoice", "a signed payment counts once"],
 ])(
   "oaas test passes the class and the test of %s.md",

@@ -7,6 +7,7 @@ import type { CallPage, CallSummary } from "#api/workload/oaas/calls/call-inspec
 import { connect, start, stream } from "#workloads/sdk/client/index.ts";
 
 import { waitUntil } from "../wait.ts";
+import { describeQueries } from "./queries.ts";
 import { bookingSource } from "./sources.ts";
 
 /** The platform under test, which serves the classes of sources.ts. */
@@ -96,6 +97,7 @@ export function describeWorkflows(bed: WorkflowBed): void {
   describe("an http method", () => describeHttp(hotel));
   describe("a stream", () => describeStreams(hotel));
   describe("a waiting workflow", () => describeChanges(hotel, bed));
+  describe("a query", () => describeQueries(bed));
 }
 
 function describeWaits(hotel: Hotel): void {
@@ -364,6 +366,11 @@ function describeChanges(hotel: Hotel, bed: WorkflowBed): void {
         states.map((state) => ({ state, charges: 1 })),
       );
       expect(await hotel.mails("crash-0", 1)).toEqual(["remind"]);
+      const paid = await fetch(hotel.urlOf('Booking/objects?index=byDay&where={"state":"paid"}'));
+      const { objects } = (await paid.json()) as { objects: { object_id: string }[] };
+      expect(objects.map(({ object_id: id }) => id).filter((id) => ids.includes(id))).toEqual(
+        ids.filter((_, at) => isPaid(at)).sort(),
+      );
     },
     2 * PATIENCE_MS,
   );

@@ -1,16 +1,19 @@
-// Classes with workflows, a webhook and streams, as an author writes them. Each is one source, so a
-// package can also carry it inline.
+// Classes with workflows, an index, a webhook and streams, as an author writes them. Each is one
+// source, so a package can also carry it inline.
 
 /** The name of the package that serves these classes. */
 export const PACKAGE = "hotel";
 
 /** `charge` is the name of the step that a deploy may change. */
 export function bookingSource(charge = "charge"): string {
-  return `import { method, OaaSError, OaaSObject, remote, send, sleep, until } from "oaas";
+  return `import { index, method, OaaSError, OaaSObject, query, remote, send, sleep, until } from "oaas";
 import type Mail from "./mail.ts";
 
 export default class Booking extends OaaSObject {
+  static indexes = { byDay: index("state", "day") };
+
   state = "new";
+  day = 0;
   approved = false;
   charges: string[] = [];
 
@@ -50,6 +53,17 @@ export default class Booking extends OaaSObject {
   @method({ workflow: true })
   async nap() {
     await sleep("nap", { after: 600_000 });
+  }
+
+  @method()
+  setDay(day: number) {
+    this.day = day;
+  }
+
+  @method({ stateless: true })
+  async daysFrom(gte: number) {
+    const { items } = await query<Booking>("hotel.Booking", "byDay", { where: { state: "new", day: { gte } } });
+    return items.map(({ id }) => id);
   }
 
   @method()
