@@ -220,14 +220,20 @@ describe("every served field", () => {
       .filter((leaf) => !leaf.startsWith("group."))
       .filter((leaf) => !present.some((p) => p === leaf || p.startsWith(`${leaf}.`)));
     // These fields exclude other fields or the pods, so plan/grid/grid.test.ts and render.test.ts
-    // cover them. A test below covers the fields of routes that need call format 2.
+    // cover them. Tests below cover the fields that need call format 2.
     expect(missing).toEqual([
       "grid",
       "gridOf",
       "private",
+      "resolvedClass.indexes[].fields",
+      "resolvedClass.indexes[].initial",
+      "resolvedClass.indexes[].name",
       "routes[].attempts",
+      "routes[].codeRevision",
       "routes[].hold",
+      "routes[].http",
       "routes[].method",
+      "routes[].workflow",
     ]);
   });
 
@@ -252,4 +258,17 @@ it("hold and attempts reach the members only with call format 2, and need a dura
   expect(effect(spec)).toContain('"hold":true,"attempts":5,"method":true');
   expect(effect({ ...spec, callFormat: 1 })).toContain('"hold":false,"attempts":0,"method":false');
   expect(effect({ ...spec, routes: [route] })).toMatch(/"refused".*pay is not durable/);
+});
+
+it("workflows, http methods and indexes reach the members", () => {
+  const method = { url: "http://pay:80", method: true };
+  const routes = [
+    { ...method, name: "book", durable: true, workflow: true, codeRevision: "r7" },
+    { ...method, name: "hook", http: ["POST" as const] },
+  ];
+  const indexes = [{ name: "byDay", fields: ["day"], initial: ["0"] }];
+  const shown = effect({ collection: "shop.Order", routes, resolvedClass: { indexes } });
+  for (const part of ['"workflow":true', '"codeRevision":"r7"', '"http":["POST"]', "byDay"]) {
+    expect(shown).toContain(part);
+  }
 });

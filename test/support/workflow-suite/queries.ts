@@ -4,7 +4,7 @@ import { expect, it } from "@jest/globals";
 import { connect } from "#workloads/sdk/client/index.ts";
 
 import { waitUntil } from "../wait.ts";
-import type { WorkflowBed } from "./served.ts";
+import type { WorkflowBed } from "./sources.ts";
 import { bookingSource } from "./sources.ts";
 
 interface Page {

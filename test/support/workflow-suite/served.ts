@@ -8,17 +8,8 @@ import { connect, start, stream } from "#workloads/sdk/client/index.ts";
 
 import { waitUntil } from "../wait.ts";
 import { describeQueries } from "./queries.ts";
+import type { WorkflowBed } from "./sources.ts";
 import { bookingSource } from "./sources.ts";
-
-/** The platform under test, which serves the classes of sources.ts. */
-export interface WorkflowBed {
-  /** The gateway, as http://host:port. */
-  url(): string;
-  /** Resolves when this source serves Booking. */
-  deploy(source: string): Promise<void>;
-  /** Kills the processes that hold the objects, and resolves when they serve again. */
-  crash(): Promise<void>;
-}
 
 interface Booking {
   book(order: { cents: number; waitMs: number; eveMs: number }): string;

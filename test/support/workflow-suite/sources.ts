@@ -1,6 +1,16 @@
 // Classes with workflows, an index, a webhook and streams, as an author writes them. Each is one
 // source, so a package can also carry it inline.
 
+/** The platform under test, which serves these classes. */
+export interface WorkflowBed {
+  /** The gateway, as http://host:port. */
+  url(): string;
+  /** Resolves when this source serves Booking. */
+  deploy(source: string): Promise<void>;
+  /** Kills the processes that hold the objects, and resolves when they serve again. */
+  crash(): Promise<void>;
+}
+
 /** The name of the package that serves these classes. */
 export const PACKAGE = "hotel";
 

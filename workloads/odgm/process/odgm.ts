@@ -106,8 +106,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   const isHeld = (cls: string): boolean =>
     member.clockCheck?.isAwaited === true || options.isHeld?.(cls) === true;
   const mover = new SlotMover(member, log, nodeTimers);
-  const stopSweeping = sweepExpired(member, nodeTime, log);
-  const stopIndexing = keepIndexes(member, nodeTime, log);
+  const upkeep = [sweepExpired, keepIndexes].map((start) => start(member, nodeTime, log));
   const functions = new FunctionPool();
   // Fixed members have only Public functions, and hand them no credentials.
   // A private collection has no functions, and hides no entry from its client.
@@ -156,8 +155,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
       { name: "connection checks", run: () => connections?.close() },
       { name: "moves", run: () => mover.close() },
       { name: "invocations", run: () => calls.close() },
-      { name: "endings", run: stopSweeping },
-      { name: "indexes", run: stopIndexing },
+      { name: "upkeep", run: () => upkeep.forEach((stop) => stop()) },
       { name: "leadership", run: () => member.handOver() },
       { name: "events", run: () => events.close() },
       { name: "listeners", run: () => closeServers(servers, DRAIN_MS) },

@@ -1,5 +1,5 @@
-// The interface of a shard's indexes, and the timer that builds and drops them until each partition
-// has those of its generation (docs/design/indexes.md).
+// The timer that builds and drops indexes until each partition has those of its generation
+// (docs/design/indexes.md).
 import type { CancelTimer, Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
@@ -12,21 +12,11 @@ import { classSettings } from "../meta/class-settings.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
 import type { ObjectSource } from "./objects.ts";
 import { objectReader } from "./objects.ts";
-import type { ObjectPage } from "./shard.ts";
+import type { ObjectPage, ShardIndexes } from "./shard.ts";
 
 /** The interval between checks of the shards, and the pause between two steps. */
 const LOOK_MS = 500;
 const AGAIN_MS = 10;
-
-/** The indexes of a Basic or Raft shard. */
-export interface ShardIndexes {
-  /** Whether this replica decides the writes, may use their format, and has a step to take. */
-  needsStep(wanted: readonly string[]): boolean;
-  /** Commits `Indexes.step`. Calls `done` once, also if the step has failed. */
-  step(wanted: readonly string[], done: () => void, guard: Pick<DamageGuard, "run">): void;
-  /** See {@link scanIndex}. */
-  scan(scan: IndexScan, page: IndexPage): ObjectPage | undefined;
-}
 
 /** The parts of a member that {@link keepIndexes} needs. */
 export interface IndexedMember {

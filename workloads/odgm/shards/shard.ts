@@ -4,6 +4,7 @@ import type {
   ReadDemand,
   SessionMark,
 } from "#workloads/core/grid/call-metadata/index.ts";
+import type { IndexPage, IndexScan } from "#workloads/core/grid/indexes/index.ts";
 import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
 import type {
   Entry,
@@ -15,7 +16,7 @@ import type {
 } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
-import type { ShardIndexes } from "./indexes.ts";
+import type { DamageGuard } from "../storage/damage-guard.ts";
 import type { ShardInvocations } from "./invocations.ts";
 import type { ShardEvents } from "./shard-events.ts";
 import type { ChangeListener, ShardSlots, SlotPlaces } from "./slots.ts";
@@ -106,6 +107,16 @@ export interface ObjectPage {
   readonly items: readonly ObjectItem[];
   /** The id after which the next step continues; undefined if the page is complete. */
   readonly resumeAfter: string | undefined;
+}
+
+/** The indexes of a Basic or Raft shard. */
+export interface ShardIndexes {
+  /** Whether this replica decides the writes, may use their format, and has a step to take. */
+  needsStep(wanted: readonly string[]): boolean;
+  /** Commits `Indexes.step`. Calls `done` once, also if the step has failed. */
+  step(wanted: readonly string[], done: () => void, guard: Pick<DamageGuard, "run">): void;
+  /** One step of a query; undefined while its index is being built. */
+  scan(scan: IndexScan, page: IndexPage): ObjectPage | undefined;
 }
 
 /** One page of a listing of entries. */

@@ -2,8 +2,9 @@
 // objects, from the SDK or the gateway to the data pods.
 import type { IndexDefinition } from "../../../oaas/v1alpha1/index.ts";
 
-/** The most indexes of one version of a class, and the most fields of one index. */
+/** The most indexes of one version of a class. */
 export const INDEXES_MAX = 8;
+/** The most fields of one index. */
 export const INDEX_FIELDS_MAX = 4;
 /** Texts are ordered by this many characters, and beyond them by the ids of their objects. */
 export const INDEXED_CHARACTERS = 64;

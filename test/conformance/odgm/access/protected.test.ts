@@ -337,6 +337,7 @@ describe("the link", () => {
         "STATS",
         "CAPABILITIES",
         "AWAIT_VERSION",
+        "READ_STREAM",
         "ASK_LEADER",
         "OPEN_SESSION",
         "CLOSE_SESSION",

@@ -346,7 +346,8 @@ it("runs thousands of durable calls, without rereading them or delaying alarms",
 it("shares a configured budget between partitions and direct attempts", () => {
   bed.options[STORED_CALLS_OPTION] = "10";
   pass(5);
-  const direct = { collection: { name: "shop.Cart" }, request: NOTHING, headers: {} } as never;
+  const collection = { name: "shop.Cart" };
+  const direct = { collection, fn: {}, request: NOTHING, headers: {} } as never;
   const release = bed.queue.take(direct);
   for (const id of labels(9, "a")) bed.accept(id, id);
   for (const id of labels(9, "b")) bed.accept(id, id, {}, bed.shards[1]);

@@ -9,10 +9,9 @@ import { isDamage } from "#workloads/core/grid/store/index.ts";
 
 import type { Committer } from "../../storage/committer.ts";
 import type { DamageGuard } from "../../storage/damage-guard.ts";
-import type { ShardIndexes } from "../indexes.ts";
 import { scanSource } from "../indexes.ts";
 import type { ObjectSource } from "../objects.ts";
-import type { ObjectPage } from "../shard.ts";
+import type { ObjectPage, ShardIndexes } from "../shard.ts";
 import type { BasicSlots } from "./basic-slots.ts";
 import type { CallFormatGate } from "./format-gate.ts";
 import type { WriteGate } from "./write-gate.ts";

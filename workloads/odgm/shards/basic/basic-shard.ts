@@ -5,7 +5,7 @@ import type { ConversionState } from "#api/gen/oaas-admin_pb.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/call-metadata/index.ts";
 import { entriesBefore, hasTriggers } from "#workloads/core/grid/events/index.ts";
 import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
-import { AHEAD_MS_MAX, RecordLayer } from "#workloads/core/grid/invocations/index.ts";
+import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type {
   ObjectReader,
   ObjectRecord,
@@ -66,6 +66,7 @@ import {
   remember,
 } from "./basic-records.ts";
 import { BasicSlots } from "./basic-slots.ts";
+import { sourceOf } from "./basic-source.ts";
 import { ExclusiveTokens } from "./exclusive.ts";
 import { CallFormatGate, FormatGate } from "./format-gate.ts";
 import type { DecidedOutcome, KeyedIdentity, IdempotencyRecord } from "./idempotency-records.ts";
@@ -580,21 +581,4 @@ export class BasicShard implements Shard, CommitMember {
     for (const change of changesOf(id, this.#pending.get(id))) keepChange(change, state);
     return timedSource({ state }, this.#source);
   }
-}
-
-/** The shard's durable records, read at the time of the wall clock. */
-function sourceOf(store: Store, number: number): ObjectSource {
-  let newestMs = 0;
-  return {
-    number,
-    get: (key) => store.get(key),
-    scan: (range, order) => store.scan(range, order),
-    // After a small backward step of the clock, expired objects stay expired. A large step is
-    // followed, because it corrects a clock that was ahead.
-    get nowMs() {
-      const nowMs = memberClock.nowMs();
-      if (nowMs > newestMs || newestMs - nowMs > AHEAD_MS_MAX) newestMs = nowMs;
-      return newestMs;
-    },
-  };
 }

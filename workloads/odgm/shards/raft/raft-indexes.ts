@@ -1,9 +1,9 @@
 // The indexes of a Raft partition. The leader logs the wanted contents, and each replica derives
 // the same step from them.
 import type { Group } from "../../raft/group.ts";
-import type { ShardIndexes } from "../indexes.ts";
 import { scanSource } from "../indexes.ts";
 import type { ObjectSource } from "../objects.ts";
+import type { ShardIndexes } from "../shard.ts";
 import { reportingDamage } from "./damage-reports.ts";
 import { COMMAND_LEVELS, encodeCommand } from "./raft-commands.ts";
 import type { RaftInvocations } from "./raft-invocations.ts";

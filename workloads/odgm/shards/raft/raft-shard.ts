@@ -20,7 +20,6 @@ import type {
   WantedGroup,
 } from "../../raft/group.ts";
 import { timedSource } from "../expiry.ts";
-import type { ShardIndexes } from "../indexes.ts";
 import { effectsOutdated } from "../invocations.ts";
 import { listObjects } from "../listing.ts";
 import type { ObjectSource } from "../objects.ts";
@@ -32,6 +31,7 @@ import type {
   PageOf,
   ReadWish,
   Shard,
+  ShardIndexes,
   Standing,
   StoredObject,
   ValuesPage,

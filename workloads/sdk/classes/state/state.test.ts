@@ -64,10 +64,10 @@ it.each([
   await expect(holder.invoke("change")).rejects.toThrow(/value\[0\] .* bytes would be lost: use /);
 });
 
-it("warns that a Response loses its content", async () => {
+it("warns that a Response inside a result loses its content", async () => {
   const { holder, warnings } = open(
     () => null,
-    () => new Response("a"),
+    () => [new Response("a")],
   );
   await holder.invoke("change");
   expect(warnings()[0]).toMatch(/Response and returns as \{\}, without its content/);
