@@ -3,17 +3,23 @@ import { utf8Decode } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { ObjectMetaEnvelope } from "#api/gen/oprc-data_pb.ts";
 import { ListObjectsRequestSchema, ObjectMetaEnvelopeSchema } from "#api/gen/oprc-data_pb.ts";
-import { encodeCursor, parseIndexQuery, restFault } from "#workloads/core/net/rest/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import {
+  encodeCursor,
+  GrpcCode,
+  parseIndexQuery,
+  restFromCall,
+} from "#workloads/core/net/rest/index.ts";
 
 import type { ApiRoute, RestCall } from "./rest.ts";
 import { encoded, reader } from "./rest.ts";
 
 const QUERY_PARAMETER = /(^|&)(index|where)=/;
-const IGNORED = restFault(
-  503,
-  "SHARD_NOT_READY",
-  "queries are served once the data pods are upgraded",
-);
+const IGNORED: CallFault = {
+  code: GrpcCode.unavailable,
+  reason: "SHARD_NOT_READY",
+  message: "queries are served once the data pods are upgraded",
+};
 
 /** Whether the query string of a listing asks for a query. */
 export function isQuery(query: string): boolean {
@@ -36,7 +42,7 @@ export function serveQuery(call: RestCall, route: ApiRoute): void {
     const { endsQuery = false, nextCursor } = envelopes.at(-1) ?? {};
     const more = nextCursor === undefined ? "" : `,"next_cursor":"${encodeCursor(nextCursor)}"`;
     if (endsQuery) call.json(`{"objects":[${envelopes.slice(0, -1).map(render).join()}]${more}}`);
-    else call.fault(IGNORED);
+    else call.fault(restFromCall(IGNORED));
   });
 }
 
