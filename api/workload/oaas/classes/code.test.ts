@@ -19,8 +19,8 @@ it("a report carries workflows, HTTP methods and access", () => {
   const plain = { stateless: false, readonly: false };
   const methods = [
     { ...plain, name: "book", durable: true, workflow: true, access: "Internal" },
-    { ...plain, name: "hook", durable: false, http: ["POST", "DELETE"] },
-    { ...plain, name: "paid", durable: false, access: "Private" },
+    { ...plain, name: "hook", http: ["POST", "DELETE"] },
+    { ...plain, name: "paid", access: "Private" },
   ] as const;
   const text = "methods book:dwn hook:v36 paid:p";
   expect(encodeCodeReport({ methods })).toBe(text);
