@@ -72,6 +72,7 @@ const DATA_PORT = {
   "/oaas.Invocations/GetInvocation": "credential",
   "/oaas.Steps/RecordStep": "credential",
   "/oaas.Steps/ListSteps": "credential",
+  "/oaas.Steps/Emit": "credential",
   "/oaas.Files/SignUpload": "credential",
   "/oaas.Files/SignDownload": "credential",
   "/oaas.StoredCalls/ListCalls": "credential",
