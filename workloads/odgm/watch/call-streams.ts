@@ -25,7 +25,7 @@ import type { Member } from "../member/member.ts";
 import type { Shard } from "../shards/shard.ts";
 import { LOOK_MS } from "./held-polls.ts";
 
-/** The chunks of a call are dropped when nobody has written or read them for this long. */
+/** The leader drops a call's chunks after this long without an Emit or a gateway's poll. */
 const IDLE_MS = 300_000;
 const POLLS_MAX = 20_000;
 /** The memory that a buffer takes besides its events. */

@@ -21,7 +21,7 @@ export interface ChunkBatch {
   readonly items: readonly EmittedItem[];
 }
 
-/** The event for a reader who has seen chunks that no buffer continues. */
+/** The gap that a client gets if the leader has no buffer for its cursor. */
 export const LOST_STREAM: StreamEvent = { kind: "gap", cursor: "", data: "{}" };
 
 /** The latest run of a scope, and the number of chunks that its step had before it. */

@@ -63,7 +63,7 @@ export async function sleep(name: string, when: When): Promise<void> {
  *   @method({ workflow: true })
  *   async submit() {
  *     const self = remote<Expense>(this.ref);
- *     return (await until("approval", self.approvedBy, { after: 86_400_000 })) ?? "nobody";
+ *     return (await until("approval", self.approvedBy, { after: 86_400_000 })) ?? "expired";
  *   }
  *
  *   @method()

@@ -81,7 +81,7 @@ describe("a workflow", () => {
 
   it("gets undefined at the deadline, which checks of the condition do not move", async () => {
     const { world, item, start, notes } = open(async (self) => {
-      await self.note((await until("approval", self.approvedBy, { after: 3 * DAY })) ?? "nobody");
+      await self.note((await until("approval", self.approvedBy, { after: 3 * DAY })) ?? "expired");
     });
     await start();
     await world.pass(2 * DAY);
@@ -89,7 +89,7 @@ describe("a workflow", () => {
     await world.pass(DAY - 1);
     expect(await notes()).toEqual([]);
     await world.pass(1);
-    expect(await notes()).toEqual(["nobody"]);
+    expect(await notes()).toEqual(["expired"]);
   });
 
   it("sees an event that came before its wait, and passes its argument", async () => {
