@@ -148,6 +148,16 @@ function describeWaits(hotel: Hotel): void {
     expect(letter?.last_error?.message).toBe("the object was deleted while its workflow waited");
   });
 
+  it("ends when an object that was never written is deleted or destroyed", async () => {
+    const ids = ["unwritten", "unwritten-too"] as const;
+    const calls = await Promise.all(ids.map((id) => start(hotel.booking(id)).nap()));
+    for (const id of ids) await hotel.callOf(id, ({ wait }) => wait?.name === "nap");
+    await fetch(hotel.urlOf(`Booking/objects/${ids[0]}`), { method: "DELETE" });
+    await hotel.booking(ids[1]).remove();
+    for (const call of calls)
+      await expect(call.result()).rejects.toMatchObject({ code: "CALL_CANCELLED" });
+  });
+
   it("keeps its Private methods from clients", async () => {
     await expect(hotel.booking("c").reserve()).rejects.toMatchObject({ status: 403 });
   });

@@ -213,3 +213,50 @@ it("counts large dead events with bounded work, and cuts the name of its example
   expect(health.deadLetters).toBeGreaterThan(200);
   expect(health.exampleFunction.length).toBeLessThan(200);
 });
+
+describe("with many sleeping workflows", () => {
+  const SLEEPERS = 1.5 * PAGE_WORK_MAX;
+  const partition = new Partition();
+  const begin = (id: string, object: string): void => {
+    const work = { onObject: true, request: new Uint8Array(0) };
+    const head = { id, object, work, fn: "nap", fingerprint: "", slot: 0, ttlMs: 1, depth: 0 };
+    partition.run({ kind: "accept", ...head, origin: "client", workflow: true, begins: true });
+  };
+  for (let at = 0; at < SLEEPERS; at += 1) {
+    const suspension = {
+      kind: "sleep",
+      name: "nap",
+      atMs: 0,
+      afterMs: 1 + at,
+      version: 0,
+    } as const;
+    begin(`nap-${at}`, `bed-${at >> 1}`);
+    partition.run({ kind: "suspend", id: `nap-${at}`, attempt: 1, suspension });
+  }
+  begin("parked", "bed-7");
+  const failure = { why: "CODE_CHANGED: nap has returned" };
+  partition.run({ kind: "retry", id: "parked", attempt: 1, dueMs: NOW_MS + HOUR_MS, failure });
+
+  it("counts a parked workflow that is due after all of them", () => {
+    const health = { failing: 1, exampleCode: "CODE_CHANGED" };
+    expect(countPartition(partition.at)).toMatchObject({ work: 1, health });
+  });
+
+  it("lists every call once", () => {
+    const calls = partition.pages({}).flatMap((page) => page.calls);
+    expect([calls.length, new Set(calls.map(({ id }) => id)).size]).toEqual([
+      SLEEPERS + 1,
+      SLEEPERS + 1,
+    ]);
+  });
+
+  it("reads only the sleepers of the object that is listed", () => {
+    const pages = partition.pages({ object: "bed-7" }, 1);
+    expect(pages.flatMap(({ calls }) => calls.map(({ state }) => state))).toEqual([
+      "failing",
+      "waiting",
+      "waiting",
+    ]);
+    expect(Math.max(...pages.map(({ work }) => work))).toBe(2);
+  });
+});

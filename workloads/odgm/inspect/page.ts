@@ -77,7 +77,8 @@ function readSection(
   page: PartitionPage,
 ): Uint8Array | undefined {
   let previous = section.range.start.subarray(KEY_HEAD);
-  for (const item of at.invocations.reader.scan(section.range)) {
+  const { range } = section;
+  for (const item of section.scan?.(range) ?? at.invocations.reader.scan(range)) {
     const name = item.key.subarray(KEY_HEAD);
     if (page.work >= PAGE_WORK_MAX) {
       const cursor = section.cursorNear?.(name) ?? name;

@@ -6,6 +6,7 @@ import { decodeEvent, EVENT_RECORD, eventIdOf } from "#workloads/core/grid/event
 import {
   DEAD_PREFIX,
   deadPrefixOf,
+  findPendingCall,
   finishedCallAt,
   finishedRange,
   INVOCATION_KINDS,
@@ -13,13 +14,15 @@ import {
   LATER_PREFIX,
   laterId,
   parseIndexKey,
+  queueKey,
+  readWorkflows,
   TIME_DIGITS,
   timeText,
 } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import type { StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts";
-import { byteText, parseKey, textBytes } from "#workloads/core/grid/store/index.ts";
+import { byteText, compareBytes, parseKey, textBytes } from "#workloads/core/grid/store/index.ts";
 
 import type { Found, Listed } from "./call-ids.ts";
 import { foundDeadEvent, foundLetter, foundPending } from "./call-ids.ts";
@@ -42,6 +45,8 @@ export interface Section {
    * reveals no call.
    */
   readonly cursorNear?: ((name: Uint8Array) => Uint8Array) | undefined;
+  /** Yields the records of a range that the listing can want, if that is faster than a scan. */
+  readonly scan?: ((range: StoreRange) => Iterable<StoreItem>) | undefined;
   read(item: StoreItem): Listed | undefined;
 }
 
@@ -62,7 +67,7 @@ export function sectionsOf(
 ): readonly Section[] {
   const { object, states, kinds } = filter;
   const { number } = reader;
-  const { waiting, durableWaiting } = INVOCATION_KINDS;
+  const { waiting, durableWaiting, suspended } = INVOCATION_KINDS;
   const has = (...some: CallKind[]): boolean => some.some((kind) => kinds.includes(kind));
   const wantsDead = states.includes("dead");
   const wantsPending = states.some((state) => state !== "dead" && state !== "finished");
@@ -115,7 +120,25 @@ export function sectionsOf(
         return stored && { kind: "finished", ...stored };
       },
     },
+    {
+      range: kindRange(number, suspended),
+      isWanted: states.includes("waiting") && has("durable"),
+      scan: isOfObject ? (range) => workflowEntries(reader, object, range) : undefined,
+      read: ({ key }) => readIndexed(reader, key, false),
+    },
   ];
+}
+
+/** The index entries of an object's workflows that lie in a range, without their values. */
+function workflowEntries(reader: RecordReader, object: string, range: StoreRange): StoreItem[] {
+  const keys = [...(readWorkflows(reader, object)?.keys() ?? [])].flatMap((id) => {
+    const call = findPendingCall(reader, id);
+    return call === undefined ? [] : [queueKey(reader.number, id, call)];
+  });
+  return keys
+    .filter((key) => compareBytes(key, range.start) >= 0 && compareBytes(key, range.end) < 0)
+    .sort(compareBytes)
+    .map((key) => ({ key, value: new Uint8Array(0), index: 0 }));
 }
 
 /** The invocation records whose ids begin with this prefix, which ends with a space. */
@@ -136,8 +159,9 @@ function timeCursorNear(name: Uint8Array): Uint8Array {
 }
 
 function readIndexed(reader: RecordReader, key: Uint8Array, withLater: boolean): Found | undefined {
-  const { id, atMs } = parseIndexKey(key);
+  const { id } = parseIndexKey(key);
   const found = withLater || !id.startsWith(LATER_PREFIX) ? foundPending(reader, id) : undefined;
+  if (found?.kind !== "pending") return undefined;
   // A slot that went away and came back can leave a second entry for a call.
-  return found?.kind === "pending" && found.call.atMs === atMs ? found : undefined;
+  return compareBytes(queueKey(reader.number, id, found.call), key) === 0 ? found : undefined;
 }

@@ -7,6 +7,7 @@ import { EVENT_RECORD, isWaitingEvent, slotOfEvent } from "#workloads/core/grid/
 import {
   INVOCATION_KINDS,
   isInvocationRecord,
+  isQueueKey,
   slotOfInvocationRecord,
 } from "#workloads/core/grid/invocations/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
@@ -35,13 +36,7 @@ export function slotOfCall(hasher: Hasher, key: Uint8Array, value: Uint8Array): 
 
 /** True for exactly one record of each call that has yet to be made. */
 export function isPendingCall(key: Uint8Array): boolean {
-  if (isWaitingEvent(key) || isPendingDurableCall(key)) return true;
-  return isInvocationRecord(key) && key[5] === INVOCATION_KINDS.waiting;
-}
-
-/** True for exactly one record of each durable call that has not ended. */
-export function isPendingDurableCall(key: Uint8Array): boolean {
-  return isInvocationRecord(key) && key[5] === INVOCATION_KINDS.durableWaiting;
+  return isWaitingEvent(key) || isQueueKey(key);
 }
 
 /** Converts the key of a record in a backup to a store key, with 0 as the shard number. */

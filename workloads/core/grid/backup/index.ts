@@ -1,11 +1,5 @@
 // Public face of the backup format.
-export {
-  callRanges,
-  isPendingCall,
-  isPendingDurableCall,
-  slotOfCall,
-  storeKeyOf,
-} from "./calls.ts";
+export { callRanges, isPendingCall, slotOfCall, storeKeyOf } from "./calls.ts";
 export {
   byHistory,
   describeHistories,

@@ -1,9 +1,9 @@
 // Decides whether a pending call may start. A clock that was ahead leaves due times in the future,
 // so the time counts only for a call that was meant to wait.
 import type { Invocation } from "./invocation.ts";
+import { isSuspended } from "./keys.ts";
 import { LATER_PREFIX, SEND_FUNCTION } from "./later.ts";
 import { isPromptSend } from "./send-order.ts";
-import { isSuspended } from "./workflows.ts";
 
 /**
  * A stored time that is more than this far ahead of the member's clock must come from a wrong

@@ -5,7 +5,16 @@ export { refusalOfCommit } from "./commits.ts";
 export type { AttemptFailure, CallOrigin, LetterTerms, StoredError } from "./details.ts";
 export { finishedCallAt, finishedRange } from "./finished.ts";
 export { holderOf } from "./holders.ts";
-export { INVOCATION_KINDS, isQueueKey, kindRange, parseIndexKey } from "./keys.ts";
+export {
+  INVOCATION_KINDS,
+  isDurableQueueKey,
+  isQueueKey,
+  isSuspended,
+  kindRange,
+  parseIndexKey,
+  queueKey,
+  queueKindOf,
+} from "./keys.ts";
 export type { ListedInvocation } from "./keys.ts";
 export { hasLetter } from "./letters.ts";
 export {
@@ -83,5 +92,6 @@ export {
   sendQueueOf,
   sendQueuePrefix,
 } from "./send-order.ts";
-export { isSuspended, wakeWorkflows } from "./workflows.ts";
+export { readWorkflows } from "./workflow-records.ts";
+export { wakeWorkflows } from "./workflows.ts";
 export type { VersionOf } from "./workflows.ts";

@@ -11,9 +11,11 @@
 //   22    expiry time | id    slot, owner    results that wait for their owner (receipts.ts)
 //   23    object | time | id  slot varint    durable calls that have ended (finished.ts)
 //   24    object              slot, ids      its pending workflows (workflow-records.ts)
+//   25    deadline | id       slot, object   the waiting index of suspended workflows
 //
 // Times are milliseconds as twelve hexadecimal digits, so the indexes sort by time. Durable calls
-// have an index of their own, so that no number of them hides an alarm from the queue.
+// and suspended workflows have indexes of their own, so that no number of them hides an alarm from
+// the queue, or a failing call from the status.
 import { escapeId } from "#api/workload/oaas/classes/object-ids.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import type { StoreRange } from "#workloads/core/grid/store/index.ts";
@@ -33,14 +35,16 @@ export const KIND = {
   receipt: 22,
   finished: 23,
   workflows: 24,
+  suspended: 25,
 } as const;
 
-/** The record kinds of invocations are `first` to `last`. Two of them index pending calls. */
+/** The record kinds of invocations are `first` to `last`. Three of them index pending calls. */
 export const INVOCATION_KINDS = {
   first: KIND.invocation,
   waiting: KIND.waiting,
   durableWaiting: KIND.durableWaiting,
-  last: KIND.workflows,
+  suspended: KIND.suspended,
+  last: KIND.suspended,
 } as const;
 
 const TIME_MAX = 16 ** TIME_DIGITS - 1;
@@ -63,8 +67,19 @@ export function parseIndexKey(key: Uint8Array): ListedInvocation {
 }
 
 /** The key of a pending call's entry in its waiting index. */
-export function queueKey(shard: number, id: string, { durable, atMs }: Invocation): Uint8Array {
-  return indexKey(shard, durable === undefined ? KIND.waiting : KIND.durableWaiting, atMs, id);
+export function queueKey(shard: number, id: string, call: Invocation): Uint8Array {
+  return indexKey(shard, queueKindOf(call), call.atMs, id);
+}
+
+/** The record kind of the waiting index that has a pending call. */
+export function queueKindOf(call: Invocation): number {
+  if (call.durable === undefined) return KIND.waiting;
+  return isSuspended(call) ? KIND.suspended : KIND.durableWaiting;
+}
+
+/** Whether a workflow rests until its deadline, and has not been woken or failed since. */
+export function isSuspended({ state, atMs, wait, lastError }: Invocation): boolean {
+  return state === "queued" && atMs === wait?.untilMs && lastError === undefined;
 }
 
 /** Returns the key range of all records of one kind. */
@@ -86,7 +101,12 @@ export function finishedKey(
   );
 }
 
-/** Whether a store key is that of an entry in one of the two waiting indexes. */
+/** Whether a store key is that of an entry in one of the waiting indexes. */
 export function isQueueKey(key: Uint8Array): boolean {
-  return key[4] === 0 && (key[5] === KIND.waiting || key[5] === KIND.durableWaiting);
+  return (key[4] === 0 && key[5] === KIND.waiting) || isDurableQueueKey(key);
+}
+
+/** Whether a store key is that of the index entry of a pending durable call. */
+export function isDurableQueueKey(key: Uint8Array): boolean {
+  return key[4] === 0 && (key[5] === KIND.durableWaiting || key[5] === KIND.suspended);
 }

@@ -13,7 +13,7 @@ import { isScopedId } from "./call-ids.ts";
 import type { InvocationCommand } from "./commands.ts";
 import { DEAD_PREFIX } from "./dead-calls.ts";
 import { hasDetails, isDurableInvocation, slotOfInvocation } from "./invocation.ts";
-import { indexKey, INVOCATION_KINDS, KIND } from "./keys.ts";
+import { indexKey, INVOCATION_KINDS, isDurableQueueKey, KIND } from "./keys.ts";
 import { deleteQueued } from "./records.ts";
 
 /**
@@ -54,7 +54,7 @@ export function isInvocationRecord(key: Uint8Array): boolean {
 export function isDurableRecord(key: Uint8Array, value: Uint8Array): boolean {
   if (!isInvocationRecord(key)) return false;
   if (key[5] === KIND.invocation) return isDurableInvocation(value);
-  return key[5] === KIND.durableWaiting || key[5] === KIND.step;
+  return isDurableQueueKey(key) || key[5] === KIND.step;
 }
 
 /** Whether only releases that know call format 2 can read a record. */

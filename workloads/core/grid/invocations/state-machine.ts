@@ -13,7 +13,7 @@ import type { AttemptFailure, StoredRefusal } from "./details.ts";
 import { releaseObject } from "./holder-records.ts";
 import { enterObject } from "./holders.ts";
 import type { Invocation } from "./invocation.ts";
-import { indexKey, KIND, parseIndexKey, queueKey } from "./keys.ts";
+import { indexKey, isSuspended, KIND, parseIndexKey, queueKey } from "./keys.ts";
 import { queueLater } from "./later.ts";
 import { putLetter } from "./letters.ts";
 import { expiredKeys } from "./listings.ts";
@@ -189,7 +189,7 @@ function retry(
   const { id, dueMs, revision } = command;
   const existing = runningDurableCall(writer, command, nowMs);
   if (existing?.durable === undefined) return { kind: "superseded" };
-  writer.set(indexKey(writer.number, KIND.durableWaiting, existing.atMs, id), undefined);
+  writer.set(queueKey(writer.number, id, existing), undefined);
   const lostMs = command.isInterrupted === true ? Math.max(0, dueMs - existing.atMs) : 0;
   const durable = { ...existing.durable, interruptedMs: existing.durable.interruptedMs + lostMs };
   // An earlier attempt that kept the object may have had effects.
@@ -328,14 +328,19 @@ function noteInterruption(
   if (durable === undefined || nowMs - atMs < INTERRUPTED_MS) return call;
   const interruptedMs = durable.interruptedMs + nowMs - atMs;
   const dueNow = { ...call, atMs: nowMs, durable: { ...durable, interruptedMs } };
-  writer.set(indexKey(writer.number, KIND.durableWaiting, atMs, id), undefined);
+  writer.set(queueKey(writer.number, id, call), undefined);
   putDurableIndexEntry(writer, id, dueNow);
   return dueNow;
 }
 
 function beginAttempt(writer: RecordWriter, id: string, existing: Invocation): InvocationOutcome {
   const attempt = existing.attempt + 1;
-  putInvocation(writer, id, { ...existing, state: "running", attempt });
+  const running: Invocation = { ...existing, state: "running", attempt };
+  if (isSuspended(existing)) {
+    writer.set(queueKey(writer.number, id, existing), undefined);
+    putDurableIndexEntry(writer, id, running);
+  }
+  putInvocation(writer, id, running);
   return { kind: "begun", attempt };
 }
 

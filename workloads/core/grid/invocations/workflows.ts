@@ -21,11 +21,6 @@ const RECHECK = { share: 0.01, minMs: 100, maxMs: 2_000 };
 /** The version of an object with all decided writes; 0 if the object does not exist. */
 export type VersionOf = (object: string) => number;
 
-/** Whether a workflow rests until its deadline, and has not been woken or failed since. */
-export function isSuspended({ state, atMs, wait, lastError }: Invocation): boolean {
-  return state === "queued" && atMs === wait?.untilMs && lastError === undefined;
-}
-
 /** Whether the object may get a further workflow. */
 export function hasRoomForWorkflow(reader: RecordReader, object: string): boolean {
   const ids = [...(readWorkflows(reader, object)?.keys() ?? [])];

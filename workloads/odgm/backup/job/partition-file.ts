@@ -11,7 +11,8 @@ import type { ExportEnd, ExportPart } from "#api/gen/oaas-backup_pb.ts";
 import { ExportPartSchema } from "#api/gen/oaas-backup_pb.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import type { BackupFile } from "#workloads/core/grid/backup/index.ts";
-import { isPendingDurableCall, storeKeyOf } from "#workloads/core/grid/backup/index.ts";
+import { storeKeyOf } from "#workloads/core/grid/backup/index.ts";
+import { isDurableQueueKey } from "#workloads/core/grid/invocations/index.ts";
 import { isCallFormatRecord } from "#workloads/core/grid/invocations/index.ts";
 
 import type { BackupStore } from "./store.ts";
@@ -41,7 +42,7 @@ export async function writePartition(
     for await (const part of parts) {
       end = part.end;
       const calls = part.records.filter(({ key }) => key[0] === 0);
-      durableCalls += calls.filter(({ key }) => isPendingDurableCall(storeKeyOf(key))).length;
+      durableCalls += calls.filter(({ key }) => isDurableQueueKey(storeKeyOf(key))).length;
       if (calls.some(({ key, value }) => isCallFormatRecord(storeKeyOf(key), value))) {
         callFormat = CALL_FORMAT;
       }

@@ -140,8 +140,9 @@ export class StagedCall implements ObjectView {
     this.#baseVersion ??= write.expectedVersion ?? readVersion(this.#source, write.id);
     const { expectedVersion, expectedDigest: _, ...plain } = write;
     this.#isConditional ||= expectedVersion !== undefined || dependsOnCurrentState(write);
-    const queuesCalls = write.kind === "mutate" && write.terms?.later !== undefined;
-    if (plan.changes.length > 0 || queuesCalls) {
+    // A deletion ends the workflows of its object, even if that does not exist.
+    const affectsCalls = write.kind === "delete" || write.terms?.later !== undefined;
+    if (plan.changes.length > 0 || affectsCalls) {
       if (write.kind === "delete") this.#layer = emptyLayer(this.#layer.number);
       for (const change of plan.changes) keepChange(change, this.#layer);
       this.#effects.push(withoutConditions(plain));

@@ -5,6 +5,7 @@ import {
   firstSend,
   INVOCATION_KINDS,
   isDue,
+  queueKindOf,
   SendMarks,
   sendQueueOf,
 } from "#workloads/core/grid/invocations/index.ts";
@@ -21,6 +22,11 @@ import { WaitingLine } from "./waiting-line.ts";
 const LANE_MAX = 512;
 /** The maximum number of calls in memory, per partition and kind, that wait only for a run slot. */
 const READY_MAX = 2_048;
+const QUEUE_KINDS: readonly number[] = [
+  INVOCATION_KINDS.waiting,
+  INVOCATION_KINDS.durableWaiting,
+  INVOCATION_KINDS.suspended,
+];
 
 /** A due call. In a queue of sends, only the first send is due. */
 export interface DueCall extends ListedInvocation, Standing {
@@ -52,7 +58,7 @@ interface Pause {
 /** The due calls of one partition, for as long as this member leads it. It caches the store. */
 export class Backlog {
   readonly at: LedPartition;
-  readonly indexes: readonly [ordinary: DueIndex, durable: DueIndex];
+  readonly indexes: readonly DueIndex[];
   readonly #host: BacklogHost;
   /** The due calls, by name. A name is here or in `#pauses`, never in both. */
   readonly #calls = new Map<string, DueCall>();
@@ -73,7 +79,7 @@ export class Backlog {
         if (isWritten) this.#dropReplaced(listed.id);
         this.offer(listed);
       });
-    this.indexes = [indexOf(INVOCATION_KINDS.waiting), indexOf(INVOCATION_KINDS.durableWaiting)];
+    this.indexes = QUEUE_KINDS.map(indexOf);
     at.invocations.onQueued = (key) => {
       for (const index of this.indexes) index.note(key);
       host.wake();
@@ -196,7 +202,8 @@ export class Backlog {
     const busy = lanes.get(lane ?? "");
     const line = busy ?? this.ready(kind);
     if (line.isFull) {
-      line.turnAway(this.indexes[found.call.durable === undefined ? 0 : 1], listed);
+      const index = this.indexes[QUEUE_KINDS.indexOf(queueKindOf(found.call))];
+      if (index !== undefined) line.turnAway(index, listed);
       return;
     }
     const call = { ...listed, ...standing, name, backlog: this, isRunning: false };

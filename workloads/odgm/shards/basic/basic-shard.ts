@@ -518,7 +518,11 @@ export class BasicShard implements Shard, CommitMember {
     const { id } = write;
     const later = write.kind === "mutate" ? write.terms?.later : undefined;
     if (later !== undefined) this.invocations.queue(later, id);
-    if (plan.changes.length === 0) return;
+    if (plan.changes.length === 0) {
+      // An object that was never written can have workflows.
+      if (write.kind === "delete") this.invocations.objectChanged(id, true);
+      return;
+    }
     const events = this.events.recordsForWrite({
       write,
       before: () => entriesBefore(this.#reader, id, this.#source.nowMs),

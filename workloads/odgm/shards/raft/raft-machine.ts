@@ -315,6 +315,10 @@ export class RaftMachine implements GroupMachine {
     const planned = { write, plan, depth: at.depth, nowMs: this.timeMs };
     this.events.appendForWrite(planned, at, this.recordWriter(state));
     if (plan.changes.length > 0) this.change(write.id, plan, state, at.timeMs);
+    else if (write.kind === "delete") {
+      // An object that was never written can have workflows.
+      wakeWorkflows(this.recordWriter(state), { object: write.id, isDeleted: true }, at.timeMs);
+    }
     const later = termsOf(write)?.later;
     if (later !== undefined) {
       const of = { object: write.id, slot: slotOf(xxh3, write.id) };

@@ -205,9 +205,8 @@ export class TestWorld implements HostWorld {
   /** @internal */
   async delete(ref: ObjectRef, expectedVersion?: bigint): Promise<void> {
     const object = this.#keyOf(ref);
-    const hasExisted = this.#objects.versionOf(object) > 0;
     this.#objects.delete(object, expectedVersion);
-    if (hasExisted) this.#calls.workflows.objectChanged(object, true);
+    this.#calls.workflows.objectChanged(object, true);
     await Promise.resolve();
   }
 

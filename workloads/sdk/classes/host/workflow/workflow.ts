@@ -241,10 +241,10 @@ export class Workflow implements WorkflowBinding, TaskGate {
     const name = stepTitleOf(first.slot, first.callee);
     // The next attempt repeats the calls under their keys, as after a crash.
     const suspension = { kind: "call", name, ...NO_TIME } as const;
-    this.#patience = setTimeout(
-      () => this.#parts.run.abort(new Suspended(suspension)),
-      PATIENCE_MS,
-    );
+    const { run } = this.#parts;
+    // A failed step keeps its own delay.
+    const stop = (): void => run.abort(run.abandonment?.error ?? new Suspended(suspension));
+    this.#patience = setTimeout(stop, PATIENCE_MS);
   }
 }
 
