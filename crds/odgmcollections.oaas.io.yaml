@@ -642,6 +642,13 @@ spec:
                               maxLength: 1024
                             maxItems: 4
                             x-kubernetes-list-type: atomic
+                          migrations:
+                            description: How many migrations of the class an object must have been through. The data pods
+                              migrate older objects before the index answers.
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 2147483647
                           name:
                             description: The name by which queries choose it. Two versions of the code may give it different
                               fields.

@@ -227,6 +227,7 @@ describe("every served field", () => {
       "private",
       "resolvedClass.indexes[].fields",
       "resolvedClass.indexes[].initial",
+      "resolvedClass.indexes[].migrations",
       "resolvedClass.indexes[].name",
       "routes[].attempts",
       "routes[].codeRevision",
@@ -266,7 +267,7 @@ it("workflows, http methods and indexes reach the members", () => {
     { ...method, name: "book", durable: true, workflow: true, codeRevision: "r7" },
     { ...method, name: "hook", http: ["POST" as const] },
   ];
-  const indexes = [{ name: "byDay", fields: ["day"], initial: ["0"] }];
+  const indexes = [{ name: "byDay", fields: ["day"], initial: ["0"], migrations: 1 }];
   const shown = effect({ collection: "shop.Order", routes, resolvedClass: { indexes } });
   for (const part of ['"workflow":true', '"codeRevision":"r7"', '"http":["POST"]', "byDay"]) {
     expect(shown).toContain(part);

@@ -542,6 +542,13 @@ export interface IndexDefinition {
    * @x-kubernetes-list-type atomic
    */
   readonly initial: readonly IndexText[];
+  /**
+   * How many migrations of the class an object must have been through. The data pods migrate older
+   * objects before the index answers.
+   *
+   * @minimum 1
+   */
+  readonly migrations?: Int32;
 }
 
 /**

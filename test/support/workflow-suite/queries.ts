@@ -23,9 +23,7 @@ const DAYS = Array.from({ length: 40 }, (_, at) => 1_000 + ((at * 7) % 40));
 const IDS = DAYS.toSorted((a, b) => a - b).map((day) => `day-${2_000 - day}`);
 const DATED = JSON.stringify({ state: "new", day: { gte: 1_000 } });
 
-/** Declares the tests, which build on each other. */
-export function describeQueries(bed: WorkflowBed): void {
-  const booking = (id: string) => connect({ url: bed.url() }).object<Dated>("hotel.Booking", id);
+function queriesOf(bed: WorkflowBed) {
   const pageOf = async (parameters: Readonly<Record<string, string>>): Promise<Page> => {
     const query = new URLSearchParams(parameters).toString();
     const response = await fetch(`${bed.url()}/api/class/hotel.Booking/objects?${query}`);
@@ -36,6 +34,18 @@ export function describeQueries(bed: WorkflowBed): void {
     const rest = cursor === undefined ? [] : await idsOf({ ...parameters, cursor });
     return [...objects.map(({ object_id: id }) => id), ...rest];
   };
+  const whenReady = async (parameters: Readonly<Record<string, string>>): Promise<string[]> => {
+    const isReady = async (): Promise<boolean> => (await pageOf(parameters)).error === undefined;
+    await waitUntil(isReady, { deadlineMs: PATIENCE_MS, what: "the new index" });
+    return await idsOf(parameters);
+  };
+  return { pageOf, idsOf, whenReady };
+}
+
+/** Declares the tests, which build on each other. */
+export function describeQueries(bed: WorkflowBed): void {
+  const booking = (id: string) => connect({ url: bed.url() }).object<Dated>("hotel.Booking", id);
+  const { pageOf, idsOf, whenReady } = queriesOf(bed);
 
   it(
     "sees every answered write, in order and page by page, in code and over REST",
@@ -67,10 +77,19 @@ export function describeQueries(bed: WorkflowBed): void {
       await bed.deploy(
         bookingSource().replace("indexes = {", 'indexes = { onlyDay: index("day"),'),
       );
-      const query = { index: "onlyDay", where: '{"day":{"gte":1000}}' };
-      const isReady = async (): Promise<boolean> => (await pageOf(query)).error === undefined;
-      await waitUntil(isReady, { deadlineMs: PATIENCE_MS, what: "the new index" });
-      expect(await idsOf(query)).toEqual(IDS);
+      expect(await whenReady({ index: "onlyDay", where: '{"day":{"gte":1000}}' })).toEqual(IDS);
+    },
+    3 * PATIENCE_MS,
+  );
+
+  it(
+    "has the stored objects migrated for an index that names the migration",
+    async () => {
+      const migration = "static migrations = [({ day, ...rest }) => ({ ...rest, night: -day })];";
+      const indexes = 'night = 0; static indexes = { byNight: index("night", { migrations: 1 }),';
+      await bed.deploy(bookingSource().replace("static indexes = {", `${migration} ${indexes}`));
+      const query = { index: "byNight", where: '{"night":{"lte":-1000}}', reverse: "true" };
+      expect(await whenReady(query)).toEqual(IDS);
     },
     3 * PATIENCE_MS,
   );

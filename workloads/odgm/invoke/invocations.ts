@@ -41,6 +41,7 @@ import { Stages } from "./durable/stages.ts";
 import { checkWorkflowCaller } from "./durable/workflow-rules.ts";
 import type { CallingHost, Job } from "./function-call.ts";
 import { needsObjectLock, refuseUnmet } from "./function-call.ts";
+import { IndexMigrations } from "./index-migrations.ts";
 import { objectForFlow, withRun } from "./inner/macro.ts";
 import { commitsOnce, runUnkeyed } from "./method-run.ts";
 import { isPrimaryOnly, replicaFor, runnerAmong } from "./placement.ts";
@@ -74,6 +75,7 @@ export class Invocations {
   readonly durable: DurableInvocations;
   readonly #methods: DurableMethods;
   readonly queue: InvocationQueue;
+  readonly #migrations: IndexMigrations;
 
   constructor(
     parts: CallingHost &
@@ -101,6 +103,8 @@ export class Invocations {
     this.durable = new DurableInvocations(host);
     this.#methods = new DurableMethods({ ...host, durable: this.durable });
     this.queue = new InvocationQueue({ ...host, durable: this.durable, methods: this.#methods });
+    const { invokeTimeoutMs } = settings;
+    this.#migrations = new IndexMigrations(host, { led: () => this.queue.led(), invokeTimeoutMs });
   }
 
   /** Makes the queue look for due invocations at once. Called after a write has queued calls. */
@@ -112,6 +116,7 @@ export class Invocations {
   close(): void {
     this.queue.close();
     this.#methods.close();
+    this.#migrations.close();
   }
 
   /**

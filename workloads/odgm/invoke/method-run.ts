@@ -1,7 +1,9 @@
+import { MIGRATE_FUNCTION } from "#api/workload/oaas/classes/indexes.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import { eventDepth } from "#workloads/core/grid/events/index.ts";
 import type { InvocationHead, InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import { keyOfId } from "#workloads/core/grid/invocations/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
@@ -60,6 +62,10 @@ export function runUnkeyed(host: DurableHost, call: LedCall, respond: Responder)
     hasLeft = true;
     run.withdraw(CALLER_LEFT);
   };
+}
+
+function silenced(write: ObjectWrite): ObjectWrite {
+  return write.kind === "mutate" ? { ...write, terms: { ...write.terms, isSilent: true } } : write;
 }
 
 /** The turn, lease and stage of one run of the method. */
@@ -214,7 +220,8 @@ export class MethodRun implements Run {
     const result = isOutrun ? effectsOutdated() : named;
     const keyed = head && isDecided ? { ...head, result: toStoredResult(result) } : undefined;
     // A runner can fail after it has staged a large write, or the first half of a deletion.
-    const writes = isFault(answer) ? [] : stage.staged.effects;
+    const staged = isFault(answer) ? [] : stage.staged.effects;
+    const writes = call.fn.name === MIGRATE_FUNCTION ? staged.map(silenced) : staged;
     const outbox = isOutrun ? [] : endCommands(this.#host, call, answer);
     if (!keyed && writes.length + outbox.length === 0 && pipeline.isConfirmed && !isFault(answer)) {
       this.#finish(result);

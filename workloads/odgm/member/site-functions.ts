@@ -30,10 +30,15 @@ export class SiteFunctions {
     }
   }
 
+  /** All bindings. */
+  get all(): readonly CollectionFunction[] {
+    return [...this.#byName.values()];
+  }
+
   /** The binding with this name; for an empty name, the default function. */
   find(name: string): CollectionFunction | undefined {
     if (name !== "") return this.#byName.get(name);
-    return [...this.#byName.values()].find(({ defaultRoute }) => defaultRoute);
+    return this.all.find(({ defaultRoute }) => defaultRoute);
   }
 
   /** Whether some sites run the function and others do not. */

@@ -108,10 +108,9 @@ function listStep(
     const has = spans === undefined ? undefined : collection.filterOf(shard, spans);
     if (page.query === undefined) return shard.listObjects({ ...rest, prefix: page.prefix, has });
     const served = shard.slots && hasHere(shard.slots, has);
-    const found = shard.indexes?.scan(page.query, { ...rest, has: served });
-    const { name } = page.query.definition;
-    const text = `partition ${shard.partition} is still building index ${name}`;
-    return found ?? refuse("INDEX_NOT_READY", text);
+    const found = shard.indexes?.scan(page.query, { ...rest, has: served }) ?? "has no indexes";
+    if (typeof found !== "string") return found;
+    return refuse("INDEX_NOT_READY", `partition ${shard.partition} ${found}`);
   } catch (cause: unknown) {
     return toFailure(cause);
   }

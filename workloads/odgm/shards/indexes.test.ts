@@ -16,6 +16,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
 import { DamageGuard } from "../storage/damage-guard.ts";
+import { objectReader } from "./objects.ts";
 import type { SingleShard } from "./testing/single-shards.ts";
 import { basicShard, raftShard } from "./testing/single-shards.ts";
 
@@ -75,7 +76,7 @@ class Bed {
     const ids: string[] = [];
     for (let after: string | undefined; ;) {
       const page = shard.indexes.scan(scan, { after, limit: 7 });
-      if (page === undefined) return undefined;
+      if (typeof page === "string") return undefined;
       ids.push(...page.items.map(({ id }) => id));
       after = page.resumeAfter ?? page.items[6]?.position;
       if (after === undefined) return ids;
@@ -170,6 +171,41 @@ describe.each([
     await source.move({ kind: "cut-over", id: 1, chain: 1 });
     for (const kind of ["activated", "clean"] as const) await source.move({ kind, id: 1 });
     expect(source.records).toEqual([0, 0]);
+  });
+
+  it("answer only once every object has the migrations that they name", async () => {
+    const bed = await open();
+    const definition = { ...BY_DAY, migrations: 2 };
+    const answer = (): unknown => {
+      const scan = chooseIndex({ index: "byDay", where: {}, reverse: false }, [definition]);
+      assert(typeof scan !== "string", "the index serves the query");
+      const page = bed.single.shard.indexes.scan(scan, { after: undefined, limit: 9 });
+      return typeof page === "string" ? page : page.items.map(({ id }) => id);
+    };
+    const after = (migrations: number, day: number) => ({ $oaas: { migrations }, day });
+    await bed.apply(put("a", { day: 1 }), put("b", after(1, 2)), put("c", after(3, 3)));
+    await bed.keep([definition]);
+    expect(answer()).toBe('must migrate object "a" for index byDay');
+    await bed.apply(put("a", after(2, 4)));
+    expect(answer()).toBe('must migrate object "b" for index byDay');
+    await bed.apply({ kind: "delete", id: "b" });
+    expect([answer(), bed.records]).toEqual([
+      ["c", "a"],
+      [2, 2],
+    ]);
+  });
+
+  it("are migrated for without renewing a time to live", async () => {
+    const bed = await open();
+    const termsOf = (ttlMs: number) => ({ ttlMs, entryTtls: [{ key: "day", ttlMs: ttlMs / 2 }] });
+    const expiries = () =>
+      bed.single.replicas.map(({ slots }) => objectReader(slots.reader).record("a")?.expiry);
+    await bed.apply(put("a", { day: 1 }, termsOf(600_000)));
+    const before = expiries();
+    await bed.apply(put("a", { day: 2 }, { ...termsOf(900_000), isSilent: true }));
+    expect([expiries(), bed.single.shard.getValue("a", "day").version]).toEqual([before, 2]);
+    await bed.apply(put("a", { day: 3 }, termsOf(900_000)));
+    expect(expiries()).not.toEqual(before);
   });
 
   it("wait while new formats are deferred", async () => {

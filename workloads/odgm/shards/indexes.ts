@@ -37,7 +37,7 @@ export function scanSource(
   source: ObjectSource,
   scan: IndexScan,
   page: IndexPage,
-): ObjectPage | undefined {
+): ObjectPage | string {
   const { nowMs } = source;
   return scanIndex({ records: source, objects: objectReader(source), nowMs }, scan, page);
 }

@@ -115,8 +115,8 @@ export interface ShardIndexes {
   needsStep(wanted: readonly string[]): boolean;
   /** Commits `Indexes.step`. Calls `done` once, also if the step has failed. */
   step(wanted: readonly string[], done: () => void, guard: Pick<DamageGuard, "run">): void;
-  /** One step of a query; undefined while its index is being built. */
-  scan(scan: IndexScan, page: IndexPage): ObjectPage | undefined;
+  /** One step of a query; a text in its place says why its index is not ready. */
+  scan(scan: IndexScan, page: IndexPage): ObjectPage | string;
 }
 
 /** One page of a listing of entries. */

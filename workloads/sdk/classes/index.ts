@@ -5,7 +5,7 @@ export { getter, method, service, setter } from "./api/decorators.ts";
 export type { DurableOptions, MethodOptions } from "./api/decorators.ts";
 export { emit } from "./api/emit.ts";
 export { index } from "./api/indexes.ts";
-export type { Index } from "./api/indexes.ts";
+export type { Index, IndexOptions } from "./api/indexes.ts";
 export { query } from "./api/query.ts";
 export type { QueryOptions, QueryPage, Range } from "./api/query.ts";
 export { isOaaSError, OaaSError } from "./errors.ts";

@@ -10,6 +10,8 @@ export const INDEX_FIELDS_MAX = 4;
 export const INDEXED_CHARACTERS = 64;
 /** The most results in one page. */
 export const QUERY_LIMIT_MAX = 1_000;
+/** The empty method by which a data pod has an object migrated. No method can have this name. */
+export const MIGRATE_FUNCTION = "oaas.migrate";
 const SELECT_MAX = 64;
 const NAME = /^[A-Za-z_][A-Za-z0-9_]{0,62}$/;
 const BOUNDS = ["gt", "gte", "lt", "lte"] as const;
@@ -40,13 +42,18 @@ export function isScalar(value: unknown): value is Scalar {
 }
 
 /** Identifies the content of an index. The name has no part in it, so a rename rebuilds nothing. */
-export function contentOf({ fields, initial }: Omit<IndexDefinition, "name">): string {
-  return JSON.stringify({ fields, initial });
+export function contentOf({ fields, initial, migrations }: Omit<IndexDefinition, "name">): string {
+  return JSON.stringify({ fields, initial, migrations });
 }
 
 /** Encodes definitions for the runner's report, without spaces and colons. */
 export function encodeIndexes(indexes: readonly IndexDefinition[]): string {
-  const lists = indexes.map(({ name, fields, initial }) => [name, fields, initial]);
+  const lists = indexes.map(({ name, fields, initial, migrations }) => [
+    name,
+    fields,
+    initial,
+    ...(migrations === undefined ? [] : [migrations]),
+  ]);
   return JSON.stringify(lists).replace(/[ :]|[^ -~]/g, (unit) => {
     return `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
   });
@@ -57,15 +64,22 @@ export function parseIndexes(text: string): readonly IndexDefinition[] | undefin
   const lists = parseJson(text);
   if (!Array.isArray(lists) || lists.length > INDEXES_MAX) return undefined;
   const indexes = lists.flatMap((list: unknown) => {
-    const [name, fields, initial] = Array.isArray(list) ? (list as unknown[]) : [];
-    const isValid = typeof name === "string" && isTexts(fields) && isTexts(initial);
-    return isValid && isDefinition({ name, fields, initial }) ? [{ name, fields, initial }] : [];
+    const [name, fields, initial, count] = Array.isArray(list) ? (list as unknown[]) : [];
+    if (typeof name !== "string" || !isTexts(fields) || !isTexts(initial)) return [];
+    const index = {
+      name,
+      fields,
+      initial,
+      ...(count !== undefined && { migrations: Number(count) }),
+    };
+    return isDefinition(index) ? [index] : [];
   });
   return indexes.length === lists.length ? indexes : undefined;
 }
 
 /** Whether a definition is within the limits, and has a scalar of JSON for each of its fields. */
-export function isDefinition({ name, fields, initial }: IndexDefinition): boolean {
+export function isDefinition({ name, fields, initial, migrations = 1 }: IndexDefinition): boolean {
+  if (!Number.isInteger(migrations) || migrations < 1) return false;
   const isValue = (text: string): boolean => {
     const value = parseJson(text);
     return value !== undefined && isScalar(value) && text.length <= 1_024;

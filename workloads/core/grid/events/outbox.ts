@@ -165,6 +165,7 @@ export class Outbox {
   appendForWrite(pending: PendingWrite, at: OutboxMoment, writer: OutboxWriter): boolean {
     if (this.rules === undefined) return false;
     const { write, before, triggers, depth } = pending;
+    if (write.kind === "mutate" && write.terms?.isSilent === true) return false;
     const cause = { object: write.id, depth, atMs: at.timeMs };
     const events = changeEvents(this.rules, triggers, changesOf(before, write), cause);
     const { traceparent } = write;

@@ -1,7 +1,8 @@
 // Public face of indexes.
-export { INDEX_KINDS } from "./catalog.ts";
+export { INDEX_KINDS, readCatalog } from "./catalog.ts";
 export { Indexes } from "./indexes.ts";
 export type { IndexWriter } from "./indexes.ts";
 export { positionOf, valuesOf } from "./positions.ts";
 export { chooseIndex, fieldBytesOf, QUERY_PAGE_BYTES, scanIndex } from "./scan.ts";
 export type { IndexPage, IndexScan } from "./scan.ts";
+export { unmigratedObjects } from "./unmigrated.ts";

@@ -28,6 +28,7 @@ import {
 } from "./catalog.ts";
 import { positionOf, valuesOf } from "./positions.ts";
 import { storedFields } from "./stored-fields.ts";
+import { unmigratedPositionOf } from "./unmigrated.ts";
 
 /** One step indexes or deletes this many records, and ends early after reading this many bytes. */
 const STEP = { records: 500, bytes: 4 * 1024 * 1024 };
@@ -69,7 +70,11 @@ export class Indexes {
       return value && dataOf(value);
     };
     const kept = record === undefined || record.tombstone ? [] : this.#catalog.kept;
-    const now = kept.map((index) => index.number + positionOf(valuesOf(index, read), id));
+    const now = kept.map((index) => {
+      const position =
+        unmigratedPositionOf(index, id, read) ?? positionOf(valuesOf(index, read), id);
+      return index.number + position;
+    });
     const listKey = recordKeyOf(records.number, INDEX_KINDS.object, id);
     const before = readJson<readonly string[]>(records, listKey) ?? [];
     const gone = before.filter((position) => !now.includes(position));
@@ -119,9 +124,8 @@ function withWanted({ count, kept, dropped }: Catalog, wanted: readonly string[]
   const known = kept.map(contentOf);
   const added = [...new Set(wanted)].filter((content) => !known.includes(content));
   const begun = added.map((content, at): KeptIndex => {
-    const { fields, initial } = JSON.parse(content) as Omit<IndexDefinition, "name">;
     const number = (count + at).toString(16).padStart(NUMBER_DIGITS, "0");
-    return { fields, initial, number, builtTo: "" };
+    return { ...(JSON.parse(content) as Omit<IndexDefinition, "name">), number, builtTo: "" };
   });
   const stays = (one: KeptIndex): boolean => wanted.includes(contentOf(one));
   return {

@@ -10,10 +10,12 @@ import type { Entry, ObjectItem, ObjectReader } from "#workloads/core/grid/store
 import { compareText, hasEnded, parseKey, recordAsOf } from "#workloads/core/grid/store/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 
+import type { KeptIndex } from "./catalog.ts";
 import { NUMBER_DIGITS, positionKey, readCatalog } from "./catalog.ts";
 import type { QueryPlan } from "./positions.ts";
 import { planQuery, positionOf, valuesOf } from "./positions.ts";
 import { storedFields } from "./stored-fields.ts";
+import { unmigratedObjects } from "./unmigrated.ts";
 
 /** A page ends after the object that brings its fields to this size. */
 export const QUERY_PAGE_BYTES = 1024 * 1024;
@@ -68,17 +70,20 @@ export function fieldBytesOf({ fields = [] }: ObjectItem): number {
 
 /**
  * Returns results in the order of the query, and the position after which a further step continues
- * if this one has ended early. Returns undefined if the partition has not built the index yet.
+ * if this one has ended early. A text in their place says why the index is not ready.
  */
 export function scanIndex(
   source: Source,
   scan: IndexScan,
   { after, limit, has }: IndexPage,
-): { readonly items: readonly ObjectItem[]; readonly resumeAfter: string | undefined } | undefined {
+): { readonly items: readonly ObjectItem[]; readonly resumeAfter: string | undefined } | string {
   const { records } = source;
   const content = contentOf(scan.definition);
   const index = readCatalog(records).kept.find((one) => contentOf(one) === content);
-  if (index === undefined || index.builtTo !== undefined) return undefined;
+  const { name } = scan.definition;
+  if (index === undefined || index.builtTo !== undefined) return `is still building index ${name}`;
+  const old = index.migrations === undefined ? undefined : firstUnmigrated(records, index, has);
+  if (old !== undefined) return `must migrate object ${JSON.stringify(old)} for index ${name}`;
   const items: ObjectItem[] = [];
   const [start, end] = restOf(scan, after);
   if (compareText(start, end) >= 0) return { items, resumeAfter: undefined };
@@ -98,6 +103,19 @@ export function scanIndex(
     }
   }
   return { items, resumeAfter: undefined };
+}
+
+/** Skips the objects that a move has yet to delete here, unless they are many. */
+function firstUnmigrated(
+  records: RecordReader,
+  index: KeptIndex,
+  has: IndexPage["has"],
+): string | undefined {
+  let skipped = 0;
+  for (const id of unmigratedObjects(records, index)) {
+    if (has?.(id) !== false || (skipped += 1) === SKIPPED_MAX) return id;
+  }
+  return undefined;
 }
 
 /** The part of the plan's range that follows a position. */

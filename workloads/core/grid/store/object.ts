@@ -28,6 +28,10 @@ export interface WriteTerms {
   /** The times to live of entries that the write sets. */
   readonly entryTtls?: readonly EntryTtl[];
   readonly later?: readonly LaterCall[];
+  /**
+   * True for a migration that no caller has asked for. It fires no trigger and renews no expiry.
+   */
+  readonly isSilent?: boolean;
   /** Only Raft partitions get writes with conditions; they check them before {@link planWrite}. */
   readonly conditions?: readonly EntryCondition[];
 }
@@ -194,15 +198,17 @@ function expiryAfter(
   nowMs: number,
 ): Expiry | undefined {
   if (stored === undefined && terms === undefined) return undefined;
+  const kept = terms?.isSilent === true ? stored : undefined;
   const entries = new Map(stored?.entries);
   const ttls = new Map(terms?.entryTtls?.map(({ key, ttlMs }) => [key, ttlMs]));
   for (const { key } of sets) {
     const ttlMs = ttls.get(key);
     if (ttlMs === undefined) entries.delete(key);
-    else entries.set(key, nowMs + ttlMs);
+    else entries.set(key, kept?.entries.get(key) ?? nowMs + ttlMs);
   }
   for (const key of deletes) entries.delete(key);
-  const objectMs = terms?.ttlMs === undefined ? undefined : nowMs + terms.ttlMs;
+  const renewedMs = terms?.ttlMs === undefined ? undefined : nowMs + terms.ttlMs;
+  const objectMs = terms?.isSilent === true ? kept?.objectMs : renewedMs;
   return objectMs === undefined && entries.size === 0 ? undefined : { objectMs, entries };
 }
 

@@ -65,7 +65,7 @@ export class InvocationQueue {
       time,
       guard,
       budget: this.#budget,
-      led: () => this.#led(),
+      led: () => this.led(),
       findClass: (cls) => member.collections.find(({ name }) => name === cls),
       isRunning: (at, id) => durable.runningFingerprint({ ...at, id }) !== undefined,
       attempt: (at, stored, events) => {
@@ -147,14 +147,14 @@ export class InvocationQueue {
 
   #poll(): void {
     this.#scheduler.poll();
-    for (const at of this.#led()) {
+    for (const at of this.led()) {
       this.#guard.run(() => this.#receipts.sweep(at));
       this.#results.sweep(at.shard);
     }
   }
 
-  /** Also applies the current settings of the classes to the budget. */
-  #led(): readonly LedPartition[] {
+  /** The partitions whose calls may start. Also applies the classes' settings to the budget. */
+  led(): readonly LedPartition[] {
     const led: LedPartition[] = [];
     const collections = this.#isClosed ? [] : this.#host.member.collections;
     this.#budget.configure(

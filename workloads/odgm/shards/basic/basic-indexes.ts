@@ -63,7 +63,7 @@ export class BasicIndexes implements ShardIndexes {
     callFormat.pass(true, () => slots.serialize(change, done), done);
   }
 
-  scan(scan: IndexScan, page: IndexPage): ObjectPage | undefined {
+  scan(scan: IndexScan, page: IndexPage): ObjectPage | string {
     return scanSource(this.#source, scan, page);
   }
 

@@ -11,17 +11,20 @@ const HAS_MISSING = 1;
 const HAS_TTL = 2;
 const HAS_LATER = 4;
 const HAS_CONDITIONS = 8;
+/** Set only in a partition that has an index, and so a feature level that knows this flag. */
+const IS_SILENT = 16;
 
 /** Appends the terms, beginning with a byte of flags. */
 export function encodeTerms(
   writer: ByteWriter,
-  { missing, ttlMs, entryTtls = [], later = [], conditions }: WriteTerms,
+  { missing, ttlMs, entryTtls = [], later = [], conditions, isSilent }: WriteTerms,
 ): void {
   writer.byte(
     (missing === undefined ? 0 : HAS_MISSING) |
       (ttlMs === undefined ? 0 : HAS_TTL) |
       (later.length === 0 ? 0 : HAS_LATER) |
-      (conditions === undefined ? 0 : HAS_CONDITIONS),
+      (conditions === undefined ? 0 : HAS_CONDITIONS) |
+      (isSilent === true ? IS_SILENT : 0),
   );
   if (conditions !== undefined) encodeConditions(writer, conditions);
   if (missing !== undefined) writer.text(missing);
@@ -72,7 +75,8 @@ export function readTerms(reader: ByteReader): WriteTerms {
   }
   const later = (flags & HAS_LATER) > 0 ? { later: readLater(reader) } : {};
   const ttls = entryTtls.length > 0 ? { entryTtls } : {};
-  return { ...missing, ...ttl, ...ttls, ...later, ...conditions };
+  const silent = (flags & IS_SILENT) > 0 ? { isSilent: true } : {};
+  return { ...missing, ...ttl, ...ttls, ...later, ...conditions, ...silent };
 }
 
 function readLater(reader: ByteReader): readonly LaterCall[] {

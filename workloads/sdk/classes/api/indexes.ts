@@ -11,6 +11,7 @@ import {
 } from "#api/workload/oaas/classes/indexes.ts";
 
 import { runShifted } from "../shifted-date.ts";
+import { migrationsOf } from "../state/migrations.ts";
 
 const MARK = Symbol.for("oaas.index");
 /** Changes every part of a date, from its millisecond to its year. */
@@ -20,6 +21,17 @@ const SHIFT_MS = 400 * 86_400_000 + 3_661_001;
 export interface Index {
   /** The indexed fields, in the order by which they sort. */
   readonly fields: readonly string[];
+  /** See {@link IndexOptions}. */
+  readonly migrations: number;
+}
+
+/** The optional last argument of {@link index}. */
+export interface IndexOptions {
+  /**
+   * The number of the last migration that changes one of the fields, counted from 1. Objects that
+   * lack it are migrated before the index answers. Default 0.
+   */
+  readonly migrations?: number;
 }
 
 /**
@@ -39,8 +51,12 @@ export interface Index {
  * }
  * ```
  */
-export function index(...fields: readonly string[]): Index {
-  return Object.defineProperty({ fields }, MARK, { value: true });
+export function index(...fields: readonly string[] | readonly [...string[], IndexOptions]): Index {
+  const last = fields.at(-1);
+  const hasOptions = typeof last === "object" && !Array.isArray(last);
+  const names = (hasOptions ? fields.slice(0, -1) : fields) as readonly string[];
+  const migrations = hasOptions ? (last.migrations ?? 0) : 0;
+  return Object.defineProperty({ fields: names, migrations }, MARK, { value: true });
 }
 
 /**
@@ -56,7 +72,15 @@ export function indexesOf(target: new () => object): readonly IndexDefinition[] 
   if (items.length === 0) return [];
   if (items.length > INDEXES_MAX) throw new Error(`a class has at most ${INDEXES_MAX} indexes`);
   const objects = [new target(), runShifted(SHIFT_MS, () => new target())] as const;
-  return items.map(([name, item]) => definitionOf(name, (item as Index).fields, objects));
+  const known = migrationsOf(target).length;
+  return items.map(([name, item]) => {
+    const { fields, migrations } = item as Index;
+    if (!Number.isInteger(migrations) || migrations < 0 || migrations > known) {
+      const range = `a whole number from 0 to ${known}, the length of static migrations`;
+      throw new Error(`migrations of index ${name} must be ${range}`);
+    }
+    return { ...definitionOf(name, fields, objects), ...(migrations > 0 && { migrations }) };
+  });
 }
 
 function isIndex(value: unknown): value is Index {

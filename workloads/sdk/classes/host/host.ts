@@ -2,6 +2,7 @@
 // what has changed at the version that was read.
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 import type { WorkflowTerms } from "#api/workload/oaas/calls/workflows.ts";
+import { MIGRATE_FUNCTION } from "#api/workload/oaas/classes/indexes.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import type { Carried } from "../../inline-state.ts";
@@ -81,6 +82,7 @@ export function classHandlers(
     reruns: new Reruns(),
   };
   for (const [name, options] of methods) handlers[name] = handlerOf(hosted, name, options);
+  if (migrations.length > 0) handlers[MIGRATE_FUNCTION] = handlerOf(hosted, MIGRATE_FUNCTION, {});
   return handlers;
 }
 
@@ -209,17 +211,19 @@ async function callWithRetries(what: MethodCall): Promise<Answer> {
 
 /** Checks the argument and calls the method, each within the time limit. */
 async function runMethod(
-  { name, options: { input, http } }: MethodCall,
+  what: MethodCall,
   run: Run,
   object: object,
   argument: unknown,
 ): Promise<unknown> {
+  const { name } = what;
+  const { input, http } = what.options;
   const body = (object as Record<string, (argument: unknown) => unknown>)[name];
   const parsed =
     input === undefined ? argument : await run.within(() => parseInput(input, argument));
   const result = await run.within(() => runBound(object, () => body?.call(object, parsed)));
   if (http === undefined || !(result instanceof Response)) return result;
-  return await run.within(() => encodeResponse(name, result));
+  return await run.within(() => encodeResponse(what, result));
 }
 
 /**
@@ -267,6 +271,7 @@ async function callOnObject(
   // A cancelled alarm still finishes if it has had effects, unless that would recreate a deleted
   // object.
   if (isCancelled && !(attempt.hasBegun && stored !== undefined)) return answerOf(what, null);
+  if (name === MIGRATE_FUNCTION && stored === undefined) return answerOf(what, null);
   assertKnownMigrations(system, migrations.length);
   const alarms = new Map(system.alarms);
   if (isAlarm && !isCancelled) alarms.delete(name);

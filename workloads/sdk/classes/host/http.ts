@@ -41,7 +41,13 @@ export function requestOf({ name, options: { http }, call }: MethodCall): Reques
 }
 
 /** Reads a Response. Throws if its body is too large. */
-export async function encodeResponse(method: string, response: Response): Promise<HttpAnswer> {
+export async function encodeResponse(
+  { name: method, world, ref }: MethodCall,
+  response: Response,
+): Promise<HttpAnswer> {
+  if (response.headers.has("set-cookie")) {
+    world.warn(`${method} sets a cookie, which the gateway drops: use a token in the URL`, ref);
+  }
   if (response.status < 200) throw new Error(`${method} has returned a Response without a status`);
   const chunks: Uint8Array[] = [];
   let bytes = 0;

@@ -1,6 +1,5 @@
 // Runs the methods of a TestWorld's classes through the runner's host, with the terms that a data
 // pod would send.
-import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import type { DurableCalls } from "#api/oaas/v1alpha1/durable-calls.ts";
 import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/function-spec.funcs.ts";
@@ -23,16 +22,17 @@ import type { ObjectClass } from "../host/host.ts";
 import { classHandlers } from "../host/host.ts";
 import { classWarnings } from "../host/warnings.ts";
 import { unshiftedNowMs, withShiftedDate } from "../shifted-date.ts";
+import { migrationsOf } from "../state/migrations.ts";
 import type { CallRequest } from "./memory-calls.ts";
 import type { MemoryClock } from "./memory-clock.ts";
 import type { DurableRun } from "./memory-durable.ts";
 import { MemoryDurableCall } from "./memory-durable.ts";
+import type { IndexedClass } from "./memory-queries.ts";
 import { actAs } from "./test-callers.ts";
 
 const NO_HEADERS: CallContext = { deadlineAtMs: Number.POSITIVE_INFINITY, header: () => undefined };
 
-interface TestClass {
-  readonly indexes: readonly IndexDefinition[];
+interface TestClass extends IndexedClass {
   readonly methods: ReadonlyMap<string, MethodOptions>;
   readonly handlers: FunctionHandlers;
   /** A second set of handlers, which discard their writes. */
@@ -75,15 +75,16 @@ export class MemoryMethods {
         rehearsals: classHandlers(target, host.world, () => Promise.resolve()),
         warnings: classWarnings(target),
         indexes: indexesOf(target),
+        migrations: migrationsOf(target),
       });
     }
   }
 
   /** Throws if the test has no such class. */
-  indexesOf(cls: string): readonly IndexDefinition[] {
+  indexed(cls: string): IndexedClass {
     const found = this.#classes.get(cls);
     if (found === undefined) throw new Error(`the test has no class ${cls}`);
-    return found.indexes;
+    return found;
   }
 
   /** Why this method cannot be called; undefined if it can. */

@@ -6,11 +6,20 @@ import { compareText } from "#workloads/core/grid/store/index.ts";
 
 import type { FoundPage, PageRequest } from "../../object-queries.ts";
 import type { ObjectState } from "../../object-client.ts";
+import type { Migration } from "../state/migrations.ts";
+import { migrate } from "../state/migrations.ts";
+import { parseSystemEntry } from "../state/system-entry.ts";
+
+/** What a query needs of its class. */
+export interface IndexedClass {
+  readonly indexes: readonly IndexDefinition[];
+  readonly migrations: readonly Migration[];
+}
 
 /** The cursor is the position of the last result. */
 export function findInMemory(
   request: PageRequest,
-  indexes: readonly IndexDefinition[],
+  { indexes, migrations }: IndexedClass,
   objects: readonly (readonly [id: string, state: ObjectState])[],
 ): FoundPage {
   const query = parseQuery(request.query);
@@ -19,7 +28,11 @@ export function findInMemory(
   const { definition, plan, select } = scan;
   const compare = (a: string, b: string): number => compareText(a, b) * (scan.reverse ? -1 : 1);
   const after = request.cursor && Buffer.from(request.cursor).toString();
-  const matches = objects.flatMap(([id, state]) => {
+  const matches = objects.flatMap(([id, stored]) => {
+    const system = parseSystemEntry(stored);
+    const needed = system.migrations < (definition.migrations ?? 0) ? migrations : [];
+    // The method that stores the migration reports its warnings.
+    const { state = stored } = migrate(stored, system, needed, () => undefined);
     const values = valuesOf(definition, (field) => state.entries.get(field));
     const position = positionOf(values, id);
     const isLater = after === undefined || compare(position, after) > 0;

@@ -169,8 +169,8 @@ export class TestWorld implements HostWorld {
       const [{ cls, id }, state] = [ObjectRef.parse(name), this.#objects.read(name, true)];
       return cls === request.class && state !== undefined ? [[id, state] as const] : [];
     });
-    const indexes = this.#methods.indexesOf(request.class);
-    return await Promise.resolve(findInMemory(request, indexes, objects));
+    const cls = this.#methods.indexed(request.class);
+    return await Promise.resolve(findInMemory(request, cls, objects));
   }
 
   /** @internal */

@@ -4,7 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import { encodeCodeReport, parseCodeReport } from "#api/workload/oaas/classes/code.ts";
 
 import { indexesOf } from "../api/indexes.ts";
-import type { Step } from "../index.ts";
+import type { Migration, Step } from "../index.ts";
 import { index, OaaSObject, query, Table, TestWorld } from "../index.ts";
 import { expose } from "../testing/expose.ts";
 
@@ -67,6 +67,23 @@ describe("a query", () => {
   });
 });
 
+it("an index that names a migration has the migrated values of old objects", async () => {
+  class Product extends OaaSObject {
+    static migrations: Migration[] = [({ title }) => ({ name: title as string })];
+    static indexes = { byName: index("name", { migrations: 1 }) };
+    name = "";
+  }
+  const world = new TestWorld({ "t.Product": Product });
+  await world.object("t.Product", "tea").set("title", "Tea");
+  const { items } = await world.query("t.Product", "byName", { where: { name: "Tea" } });
+  expect(items).toMatchObject([{ id: "tea", fields: { name: "Tea" } }]);
+  const indexes = indexesOf(Product);
+  const methods = [{ name: "a", stateless: false, readonly: false }];
+  expect(parseCodeReport(encodeCodeReport({ methods, indexes }))).toMatchObject({
+    indexes: [{ migrations: 1 }],
+  });
+});
+
 describe("the indexes of a class", () => {
   it("reach the operator, with null for an initial value that depends on the time", () => {
     const indexes = indexesOf(Order);
@@ -84,6 +101,7 @@ describe("the indexes of a class", () => {
     [{ a: index("missing") }, "which is not a field"],
     [{ a: index("rows") }, "which is not a text"],
     [{ a: index("big") }, "which is not a text"],
+    [{ a: index("big", { migrations: 1 }) }, "a whole number from 0 to 0"],
     [{ a: index() }, "1 to 4 different fields"],
     [[index("big")], "give each index a name"],
   ])("refuse %j", (indexes, message) => {
