@@ -25,7 +25,8 @@ export function nameClass(
   code: string,
   place: { readonly folder: string; readonly file: string; readonly program: string },
 ): Promise<NamedClass> {
-  const { folder, file, program } = place;
+  const { folder, file } = place;
+  const program = [place.program];
   return withModuleFile(code, folder, async (module) => {
     const compileCache = dirname(module);
     const host = startHost({ program, compileCache, dataService: NOWHERE, gateway: NOWHERE });

@@ -24,8 +24,8 @@ const DRAIN_MS = 5000;
 
 /** The options with which every class process of a project is started. */
 export interface ClassHostOptions {
-  /** The program cli/dev/class/main. */
-  readonly program: string;
+  /** The arguments with which Node runs cli/dev/class/main. */
+  readonly program: readonly string[];
   /** The folder of Node's compile cache. */
   readonly compileCache: string;
   /** host:port of the data service and of the gateway. */
@@ -35,7 +35,7 @@ export interface ClassHostOptions {
 
 /** Starts a process that waits for a class to serve. */
 export function startHost(options: ClassHostOptions): ChildProcess {
-  return spawn(process.execPath, [options.program], {
+  return spawn(process.execPath, options.program, {
     stdio: ["ignore", "pipe", "pipe", "ipc"],
     env: {
       ...process.env,

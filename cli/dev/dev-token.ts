@@ -18,6 +18,11 @@ export function devTokenOf(caller: string, claims: readonly string[]): string {
   if (caller === "anonymous" && claims.length > 0) {
     throw new Problem("an anonymous caller has no claims", "leave out --claim");
   }
+  return tokenOfCaller(caller, Object.fromEntries(claims.map(claimOf)));
+}
+
+/** The token for ISSUER:SUBJECT with these claims, or for "anonymous". Throws Problem. */
+export function tokenOfCaller(caller: string, claims: Readonly<Record<string, unknown>>): string {
   const header = encodePrincipal(caller === "anonymous" ? undefined : callerOf(caller, claims));
   if (header.length > PRINCIPAL_BYTES_MAX) {
     throw new Problem(`the caller exceeds ${PRINCIPAL_BYTES_MAX} bytes`, "shorten the claims");
@@ -25,7 +30,7 @@ export function devTokenOf(caller: string, claims: readonly string[]): string {
   return DEV_TOKEN_PREFIX + Buffer.from(header).toString("base64url");
 }
 
-function callerOf(id: string, claims: readonly string[]): Principal {
+function callerOf(id: string, claims: Readonly<Record<string, unknown>>): Principal {
   const [, issuer, subject] = /^([a-z0-9.-]+):(.+)$/s.exec(id) ?? [];
   if (issuer === undefined || subject === undefined) {
     const advice = "write ISSUER:SUBJECT, as in login:alice, or anonymous";
@@ -33,7 +38,7 @@ function callerOf(id: string, claims: readonly string[]): Principal {
   }
   return principalOf(issuer, subject, {
     namespace: namespaceOf(issuer, subject),
-    claims: Object.fromEntries(claims.map(claimOf)),
+    claims,
   });
 }
 

@@ -1,0 +1,101 @@
+// Puts together the embedded platform and the class files of one project. `oaas dev` and the
+// program cli/embedded both serve a project in this way.
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
+
+import type { Logger } from "#api/base/index.ts";
+import { errorReasons } from "#api/base/index.ts";
+import type { ShutdownStep } from "#workloads/platform/shutdown/index.ts";
+import { startTracing } from "#workloads/platform/tracing/index.ts";
+
+import { renamingWarning } from "../generated-names.ts";
+import type { Project } from "../project.ts";
+import { shownLine } from "./output.ts";
+import type { Platform } from "./platform.ts";
+import { startPlatform } from "./platform.ts";
+import { ProjectFiles } from "./project-files.ts";
+import { loadRules, RulesWatch } from "./rules-watch.ts";
+import { SpareHost } from "./spare-host.ts";
+
+/** Where and how a project is served. */
+export interface ServerOptions {
+  /** The folder for objects and files. It is created if it does not exist. */
+  readonly state: string;
+  /** 0 picks a free port. */
+  readonly port: number;
+  /** Names by which the gateway may be called, besides localhost. */
+  readonly allowedHosts?: readonly string[] | undefined;
+  /** First port for debuggers; each further class has the next one. */
+  readonly inspectPort?: number | undefined;
+  /** The arguments with which Node runs cli/dev/class/main. */
+  readonly classProgram: readonly string[];
+  /** Whether a saved file is served again. */
+  readonly isReloading: boolean;
+  readonly log: Logger;
+  /** Prints a message for the project's author. */
+  readonly tell: (line: string) => void;
+}
+
+/** A running platform, which serves the classes after the first `files.update()`. */
+export interface ProjectServer {
+  readonly platform: Platform;
+  readonly files: ProjectFiles;
+  /** The shutdown steps, to be run in this order. */
+  readonly shutdown: readonly ShutdownStep[];
+}
+
+/** Starts the platform for a project. Throws Problem if its port or its state is in use. */
+export async function openServer(project: Project, options: ServerOptions): Promise<ProjectServer> {
+  const { packageName, folder } = project;
+  const { state, isReloading, log, tell } = options;
+  await mkdir(state, { recursive: true });
+  const flush = await startTracing(process.env, "oaas-dev", log);
+  const platform = await startPlatform({
+    dataDir: join(state, "data"),
+    filesDir: join(state, "files"),
+    port: options.port,
+    allowedHosts: options.allowedHosts,
+    rules: (await loadRules(folder)).rules,
+    log,
+    onStoreFailure: (cause) => {
+      log.error("the state cannot be written; oaas dev is stopping", {
+        error: errorReasons(cause),
+      });
+      process.exit(4);
+    },
+  });
+  const hosts = new SpareHost({
+    program: options.classProgram,
+    compileCache: join(state, "compiled"),
+    dataService: platform.dataService,
+    gateway: `127.0.0.1:${platform.port}`,
+  });
+  const rules = new RulesWatch(folder, (read) => platform.enforce(read), tell);
+  const named = new Set<string>();
+  const files: ProjectFiles = new ProjectFiles(options.inspectPort, hosts, rules, {
+    platform,
+    folder,
+    packageName,
+    isReloading,
+    takeHost: () => hosts.take(),
+    prepareHost: () => {
+      if (isReloading) hosts.prepare();
+    },
+    serve: async (served) => {
+      const warning = renamingWarning(served.name, (name) => platform.isStored(name));
+      if (warning !== undefined && !named.has(served.name)) tell(`warning: ${warning}`);
+      named.add(served.name);
+      await rules.noteClass(served);
+      await platform.serve(served);
+    },
+    owners: new Map(),
+    tell,
+    print: (name, line) => tell(`[${name}] ${shownLine(line, folder)}`),
+    restart: (file) => files.restart(file),
+  });
+  const ending = [
+    { name: "classes", run: () => files.stop() },
+    { name: "spare process", run: () => hosts.close() },
+  ];
+  return { platform, files, shutdown: [...ending, ...platform.shutdown, ...flush] };
+}
