@@ -35,7 +35,13 @@ export class PackageError extends Error {
 }
 
 /** Programs that commands and other programs start, without `.ts`. */
-const PROGRAMS = ["cli/main", "cli/dev/class/main", "cli/tests/hook/main", "hack/gen/crd-main"];
+const PROGRAMS = [
+  "cli/main",
+  "cli/dev/class/main",
+  "cli/embedded/main",
+  "cli/tests/hook/main",
+  "hack/gen/crd-main",
+];
 /** The folder of the bundled programs in the package. bin/start.mjs looks for them there. */
 const BUNDLES = "dist";
 

@@ -1,5 +1,5 @@
-// The tests in the guides to classes, workflows, queries and webhooks, run with `oaas test` in a
-// new project.
+// The tests in the guides to classes, workflows, queries, webhooks and platform tests, run with
+// `oaas test` in a new project.
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -43,6 +43,19 @@ it("oaas test passes the guide's test, and fails with the line of a wrong one", 
     code: 1,
     stdout: expect.stringContaining(`wrong.test.ts:${line}:`),
   });
+}, 120_000);
+
+it("oaas test passes the test of platform-tests.md", async () => {
+  const guide = await readFile(join(ROOT, "docs/guides/platform-tests.md"), "utf8");
+  const project = join(folder, "bank");
+  await mkdir(project);
+  await writeFile(join(project, "package.json"), '{ "name": "bank", "type": "module" }');
+  for (const { info, text } of readBlocks(guide)) {
+    if (/\.(ts|yaml)$/.test(info)) await writeFile(join(project, info), text);
+  }
+  const args = [join(ROOT, "bin/oaas.mjs"), "test"];
+  const { stdout } = await run(process.execPath, args, { cwd: project, env: SHELL_ENV });
+  expect(stdout).toContain("only its owner opens a wallet");
 }, 120_000);
 
 it.each([

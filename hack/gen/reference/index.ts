@@ -35,6 +35,15 @@ const MODULES = [
       "[the guide](../guides/client.md). [REST](../rest.md) lists the codes of errors.",
   },
   {
+    path: `${FOLDER}/testing.md`,
+    name: "oaas/testing",
+    entry: "cli/test-platform/index.ts",
+    introduction:
+      "Tests import this module to run a project on the real platform. It needs Node.js 24. " +
+      "Begin with [`startPlatform`](#function-startplatform), or with " +
+      "[the guide](../guides/platform-tests.md).",
+  },
+  {
     path: `${FOLDER}/functions.md`,
     name: "oaas/functions",
     entry: "workloads/sdk/functions.ts",
@@ -48,7 +57,7 @@ const MODULES = [
 /** Writes the pages of the modules. Throws if an export has no description. */
 export const moduleReference: Generator = {
   name: "sdk",
-  describe: `workloads/sdk -> ${FOLDER}/{sdk,client,functions}.md`,
+  describe: `workloads/sdk, cli/test-platform -> ${FOLDER}/{sdk,client,testing,functions}.md`,
   async run({ check }) {
     // TypeDoc is slow to load, and the other generators do not need it.
     const { renderModulePages } = await import("./modules.ts");

@@ -1,0 +1,1 @@
+export const variableOf = (name: string): string | undefined => process.env[name];
