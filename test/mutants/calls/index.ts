@@ -5,10 +5,12 @@ import type { Mutant } from "#hack/mutants/model.ts";
 import { COMMITS_MUTANTS } from "./commits.ts";
 import { HOST_MUTANTS } from "./host.ts";
 import { TURNS_MUTANTS } from "./turns.ts";
+import { WORKFLOWS_MUTANTS } from "./workflows.ts";
 
 /** All mutants of calls. Each removes one safeguard of the contract. */
 export const CALLS_MUTANTS: readonly Mutant[] = [
   ...TURNS_MUTANTS,
   ...HOST_MUTANTS,
   ...COMMITS_MUTANTS,
+  ...WORKFLOWS_MUTANTS,
 ];

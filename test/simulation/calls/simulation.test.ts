@@ -13,6 +13,8 @@ import { STORIES } from "./program/stories.ts";
 const WORKER = join(import.meta.dirname, "../run/worker.ts");
 const MUTANT_HOOK = join(import.meta.dirname, "../../../hack/mutants/hook.mjs");
 const SEEDS = [1, 2, 3, 4, 5, 6];
+/** The plans of the story `workflows` are random, so it takes more seeds to meet all its cases. */
+const WORKFLOW_SEEDS = 20;
 
 let worker: ChildProcess;
 
@@ -39,6 +41,12 @@ it.each(Object.keys(STORIES))("the story %s keeps the contract", async (story) =
     const report = await simulate({ story, seed });
     expect(report).toMatchObject({ seed, violations: [] });
     expect(report.writes).toBeGreaterThan(0);
+  }
+});
+
+it("the story workflows keeps the contract", async () => {
+  for (let seed = 1; seed <= WORKFLOW_SEEDS; seed += 1) {
+    expect(await simulate({ story: "workflows", seed })).toMatchObject({ seed, violations: [] });
   }
 });
 

@@ -4,17 +4,22 @@ import { join } from "node:path";
 
 import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
 import { violationsOf } from "./check/index.ts";
+import { flowViolationsOf } from "./check/workflows.ts";
 import type { Product, Versions } from "./cluster/product.ts";
 import { loadProduct } from "./cluster/product.ts";
 import { replaceGlobals } from "./machine/globals.ts";
-import { describePlan } from "./program/describe.ts";
+import { describeFlows, describePlan } from "./program/describe.ts";
+import { flowPlan } from "./program/flows.ts";
 import { asUpgrade, generatePlan } from "./program/generate.ts";
+import type { History } from "./program/history.ts";
 import type { Plan } from "./program/plan.ts";
 import { FAULT_KINDS } from "./program/plan.ts";
 import { shrink } from "./program/shrink.ts";
 import { storyPlan } from "./program/stories.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
+/** The remainders, modulo 20, of the seeds with workflows. They spare the regressions of calls. */
+const WORKFLOW_SEEDS = [10, 12, 15, 17];
 const products = new Map<string, Product>();
 
 // The order matters: modules keep references to what these two calls replace.
@@ -22,6 +27,7 @@ replaceGlobals();
 const own = await loadProduct(ROOT);
 const { runPlan } = await import("./cluster/scenario.ts");
 const { directYear, yearPlan } = await import("./cluster/year.ts");
+const { FlowDirector } = await import("./cluster/workflows.ts");
 
 async function productAt(root: string): Promise<Product> {
   const product = products.get(root) ?? (await loadProduct(root));
@@ -45,25 +51,49 @@ async function runYear(seed: number): Promise<SeedReport> {
   return { seed, violations, trace, faults: {}, writes: runs.length, digest };
 }
 
+async function runWorkflows(seed: number, traceAll: boolean): Promise<SeedReport> {
+  const plan = flowPlan(seed);
+  const versions = { own, first: own };
+  const history = await runPlan(versions, plan, traceAll, (_versions, _plan, fresh) =>
+    new FlowDirector(versions, plan, fresh, traceAll).direct(),
+  );
+  const trace = traceAll ? [...describeFlows(plan), ...history.trace] : [];
+  return { seed, violations: flowViolationsOf(plan, history), trace, ...summaryOf(history) };
+}
+
+/** A fifth of the seeds have workflows, unless an option asks for a program of calls. */
+function hasWorkflows({ seed, story, steps, sources }: SeedOptions): boolean {
+  if (story !== undefined) return story === "workflows";
+  return WORKFLOW_SEEDS.includes(seed % 20) && steps === undefined && sources === undefined;
+}
+
+function summaryOf(history: History): Pick<SeedReport, "faults" | "writes" | "digest"> {
+  const faults: Record<string, number> = {};
+  for (const { kind } of history.faults) faults[kind] = (faults[kind] ?? 0) + 1;
+  const runs = [...history.runs, ...history.attempts];
+  const course = runs.map(({ path, startMs, endMs }) => [path, startMs, endMs]);
+  return {
+    faults,
+    writes: history.objects.flatMap(({ log }) => log).length,
+    digest: hash("sha256", JSON.stringify([course, history.objects])).slice(0, 16),
+  };
+}
+
 async function runSeed(options: SeedOptions): Promise<SeedReport> {
   const { seed, steps, story, sources, traceAll = false } = options;
   if (story === "year") return runYear(seed);
+  if (hasWorkflows(options)) return runWorkflows(seed, traceAll);
   const versions = { own, first: sources === undefined ? own : await productAt(sources) };
   const generated =
     story === undefined ? generatePlan(seed, steps, options.upgrades) : storyPlan(story, seed);
   const drawn = options.upgrades === true ? asUpgrade(generated) : generated;
   const plan = options.shrinks === true ? await smallest(versions, drawn) : drawn;
   const history = await runPlan(versions, plan, traceAll);
-  const faults: Record<string, number> = {};
-  for (const { kind } of history.faults) faults[kind] = (faults[kind] ?? 0) + 1;
-  const course = history.runs.map(({ path, startMs, endMs }) => [path, startMs, endMs]);
   return {
     seed,
     violations: violationsOf(plan, history),
     trace: traceAll ? [...describePlan(plan), ...history.trace] : [],
-    faults,
-    writes: history.objects.flatMap(({ log }) => log).length,
-    digest: hash("sha256", JSON.stringify([course, history.objects])).slice(0, 16),
+    ...summaryOf(history),
   };
 }
 

@@ -4,6 +4,7 @@ import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { DataService } from "#api/gen/oprc-data_pb.ts";
 import { OprcFunction, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { stillRunningMessage } from "#api/workload/oaas/calls/durable.ts";
 import {
   CONSISTENCY_HEADER,
   IDEMPOTENCY_HEADER,
@@ -11,9 +12,10 @@ import {
 import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
+import type { Flow } from "../program/flows.ts";
 import type { History, Invoke, Listed } from "../program/history.ts";
 import { methodOf } from "../program/interpreter.ts";
-import type { Request } from "../program/plan.ts";
+import type { Call, Request } from "../program/plan.ts";
 import { addressOf, CLASSES } from "../program/plan.ts";
 import { ANY_MEMBER, endpointOf, GATEWAY } from "./layout.ts";
 import { eventually, orFailure } from "./polling.ts";
@@ -40,13 +42,22 @@ export class Client {
   }
 
   /** Calls a program. With a key, it repeats the call while the outcome is open. */
-  async call({ call, key }: Pick<Request, "call" | "key">): Promise<void> {
+  call({ call, key }: Pick<Request, "call" | "key">): Promise<void> {
+    return this.#call(call, methodOf(call), key);
+  }
+
+  /** Calls a workflow, and repeats the call until that has suspended or ended. */
+  start(flow: Flow): Promise<void> {
+    return this.#call(flow, "flow", `flow-${flow.id}`);
+  }
+
+  async #call(call: Call | Flow, fnId: string, key: string | undefined): Promise<void> {
     const path = String(call.id);
     const invoke: Invoke = { path, object: call.object, startMs: performance.now() };
     this.#history.requests.push(invoke);
     const request = {
       ...addressOf(call.object),
-      fnId: methodOf(call),
+      fnId,
       options: { "content-type": "application/json" },
       payload: Buffer.from(JSON.stringify({ id: call.id, path })),
     };
@@ -57,6 +68,7 @@ export class Client {
       const isFailure = answer instanceof GrpcFailure;
       const message = isFailure ? `${answer.code} ${answer.message}` : textOf(answer.payload);
       this.#history.note(`client ${path}: ${message}`);
+      if ("actions" in call && message.endsWith(stillRunningMessage(key ?? ""))) return true;
       if (isFailure && (answer.retry.kind !== "never" || UNKNOWN_OUTCOMES.includes(answer.code))) {
         return key === undefined;
       }
@@ -120,8 +132,13 @@ export class Client {
 
   /** Whether a class lists a call that has not ended. */
   async hasPending(): Promise<boolean> {
+    return (await this.pending()).length > 0;
+  }
+
+  /** The calls of both classes that have not ended. */
+  async pending(): Promise<readonly StoredCall[]> {
     const lists = await Promise.all(CLASSES.map((clsId) => this.#list(clsId)));
-    return lists.flat().some(({ state }) => state !== "dead");
+    return lists.flat().filter(({ state }) => state !== "dead");
   }
 
   /** The pending calls and dead letters of both classes. */

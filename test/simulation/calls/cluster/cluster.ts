@@ -189,7 +189,9 @@ export class Cluster {
       headers: { "x-oprc-namespace": NAMESPACE },
       log,
     });
-    const handlers = product.classHandlers(interpreterOf(product, this.#stage, index), world);
+    const stage = this.#stage;
+    const cls = stage.classOf?.(product, index) ?? interpreterOf(product, stage, index);
+    const handlers = product.classHandlers(cls, world);
     const port = portOf(index, "runner");
     return product.serveFunctions(withAnswerTimes(handlers), {
       host: "127.0.0.1",

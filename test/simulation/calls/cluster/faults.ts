@@ -72,7 +72,8 @@ export class Faults {
     const { members } = this.#cluster.of(run.call.object);
     const leader = run.member;
     const member = members.find(({ process }) => process.name === leader) ?? members[0];
-    const span: History["faults"][number] = { kind: fault.kind, startMs: performance.now() };
+    const startMs = performance.now();
+    const span: History["faults"][number] = { kind: fault.kind, object: run.call.object, startMs };
     this.#history.faults.push(span);
     this.#history.note(`FAULT ${fault.kind} at r${run.id}, ${leader}`);
     try {

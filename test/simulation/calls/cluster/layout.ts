@@ -66,7 +66,7 @@ export function assignmentOf(
 export function specOf(
   index: number,
   cls: ClassPlan,
-  { hasTinyLimits, isDev }: Plan,
+  { hasTinyLimits, isDev, hasWorkflows }: Plan,
 ): CollectionSpec {
   const collection = CLASSES[index] ?? "";
   const method = {
@@ -75,6 +75,12 @@ export function specOf(
     timeoutMs: callTimeoutOf(METHOD_MS, 0),
     concurrency: "Exclusive",
   };
+  const readonly = { ...method, immutable: true, concurrency: "Shared" };
+  const workflow = { ...method, durable: true, workflow: true, concurrency: "Shared" };
+  const ofWorkflows = [
+    { ...workflow, name: "flow", codeRevision: "1" },
+    { ...readonly, name: "signalled" },
+  ];
   return create(CollectionSpecSchema, {
     collection,
     package: collection.slice(0, collection.indexOf(".")),
@@ -97,7 +103,8 @@ export function specOf(
       { ...method, name: "ordinary" },
       { ...method, name: "tick" },
       { ...method, name: "durable", durable: true },
-      { ...method, name: "read", immutable: true, concurrency: "Shared" },
+      { ...readonly, name: "read" },
+      ...(hasWorkflows === true ? ofWorkflows : []),
     ],
   });
 }
@@ -110,7 +117,7 @@ export function callFormatOf(spec: CollectionSpec, { holds }: ClassPlan): Partia
   const functions = spec.functions.map((fn) => ({
     ...fn,
     method: true,
-    hold: fn.durable && holds,
+    hold: fn.durable && !fn.workflow && holds,
   }));
   return { callFormat: CALL_FORMAT, functions };
 }

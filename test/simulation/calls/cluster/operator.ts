@@ -59,6 +59,17 @@ export class Operator {
     return this.#change(callFormatOf(this.spec, this.#class));
   }
 
+  /** Gives the workflows a new revision of their code. */
+  deploy(): Promise<void> {
+    return this.#moves.run(() => {
+      const codeRevision = String(this.spec.generation + 1n);
+      const { functions } = this.spec;
+      return this.#change({
+        functions: functions.map((fn) => (fn.workflow ? { ...fn, codeRevision } : fn)),
+      });
+    });
+  }
+
   /** Makes a member hand over the partitions that it leads. */
   async resign(ordinal: number): Promise<void> {
     await eventually("a resignation", async () =>

@@ -1,4 +1,6 @@
 // A plan as text, for the head of a trace.
+import type { FlowPlan } from "./flows.ts";
+import { flowsOf } from "./flows.ts";
 import type { Action, Call, Plan } from "./plan.ts";
 
 /** One line for the cluster, and one for each request and fault. */
@@ -28,4 +30,17 @@ function fieldsOf(fields: object): string {
   const omitting = (_key: string, value: unknown) =>
     value === false || value === 0 ? undefined : value;
   return JSON.stringify(fields, omitting).replaceAll(/"|:true|^\{\}$/g, "");
+}
+
+/** {@link describePlan}, and a line for each workflow and each of its actions. */
+export function describeFlows({ flows, ...plan }: FlowPlan): readonly string[] {
+  const brief = (key: string, value: unknown): unknown =>
+    key === "actions" || key === "body" ? undefined : value;
+  const lines = flows
+    .flatMap(flowsOf)
+    .flatMap(({ path, object, actions }) => [
+      `workflow ${path} on ${object}`,
+      ...actions.map((action) => `  ${JSON.stringify(action, brief)}`),
+    ]);
+  return [...describePlan(plan), ...lines];
 }

@@ -61,6 +61,13 @@ export interface Effect extends Span {
   readonly key: string;
 }
 
+/** The way of a workflow's attempt through one action. It has no end if the attempt stops there. */
+export interface Passage extends Span {
+  readonly run: Run;
+  readonly action: number;
+  value?: string;
+}
+
 /** A call that the platform lists. */
 export interface Listed {
   readonly path: string;
@@ -72,11 +79,15 @@ export interface Listed {
 export class History {
   /** All method runs, indexed by id. */
   readonly runs: Run[] = [];
+  /** The attempts of workflows, indexed by id. They are not among `runs`, and have no log. */
+  readonly attempts: Run[] = [];
+  readonly passages: Passage[] = [];
   readonly requests: Invoke[] = [];
   readonly reads: { object: number; startMs: number; endMs: number; seen: readonly number[] }[] =
     [];
   readonly effects: Effect[] = [];
-  readonly faults: (Span & { readonly kind: Fault["kind"] })[] = [];
+  /** Each fault names an object whose pods it has hit. */
+  readonly faults: (Span & { readonly kind: Fault["kind"]; readonly object: number })[] = [];
   /** When an object first ran on another member. Raft also hands over without a fault. */
   readonly failovers: number[] = [];
   /** The paths of the calls whose cancellation was requested. */

@@ -32,10 +32,14 @@ export interface Stage {
   /** How often each action that fails at first has been reached, by its id. */
   readonly reached: Map<number, number>;
   readonly onRun: (run: Run, on: "start" | "end") => void;
+  /** Gives a starting runner another class than that of {@link interpreterOf}. */
+  readonly classOf?: (product: Product, index: number) => new () => Self;
 }
 
-type Self = OaaSObject & { runs: number[]; isSold: boolean };
-type Step = (
+/** An object of the class. */
+export type Self = OaaSObject & { runs: number[]; isSold: boolean };
+/** The protected method `step` of an object. */
+export type Step = (
   name: string,
   effect: (key: string) => Promise<string>,
   options?: object,
@@ -62,13 +66,28 @@ export function withAnswerTimes(handlers: FunctionHandlers): FunctionHandlers {
   return Object.fromEntries(timed);
 }
 
+/** A run that begins now, within a request to the runner. */
+export function newRun(what: Pick<Run, "id" | "path" | "call" | "seen">): Run {
+  const run: Run = {
+    ...what,
+    member: started.getStore()?.member,
+    startMs: performance.now(),
+    invokes: [],
+    steps: [],
+    sends: [],
+    winners: new Map(),
+  };
+  started.getStore()?.runs.push(run);
+  return run;
+}
+
 /** The method that interprets a call. */
-export function methodOf({ isDurable }: Call): string {
+export function methodOf({ isDurable }: Call): "durable" | "ordinary" {
   return isDurable ? "durable" : "ordinary";
 }
 
 /** The class for the runner of `CLASSES[index]`. */
-export function interpreterOf(product: Product, stage: Stage, index: number): new () => object {
+export function interpreterOf(product: Product, stage: Stage, index: number): new () => Self {
   const interpret = (self: Self, path: string, call: Call | undefined): Promise<object> => {
     assert(call !== undefined, "the plan has the call");
     return new Execution(stage, product, self, { path, call }).complete();
@@ -115,19 +134,8 @@ class Execution {
     this.#product = product;
     this.#self = self;
     const { runs } = stage.history;
-    this.#run = {
-      ...what,
-      id: runs.length,
-      member: started.getStore()?.member,
-      startMs: stage.kernel.nowMs,
-      seen: [...self.runs],
-      invokes: [],
-      steps: [],
-      sends: [],
-      winners: new Map(),
-    };
+    this.#run = newRun({ ...what, id: runs.length, seen: [...self.runs] });
     runs.push(this.#run);
-    started.getStore()?.runs.push(this.#run);
   }
 
   async complete(): Promise<object> {

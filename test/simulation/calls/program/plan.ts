@@ -124,6 +124,8 @@ export interface Plan {
   readonly awaitsExpiry: boolean;
   /** Whether members without peers have a clock that is a day ahead until their first restart. */
   readonly startsAhead?: boolean;
+  /** Whether the classes have the methods of flow-interpreter.ts. */
+  readonly hasWorkflows?: boolean;
   readonly requests: readonly Request[];
   readonly faults: readonly Fault[];
 }

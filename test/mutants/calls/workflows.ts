@@ -1,0 +1,56 @@
+// Deliberate bugs in how workflows suspend, wake and replay.
+import type { Mutant } from "#hack/mutants/model.ts";
+
+import { story } from "./story.ts";
+
+/** Mutants of workflows in the member and the runner. */
+export const WORKFLOWS_MUTANTS: readonly Mutant[] = [
+  {
+    id: "change-before-suspension-missed",
+    breaks: "A workflow sleeps through a signal that commits while it checks its condition.",
+    file: "workloads/core/grid/invocations/workflows.ts",
+    find: "versionOf(call.object) !== version",
+    replace: "false",
+    killers: [story("workflows")],
+  },
+  {
+    id: "raft-write-wakes-nothing",
+    breaks: "On a Raft shard, a workflow sleeps through its signal.",
+    file: "workloads/odgm/shards/raft/raft-machine.ts",
+    find: "wakeWorkflows(this.recordWriter(state), { object, isDeleted: objects < 0 }, timeMs);",
+    replace: "",
+    killers: [story("workflows")],
+  },
+  {
+    id: "woken-wait-times-out",
+    breaks: "Any write to its object ends the wait of a workflow before the deadline.",
+    file: "workloads/odgm/invoke/durable/workflow-rules.ts",
+    find: "wait.untilMs <= nowMs",
+    replace: "true",
+    killers: [story("workflows")],
+  },
+  {
+    id: "deadline-without-check",
+    breaks: "A wait times out although its signal came before the deadline.",
+    file: "workloads/sdk/classes/host/workflow/workflow.ts",
+    find: "if (value) return value;",
+    replace: "if (value && terms.wait?.isOver !== true) return value;",
+    killers: [story("workflows")],
+  },
+  {
+    id: "renamed-step-admitted",
+    breaks: "A step that a deploy has renamed repeats its effect.",
+    file: "workloads/sdk/classes/host/workflow/replay.ts",
+    find: "if (!this.isBehind) return undefined;",
+    replace: 'if (label !== "") return undefined;',
+    killers: [story("workflows")],
+  },
+  {
+    id: "workflow-list-kept",
+    breaks: "An object keeps the list of its workflows when all have ended.",
+    file: "workloads/core/grid/invocations/workflow-records.ts",
+    find: "list.size === 0 ? undefined : value.finish()",
+    replace: "value.finish()",
+    killers: [story("workflows")],
+  },
+];
