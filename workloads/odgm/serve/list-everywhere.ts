@@ -7,6 +7,7 @@ import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
+import { originOf } from "#workloads/core/grid/indexes/index.ts";
 import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { encodeCursor } from "#workloads/core/grid/store/index.ts";
@@ -15,7 +16,7 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { demandHere } from "../base/call.ts";
-import { toFailure } from "../base/errors.ts";
+import { refuse, toFailure } from "../base/errors.ts";
 import type { Owner, ServedCollection } from "../member/collection.ts";
 import type { Member } from "../member/member.ts";
 import type { ObjectPage, Shard } from "../shards/shard.ts";
@@ -26,6 +27,8 @@ import { decodePage, encodePage, scopeOf } from "./pages.ts";
 
 /** Delay before a retry. A moving slot is unavailable for only a few round trips. */
 const RETRY_MS = 20;
+/** Another member refuses a valid query with these reasons if its generation has other indexes. */
+const OTHER_INDEXES = ["INVALID_QUERY", "INVALID_CURSOR"];
 
 /** A listing over all partitions. */
 export interface Everywhere {
@@ -116,7 +119,10 @@ class EveryPartition {
       const failure = toFailure(cause);
       if (failure.code === "SLOT_MOVING") return failure;
       if (failure.code === "WRONG_PARTITION" && this.#noteMoved(partition, failure)) return failure;
-      throw failure;
+      if (this.#wanted.page.query === undefined || !OTHER_INDEXES.includes(failure.code)) {
+        throw failure;
+      }
+      throw refuse("INDEX_NOT_READY", `partition ${partition} has another version of the index`);
     }
   }
 
@@ -167,7 +173,10 @@ class EveryPartition {
       .varint(2, partition)
       .bytes(3, utf8Encode(page.prefix))
       .varint(4, page.limit);
-    if (page.after !== undefined) request.bytes(5, encodeCursor(scopeOf(page), page.after));
+    // A cursor names the index, so even the first page of a query has one. Without it, a member
+    // with another generation could answer in the order of another definition.
+    const after = page.after ?? (page.query && originOf(page.query.reverse));
+    if (after !== undefined) request.bytes(5, encodeCursor(scopeOf(page), after));
     if (page.mayBeShort === true) request.varint(1001, 1);
     if (page.query !== undefined) request.text(1002, page.query.json);
     const responses = await this.#member.peers.linkTo(member).request(

@@ -2,7 +2,7 @@
 export { INDEX_KINDS, readCatalog } from "./catalog.ts";
 export { Indexes } from "./indexes.ts";
 export type { IndexWriter } from "./indexes.ts";
-export { positionOf, valuesOf } from "./positions.ts";
+export { originOf, positionOf, valuesOf } from "./positions.ts";
 export { chooseIndex, fieldBytesOf, QUERY_PAGE_BYTES, scanIndex } from "./scan.ts";
 export type { IndexPage, IndexScan } from "./scan.ts";
 export { unmigratedObjects } from "./unmigrated.ts";

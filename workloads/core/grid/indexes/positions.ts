@@ -19,6 +19,7 @@ import { compareText } from "#workloads/core/grid/store/index.ts";
 type Content = Omit<IndexDefinition, "name">;
 
 const ABOVE = "~";
+const BELOW = "/";
 const float = new DataView(new ArrayBuffer(8));
 
 /** The positions from `start` up to but without `end` include all that a query matches. */
@@ -43,6 +44,11 @@ export function valuesOf(
 /** The position of an object with these values. */
 export function positionOf(values: readonly unknown[], id: string): string {
   return `${values.map(encode).join("")}:${id}`;
+}
+
+/** A text after which a query in this direction finds all its results. */
+export function originOf(isReverse: boolean): string {
+  return isReverse ? ABOVE : BELOW;
 }
 
 /** Plans a query on an index. A text in place of the plan says why the index cannot serve it. */
