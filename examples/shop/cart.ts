@@ -1,5 +1,10 @@
-import { isOaaSError, method, OaaSError, OaaSObject, ObjectRef, Table } from "oaas";
+import { randomUUID } from "node:crypto";
+
+import { isOaaSError, method, OaaSError, OaaSObject, remote, send, Table } from "oaas";
 import { z } from "zod";
+
+import type Account from "./account.ts";
+import type Order from "./order.ts";
 
 const Sku = z.enum(["tea", "cup", "samovar"]);
 const Item = z.object({ sku: Sku, count: z.int().min(1).max(99).optional() });
@@ -7,7 +12,9 @@ type Sku = z.infer<typeof Sku>;
 
 const CENTS: Record<Sku, number> = { tea: 450, cup: 1_200, samovar: 150_000 };
 
-interface Order {
+interface Purchase {
+  /** The id of the Order that follows the payment. */
+  id: string;
   items: Map<Sku, number>;
   cents: number;
   state: "open" | "paid" | "declined";
@@ -16,7 +23,7 @@ interface Order {
 /** The cart and the orders of one user, who pays from the Account with the same id. */
 export default class Cart extends OaaSObject {
   items = new Map<Sku, number>();
-  orders = new Table<Order>();
+  orders = new Table<Purchase>();
 
   @method({ input: Item })
   add({ sku, count = 1 }: z.infer<typeof Item>) {
@@ -32,28 +39,37 @@ export default class Cart extends OaaSObject {
     const { items } = this;
     if (items.size === 0) throw new OaaSError("the cart is empty");
     const cents = [...items].reduce((sum, [sku, count]) => sum + CENTS[sku] * count, 0);
-    const key = this.orders.push({ items, cents, state: "open" });
+    const key = this.orders.push({ id: randomUUID(), items, cents, state: "open" });
     this.items = new Map();
-    await this.object(this.ref).send("settle", key);
+    await send(remote<Cart>(this.ref)).settle(key);
     return key;
   }
 
   /**
-   * Pays for an order. While the provider is down, the call is retried and the order stays open.
+   * Pays for an order, which stays open until the provider confirms. A failed call is retried.
    * Attempts are short and the cart is free between them, so the user can go on shopping.
    */
   @method({ durable: { hold: false }, timeout: 3_000 })
   async settle(key: string) {
-    const order = await this.orders.get(key);
-    if (order?.state !== "open") return;
-    const account = this.object(ObjectRef.from("shop.Account", 0, this.ref.id));
+    const purchase = await this.orders.get(key);
+    if (purchase === undefined) throw new OaaSError(`there is no order ${key}`);
+    const { id, cents } = purchase;
+    const order = remote<Order>("shop.Order", id);
+    await order.place({ user: this.ref.id, key, cents });
     try {
-      await account.invoke("pay", { cents: order.cents });
-      order.state = "paid";
+      await remote<Account>("shop.Account", this.ref.id).pay({ cents, order: id });
     } catch (error) {
       if (!isOaaSError(error)) throw error;
-      order.state = "declined";
+      await order.decline();
     }
+  }
+
+  /** Takes the outcome from the Order, so that a watch of `show` sees it. */
+  @method({ access: "Internal" })
+  async record({ key, state }: { key: string; state: Purchase["state"] }) {
+    const purchase = await this.orders.get(key);
+    if (purchase === undefined) throw new OaaSError(`there is no order ${key}`);
+    purchase.state = state;
   }
 
   @method({ readonly: true })

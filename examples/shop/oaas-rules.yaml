@@ -11,3 +11,11 @@ classes:
       # Only `checkout` sends this call. Calls within the package skip the rules.
       - name: settle
         allow: "false"
+  # Service accounts of the namespace, such as that of `oaas invoke`, list the unpaid orders.
+  - name: Order
+    allow:
+      call: caller.namespace == object.namespace
+    functions:
+      # The provider has no token. The method checks its signature instead.
+      - name: payments
+        allow: "true"

@@ -6,7 +6,11 @@ spec:
     - name: Account
       code:
         envFrom: [{ secretRef: { name: payments } }]
-  # Both classes share three data pods, so payments survive the loss of a volume.
+    - name: Order
+      code:
+        envFrom: [{ secretRef: { name: payments } }]
+  # All classes share three data pods, so payments survive the loss of a volume.
   deployments:
     - { name: account, class: Account, grid: data, shardType: Raft, replicas: 3 }
     - { name: cart, class: Cart, grid: data, shardType: Raft, replicas: 3 }
+    - { name: order, class: Order, grid: data, shardType: Raft, replicas: 3 }

@@ -45,6 +45,11 @@ export const EXCEPTIONS: readonly TidyException[] = [
     reason: "the file is the first example of the README, word for word",
   },
   {
+    rule: "cycles",
+    path: "examples/shop/cart.ts",
+    reason: "Cart and Order call each other, for which each imports only the other's type",
+  },
+  {
     rule: "twice",
     path: "workloads/platform/clock/index.ts",
     reason: "the planes share no code but the contract, and the port of it is in api/base",

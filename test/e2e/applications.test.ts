@@ -23,7 +23,9 @@ import { connect } from "#workloads/sdk/client/index.ts";
 import type { Remote } from "#workloads/sdk/client/index.ts";
 
 import type Account from "../../examples/shop/account.ts";
-import { MockProvider } from "../../examples/shop/mock/provider.ts";
+import type Cart from "../../examples/shop/cart.ts";
+import { MockProvider, WEBHOOK_PATH } from "../../examples/shop/mock/provider.ts";
+import type Order from "../../examples/shop/order.ts";
 
 import type { BankAccount, BankPackage, Transfer } from "./support/bank.ts";
 import { bankPackage, OPENING_CENTS } from "./support/bank.ts";
@@ -131,6 +133,7 @@ async function dataPod(ordinal: number): Promise<readonly AnyObject[]> {
 describe("the shop", () => {
   const provider = new MockProvider();
   const accounts: Remote<Account>[] = [];
+  let cart: Remote<Cart>;
 
   beforeAll(async () => {
     const host = hostAddress(world);
@@ -149,6 +152,7 @@ describe("the shop", () => {
       const { url } = world.gateway;
       const client = connect({ url, namespace: NAMESPACE, token, retryMs: RECOVERY_MS });
       accounts.push(client.object<Account>("shop.Account", `login:user-${user}`));
+      if (user === 0) cart = client.object<Cart>("shop.Cart", "login:user-0");
     }
     await waitUntil(() => accounts[0]?.recent(), { what: "the first call", deadlineMs: 60_000 });
   }, 900_000);
@@ -190,6 +194,31 @@ describe("the shop", () => {
       expect(stored.toSorted()).toEqual(charged.map(({ receipt }) => receipt).toSorted());
     }
   }, 1_200_000);
+
+  it("lists an order as unpaid until its signed confirmation arrives", async () => {
+    const { url } = world.gateway;
+    const token = (await world.kube.run("create", "token", "default", "--audience=oaas")).trim();
+    const client = connect({ url, namespace: NAMESPACE, token, retryMs: RECOVERY_MS });
+    const orders = client.class<Order>("shop.Order");
+    const charged = Promise.withResolvers<string>();
+    provider.afterCharge = charged.resolve;
+    await cart.add({ sku: "tea", count: 2 });
+    await cart.checkout();
+    const key = await charged.promise;
+    const webhook = url + WEBHOOK_PATH.replace("/api/", `/api/namespaces/${NAMESPACE}/`);
+    const unsigned = await fetch(webhook, { ...provider.confirmation(key), headers: {} });
+    expect(unsigned.status).toBe(400);
+    expect((await orders.unpaid()).items).toMatchObject([
+      { fields: { user: "login:user-0", cents: 900, paidCents: 0 } },
+    ]);
+
+    expect((await fetch(webhook, provider.confirmation(key))).status).toBe(204);
+    await eventually("the order to be paid", RECOVERY_MS, async () => {
+      expect((await cart.show()).orders).toMatchObject([{ value: { state: "paid" } }]);
+      return true;
+    });
+    expect((await orders.unpaid()).items).toEqual([]);
+  }, 600_000);
 });
 
 describe("the bank", () => {

@@ -9,7 +9,7 @@ import { join } from "node:path";
 
 import { errorMessage } from "#api/base/index.ts";
 
-import { MockProvider } from "../../../examples/shop/mock/provider.ts";
+import { MockProvider, WEBHOOK_PATH } from "../../../examples/shop/mock/provider.ts";
 import { pathsOf, SUPERVISOR_HEADER, type Status } from "./control.ts";
 import { DevProcess } from "./dev-process.ts";
 
@@ -19,6 +19,7 @@ const [name = "", port = ""] = process.argv.slice(2);
 const paths = pathsOf(name);
 const secret = randomUUID();
 const provider = new MockProvider();
+provider.webhookUrl = `http://127.0.0.1:${port}${WEBHOOK_PATH}`;
 /** The latest `oaas dev`; the order `serve` replaces one that has ended. */
 let dev: DevProcess | undefined;
 

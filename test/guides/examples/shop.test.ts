@@ -4,7 +4,8 @@ import { afterAll, beforeAll, beforeEach, expect, it, jest } from "@jest/globals
 import { devTokenOf } from "#cli/dev/dev-token.ts";
 import type Account from "../../../examples/shop/account.ts";
 import type Cart from "../../../examples/shop/cart.ts";
-import { MockProvider } from "../../../examples/shop/mock/provider.ts";
+import { MockProvider, WEBHOOK_PATH } from "../../../examples/shop/mock/provider.ts";
+import type Order from "../../../examples/shop/order.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { OaasDev } from "#test/support/oaas-dev.ts";
 import { waitUntil } from "#test/support/wait.ts";
@@ -28,9 +29,9 @@ async function startDev(): Promise<void> {
 beforeAll(async () => {
   example = await Example.copy("shop");
   await example.writeEnv(await provider.listen());
-  // Only Account imports this file, so the line names the process to kill.
-  const last = "const TIMEOUT_MS";
-  await example.edit("payments.ts", last, `console.log("pid", process.pid);\n${last}`);
+  // The line names the process to kill.
+  const last = "export default class";
+  await example.edit("account.ts", last, `console.log("pid", process.pid);\n${last}`);
   port = await freePort();
   await startDev();
 });
@@ -39,6 +40,7 @@ beforeEach(() => {
   provider.charges.clear();
   provider.requests.length = 0;
   provider.afterCharge = () => undefined;
+  provider.webhookUrl = webhookUrl();
 });
 
 afterAll(async () => {
@@ -46,6 +48,16 @@ afterAll(async () => {
   provider.close();
   await example.remove();
 });
+
+function webhookUrl(): string {
+  return `http://127.0.0.1:${port}${WEBHOOK_PATH}`;
+}
+
+/** The fields of the unpaid orders, as the default caller of `oaas dev` gets them. */
+async function unpaid(): Promise<readonly Partial<Order>[]> {
+  const orders = connect({ url: `http://127.0.0.1:${port}` }).class<Order>("shop.Order");
+  return (await orders.unpaid()).items.map(({ fields }) => fields);
+}
 
 function clientOf(user: string, send?: typeof fetch): Client {
   return connect({ url: `http://127.0.0.1:${port}`, token: devTokenOf(user, []), fetch: send });
@@ -91,6 +103,10 @@ it("refuses an invalid amount, a declined card, another user, and an inner metho
   await expect(watch(others).recent().next()).rejects.toMatchObject({ status: 403 });
   const cart = clientOf("login:ben").object<Cart>("shop.Cart", "login:ben");
   await expect(cart.settle("000000000000")).rejects.toMatchObject({ status: 403 });
+  const forged = { key: "000000000000", state: "paid" } as const;
+  await expect(cart.record(forged)).rejects.toMatchObject({ status: 403 });
+  const orders = clientOf("login:ben").class<Order>("shop.Order");
+  await expect(orders.unpaid()).rejects.toMatchObject({ status: 403 });
   expect(provider.requests).toHaveLength(1);
   expect(await account.recent()).toEqual([]);
 });
@@ -145,6 +161,37 @@ it("the client follows a 202 to the result, and its key makes a repetition free"
   await accountOf("login:dora").pay({ cents: 7 }, options);
   expect(provider.charges.size).toBe(1);
   expect(await accountOf("login:dora").recent()).toHaveLength(1);
+});
+
+it("concurrent and repeated confirmations add up to what was charged", async () => {
+  provider.webhookUrl = undefined;
+  const cart = clientOf("login:gus").object<Cart>("shop.Cart", "login:gus");
+  await Promise.all([1, 2, 3, 4].map((count) => cart.add({ sku: "tea", count })));
+  await cart.checkout();
+  const whole = await waitUntil(() => provider.requests[0], {
+    what: "the charge",
+    deadlineMs: 60_000,
+  });
+  const order = provider.charges.get(whole)?.order ?? "";
+  await Promise.all(
+    [1, 2, 4, 8, 16, 32].map((cents) => accountOf(`login:friend-${cents}`).pay({ cents, order })),
+  );
+  const deliver = async (key: string): Promise<number> =>
+    (await fetch(webhookUrl(), provider.confirmation(key))).status;
+  const parts = [...provider.charges.keys()].filter((key) => key !== whole);
+  const statuses = await Promise.all([...parts, ...parts, ...parts].map(deliver));
+  expect(new Set(statuses)).toEqual(new Set([204]));
+  const isCredited = async (): Promise<boolean> => ((await unpaid())[0]?.paidCents ?? 0) >= 63;
+  await waitUntil(isCredited, { what: "the parts", deadlineMs: 60_000 });
+  const unsigned = await fetch(webhookUrl(), { ...provider.confirmation(whole), headers: {} });
+  expect(unsigned.status).toBe(400);
+  expect(await unpaid()).toEqual([
+    { user: "login:gus", cents: 4_500, paidCents: 63, placedAt: expect.any(Date) },
+  ]);
+
+  expect(await deliver(whole)).toBe(204);
+  for await (const { orders } of watch(cart).show()) if (orders[0]?.value.state === "paid") break;
+  expect(await unpaid()).toEqual([]);
 });
 
 it("an order and a waiting payment are paid once after a restart of oaas dev", async () => {
