@@ -1,4 +1,4 @@
-// Serves the chat's page as its author would, and operates it with the keyboard only.
+// Serves the page of an example as its author would, and operates it with the keyboard only.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";

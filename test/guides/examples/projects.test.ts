@@ -87,12 +87,15 @@ describe.each(NAMES)("%s", (name) => {
   });
 });
 
-it("the chat's page is built without the code of its class", async () => {
-  const { scripts } = await manifestOf(join(EXAMPLES, "chat"));
-  await shell("chat", scripts?.["build"] ?? "false");
-  const built = await readFile(join(parent, "chat/page/public/build/main.js"), "utf8");
+it.each([
+  ["chat", "sign in first"],
+  ["agent", "it is already decided"],
+])("the page of the %s is built without the code of its class", async (name, textOfClass) => {
+  const { scripts } = await manifestOf(join(EXAMPLES, name));
+  await shell(name, scripts?.["build"] ?? "false");
+  const built = await readFile(join(parent, name, "page/public/build/main.js"), "utf8");
   expect(built).toContain("idempotency-key");
-  expect(built).not.toContain("sign in first");
+  expect(built).not.toContain(textOfClass);
 });
 
 it("the README shows the shop's Account", async () => {
