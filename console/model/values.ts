@@ -21,7 +21,8 @@ export function formatBytes(bytes: number | undefined): string {
 export function formatRelative(time: string, nowMs: number): string {
   const seconds = (Date.parse(time) - nowMs) / 1000;
   const [unit, size] = SPANS.find(([, span]) => Math.abs(seconds) >= span) ?? ["s", 1];
-  const count = Math.floor(Math.abs(seconds) / size);
+  // A deadline that was just set to three days must not read as two.
+  const count = seconds > 0 ? Math.round(seconds / size) : Math.floor(-seconds / size);
   if (count === 0) return "now";
   return seconds > 0 ? `in ${count} ${unit}` : `${count} ${unit} ago`;
 }

@@ -8,10 +8,10 @@ import {
   CALL_KINDS,
   CALL_STATES,
   durationOf,
-  waitText,
   type CallDetail,
   type CallError,
   type CallValue,
+  type CallWait,
 } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { gatewayUrl, POLL_MS, useJson } from "../client/gateway.ts";
@@ -146,6 +146,27 @@ function LastError({ error }: { readonly error: CallError }): ReactNode {
   );
 }
 
+function Wait({ wait: { kind, name, since, deadline } }: { readonly wait: CallWait }): ReactNode {
+  const what = {
+    sleep: `sleeps at “${name}”`,
+    until: `waits for the condition “${name}”`,
+    call: `waits for its call of ${name}`,
+  }[kind];
+  return (
+    <Alert color="gray" className="stored">
+      This workflow {what}. The wait began <When time={since} />
+      {deadline && (
+        <>
+          {" "}
+          and ends <When time={deadline} />
+          {kind === "until" && " at the latest"}
+        </>
+      )}
+      .
+    </Alert>
+  );
+}
+
 function Detail({ cls, call }: { readonly cls: ClassRef; readonly call: CallDetail }): ReactNode {
   const { object, target, last_error: error, held_by: holder, wait } = call;
   const isFinished = call.state === "finished";
@@ -166,17 +187,7 @@ function Detail({ cls, call }: { readonly cls: ClassRef; readonly call: CallDeta
           . This call cannot run until that one ends.
         </Alert>
       )}
-      {wait && (
-        <Alert color="gray" className="stored">
-          This workflow waits at {waitText(wait)}, begun <When time={wait.since} />.
-          {wait.deadline && (
-            <>
-              {" "}
-              Its deadline is <When time={wait.deadline} />.
-            </>
-          )}
-        </Alert>
-      )}
+      {wait && <Wait wait={wait} />}
       {call.open_steps?.map(({ name, started_at: since }, at) => (
         <Alert key={at} color="gray" className="stored">
           {call.state === "running" ? "Waits for" : "Unfinished:"} “{name}”, begun{" "}

@@ -16,6 +16,7 @@ import {
   type ClassView,
 } from "../model/classes.ts";
 import { objectHref } from "../model/routes.ts";
+import { parseJson } from "../model/values.ts";
 import { emptyTextOf } from "../parts/items.tsx";
 import { Note, Page, Section } from "../parts/layout.tsx";
 import { Gaps, Loaded } from "../parts/status.tsx";
@@ -30,6 +31,9 @@ interface ObjectListing {
   }[];
   readonly next_cursor?: string;
 }
+
+/** The parameters of a listing. */
+type Filter = Readonly<Record<string, string>>;
 
 /** The search for objects. */
 export function ObjectsPage(): ReactNode {
@@ -58,7 +62,12 @@ export function ObjectsPage(): ReactNode {
           data={[...new Set([...all, cls].map(classKeyOf))]}
           value={classKeyOf(cls)}
           onChange={({ target }) =>
-            setQuery({ class: target.value, partition: undefined, index: undefined })
+            setQuery({
+              class: target.value,
+              partition: undefined,
+              index: undefined,
+              where: undefined,
+            })
           }
         />
         {cls.partition !== undefined && (
@@ -88,8 +97,21 @@ export function ObjectsPage(): ReactNode {
   );
 }
 
-function filterOf(prefix: string, index: string, where: string): Record<string, string> {
+function filterOf(prefix: string, index: string, where: string): Filter {
   return index === "" ? { prefix } : { index, where: where || "{}" };
+}
+
+/** Whether a query's condition is not JSON, as while it is being typed. */
+function isUnfinished(where: string | undefined): boolean {
+  return where !== undefined && parseJson(where) === undefined;
+}
+
+function emptyListTextOf(isQuery: boolean, isFirstPage: boolean, hasNext: boolean): string {
+  if (hasNext) return "None on this page. More may follow.";
+  if (!isFirstPage) return "No more objects.";
+  return isQuery
+    ? "No object matches the query."
+    : "No object found. To create one, open its id and call a method.";
 }
 
 /** A class of `oaas dev` has no runtime that lists its indexes, so the name is typed. */
@@ -102,13 +124,14 @@ function QueryForm({ view }: { readonly view: ClassView | undefined }): ReactNod
     <Group align="end">
       <Autocomplete
         label="Index"
+        placeholder="Name of an index"
         data={[...new Set(indexes.map(({ name }) => name))]}
         value={index}
         onChange={(name) => setQuery({ index: name, prefix: undefined })}
       />
       <TextInput
         label={fields.length === 0 ? "Where, as JSON" : `Where, as JSON: ${fields.join(", ")}`}
-        placeholder='{"state":"unpaid","day":{"lt":"2031"}}'
+        placeholder={`{"${fields[0] ?? "field"}":"value"} or {"${fields[0] ?? "field"}":{"lt":10}}`}
         w={420}
         disabled={index === ""}
         value={where}
@@ -121,8 +144,13 @@ function QueryForm({ view }: { readonly view: ClassView | undefined }): ReactNod
 /** `typed` is the JSON of the listing's parameters. */
 function Listing({ cls, typed }: { readonly cls: ClassRef; readonly typed: string }): ReactNode {
   const [json] = useDebouncedValue(typed, 250);
-  const filter = JSON.parse(json) as Record<string, string>;
-  const paging = usePaging<string>(objectHref(cls, json));
+  const filter = JSON.parse(json) as Filter;
+  if (isUnfinished(filter["where"])) return <Note>The query runs once “Where” is valid JSON.</Note>;
+  return <Results cls={cls} filter={filter} />;
+}
+
+function Results({ cls, filter }: { readonly cls: ClassRef; readonly filter: Filter }): ReactNode {
+  const paging = usePaging<string>(objectHref(cls, JSON.stringify(filter)));
   const page = { ...filter, limit: String(PAGE_ROWS), cursor: paging.trail.at(-1) };
   const query = useJson<ObjectListing>(gatewayUrl(cls, undefined, ["objects"], page), {
     pollMs: POLL_MS,
@@ -130,16 +158,16 @@ function Listing({ cls, typed }: { readonly cls: ClassRef; readonly typed: strin
   return (
     <Section title={cls.id} actions={<Pager {...paging} next={query.data?.next_cursor} />}>
       <Loaded query={query}>
-        {({ objects }) => (
+        {({ objects, next_cursor: next }) => (
           <Rows
             title="Objects"
             rows={objects}
             rowKey={({ object_id: id }) => id}
-            empty={
-              paging.trail.length > 0
-                ? "No more objects."
-                : "No object found. To create one, open its id and call a method."
-            }
+            empty={emptyListTextOf(
+              "index" in filter,
+              paging.trail.length === 0,
+              next !== undefined,
+            )}
             columns={[
               [
                 "Id",

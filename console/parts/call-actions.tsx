@@ -18,6 +18,12 @@ function describe({ cls, call }: PlacedCall): string {
   return `${call.function} at ${cls.id}${call.object === undefined ? "" : ` “${call.object}”`}`;
 }
 
+/** A retry does not shorten the wait of a workflow; it only checks whether that is over. */
+function retryLabelOf({ call: { state, wait } }: PlacedCall): string {
+  if (state !== "waiting") return "Retry";
+  return wait === undefined ? "Run now" : "Check now";
+}
+
 /** Provides the Retry and Cancel buttons of calls, with their dialog and result message. */
 export function useCallActions(size: "compact-xs" | "sm"): CallActions {
   const queries = useQueryClient();
@@ -43,7 +49,7 @@ export function useCallActions(size: "compact-xs" | "sm"): CallActions {
         disabled={placed.call.state === "running" || hasSucceeded(placed.call)}
         onClick={() => action.mutate({ ...placed, verb: "retry" })}
       >
-        {placed.call.state === "waiting" ? "Run now" : "Retry"}
+        {retryLabelOf(placed)}
       </Button>
       <Button size={size} variant="default" onClick={() => setAsked(placed)}>
         Cancel

@@ -101,6 +101,32 @@ describeOrSkip("the console's pages", CHROMIUM_SKIP_REASON, () => {
     ]);
   });
 
+  it("offers the indexes of a class in a cluster, and names their fields", async () => {
+    const runtimeWith = (indexes: readonly object[]) => ({
+      apiVersion: PACKAGE.apiVersion,
+      kind: "ClassRuntime",
+      metadata: { namespace: "default", name: "shop-cart" },
+      spec: { class: "shop.Cart" },
+      status: { indexes },
+    });
+    await link("Objects").click();
+    const index = page.getByPlaceholder("Name of an index");
+    await index.waitFor();
+    server.send({ type: "list", kind: "ClassRuntime", items: [runtimeWith([])] });
+    await index.waitFor({ state: "detached" });
+    const byDay = { name: "byDay", fields: ["state", "day"] };
+    server.send({ type: "list", kind: "ClassRuntime", items: [runtimeWith([byDay])] });
+    await index.click();
+    await page.getByRole("option", { name: "byDay" }).click();
+    const asked = page.waitForRequest((request) => request.url().includes("unpaid"));
+    await page.getByLabel("Where, as JSON: state, day").fill('{"state":"unpaid"}');
+    expect(Object.fromEntries(new URL((await asked).url()).searchParams)).toEqual({
+      index: "byDay",
+      where: '{"state":"unpaid"}',
+      limit: "50",
+    });
+  });
+
   it("keeps stored text as text while it calls, retries and cancels", async () => {
     await link("Objects").click();
     await link(ODD_TEXT).click();
