@@ -106,7 +106,7 @@ const OTHERS: readonly E2eSuite[] = [
   { name: "denied-egress", minutes: 2, isNamespaced: true, about: [...OPERATOR, ODGM] },
   {
     name: "workflows",
-    minutes: 3,
+    minutes: 6,
     isNamespaced: true,
     about: ["workloads/odgm/invoke", "workloads/gateway/watch", ...CLASSES],
   },
