@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { afterAll, beforeAll } from "@jest/globals";
+import { afterAll, beforeAll, expect } from "@jest/globals";
 
 import { freePort } from "#test/support/free-ports.ts";
 import { OaasDev } from "#test/support/oaas-dev.ts";
@@ -25,6 +25,7 @@ let dev: OaasDev;
 async function startDev(): Promise<void> {
   dev = new OaasDev(folder, port);
   await dev.prints("call a method");
+  for (const cls of ["Booking", "Mail", "Chat"]) expect(dev.output).toContain(`${cls} is live`);
 }
 
 beforeAll(async () => {

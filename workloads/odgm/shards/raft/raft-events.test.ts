@@ -131,6 +131,19 @@ it.each([
   expect(outcomes).toMatchObject([{ code: "SHARD_NOT_READY" }, want]);
 });
 
+it("a migration for an index fires no trigger", async () => {
+  const town = new Town();
+  town.setRules(callsOf("hear"));
+  const shard = await town.settled();
+  for (const isSilent of [true, false]) {
+    const sets = [{ key: "v", value: utf8Encode(String(isSilent)) }];
+    const write = { kind: "mutate" as const, id: "one", sets, deletes: [], create: true };
+    shard.write({ ...write, terms: { isSilent } }, { mayGrow: true, view: false }, () => undefined);
+    await town.grid.time.pass(1_000);
+    expect(called(shard)).toEqual(isSilent ? [] : ["hear"]);
+  }
+});
+
 describe("conditions on entries", () => {
   /** Sets "v" to `text` if it is `expected`. */
   async function swap(

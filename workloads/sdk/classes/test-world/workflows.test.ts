@@ -354,6 +354,13 @@ describe("an http method", () => {
     expect(await notes()).toEqual([["https://shop.example/hook?a=1", [0xff, 0]]]);
   });
 
+  it("is warned of a cookie, which the gateway would drop", async () => {
+    const respond = () => new Response("", { headers: { "set-cookie": "a=1" } });
+    const { world, item } = open(respond, { http: ["POST"] });
+    await item.invoke("run", post(""));
+    expect(world.lines.map(({ message }) => message).join()).toContain("run sets a cookie");
+  });
+
   it("commits with any status, but not with a body that is too large", async () => {
     const { item, notes } = open(
       async function (_self, request: Request) {
