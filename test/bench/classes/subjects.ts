@@ -72,12 +72,12 @@ export const startOurs: Start = async (folder, started) => {
   await oursAt(ROOT, process.env)(folder, started);
 };
 
-/** Starts our server from the sources in `root`. */
+/** Starts our server from the sources in `root`. The class must be a `Counter` with `read`. */
 export const oursAt =
-  (root: string, env: NodeJS.ProcessEnv): Start =>
+  (root: string, env: NodeJS.ProcessEnv, source = OUR_COUNTER): Start =>
   async (folder, started) => {
     const manifest = JSON.stringify({ name: "bench", private: true, type: "module" });
-    await writeFiles(folder, { "package.json": manifest, "counter.ts": OUR_COUNTER });
+    await writeFiles(folder, { "package.json": manifest, "counter.ts": source });
     const port = await freePort();
     const base = "/api/class/bench.Counter/objects";
     const server = new Server("ours", port, (id, method) => `${base}/${id}/invokes/${method}`);
@@ -144,7 +144,7 @@ export const startWorkerd: Start = async (folder, started) => {
   await server.waitFor(server.url + server.pathOf("o1", "read"));
 };
 
-function restateService(port: number): string {
+function restateService(port: number, further: readonly string[]): string {
   const sdk = pathToFileURL(peers.resolve("@restatedev/restate-sdk")).href;
   return `import { createServer } from "node:http2";
 import * as restate from ${JSON.stringify(sdk)};
@@ -160,7 +160,7 @@ const steps = async (context) => {
   return await add(context);
 };
 const handlers = { add, steps, read: restate.handlers.object.shared((context) => read(context)) };
-const services = [restate.object({ name: "Counter", handlers })];
+const services = [restate.object({ name: "Counter", handlers }), ${further.join(", ")}];
 createServer(restate.createEndpointHandler({ services })).listen(${port}, "127.0.0.1");
 `;
 }
@@ -168,11 +168,15 @@ createServer(restate.createEndpointHandler({ services })).listen(${port}, "127.0
 /**
  * The configuration of one node. A cluster stores each record on two nodes, as a Raft group does.
  */
-function restateConfig(nodes: readonly RestatePorts[], own: RestatePorts): string {
+function restateConfig(
+  nodes: readonly RestatePorts[],
+  own: RestatePorts,
+  partitions: number,
+): string {
   const addresses = JSON.stringify(nodes.map(({ node }) => `http://127.0.0.1:${node}`));
   const cluster = [
     ...[`auto-provision = ${own === nodes[0]}`, "default-replication = 2"],
-    ...["default-num-partitions = 1", "[metadata-client]", `addresses = ${addresses}`],
+    ...[`default-num-partitions = ${partitions}`, "[metadata-client]", `addresses = ${addresses}`],
   ];
   return [
     ...['bind-ip = "127.0.0.1"', 'advertised-host = "127.0.0.1"', 'listen-mode = "tcp"'],
@@ -185,9 +189,12 @@ function restateConfig(nodes: readonly RestatePorts[], own: RestatePorts): strin
 
 type RestatePorts = Readonly<Record<"node" | "ingress" | "admin", number>>;
 
-/** A virtual object in a Node process, which this many Restate servers call. */
+/**
+ * A virtual object in a Node process, which this many Restate servers call. `partitions` applies to
+ * a cluster, and `services` are the expressions of further services.
+ */
 export const restateWith =
-  (count: number): Start =>
+  (count: number, partitions = 1, services: readonly string[] = []): Start =>
   async (folder, started) => {
     const [service = 0, ...ports] = await freePorts(1 + 3 * count);
     const nodes = Array.from({ length: count }, (_, at): RestatePorts => {
@@ -202,10 +209,10 @@ export const restateWith =
     const env = { PATH: process.env["PATH"], DO_NOT_TRACK: "1", RESTATE_LOGGING: "WARN" };
     for (const own of nodes) {
       const file = `restate-${own.node}.toml`;
-      await writeFiles(folder, { [file]: restateConfig(nodes, own) });
+      await writeFiles(folder, { [file]: restateConfig(nodes, own, partitions) });
       server.spawn([program, "--config-file", file], folder, env);
     }
-    await writeFiles(folder, { "service.mjs": restateService(service) });
+    await writeFiles(folder, { "service.mjs": restateService(service, services) });
     server.spawn([process.execPath, "service.mjs"], folder, env);
     await server.waitFor(`http://127.0.0.1:${admin}/deployments`, {
       method: "POST",

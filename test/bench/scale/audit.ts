@@ -97,7 +97,8 @@ export class Audit {
   }
 }
 
-function jsonOf({ inline }: ObjectRecord, key: string): string | undefined {
+/** The JSON of a field of a small object; undefined if it is not stored. */
+export function jsonOf({ inline }: ObjectRecord, key: string): string | undefined {
   const entry = inline?.find((one) => one.key === key);
   return entry && Buffer.from(fromBinary(ValDataSchema, entry.value).data).toString();
 }

@@ -11,6 +11,8 @@ import { BACKUP_JOB_ENV } from "#api/workload/oaas/programs/backup.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
+import { withMethods } from "#controllers/class-runtime/plan/methods.ts";
+import { present } from "#controllers/objects/index.ts";
 import { routedFunctions } from "#controllers/odgm-collection/plan/functions.ts";
 import { tail } from "#hack/cluster/run.ts";
 import type { Shape } from "#test/conformance/odgm/support/expansion.ts";
@@ -26,7 +28,6 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 import { preferredLeadersOf } from "./elections.ts";
 import { GatewayClient } from "./gateway-client.ts";
 import type { Kept, KeptState } from "./kept.ts";
-import { METHODS } from "./objects.ts";
 import type { Role } from "./probes.ts";
 import { Probes } from "./probes.ts";
 import type { Program, Programs } from "./programs.ts";
@@ -213,7 +214,7 @@ export class Cluster {
     const port = this.#parts.runnerPort;
     const config = { host: "127.0.0.1", port, odgmService, class: COLLECTION };
     const env = { ...renderFunctionEnv(config), [RUNNER_ENV.gateway]: gateway };
-    const args = ["serve", programs.compiled];
+    const args = ["serve", programs.compiled.folder];
     this.#supervise("runner", this.#launch("runner", programs.runner, args, env));
     for (const one of [this.#parts.gatewayPort, port]) {
       await this.until(`port ${one} to accept connections`, () => accepts(one));
@@ -223,18 +224,19 @@ export class Cluster {
   #shape(): Shape {
     const { shardType, partitions } = this.#options.state.layout;
     const url = `http://127.0.0.1:${this.#parts.runnerPort}`;
-    const routes = METHODS.map((name) => ({ name, url, method: true }));
+    const { methods, indexes = [] } = this.#options.programs.compiled.report;
+    const routes = methods.map(({ name, durable = false, workflow = false, timeoutMs }) => {
+      return present({ name, url, method: true, durable, workflow, timeoutMs, codeRevision: "1" });
+    });
+    const resolvedClass = { functions: withMethods([], "code", methods) };
     return {
       shardType,
       partitions,
       replicas: shardType === "Raft" ? ORDINALS.length : 1,
       callFormat: CALL_FORMAT,
-      resolvedClassJson: JSON.stringify({ consistency: "Strong" }),
+      resolvedClassJson: JSON.stringify({ consistency: "Strong", indexes }),
       options: {},
-      functions: routedFunctions({ collection: COLLECTION, routes }).map((routed) => {
-        const immutable = routed.name === "read";
-        return { ...routed, immutable, concurrency: immutable ? "Shared" : "Exclusive" };
-      }),
+      functions: routedFunctions({ collection: COLLECTION, routes, resolvedClass }),
     };
   }
 

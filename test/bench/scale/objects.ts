@@ -14,10 +14,8 @@ const POOL = createHash("shake256", { outputLength: 3 * 2 ** 20 }).digest("base6
 export const OBJECTS_MAX = 10 ** DIGITS;
 /** The method that the alarms of loaded objects call. */
 export const ALARM_METHOD = "ring";
-/** The methods of {@link CLASS_SOURCE}. Only `read` is readonly. */
-export const METHODS = ["add", "read", "visit", ALARM_METHOD, "leave"] as const;
-/** One of {@link METHODS}. */
-export type MethodName = (typeof METHODS)[number];
+/** The methods of {@link CLASS_SOURCE} that the benchmark calls. */
+export type MethodName = "add" | "read" | "visit";
 
 /** `visit` creates an object, whose alarm sends the call that destroys it. */
 export const CLASS_SOURCE = `import { method, OaaSObject } from "oaas";

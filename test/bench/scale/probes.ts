@@ -4,7 +4,7 @@ import type { AddressInfo, Socket } from "node:net";
 import { createServer } from "node:net";
 import { createInterface } from "node:readline";
 
-import { ownMemoryMb } from "../operator/proc.ts";
+import { cpuSeconds, ownMemoryMb } from "../operator/proc.ts";
 
 const SAMPLE_MS = 100;
 
@@ -69,6 +69,12 @@ export class Probes {
     const peaks = this.#peaks;
     this.#peaks = new Map();
     return peaks;
+  }
+
+  /** The CPU seconds that the running processes of a role have used together. */
+  cpuSecondsOf(role: Role): number {
+    const own = [...this.#watched].filter(([, watched]) => watched.role === role);
+    return own.reduce((sum, [pid]) => sum + cpuSeconds(pid), 0);
   }
 
   /** Has every process collect its garbage, one after the other. */

@@ -3,6 +3,7 @@ import { join } from "node:path";
 
 import { build, stop } from "esbuild";
 
+import type { CodeReport } from "#api/workload/oaas/classes/code.ts";
 import { scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 import { checkSource } from "#workloads/runner/check.ts";
 
@@ -15,19 +16,30 @@ export interface Program {
   readonly nodeArgs: readonly string[];
 }
 
+/** The class that the runner serves. */
+export interface CompiledClass {
+  readonly folder: string;
+  readonly report: CodeReport;
+}
+
 /** All programs, each with the probe preloaded. */
 export interface Programs {
   readonly odgm: Program;
   readonly gateway: Program;
   readonly runner: Program;
-  /** The folder with the compiled class. */
-  readonly compiled: string;
+  readonly compiled: CompiledClass;
+}
+
+/** Compiles a class into a folder that `clearAll` removes. */
+export async function compile(source: string): Promise<CompiledClass> {
+  const folder = scratch();
+  const report = await checkSource(source, "cart.ts", join(folder, "class.mjs"));
+  await stop();
+  return { folder, report };
 }
 
 /** Data pod and gateway are bundled as in their images. `clearAll` and `removeBundles` clean up. */
 export async function buildPrograms(): Promise<Programs> {
-  const compiled = scratch();
-  await checkSource(CLASS_SOURCE, "cart.ts", join(compiled, "class.mjs"));
   // A probe in TypeScript would load Node's type stripper into every program, and add its memory.
   const outfile = join(scratch(), "probe.mjs");
   await build({ entryPoints: [join(import.meta.dirname, "probe.ts")], outfile, format: "esm" });
@@ -37,7 +49,7 @@ export async function buildPrograms(): Promise<Programs> {
     nodeArgs: [...nodeArgs(workload), ...preload],
   });
   const [odgm, gateway] = [await bundled("odgm"), await bundled("gateway")];
-  await stop();
+  const compiled = await compile(CLASS_SOURCE);
   const main = join(import.meta.dirname, "..", "..", "..", "workloads", "runner", "main.ts");
   return { odgm, gateway, runner: { main, nodeArgs: preload }, compiled };
 }

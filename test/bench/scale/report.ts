@@ -7,7 +7,8 @@ import type { Role } from "./probes.ts";
 
 /** The most disk that a run may take. */
 export const DISK_MB_MAX = 40_000;
-const PAUSE_MS_MAX = 2_000;
+/** The longest time that a call may wait during an operation. */
+export const PAUSE_MS_MAX = 2_000;
 /** The default limit of a data pod and of a Job. The gateway's manifest has the same. */
 const MEMORY_MB_MAX = Number(parseQuantity(ODGM_RESOURCES.limits.memory)?.nano) / 1e15;
 /** A duration may grow by this factor more than the number of objects. */

@@ -13,8 +13,10 @@ import {
   encodeManifest,
   formatOf,
   idOf,
+  isPendingCall,
   MANIFEST_NAME,
   partitionPath,
+  storeKeyOf,
 } from "#workloads/core/grid/backup/index.ts";
 import { INVOCATION_KINDS, queueLater } from "#workloads/core/grid/invocations/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
@@ -45,12 +47,12 @@ export interface SeedRecord {
 }
 
 /** Writes a backup with one file into the folder. A restore spreads it over the partitions. */
-export async function writeSeed(folder: string, population: Population): Promise<void> {
+export async function writeSeed(folder: string, records: Iterable<SeedRecord>): Promise<void> {
   const store = new FolderStore(folder);
   const nowMs = Date.now();
   const [id, at] = [idOf(nowMs), new Date(nowMs).toISOString()];
   const path = partitionPath(BACKUP_NAME, 0);
-  const file = await writePartition(store, `${id}/${path}`, partsOf(population, nowMs));
+  const file = await writePartition(store, `${id}/${path}`, partsOf(records));
   const collections = [
     {
       name: BACKUP_NAME,
@@ -75,22 +77,23 @@ export function* seedRecords(population: Population, nowMs: number): Generator<S
   }
 }
 
-async function* partsOf(population: Population, nowMs: number): AsyncGenerator<ExportPart> {
+async function* partsOf(all: Iterable<SeedRecord>): AsyncGenerator<ExportPart> {
   let records: SeedRecord[] = [];
-  let count = 0;
-  for (const record of seedRecords(population, nowMs)) {
+  let [count, objects, pendingCalls] = [0, 0, 0];
+  for (const record of all) {
     count += 1;
+    if (record.key[0] !== 0) objects += 1;
+    else if (isPendingCall(storeKeyOf(record.key))) pendingCalls += 1;
     if (records.push(record) < PART_RECORDS) continue;
     yield create(ExportPartSchema, { records });
     records = [];
   }
-  const callRecords = BigInt(count - population.objects);
   const end = {
     records: BigInt(count),
-    objects: BigInt(population.objects),
+    objects: BigInt(objects),
     withCalls: true,
-    callRecords,
-    pendingCalls: callRecords / 2n,
+    callRecords: BigInt(count - objects),
+    pendingCalls: BigInt(pendingCalls),
   };
   yield create(ExportPartSchema, { records, end });
 }
@@ -128,6 +131,15 @@ function objectRecord(number: number, objectMs: number | undefined): SeedRecord 
   if (hasAlarm(number)) {
     inline.unshift(entryOf(SYSTEM_ENTRY, JSON.stringify({ alarms: { [ALARM_METHOD]: id } })));
   }
+  return recordOfObject(id, inline, objectMs);
+}
+
+/** The only record of an object with these entries, which must be in the order of their keys. */
+export function recordOfObject(
+  id: string,
+  inline: readonly Entry[],
+  objectMs?: number,
+): SeedRecord {
   const value = encodeRecord({
     version: 1,
     tombstone: false,
@@ -139,7 +151,8 @@ function objectRecord(number: number, objectMs: number | undefined): SeedRecord 
   return { key: objectKey(0, id).slice(SHARD_BYTES), value };
 }
 
-function entryOf(key: string, json: string): Entry {
+/** The entry of a field. */
+export function entryOf(key: string, json: string): Entry {
   return {
     key,
     value: toBinary(ValDataSchema, create(ValDataSchema, { data: Buffer.from(json) })),

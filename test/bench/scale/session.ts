@@ -11,7 +11,8 @@ import { Cluster, ORDINALS } from "./cluster.ts";
 import type { Kept, KeptState } from "./kept.ts";
 import type { Faults } from "./ledger.ts";
 import { Ledger } from "./ledger.ts";
-import { writeSeed } from "./seed.ts";
+import type { SeedRecord } from "./seed.ts";
+import { seedRecords, writeSeed } from "./seed.ts";
 
 /** The cluster and the state that the phases work on. */
 export class Session {
@@ -34,9 +35,11 @@ export class Session {
     return new Session(await Cluster.start(options), options);
   }
 
-  /** Generates the backup that {@link loadSeed} restores. */
-  async writeSeed(): Promise<void> {
-    await writeSeed(this.kept.at("seed"), this.state.population);
+  /** Generates the backup that {@link loadSeed} restores, by default that of the population. */
+  async writeSeed(
+    records: Iterable<SeedRecord> = seedRecords(this.state.population, Date.now()),
+  ): Promise<void> {
+    await writeSeed(this.kept.at("seed"), records);
   }
 
   /** Loads the objects into the empty class. */
@@ -71,9 +74,15 @@ export class Session {
 
   /** Reads every record from the leaders and checks it. No call may be running. */
   async audit(faults: Faults): Promise<void> {
+    const audit = new Audit(this.state.population, this.ledger, faults);
+    await this.readRecords((record) => audit.take(record));
+    audit.finish();
+  }
+
+  /** Reads every record from the leaders, in the form that it has in a backup. */
+  async readRecords(take: (record: SeedRecord) => void): Promise<void> {
     const { collection, grid } = this.cluster;
     const members = new Members(collection, await grid.tls(MEMBER), silentLogger);
-    const audit = new Audit(this.state.population, this.ledger, faults);
     try {
       const spec = await members.settled();
       for (const { partition } of spec.partitions) {
@@ -84,11 +93,10 @@ export class Session {
           if (hasBegun) throw new Error(`the export of partition ${partition} was interrupted`);
           for await (const { records } of client.export(request, { timeoutMs: this.#deadlineMs })) {
             hasBegun = true;
-            records.forEach((record) => audit.take(record));
+            records.forEach(take);
           }
         });
       }
-      audit.finish();
     } finally {
       members.close();
     }

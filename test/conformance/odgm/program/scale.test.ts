@@ -8,6 +8,7 @@ import { afterAll, expect, it } from "@jest/globals";
 import type { KeptState } from "#test/bench/scale/kept.ts";
 import { Kept } from "#test/bench/scale/kept.ts";
 import type { Result } from "#test/bench/scale/report.ts";
+import type { TrialResult } from "#test/bench/scale/trials/bed.ts";
 
 import { clearAll, launch, scratch } from "../support/odgm-process.ts";
 
@@ -52,3 +53,16 @@ it("continues with kept data, and fails if that lacks an acknowledged call", asy
     [expect.stringContaining(`lost write: object ${OBJECTS / 2} `)],
   ]);
 }, 300_000);
+
+it("keeps every sleeper, index entry, result and chunk in the comparisons", async () => {
+  const phases = ["sleepers", "query", "index-writes", "workflows", "streams"];
+  const size = ["--objects", "1000", "--streams", "20", "--rounds", "1", "--seconds", "0.1"];
+  const args = [...phases, ...size, "--partitions", "1", "--alone", "--timeout-seconds", "180"];
+  const { code, log } = await launch({ main: MAIN, args }).ended;
+  expect([code, code === 0 ? "" : log]).toEqual([0, ""]);
+  const lines = log.split("\n").filter((line) => line.startsWith('{"bench"'));
+  const results = lines.map((line) => JSON.parse(line) as TrialResult);
+  expect(results.map(({ phase, faults }) => [phase, faults])).toEqual(
+    phases.map((one) => [one, 0]),
+  );
+}, 600_000);
