@@ -14,7 +14,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file oaas-admin.proto.
  */
 export const file_oaas_admin: GenFile = /*@__PURE__*/
-  fileDesc("ChBvYWFzLWFkbWluLnByb3RvEgRvYWFzIhIKEEdldFN0YXR1c1JlcXVlc3Qi5AYKDE1lbWJlclN0YXR1cxISCgpjb2xsZWN0aW9uGAEgASgJEg8KB29yZGluYWwYAiABKA0SJQoLc3RvcmVfc3RhdGUYAyABKA4yEC5vYWFzLlN0b3JlU3RhdGUSFQoNc3RvcmVfbWVzc2FnZRgEIAEoCRITCgtpbmNhcm5hdGlvbhgFIAEoCRIWCg5mb3JtYXRfdmVyc2lvbhgGIAEoDRISCgpnZW5lcmF0aW9uGAcgASgEEhcKD21ldGFfZ2VuZXJhdGlvbhgIIAEoBBIhCgZzaGFyZHMYCSADKAsyES5vYWFzLlNoYXJkU3RhdHVzEhYKDmNhcGFjaXR5X2J5dGVzGAogASgEEhIKCnVzZWRfYnl0ZXMYCyABKAQSFwoPcHJvZ3JhbV92ZXJzaW9uGAwgASgJEhYKDmNvbnRlbnRfZGlnZXN0GA0gASgJEicKCWNvbW1pdHRlZBgOIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSEAoIaWRlbnRpdHkYDyABKAkSHgoEbWV0YRgQIAEoCzIQLm9hYXMuUmFmdFN0YXR1cxIQCghyZXNpZ25lZBgRIAEoCBISCgpvYmplY3RfaWRzGBIgASgJEhkKEXdhbnRlZF9vYmplY3RfaWRzGBMgASgJEhYKDmVuZm9yY2VzX3J1bGVzGBQgASgIEhYKDmNvbnZlcnRzX2Jhc2ljGBUgASgIEhgKEGNoZWNrc192YXJpYWJsZXMYRiABKAgSDwoHaXNfZ3JpZBgoIAEoCBImCgdjbGFzc2VzGCkgAygLMhUub2Fhcy5HcmlkQ2xhc3NTdGF0dXMSGQoRc2VydmVzX3JlZmVyZW5jZXMYMiABKAgSFAoMc2VydmVzX3NpdGVzGDwgASgIEg8KB2ZvdW5kZXIYPSABKAkSIAoFc2l0ZXMYPiADKAsyES5vYWFzLlNpdGVDb250YWN0EhgKEHRydXN0ZWRfY2x1c3RlcnMYPyADKAkSGAoQcmV2b2tlZF9jbHVzdGVycxhAIAMoCRITCgtjYWxsX2Zvcm1hdBhHIAEoDRI0ChNmYWlsaW5nX2Nvbm5lY3Rpb25zGEggAygLMhcub2Fhcy5GYWlsaW5nQ29ubmVjdGlvbhIVCg1jbG9ja19za2V3X21zGEkgASgSImwKEUZhaWxpbmdDb25uZWN0aW9uEiYKBnRhcmdldBgBIAEoDjIWLm9hYXMuQ29ubmVjdGlvblRhcmdldBIPCgdhZGRyZXNzGAIgASgJEg0KBWVycm9yGAMgASgJEg8KB2xhc3RpbmcYBCABKAgiVQoLU2l0ZUNvbnRhY3QSDAoEc2l0ZRgBIAEoDRIRCglyZWFjaGFibGUYAiABKAgSEQoJc2lsZW50X21zGAMgASgEEhIKCmdlbmVyYXRpb24YBCABKAQiegoPR3JpZENsYXNzU3RhdHVzEhIKCmNvbGxlY3Rpb24YASABKAkSEAoIcG9zaXRpb24YAiABKA0SEgoKZ2VuZXJhdGlvbhgDIAEoBBISCgpvYmplY3RfaWRzGAQgASgJEhkKEXdhbnRlZF9vYmplY3RfaWRzGAUgASgJIoQDCgtTaGFyZFN0YXR1cxIRCglwYXJ0aXRpb24YASABKA0SHwoFc3RhdGUYAiABKA4yEC5vYWFzLlNoYXJkU3RhdGUSDgoGbGVhZGVyGAMgASgIEg8KB29iamVjdHMYBCABKAQSDQoFYnl0ZXMYBSABKAQSFQoNYXBwbGllZF9pbmRleBgGIAEoBBIPCgdtZXNzYWdlGAcgASgJEg4KBmxhZ19tcxgIIAEoBBIeCgRyYWZ0GAkgASgLMhAub2Fhcy5SYWZ0U3RhdHVzEiMKBW1vdmVzGAogAygLMhQub2Fhcy5TbG90TW92ZVN0YXR1cxIPCgd1bmhlYXJkGAsgAygJEg8KB3JldGlyZWQYDCABKAgSEQoJaW5oZXJpdGVkGA0gAygJEioKCmNvbnZlcnNpb24YDiABKAsyFi5vYWFzLkNvbnZlcnNpb25TdGF0dXMSHwoFY2FsbHMYDyABKAsyEC5vYWFzLkNhbGxIZWFsdGgSEgoKY29sbGVjdGlvbhgoIAEoCSJjCgpDYWxsSGVhbHRoEg8KB2ZhaWxpbmcYASABKA0SFAoMZGVhZF9sZXR0ZXJzGAIgASgNEhgKEGV4YW1wbGVfZnVuY3Rpb24YAyABKAkSFAoMZXhhbXBsZV9jb2RlGAQgASgJIkkKEENvbnZlcnNpb25TdGF0dXMSJAoFc3RhdGUYASABKA4yFS5vYWFzLkNvbnZlcnNpb25TdGF0ZRIPCgdtZXNzYWdlGAIgASgJIkYKDlNsb3RNb3ZlU3RhdHVzEgoKAmlkGAEgASgEEigKCHByb2dyZXNzGAIgASgOMhYub2Fhcy5TbG90TW92ZVByb2dyZXNzItcBCgpSYWZ0U3RhdHVzEhwKBHJvbGUYASABKA4yDi5vYWFzLlJhZnRSb2xlEgwKBHRlcm0YAiABKAQSDgoGbGVhZGVyGAMgASgJEg4KBnZvdGVycxgEIAMoCRIQCghsZWFybmVycxgFIAMoCRIQCghvdXRnb2luZxgGIAMoCRIUCgxjb21taXRfaW5kZXgYByABKAQSJwoHbWVtYmVycxgIIAMoCzIWLm9hYXMuUmFmdE1lbWJlclN0YXR1cxIaChJyZWFjaGVkX2dlbmVyYXRpb24YCSABKAQicQoQUmFmdE1lbWJlclN0YXR1cxITCgtpbmNhcm5hdGlvbhgBIAEoCRITCgtsYWdfZW50cmllcxgCIAEoBBIOCgZhY3RpdmUYAyABKAgSEQoJY2F1Z2h0X3VwGAQgASgIEhAKCHNuYXBzaG90GAUgASgIIkYKDUZvcm1hdFJlcXVlc3QSEgoKY29sbGVjdGlvbhgBIAEoCRIPCgdvcmRpbmFsGAIgASgNEhAKCGlkZW50aXR5GAMgASgJIiUKDkZvcm1hdFJlc3BvbnNlEhMKC2luY2FybmF0aW9uGAEgASgJIqsFCg5Db2xsZWN0aW9uU3BlYxISCgpjb2xsZWN0aW9uGAEgASgJEg8KB3BhY2thZ2UYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIUCgxwYXJ0aXRpb25pbmcYBCABKAkSFAoMaGFzaF92ZXJzaW9uGAUgASgNEicKB21lbWJlcnMYBiADKAsyFi5vYWFzLkNvbGxlY3Rpb25NZW1iZXISLQoKcGFydGl0aW9ucxgHIAMoCzIZLm9hYXMuUGFydGl0aW9uQXNzaWdubWVudBIjCgVzbG90cxgIIAMoCzIULm9hYXMuU2xvdEFzc2lnbm1lbnQSKwoJZnVuY3Rpb25zGAkgAygLMhgub2Fhcy5Db2xsZWN0aW9uRnVuY3Rpb24SMgoHb3B0aW9ucxgKIAMoCzIhLm9hYXMuQ29sbGVjdGlvblNwZWMuT3B0aW9uc0VudHJ5EhIKCnNoYXJkX3R5cGUYCyABKAkSEgoKcGVyc2lzdGVudBgMIAEoCBIQCghkaXNhYmxlZBgNIAEoCBIbChNyZXNvbHZlZF9jbGFzc19qc29uGA4gASgJEhMKC21ldGFfdm90ZXJzGA8gAygEEh0KBW1vdmVzGBAgAygLMg4ub2Fhcy5TbG90TW92ZRISCgpvYmplY3RfaWRzGBEgASgJEhgKBGdyaWQYKCABKAsyCi5vYWFzLkdyaWQSDwoHcmVzdGluZxgpIAEoCBIjCgVzaXRlcxg8IAMoCzIULm9hYXMuQ29sbGVjdGlvblNpdGUSEQoJbmV4dF9zaXRlGD0gASgNEg8KB2ZvdW5kZXIYPiABKAkSEwoLY2FsbF9mb3JtYXQYRyABKA0aLgoMT3B0aW9uc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiqwEKDkNvbGxlY3Rpb25TaXRlEg4KBm51bWJlchgBIAEoDRITCgtlbnZpcm9ubWVudBgCIAEoCRIPCgdjbHVzdGVyGAMgASgJEhEKCW5hbWVzcGFjZRgEIAEoCRIMCgRuYW1lGAUgASgJEisKCWZ1bmN0aW9ucxgGIAMoCzIYLm9hYXMuQ29sbGVjdGlvbkZ1bmN0aW9uEhUKDXplbm9oX3JvdXRlcnMYFCADKAkiPwoER3JpZBIgCgdjbGFzc2VzGAEgAygLMg8ub2Fhcy5HcmlkQ2xhc3MSFQoNbmV4dF9wb3NpdGlvbhgCIAEoDSK3AQoJR3JpZENsYXNzEhAKCHBvc2l0aW9uGAEgASgNEiIKBHNwZWMYAiABKAsyFC5vYWFzLkNvbGxlY3Rpb25TcGVjEhUKDXdpdGhvdXRfemVub2gYAyABKAgSDQoFb3duZXIYBCABKAkSGgoSZGVsZXRlZF93aXRoX293bmVyGAUgASgIEhcKD3dhbnRlZF9yZXBsaWNhcxgGIAEoDRIZChF3YW50ZWRfc2hhcmRfdHlwZRgHIAEoCSJzCghTbG90TW92ZRIKCgJpZBgBIAEoBBIMCgRmcm9tGAIgASgNEgoKAnRvGAMgASgNEh0KBXNsb3RzGAQgAygLMg4ub2Fhcy5TbG90U3BhbhIiCgVzdGF0ZRgFIAEoDjITLm9hYXMuU2xvdE1vdmVTdGF0ZSInCghTbG90U3BhbhINCgVmaXJzdBgBIAEoDRIMCgRsYXN0GAIgASgNIoEBChBDb2xsZWN0aW9uTWVtYmVyEgoKAmlkGAEgASgEEhMKC2Vudmlyb25tZW50GAIgASgJEg8KB29yZGluYWwYAyABKA0SEwoLaW5jYXJuYXRpb24YBCABKAkSFAoMbGlua19hZGRyZXNzGAUgASgJEhAKCGRhdGFfdXJsGAYgASgJIvUBChNQYXJ0aXRpb25Bc3NpZ25tZW50EhEKCXBhcnRpdGlvbhgBIAEoDRIPCgdtZW1iZXJzGAIgAygEEg8KB2ZvdW5kZWQYAyABKAQSEAoIZm91bmRlcnMYBCADKAkSEQoJdW5zbG90dGVkGAUgASgIEhAKCHJldGlyaW5nGAYgAygEEg8KB3JldGlyZWQYByADKAkSMwoFc2luY2UYCCADKAsyJC5vYWFzLlBhcnRpdGlvbkFzc2lnbm1lbnQuU2luY2VFbnRyeRosCgpTaW5jZUVudHJ5EgsKA2tleRgBIAEoBBINCgV2YWx1ZRgCIAEoBDoCOAEiQAoOU2xvdEFzc2lnbm1lbnQSDQoFZmlyc3QYASABKA0SDAoEbGFzdBgCIAEoDRIRCglwYXJ0aXRpb24YAyABKA0iogUKEkNvbGxlY3Rpb25GdW5jdGlvbhIMCgRuYW1lGAEgASgJEgsKA3VybBgCIAEoCRIRCglzdGF0ZWxlc3MYAyABKAgSDwoHc3RhbmRieRgEIAEoCBIUCgxhY3RpdmVfZ3JvdXAYBSADKAQSEAoIZGlzYWJsZWQYBiABKAgSDgoGYWNjZXNzGAcgASgJEhIKCnRpbWVvdXRfbXMYCCABKA0SEQoJaW1tdXRhYmxlGAkgASgIEhMKC2NvbmN1cnJlbmN5GAogASgJEhoKEnJlc3VsdF90dGxfc2Vjb25kcxgLIAEoDRI/CgxkZWZhdWx0X2FyZ3MYDCADKAsyKS5vYWFzLkNvbGxlY3Rpb25GdW5jdGlvbi5EZWZhdWx0QXJnc0VudHJ5EhcKD21heF9jb25jdXJyZW5jeRgNIAEoDRIVCg1kZWZhdWx0X3JvdXRlGA4gASgIEhEKCWNvbmRpdGlvbhgPIAEoCRIQCghwcm90b2NvbBgQIAEoCRINCgVtYWNybxgRIAEoCRIPCgdidWlsdGluGBIgASgJEhcKD3dha2VfdGltZW91dF9tcxgTIAEoDRIQCghleHRlcm5hbBgUIAEoCBIPCgdkdXJhYmxlGBUgASgIEhQKDG91dHB1dF9jbGFzcxgyIAEoCRIaChJyZXF1aXJlZF92YXJpYWJsZXMYRiADKAkSDAoEaG9sZBhHIAEoCBIQCghhdHRlbXB0cxhIIAEoDRIOCgZtZXRob2QYSSABKAgSEAoId29ya2Zsb3cYSiABKAgSFQoNY29kZV9yZXZpc2lvbhhLIAEoCRIMCgRodHRwGEwgAygJGjIKEERlZmF1bHRBcmdzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASJTCg5Qcm9wb3NlUmVxdWVzdBIbChNleHBlY3RlZF9nZW5lcmF0aW9uGAEgASgEEiQKBndhbnRlZBgCIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMiJQoPUHJvcG9zZVJlc3BvbnNlEhIKCmdlbmVyYXRpb24YASABKAQiMgoMQXBwbHlSZXF1ZXN0EiIKBHNwZWMYASABKAsyFC5vYWFzLkNvbGxlY3Rpb25TcGVjIiMKDUFwcGx5UmVzcG9uc2USEgoKZ2VuZXJhdGlvbhgBIAEoBCIyCgxBZG9wdFJlcXVlc3QSIgoEc3BlYxgBIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMiIwoNQWRvcHRSZXNwb25zZRISCgpnZW5lcmF0aW9uGAEgASgEIhIKEEdldFNlcnZlZFJlcXVlc3QiNwoRR2V0U2VydmVkUmVzcG9uc2USIgoEc3BlYxgBIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMiIAoNUmVzaWduUmVxdWVzdBIPCgdzZWNvbmRzGAEgASgNIhAKDlJlc2lnblJlc3BvbnNlKokBCgpTdG9yZVN0YXRlEhsKF1NUT1JFX1NUQVRFX1VOU1BFQ0lGSUVEEAASFQoRU1RPUkVfU1RBVEVfRU1QVFkQARIVChFTVE9SRV9TVEFURV9SRUFEWRACEhcKE1NUT1JFX1NUQVRFX0ZPUkVJR04QAxIXChNTVE9SRV9TVEFURV9SRUZVU0VEEAQqlAEKEENvbm5lY3Rpb25UYXJnZXQSIQodQ09OTkVDVElPTl9UQVJHRVRfVU5TUEVDSUZJRUQQABIeChpDT05ORUNUSU9OX1RBUkdFVF9EQVRBX1BPRBABEh0KGUNPTk5FQ1RJT05fVEFSR0VUX0dBVEVXQVkQAhIeChpDT05ORUNUSU9OX1RBUkdFVF9GVU5DVElPThADKpABCgpTaGFyZFN0YXRlEhsKF1NIQVJEX1NUQVRFX1VOU1BFQ0lGSUVEEAASGAoUU0hBUkRfU1RBVEVfU1RBUlRJTkcQARIVChFTSEFSRF9TVEFURV9SRUFEWRACEhYKElNIQVJEX1NUQVRFX0ZBSUxFRBADEhwKGFNIQVJEX1NUQVRFX1NUT1JBR0VfRlVMTBAEKo0BCg9Db252ZXJzaW9uU3RhdGUSIAocQ09OVkVSU0lPTl9TVEFURV9VTlNQRUNJRklFRBAAEh0KGUNPTlZFUlNJT05fU1RBVEVfQ0hFQ0tJTkcQARIbChdDT05WRVJTSU9OX1NUQVRFX1BBVVNFRBACEhwKGENPTlZFUlNJT05fU1RBVEVfQkxPQ0tFRBADKtgBChBTbG90TW92ZVByb2dyZXNzEiIKHlNMT1RfTU9WRV9QUk9HUkVTU19VTlNQRUNJRklFRBAAEh4KGlNMT1RfTU9WRV9QUk9HUkVTU19DT1BZSU5HEAESHQoZU0xPVF9NT1ZFX1BST0dSRVNTX0NPUElFRBACEh8KG1NMT1RfTU9WRV9QUk9HUkVTU19DVVRfT1ZFUhADEiAKHFNMT1RfTU9WRV9QUk9HUkVTU19BQ1RJVkFURUQQBBIeChpTTE9UX01PVkVfUFJPR1JFU1NfQ0xFQU5FRBAFKmoKCFJhZnRSb2xlEhkKFVJBRlRfUk9MRV9VTlNQRUNJRklFRBAAEhYKElJBRlRfUk9MRV9GT0xMT1dFUhABEhQKEFJBRlRfUk9MRV9MRUFERVIQAhIVChFSQUZUX1JPTEVfTEVBUk5FUhADKooBCg1TbG90TW92ZVN0YXRlEh8KG1NMT1RfTU9WRV9TVEFURV9VTlNQRUNJRklFRBAAEhsKF1NMT1RfTU9WRV9TVEFURV9DT1BZSU5HEAESHAoYU0xPVF9NT1ZFX1NUQVRFX0NVVF9PVkVSEAISHQoZU0xPVF9NT1ZFX1NUQVRFX0FDVElWQVRFRBADMsUDCglPZGdtQWRtaW4SNwoJR2V0U3RhdHVzEhYub2Fhcy5HZXRTdGF0dXNSZXF1ZXN0GhIub2Fhcy5NZW1iZXJTdGF0dXMSOwoLV2F0Y2hTdGF0dXMSFi5vYWFzLkdldFN0YXR1c1JlcXVlc3QaEi5vYWFzLk1lbWJlclN0YXR1czABEjMKBkZvcm1hdBITLm9hYXMuRm9ybWF0UmVxdWVzdBoULm9hYXMuRm9ybWF0UmVzcG9uc2USNgoHUHJvcG9zZRIULm9hYXMuUHJvcG9zZVJlcXVlc3QaFS5vYWFzLlByb3Bvc2VSZXNwb25zZRIwCgVBZG9wdBISLm9hYXMuQWRvcHRSZXF1ZXN0GhMub2Fhcy5BZG9wdFJlc3BvbnNlEjAKBUFwcGx5EhIub2Fhcy5BcHBseVJlcXVlc3QaEy5vYWFzLkFwcGx5UmVzcG9uc2USPAoJR2V0U2VydmVkEhYub2Fhcy5HZXRTZXJ2ZWRSZXF1ZXN0Ghcub2Fhcy5HZXRTZXJ2ZWRSZXNwb25zZRIzCgZSZXNpZ24SEy5vYWFzLlJlc2lnblJlcXVlc3QaFC5vYWFzLlJlc2lnblJlc3BvbnNlYgZwcm90bzM");
+  fileDesc("ChBvYWFzLWFkbWluLnByb3RvEgRvYWFzIhIKEEdldFN0YXR1c1JlcXVlc3Qi5AYKDE1lbWJlclN0YXR1cxISCgpjb2xsZWN0aW9uGAEgASgJEg8KB29yZGluYWwYAiABKA0SJQoLc3RvcmVfc3RhdGUYAyABKA4yEC5vYWFzLlN0b3JlU3RhdGUSFQoNc3RvcmVfbWVzc2FnZRgEIAEoCRITCgtpbmNhcm5hdGlvbhgFIAEoCRIWCg5mb3JtYXRfdmVyc2lvbhgGIAEoDRISCgpnZW5lcmF0aW9uGAcgASgEEhcKD21ldGFfZ2VuZXJhdGlvbhgIIAEoBBIhCgZzaGFyZHMYCSADKAsyES5vYWFzLlNoYXJkU3RhdHVzEhYKDmNhcGFjaXR5X2J5dGVzGAogASgEEhIKCnVzZWRfYnl0ZXMYCyABKAQSFwoPcHJvZ3JhbV92ZXJzaW9uGAwgASgJEhYKDmNvbnRlbnRfZGlnZXN0GA0gASgJEicKCWNvbW1pdHRlZBgOIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSEAoIaWRlbnRpdHkYDyABKAkSHgoEbWV0YRgQIAEoCzIQLm9hYXMuUmFmdFN0YXR1cxIQCghyZXNpZ25lZBgRIAEoCBISCgpvYmplY3RfaWRzGBIgASgJEhkKEXdhbnRlZF9vYmplY3RfaWRzGBMgASgJEhYKDmVuZm9yY2VzX3J1bGVzGBQgASgIEhYKDmNvbnZlcnRzX2Jhc2ljGBUgASgIEhgKEGNoZWNrc192YXJpYWJsZXMYRiABKAgSDwoHaXNfZ3JpZBgoIAEoCBImCgdjbGFzc2VzGCkgAygLMhUub2Fhcy5HcmlkQ2xhc3NTdGF0dXMSGQoRc2VydmVzX3JlZmVyZW5jZXMYMiABKAgSFAoMc2VydmVzX3NpdGVzGDwgASgIEg8KB2ZvdW5kZXIYPSABKAkSIAoFc2l0ZXMYPiADKAsyES5vYWFzLlNpdGVDb250YWN0EhgKEHRydXN0ZWRfY2x1c3RlcnMYPyADKAkSGAoQcmV2b2tlZF9jbHVzdGVycxhAIAMoCRITCgtjYWxsX2Zvcm1hdBhHIAEoDRI0ChNmYWlsaW5nX2Nvbm5lY3Rpb25zGEggAygLMhcub2Fhcy5GYWlsaW5nQ29ubmVjdGlvbhIVCg1jbG9ja19za2V3X21zGEkgASgSImwKEUZhaWxpbmdDb25uZWN0aW9uEiYKBnRhcmdldBgBIAEoDjIWLm9hYXMuQ29ubmVjdGlvblRhcmdldBIPCgdhZGRyZXNzGAIgASgJEg0KBWVycm9yGAMgASgJEg8KB2xhc3RpbmcYBCABKAgiVQoLU2l0ZUNvbnRhY3QSDAoEc2l0ZRgBIAEoDRIRCglyZWFjaGFibGUYAiABKAgSEQoJc2lsZW50X21zGAMgASgEEhIKCmdlbmVyYXRpb24YBCABKAQiegoPR3JpZENsYXNzU3RhdHVzEhIKCmNvbGxlY3Rpb24YASABKAkSEAoIcG9zaXRpb24YAiABKA0SEgoKZ2VuZXJhdGlvbhgDIAEoBBISCgpvYmplY3RfaWRzGAQgASgJEhkKEXdhbnRlZF9vYmplY3RfaWRzGAUgASgJIq8DCgtTaGFyZFN0YXR1cxIRCglwYXJ0aXRpb24YASABKA0SHwoFc3RhdGUYAiABKA4yEC5vYWFzLlNoYXJkU3RhdGUSDgoGbGVhZGVyGAMgASgIEg8KB29iamVjdHMYBCABKAQSDQoFYnl0ZXMYBSABKAQSFQoNYXBwbGllZF9pbmRleBgGIAEoBBIPCgdtZXNzYWdlGAcgASgJEg4KBmxhZ19tcxgIIAEoBBIeCgRyYWZ0GAkgASgLMhAub2Fhcy5SYWZ0U3RhdHVzEiMKBW1vdmVzGAogAygLMhQub2Fhcy5TbG90TW92ZVN0YXR1cxIPCgd1bmhlYXJkGAsgAygJEg8KB3JldGlyZWQYDCABKAgSEQoJaW5oZXJpdGVkGA0gAygJEioKCmNvbnZlcnNpb24YDiABKAsyFi5vYWFzLkNvbnZlcnNpb25TdGF0dXMSHwoFY2FsbHMYDyABKAsyEC5vYWFzLkNhbGxIZWFsdGgSKQoNcGVuZGluZ19pbmRleBgQIAEoCzISLm9hYXMuUGVuZGluZ0luZGV4EhIKCmNvbGxlY3Rpb24YKCABKAkiMgoMUGVuZGluZ0luZGV4EgwKBG5hbWUYASABKAkSFAoMaXNfbWlncmF0aW5nGAIgASgIImMKCkNhbGxIZWFsdGgSDwoHZmFpbGluZxgBIAEoDRIUCgxkZWFkX2xldHRlcnMYAiABKA0SGAoQZXhhbXBsZV9mdW5jdGlvbhgDIAEoCRIUCgxleGFtcGxlX2NvZGUYBCABKAkiSQoQQ29udmVyc2lvblN0YXR1cxIkCgVzdGF0ZRgBIAEoDjIVLm9hYXMuQ29udmVyc2lvblN0YXRlEg8KB21lc3NhZ2UYAiABKAkiRgoOU2xvdE1vdmVTdGF0dXMSCgoCaWQYASABKAQSKAoIcHJvZ3Jlc3MYAiABKA4yFi5vYWFzLlNsb3RNb3ZlUHJvZ3Jlc3Mi1wEKClJhZnRTdGF0dXMSHAoEcm9sZRgBIAEoDjIOLm9hYXMuUmFmdFJvbGUSDAoEdGVybRgCIAEoBBIOCgZsZWFkZXIYAyABKAkSDgoGdm90ZXJzGAQgAygJEhAKCGxlYXJuZXJzGAUgAygJEhAKCG91dGdvaW5nGAYgAygJEhQKDGNvbW1pdF9pbmRleBgHIAEoBBInCgdtZW1iZXJzGAggAygLMhYub2Fhcy5SYWZ0TWVtYmVyU3RhdHVzEhoKEnJlYWNoZWRfZ2VuZXJhdGlvbhgJIAEoBCJxChBSYWZ0TWVtYmVyU3RhdHVzEhMKC2luY2FybmF0aW9uGAEgASgJEhMKC2xhZ19lbnRyaWVzGAIgASgEEg4KBmFjdGl2ZRgDIAEoCBIRCgljYXVnaHRfdXAYBCABKAgSEAoIc25hcHNob3QYBSABKAgiRgoNRm9ybWF0UmVxdWVzdBISCgpjb2xsZWN0aW9uGAEgASgJEg8KB29yZGluYWwYAiABKA0SEAoIaWRlbnRpdHkYAyABKAkiJQoORm9ybWF0UmVzcG9uc2USEwoLaW5jYXJuYXRpb24YASABKAkiqwUKDkNvbGxlY3Rpb25TcGVjEhIKCmNvbGxlY3Rpb24YASABKAkSDwoHcGFja2FnZRgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEhQKDHBhcnRpdGlvbmluZxgEIAEoCRIUCgxoYXNoX3ZlcnNpb24YBSABKA0SJwoHbWVtYmVycxgGIAMoCzIWLm9hYXMuQ29sbGVjdGlvbk1lbWJlchItCgpwYXJ0aXRpb25zGAcgAygLMhkub2Fhcy5QYXJ0aXRpb25Bc3NpZ25tZW50EiMKBXNsb3RzGAggAygLMhQub2Fhcy5TbG90QXNzaWdubWVudBIrCglmdW5jdGlvbnMYCSADKAsyGC5vYWFzLkNvbGxlY3Rpb25GdW5jdGlvbhIyCgdvcHRpb25zGAogAygLMiEub2Fhcy5Db2xsZWN0aW9uU3BlYy5PcHRpb25zRW50cnkSEgoKc2hhcmRfdHlwZRgLIAEoCRISCgpwZXJzaXN0ZW50GAwgASgIEhAKCGRpc2FibGVkGA0gASgIEhsKE3Jlc29sdmVkX2NsYXNzX2pzb24YDiABKAkSEwoLbWV0YV92b3RlcnMYDyADKAQSHQoFbW92ZXMYECADKAsyDi5vYWFzLlNsb3RNb3ZlEhIKCm9iamVjdF9pZHMYESABKAkSGAoEZ3JpZBgoIAEoCzIKLm9hYXMuR3JpZBIPCgdyZXN0aW5nGCkgASgIEiMKBXNpdGVzGDwgAygLMhQub2Fhcy5Db2xsZWN0aW9uU2l0ZRIRCgluZXh0X3NpdGUYPSABKA0SDwoHZm91bmRlchg+IAEoCRITCgtjYWxsX2Zvcm1hdBhHIAEoDRouCgxPcHRpb25zRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKrAQoOQ29sbGVjdGlvblNpdGUSDgoGbnVtYmVyGAEgASgNEhMKC2Vudmlyb25tZW50GAIgASgJEg8KB2NsdXN0ZXIYAyABKAkSEQoJbmFtZXNwYWNlGAQgASgJEgwKBG5hbWUYBSABKAkSKwoJZnVuY3Rpb25zGAYgAygLMhgub2Fhcy5Db2xsZWN0aW9uRnVuY3Rpb24SFQoNemVub2hfcm91dGVycxgUIAMoCSI/CgRHcmlkEiAKB2NsYXNzZXMYASADKAsyDy5vYWFzLkdyaWRDbGFzcxIVCg1uZXh0X3Bvc2l0aW9uGAIgASgNIrcBCglHcmlkQ2xhc3MSEAoIcG9zaXRpb24YASABKA0SIgoEc3BlYxgCIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSFQoNd2l0aG91dF96ZW5vaBgDIAEoCBINCgVvd25lchgEIAEoCRIaChJkZWxldGVkX3dpdGhfb3duZXIYBSABKAgSFwoPd2FudGVkX3JlcGxpY2FzGAYgASgNEhkKEXdhbnRlZF9zaGFyZF90eXBlGAcgASgJInMKCFNsb3RNb3ZlEgoKAmlkGAEgASgEEgwKBGZyb20YAiABKA0SCgoCdG8YAyABKA0SHQoFc2xvdHMYBCADKAsyDi5vYWFzLlNsb3RTcGFuEiIKBXN0YXRlGAUgASgOMhMub2Fhcy5TbG90TW92ZVN0YXRlIicKCFNsb3RTcGFuEg0KBWZpcnN0GAEgASgNEgwKBGxhc3QYAiABKA0igQEKEENvbGxlY3Rpb25NZW1iZXISCgoCaWQYASABKAQSEwoLZW52aXJvbm1lbnQYAiABKAkSDwoHb3JkaW5hbBgDIAEoDRITCgtpbmNhcm5hdGlvbhgEIAEoCRIUCgxsaW5rX2FkZHJlc3MYBSABKAkSEAoIZGF0YV91cmwYBiABKAki9QEKE1BhcnRpdGlvbkFzc2lnbm1lbnQSEQoJcGFydGl0aW9uGAEgASgNEg8KB21lbWJlcnMYAiADKAQSDwoHZm91bmRlZBgDIAEoBBIQCghmb3VuZGVycxgEIAMoCRIRCgl1bnNsb3R0ZWQYBSABKAgSEAoIcmV0aXJpbmcYBiADKAQSDwoHcmV0aXJlZBgHIAMoCRIzCgVzaW5jZRgIIAMoCzIkLm9hYXMuUGFydGl0aW9uQXNzaWdubWVudC5TaW5jZUVudHJ5GiwKClNpbmNlRW50cnkSCwoDa2V5GAEgASgEEg0KBXZhbHVlGAIgASgEOgI4ASJACg5TbG90QXNzaWdubWVudBINCgVmaXJzdBgBIAEoDRIMCgRsYXN0GAIgASgNEhEKCXBhcnRpdGlvbhgDIAEoDSKiBQoSQ29sbGVjdGlvbkZ1bmN0aW9uEgwKBG5hbWUYASABKAkSCwoDdXJsGAIgASgJEhEKCXN0YXRlbGVzcxgDIAEoCBIPCgdzdGFuZGJ5GAQgASgIEhQKDGFjdGl2ZV9ncm91cBgFIAMoBBIQCghkaXNhYmxlZBgGIAEoCBIOCgZhY2Nlc3MYByABKAkSEgoKdGltZW91dF9tcxgIIAEoDRIRCglpbW11dGFibGUYCSABKAgSEwoLY29uY3VycmVuY3kYCiABKAkSGgoScmVzdWx0X3R0bF9zZWNvbmRzGAsgASgNEj8KDGRlZmF1bHRfYXJncxgMIAMoCzIpLm9hYXMuQ29sbGVjdGlvbkZ1bmN0aW9uLkRlZmF1bHRBcmdzRW50cnkSFwoPbWF4X2NvbmN1cnJlbmN5GA0gASgNEhUKDWRlZmF1bHRfcm91dGUYDiABKAgSEQoJY29uZGl0aW9uGA8gASgJEhAKCHByb3RvY29sGBAgASgJEg0KBW1hY3JvGBEgASgJEg8KB2J1aWx0aW4YEiABKAkSFwoPd2FrZV90aW1lb3V0X21zGBMgASgNEhAKCGV4dGVybmFsGBQgASgIEg8KB2R1cmFibGUYFSABKAgSFAoMb3V0cHV0X2NsYXNzGDIgASgJEhoKEnJlcXVpcmVkX3ZhcmlhYmxlcxhGIAMoCRIMCgRob2xkGEcgASgIEhAKCGF0dGVtcHRzGEggASgNEg4KBm1ldGhvZBhJIAEoCBIQCgh3b3JrZmxvdxhKIAEoCBIVCg1jb2RlX3JldmlzaW9uGEsgASgJEgwKBGh0dHAYTCADKAkaMgoQRGVmYXVsdEFyZ3NFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIlMKDlByb3Bvc2VSZXF1ZXN0EhsKE2V4cGVjdGVkX2dlbmVyYXRpb24YASABKAQSJAoGd2FudGVkGAIgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIlCg9Qcm9wb3NlUmVzcG9uc2USEgoKZ2VuZXJhdGlvbhgBIAEoBCIyCgxBcHBseVJlcXVlc3QSIgoEc3BlYxgBIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMiIwoNQXBwbHlSZXNwb25zZRISCgpnZW5lcmF0aW9uGAEgASgEIjIKDEFkb3B0UmVxdWVzdBIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIjCg1BZG9wdFJlc3BvbnNlEhIKCmdlbmVyYXRpb24YASABKAQiEgoQR2V0U2VydmVkUmVxdWVzdCI3ChFHZXRTZXJ2ZWRSZXNwb25zZRIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIgCg1SZXNpZ25SZXF1ZXN0Eg8KB3NlY29uZHMYASABKA0iEAoOUmVzaWduUmVzcG9uc2UqiQEKClN0b3JlU3RhdGUSGwoXU1RPUkVfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFTVE9SRV9TVEFURV9FTVBUWRABEhUKEVNUT1JFX1NUQVRFX1JFQURZEAISFwoTU1RPUkVfU1RBVEVfRk9SRUlHThADEhcKE1NUT1JFX1NUQVRFX1JFRlVTRUQQBCqUAQoQQ29ubmVjdGlvblRhcmdldBIhCh1DT05ORUNUSU9OX1RBUkdFVF9VTlNQRUNJRklFRBAAEh4KGkNPTk5FQ1RJT05fVEFSR0VUX0RBVEFfUE9EEAESHQoZQ09OTkVDVElPTl9UQVJHRVRfR0FURVdBWRACEh4KGkNPTk5FQ1RJT05fVEFSR0VUX0ZVTkNUSU9OEAMqkAEKClNoYXJkU3RhdGUSGwoXU0hBUkRfU1RBVEVfVU5TUEVDSUZJRUQQABIYChRTSEFSRF9TVEFURV9TVEFSVElORxABEhUKEVNIQVJEX1NUQVRFX1JFQURZEAISFgoSU0hBUkRfU1RBVEVfRkFJTEVEEAMSHAoYU0hBUkRfU1RBVEVfU1RPUkFHRV9GVUxMEAQqjQEKD0NvbnZlcnNpb25TdGF0ZRIgChxDT05WRVJTSU9OX1NUQVRFX1VOU1BFQ0lGSUVEEAASHQoZQ09OVkVSU0lPTl9TVEFURV9DSEVDS0lORxABEhsKF0NPTlZFUlNJT05fU1RBVEVfUEFVU0VEEAISHAoYQ09OVkVSU0lPTl9TVEFURV9CTE9DS0VEEAMq2AEKEFNsb3RNb3ZlUHJvZ3Jlc3MSIgoeU0xPVF9NT1ZFX1BST0dSRVNTX1VOU1BFQ0lGSUVEEAASHgoaU0xPVF9NT1ZFX1BST0dSRVNTX0NPUFlJTkcQARIdChlTTE9UX01PVkVfUFJPR1JFU1NfQ09QSUVEEAISHwobU0xPVF9NT1ZFX1BST0dSRVNTX0NVVF9PVkVSEAMSIAocU0xPVF9NT1ZFX1BST0dSRVNTX0FDVElWQVRFRBAEEh4KGlNMT1RfTU9WRV9QUk9HUkVTU19DTEVBTkVEEAUqagoIUmFmdFJvbGUSGQoVUkFGVF9ST0xFX1VOU1BFQ0lGSUVEEAASFgoSUkFGVF9ST0xFX0ZPTExPV0VSEAESFAoQUkFGVF9ST0xFX0xFQURFUhACEhUKEVJBRlRfUk9MRV9MRUFSTkVSEAMqigEKDVNsb3RNb3ZlU3RhdGUSHwobU0xPVF9NT1ZFX1NUQVRFX1VOU1BFQ0lGSUVEEAASGwoXU0xPVF9NT1ZFX1NUQVRFX0NPUFlJTkcQARIcChhTTE9UX01PVkVfU1RBVEVfQ1VUX09WRVIQAhIdChlTTE9UX01PVkVfU1RBVEVfQUNUSVZBVEVEEAMyxQMKCU9kZ21BZG1pbhI3CglHZXRTdGF0dXMSFi5vYWFzLkdldFN0YXR1c1JlcXVlc3QaEi5vYWFzLk1lbWJlclN0YXR1cxI7CgtXYXRjaFN0YXR1cxIWLm9hYXMuR2V0U3RhdHVzUmVxdWVzdBoSLm9hYXMuTWVtYmVyU3RhdHVzMAESMwoGRm9ybWF0EhMub2Fhcy5Gb3JtYXRSZXF1ZXN0GhQub2Fhcy5Gb3JtYXRSZXNwb25zZRI2CgdQcm9wb3NlEhQub2Fhcy5Qcm9wb3NlUmVxdWVzdBoVLm9hYXMuUHJvcG9zZVJlc3BvbnNlEjAKBUFkb3B0EhIub2Fhcy5BZG9wdFJlcXVlc3QaEy5vYWFzLkFkb3B0UmVzcG9uc2USMAoFQXBwbHkSEi5vYWFzLkFwcGx5UmVxdWVzdBoTLm9hYXMuQXBwbHlSZXNwb25zZRI8CglHZXRTZXJ2ZWQSFi5vYWFzLkdldFNlcnZlZFJlcXVlc3QaFy5vYWFzLkdldFNlcnZlZFJlc3BvbnNlEjMKBlJlc2lnbhITLm9hYXMuUmVzaWduUmVxdWVzdBoULm9hYXMuUmVzaWduUmVzcG9uc2ViBnByb3RvMw");
 
 /**
  * @generated from message oaas.GetStatusRequest
@@ -483,6 +483,13 @@ export type ShardStatus = Message<"oaas.ShardStatus"> & {
   calls?: CallHealth | undefined;
 
   /**
+   * Only from that replica too: the first index that cannot answer queries yet.
+   *
+   * @generated from field: oaas.PendingIndex pending_index = 16;
+   */
+  pendingIndex?: PendingIndex | undefined;
+
+  /**
    * On a member of a grid: the class of this partition.
    *
    * @generated from field: string collection = 40;
@@ -496,6 +503,30 @@ export type ShardStatus = Message<"oaas.ShardStatus"> & {
  */
 export const ShardStatusSchema: GenMessage<ShardStatus> = /*@__PURE__*/
   messageDesc(file_oaas_admin, 5);
+
+/**
+ * @generated from message oaas.PendingIndex
+ */
+export type PendingIndex = Message<"oaas.PendingIndex"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * It is built, and waits for the migration of objects.
+   *
+   * @generated from field: bool is_migrating = 2;
+   */
+  isMigrating: boolean;
+};
+
+/**
+ * Describes the message oaas.PendingIndex.
+ * Use `create(PendingIndexSchema)` to create a new message.
+ */
+export const PendingIndexSchema: GenMessage<PendingIndex> = /*@__PURE__*/
+  messageDesc(file_oaas_admin, 6);
 
 /**
  * The stored calls of a partition that need attention.
@@ -533,7 +564,7 @@ export type CallHealth = Message<"oaas.CallHealth"> & {
  * Use `create(CallHealthSchema)` to create a new message.
  */
 export const CallHealthSchema: GenMessage<CallHealth> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 6);
+  messageDesc(file_oaas_admin, 7);
 
 /**
  * @generated from message oaas.ConversionStatus
@@ -557,7 +588,7 @@ export type ConversionStatus = Message<"oaas.ConversionStatus"> & {
  * Use `create(ConversionStatusSchema)` to create a new message.
  */
 export const ConversionStatusSchema: GenMessage<ConversionStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 7);
+  messageDesc(file_oaas_admin, 8);
 
 /**
  * @generated from message oaas.SlotMoveStatus
@@ -581,7 +612,7 @@ export type SlotMoveStatus = Message<"oaas.SlotMoveStatus"> & {
  * Use `create(SlotMoveStatusSchema)` to create a new message.
  */
 export const SlotMoveStatusSchema: GenMessage<SlotMoveStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 8);
+  messageDesc(file_oaas_admin, 9);
 
 /**
  * One replica of a Raft group as it knows itself. Members are named by their incarnation.
@@ -650,7 +681,7 @@ export type RaftStatus = Message<"oaas.RaftStatus"> & {
  * Use `create(RaftStatusSchema)` to create a new message.
  */
 export const RaftStatusSchema: GenMessage<RaftStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 9);
+  messageDesc(file_oaas_admin, 10);
 
 /**
  * A member as its group's leader sees it.
@@ -697,7 +728,7 @@ export type RaftMemberStatus = Message<"oaas.RaftMemberStatus"> & {
  * Use `create(RaftMemberStatusSchema)` to create a new message.
  */
 export const RaftMemberStatusSchema: GenMessage<RaftMemberStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 10);
+  messageDesc(file_oaas_admin, 11);
 
 /**
  * @generated from message oaas.FormatRequest
@@ -726,7 +757,7 @@ export type FormatRequest = Message<"oaas.FormatRequest"> & {
  * Use `create(FormatRequestSchema)` to create a new message.
  */
 export const FormatRequestSchema: GenMessage<FormatRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 11);
+  messageDesc(file_oaas_admin, 12);
 
 /**
  * @generated from message oaas.FormatResponse
@@ -743,7 +774,7 @@ export type FormatResponse = Message<"oaas.FormatResponse"> & {
  * Use `create(FormatResponseSchema)` to create a new message.
  */
 export const FormatResponseSchema: GenMessage<FormatResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 12);
+  messageDesc(file_oaas_admin, 13);
 
 /**
  * The content of a generation: everything that a member needs to serve.
@@ -904,7 +935,7 @@ export type CollectionSpec = Message<"oaas.CollectionSpec"> & {
  * Use `create(CollectionSpecSchema)` to create a new message.
  */
 export const CollectionSpecSchema: GenMessage<CollectionSpec> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 13);
+  messageDesc(file_oaas_admin, 14);
 
 /**
  * One environment of a collection. Its members have the ordinals from 256 x number on.
@@ -964,7 +995,7 @@ export type CollectionSite = Message<"oaas.CollectionSite"> & {
  * Use `create(CollectionSiteSchema)` to create a new message.
  */
 export const CollectionSiteSchema: GenMessage<CollectionSite> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 14);
+  messageDesc(file_oaas_admin, 15);
 
 /**
  * The classes that share the members of one generation.
@@ -993,7 +1024,7 @@ export type Grid = Message<"oaas.Grid"> & {
  * Use `create(GridSchema)` to create a new message.
  */
 export const GridSchema: GenMessage<Grid> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 15);
+  messageDesc(file_oaas_admin, 16);
 
 /**
  * @generated from message oaas.GridClass
@@ -1049,7 +1080,7 @@ export type GridClass = Message<"oaas.GridClass"> & {
  * Use `create(GridClassSchema)` to create a new message.
  */
 export const GridClassSchema: GenMessage<GridClass> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 16);
+  messageDesc(file_oaas_admin, 17);
 
 /**
  * Slots that go from one partition to another, with everything that is in them.
@@ -1092,7 +1123,7 @@ export type SlotMove = Message<"oaas.SlotMove"> & {
  * Use `create(SlotMoveSchema)` to create a new message.
  */
 export const SlotMoveSchema: GenMessage<SlotMove> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 17);
+  messageDesc(file_oaas_admin, 18);
 
 /**
  * Slots first..last, both included.
@@ -1116,7 +1147,7 @@ export type SlotSpan = Message<"oaas.SlotSpan"> & {
  * Use `create(SlotSpanSchema)` to create a new message.
  */
 export const SlotSpanSchema: GenMessage<SlotSpan> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 18);
+  messageDesc(file_oaas_admin, 19);
 
 /**
  * Everybody who holds a replica, shall hold one, or is to be reached until it holds none any more.
@@ -1164,7 +1195,7 @@ export type CollectionMember = Message<"oaas.CollectionMember"> & {
  * Use `create(CollectionMemberSchema)` to create a new message.
  */
 export const CollectionMemberSchema: GenMessage<CollectionMember> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 19);
+  messageDesc(file_oaas_admin, 20);
 
 /**
  * @generated from message oaas.PartitionAssignment
@@ -1239,7 +1270,7 @@ export type PartitionAssignment = Message<"oaas.PartitionAssignment"> & {
  * Use `create(PartitionAssignmentSchema)` to create a new message.
  */
 export const PartitionAssignmentSchema: GenMessage<PartitionAssignment> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 20);
+  messageDesc(file_oaas_admin, 21);
 
 /**
  * @generated from message oaas.SlotAssignment
@@ -1266,7 +1297,7 @@ export type SlotAssignment = Message<"oaas.SlotAssignment"> & {
  * Use `create(SlotAssignmentSchema)` to create a new message.
  */
 export const SlotAssignmentSchema: GenMessage<SlotAssignment> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 21);
+  messageDesc(file_oaas_admin, 22);
 
 /**
  * @generated from message oaas.CollectionFunction
@@ -1466,7 +1497,7 @@ export type CollectionFunction = Message<"oaas.CollectionFunction"> & {
  * Use `create(CollectionFunctionSchema)` to create a new message.
  */
 export const CollectionFunctionSchema: GenMessage<CollectionFunction> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 22);
+  messageDesc(file_oaas_admin, 23);
 
 /**
  * @generated from message oaas.ProposeRequest
@@ -1488,7 +1519,7 @@ export type ProposeRequest = Message<"oaas.ProposeRequest"> & {
  * Use `create(ProposeRequestSchema)` to create a new message.
  */
 export const ProposeRequestSchema: GenMessage<ProposeRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 23);
+  messageDesc(file_oaas_admin, 24);
 
 /**
  * @generated from message oaas.ProposeResponse
@@ -1505,7 +1536,7 @@ export type ProposeResponse = Message<"oaas.ProposeResponse"> & {
  * Use `create(ProposeResponseSchema)` to create a new message.
  */
 export const ProposeResponseSchema: GenMessage<ProposeResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 24);
+  messageDesc(file_oaas_admin, 25);
 
 /**
  * @generated from message oaas.ApplyRequest
@@ -1522,7 +1553,7 @@ export type ApplyRequest = Message<"oaas.ApplyRequest"> & {
  * Use `create(ApplyRequestSchema)` to create a new message.
  */
 export const ApplyRequestSchema: GenMessage<ApplyRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 25);
+  messageDesc(file_oaas_admin, 26);
 
 /**
  * @generated from message oaas.ApplyResponse
@@ -1539,7 +1570,7 @@ export type ApplyResponse = Message<"oaas.ApplyResponse"> & {
  * Use `create(ApplyResponseSchema)` to create a new message.
  */
 export const ApplyResponseSchema: GenMessage<ApplyResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 26);
+  messageDesc(file_oaas_admin, 27);
 
 /**
  * @generated from message oaas.AdoptRequest
@@ -1556,7 +1587,7 @@ export type AdoptRequest = Message<"oaas.AdoptRequest"> & {
  * Use `create(AdoptRequestSchema)` to create a new message.
  */
 export const AdoptRequestSchema: GenMessage<AdoptRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 27);
+  messageDesc(file_oaas_admin, 28);
 
 /**
  * @generated from message oaas.AdoptResponse
@@ -1573,7 +1604,7 @@ export type AdoptResponse = Message<"oaas.AdoptResponse"> & {
  * Use `create(AdoptResponseSchema)` to create a new message.
  */
 export const AdoptResponseSchema: GenMessage<AdoptResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 28);
+  messageDesc(file_oaas_admin, 29);
 
 /**
  * @generated from message oaas.GetServedRequest
@@ -1586,7 +1617,7 @@ export type GetServedRequest = Message<"oaas.GetServedRequest"> & {
  * Use `create(GetServedRequestSchema)` to create a new message.
  */
 export const GetServedRequestSchema: GenMessage<GetServedRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 29);
+  messageDesc(file_oaas_admin, 30);
 
 /**
  * @generated from message oaas.GetServedResponse
@@ -1605,7 +1636,7 @@ export type GetServedResponse = Message<"oaas.GetServedResponse"> & {
  * Use `create(GetServedResponseSchema)` to create a new message.
  */
 export const GetServedResponseSchema: GenMessage<GetServedResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 30);
+  messageDesc(file_oaas_admin, 31);
 
 /**
  * @generated from message oaas.ResignRequest
@@ -1624,7 +1655,7 @@ export type ResignRequest = Message<"oaas.ResignRequest"> & {
  * Use `create(ResignRequestSchema)` to create a new message.
  */
 export const ResignRequestSchema: GenMessage<ResignRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 31);
+  messageDesc(file_oaas_admin, 32);
 
 /**
  * @generated from message oaas.ResignResponse
@@ -1637,7 +1668,7 @@ export type ResignResponse = Message<"oaas.ResignResponse"> & {
  * Use `create(ResignResponseSchema)` to create a new message.
  */
 export const ResignResponseSchema: GenMessage<ResignResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 32);
+  messageDesc(file_oaas_admin, 33);
 
 /**
  * @generated from enum oaas.StoreState

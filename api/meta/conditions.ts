@@ -36,6 +36,8 @@ export const CALLS_FAILING = "CallsFailing";
 export const CONNECTIONS_FAILING = "ConnectionsFailing";
 /** The system clock of a data pod has stepped, or differs from those of the other data pods. */
 export const CLOCK_SKEWED = "ClockSkewed";
+/** OPackage, ClassRuntime, OdgmCollection, only while true: an index cannot answer queries yet. */
+export const INDEX_PENDING = "IndexPending";
 /** OPackage and ClassRuntime, only while true: calls are stored in a former release's format. */
 export const UPGRADE_PENDING = "UpgradePending";
 

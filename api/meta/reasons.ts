@@ -21,6 +21,7 @@ export const REASONS = {
   Restoring: "Restoring",
   Moving: "Moving",
   Converting: "Converting",
+  Indexing: "Indexing",
   Draining: "Draining",
   Deleting: "Deleting",
   Resyncing: "Resyncing",

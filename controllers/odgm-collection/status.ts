@@ -30,6 +30,7 @@ import { NO_VOTER } from "./plan/site/history.ts";
 import { slotsLeft, slotsToMove } from "./plan/slots.ts";
 import { podSelector } from "./render.ts";
 import { callsConditions } from "./status/calls.ts";
+import { indexConditions } from "./status/indexes.ts";
 import { clockConditions } from "./status/clocks.ts";
 import { connectionConditions, failingConnections } from "./status/connections.ts";
 import type { ConversionEvent } from "./status/conversion.ts";
@@ -247,6 +248,7 @@ function drafts(
     ...callsConditions(observed, summary.serving === summary.total),
     ...connectionConditions(observed),
     ...clockConditions(observed),
+    ...indexConditions(observed),
     ...(told === undefined
       ? []
       : [{ type, status: "True" as const, reason: told.reason, message: told.message }]),

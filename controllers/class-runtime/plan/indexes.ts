@@ -16,9 +16,12 @@ export function indexesOf(runtime: ClassRuntime, pods: readonly Pod[]): readonly
   if (reports === undefined) return [];
   const before = runtime.status?.indexes ?? [];
   if (reports.length === 0) return before;
-  const declared = new Map(
-    reports.flatMap(({ indexes = [] }) => indexes.map((one) => [keyOf(one), one] as const)),
-  );
+  // Older code refuses migrated objects, so an index migrates none until all pods can read them.
+  const known = Math.min(...reports.map(({ migrations = 0 }) => migrations));
+  const usable = reports
+    .flatMap(({ indexes = [] }) => indexes)
+    .filter(({ migrations = 0 }) => migrations <= known);
+  const declared = new Map(usable.map((one) => [keyOf(one), one] as const));
   const keys = new Set([...before.map(keyOf), ...[...declared.keys()].sort()]);
   return [...keys].flatMap((key) => declared.get(key) ?? []).slice(0, DEFINITIONS_MAX);
 }

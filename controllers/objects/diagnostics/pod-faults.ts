@@ -1,4 +1,4 @@
-// The conditions about faults around data pods, which owners repeat from their children.
+// The conditions about problems of data pods, which owners repeat from their children.
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions } from "#api/meta/index.ts";
 
@@ -6,7 +6,11 @@ interface WithConditions {
   readonly status?: { readonly conditions?: readonly ConditionDraft[] };
 }
 
-const POD_FAULTS = [conditions.CONNECTIONS_FAILING, conditions.CLOCK_SKEWED];
+const POD_FAULTS = [
+  conditions.CONNECTIONS_FAILING,
+  conditions.CLOCK_SKEWED,
+  conditions.INDEX_PENDING,
+];
 
 /** The conditions of these types, each from the first child that has it. */
 export function mirrorPodFaults(

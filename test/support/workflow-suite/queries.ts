@@ -90,6 +90,12 @@ export function describeQueries(bed: WorkflowBed): void {
       await bed.deploy(bookingSource().replace("static indexes = {", `${migration} ${indexes}`));
       const query = { index: "byNight", where: '{"night":{"lte":-1000}}', reverse: "true" };
       expect(await whenReady(query)).toEqual(IDS);
+      const put = async (id: string) => {
+        const url = `${bed.url()}/api/class/hotel.Booking/objects/${id}/entries/day`;
+        return await fetch(url, { method: "PUT", body: "1" });
+      };
+      expect(await (await put("new")).text()).toContain("only a method can create it");
+      expect([(await put("day-1000")).ok, await idsOf(query)]).toEqual([true, IDS]);
     },
     3 * PATIENCE_MS,
   );

@@ -149,6 +149,17 @@ it("a listing ends when its token expires", () => {
   expect([failures, cancels]).toEqual([["UNAUTHENTICATED"], 1]);
 });
 
+it.each([
+  ['caller.subject == "7"', []],
+  ['object.id == caller.subject + "x" || caller.subject == "7"', []],
+  ['object.id == "" || object.id == caller.subject', ["ACCESS_DENIED"]],
+  ['!object.id.startsWith("private-")', ["ACCESS_DENIED"]],
+])("under the rule %s a listing passes, and a query meets %j", (read, want) => {
+  load({ protection: { read } });
+  expect(call(Method.LIST_OBJECTS, ofClass())).toEqual([]);
+  expect(call(Method.LIST_OBJECTS, ofClass().text(1002, '{"index":"byName"}'))).toEqual(want);
+});
+
 it("the audit log limits refusals and counts the dropped lines", () => {
   for (let at = 0; at < LINES_MAX + 5; at += 1) call(Method.GET, ofClass().text(4, "8"));
   expect(lines).toHaveLength(LINES_MAX);

@@ -191,6 +191,8 @@ export class Guard {
     if ((rules.auditAll || rule === "write") && !isRecheck) this.audit.allowed(call, undefined);
     const maySeeState = method !== Method.MERGE || rules.read(facts) === undefined;
     const maySeeCallValues = isInspection(method) ? mayReadAndWrite(rules, facts) : undefined;
+    const ofAnyObject = { ...facts, object: { namespace: policy.namespace } };
+    const mayQuery = method === Method.LIST_OBJECTS && rules.read(ofAnyObject) === undefined;
     const { expiresAtMs = Infinity } = who;
     const isClass = who.kind === "class";
     return {
@@ -207,6 +209,7 @@ export class Guard {
         fn,
         maySeeState,
         maySeeCallValues,
+        mayQuery,
         expiresAtMs,
       },
     };

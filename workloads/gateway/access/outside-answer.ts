@@ -32,8 +32,12 @@ export interface AnsweredCall
 const INVOCATION_ID = 4;
 const NOTHING = new Uint8Array(0);
 const HIDDEN = "the call has failed; the gateway's log has the details";
-/** System errors whose text names nothing but the class. */
-const SHOWN_REASONS: ReadonlySet<string> = new Set(["RULES_PENDING", "CLASS_DISABLED"]);
+/** System errors whose text names nothing but the class, or what a query may show. */
+const SHOWN_REASONS: ReadonlySet<string> = new Set([
+  "RULES_PENDING",
+  "CLASS_DISABLED",
+  "INDEX_NOT_READY",
+]);
 /**
  * The errors about a call's limits, which the caller can avoid. Their texts are the same for every
  * call.

@@ -1,6 +1,8 @@
 // Runs an admitted outside call of a protected class. The request is reduced to the fields that the
 // rule checked, the answers are filtered, and a stream ends when the caller's token expires.
 import { assert } from "#api/base/index.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { decodeListObjectsRequest } from "#workloads/core/grid/store/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, TIMEOUT_MS_MAX } from "#workloads/core/net/rest/index.ts";
 
@@ -18,6 +20,11 @@ const AMBIGUOUS: CallFault = {
   reason: "MALFORMED_REQUEST",
   message: "the request is malformed, or names more than one class or object",
 };
+const NOT_ALL = {
+  code: GrpcCode.permissionDenied,
+  reason: "ACCESS_DENIED",
+  message: "a query needs allow.read for every object of the class: query in a method instead",
+} as const satisfies CallFault;
 /** The fault that ends a stream when its caller's token has expired. */
 export const TOKEN_EXPIRED: CallFault = {
   code: GrpcCode.unauthenticated,
@@ -39,6 +46,13 @@ export function startOutside(
   const inner = confined(call, outside);
   if (inner === undefined) {
     sink.fail(AMBIGUOUS);
+    return () => undefined;
+  }
+  const isQuery =
+    method === Method.LIST_OBJECTS && Boolean(decodeListObjectsRequest(inner.request)?.query);
+  if (isQuery && outside.mayQuery !== true) {
+    audit.refused({ ...outside, policy, method }, NOT_ALL);
+    sink.fail(NOT_ALL);
     return () => undefined;
   }
   const { object, fn, callerId, address, maySeeState, maySeeCallValues, expiresAtMs } = outside;

@@ -22,6 +22,8 @@ export interface OutsideCall {
   readonly fn: string;
   /** False if the answer must not contain the object's state. */
   readonly maySeeState: boolean;
+  /** True for a listing whose caller may read every object, as the fields in a query need. */
+  readonly mayQuery?: boolean;
   /**
    * Set for inspections of stored calls. Returns whether the caller may see the values and error
    * messages of this object's calls.

@@ -2,16 +2,18 @@ import { create } from "@bufbuild/protobuf";
 
 import type { CancelTimer } from "#api/base/index.ts";
 import { cutText } from "#api/base/index.ts";
-import type { CallHealth } from "#api/gen/oaas-admin_pb.ts";
-import { CallHealthSchema } from "#api/gen/oaas-admin_pb.ts";
+import type { CallHealth, PendingIndex } from "#api/gen/oaas-admin_pb.ts";
+import { CallHealthSchema, PendingIndexSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import type { CallKind } from "#api/workload/oaas/calls/call-inspection.ts";
 import { CODE_CHANGED } from "#api/workload/oaas/calls/workflows.ts";
 import { EVENT_RECORD } from "#workloads/core/grid/events/index.ts";
+import { readinessOf } from "#workloads/core/grid/indexes/index.ts";
 import { kindRange } from "#workloads/core/grid/invocations/index.ts";
 
 import type { Dispatcher } from "../events/dispatcher.ts";
 import type { ServedCollection } from "../member/collection.ts";
+import { indexesOf } from "../shards/indexes.ts";
 import type { Shard } from "../shards/shard.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
 import { summaryOf } from "./describe.ts";
@@ -43,21 +45,22 @@ type Example = Pick<CallHealth, "exampleFunction" | "exampleCode">;
 
 interface Count {
   readonly health: CallHealth;
+  readonly pendingIndex?: PendingIndex | undefined;
   readonly work: number;
   /** True if dead letters were deleted and more may still exceed the limits. */
   readonly isUrgent: boolean;
 }
 
 /**
- * Counts the failing calls and dead letters of the partitions that this member leads, and trims the
- * letters. It works in the background with bounded work, so in a long backlog the numbers are
- * lower bounds.
+ * Counts the failing calls and dead letters of the partitions that this member leads, trims the
+ * letters, and checks their indexes. It works in the background with bounded work, so in a long
+ * backlog the numbers are lower bounds.
  */
 export class CallCensus {
   readonly #host: InspectionHost;
   readonly #guard: DamageGuard;
   /** Set by `#tick`. The times are on the monotonic clock. */
-  readonly #counts = new WeakMap<Shard, { health: CallHealth | undefined; nextAtMs: number }>();
+  readonly #counts = new WeakMap<Shard, Partial<Count> & { nextAtMs: number }>();
   /** Stops counting. */
   readonly close: CancelTimer;
 
@@ -70,6 +73,11 @@ export class CallCensus {
   /** The last count of a shard; undefined unless it runs the calls of its partition. */
   healthOf(shard: Shard): CallHealth | undefined {
     return runsCalls(shard) ? this.#counts.get(shard)?.health : undefined;
+  }
+
+  /** The first index of such a shard that could not answer at its last count. */
+  pendingIndexOf(shard: Shard): PendingIndex | undefined {
+    return runsCalls(shard) ? this.#counts.get(shard)?.pendingIndex : undefined;
   }
 
   #tick(): void {
@@ -86,13 +94,10 @@ export class CallCensus {
       .sort((a, b) => a.atMs - b.atMs);
     let spent = 0;
     for (const { collection, shard } of due) {
-      const {
-        health,
-        work = 0,
-        isUrgent = false,
-      } = this.#guard.run(() => this.#count(collection, shard)) ?? {};
+      const count = this.#guard.run(() => this.#count(collection, shard));
+      const { work = 0, isUrgent = false } = count ?? {};
       const pauseMs = Math.min(PAUSE.minMs + work * PAUSE.perWorkMs, PAUSE.maxMs);
-      this.#counts.set(shard, { health, nextAtMs: nowMs + (isUrgent ? 0 : pauseMs) });
+      this.#counts.set(shard, { ...count, nextAtMs: nowMs + (isUrgent ? 0 : pauseMs) });
       spent += work;
       if (spent >= PAGE_WORK_MAX) return;
     }
@@ -100,7 +105,7 @@ export class CallCensus {
 
   #count(collection: ServedCollection, shard: Shard): Count {
     const at = ledPartitionOf(this.#host, collection, shard);
-    if (at !== undefined) return countPartition(at);
+    if (at !== undefined) return { ...countPartition(at), pendingIndex: pendingIndexOf(at) };
     // The dead letters of an Mst replica cannot be removed, so they are not reported.
     const failing = failingEvents(this.#host.events.dispatcherOf(collection, shard));
     const health = create(CallHealthSchema, { ...failing[0], failing: failing.length });
@@ -144,6 +149,15 @@ function countDeadEvents({ invocations: { reader } }: LedPartition) {
     if (work >= workOfBytes(LETTERS_BYTES_MAX)) break;
   }
   return { count, work, last };
+}
+
+function pendingIndexOf({ collection, invocations }: LedPartition): PendingIndex | undefined {
+  for (const definition of indexesOf(collection.spec)) {
+    const { index, unmigrated } = readinessOf(invocations.reader, definition);
+    if (index !== undefined && unmigrated === undefined) continue;
+    return create(PendingIndexSchema, { name: definition.name, isMigrating: index !== undefined });
+  }
+  return undefined;
 }
 
 function runsCalls({ standing, events }: Shard): boolean {

@@ -2,6 +2,7 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 
 import type { CancelTimer } from "#api/base/index.ts";
+import { backoffMs } from "#api/base/index.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
 import { ObjectInvocationRequestSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
@@ -19,8 +20,10 @@ import { runUnkeyed } from "./method-run.ts";
 import type { LedPartition } from "./schedule/due-call.ts";
 import { chained } from "./turns/chain.ts";
 
-/** The interval at which idle partitions are checked, and the pause after a batch that failed. */
+/** The interval at which idle partitions are checked. */
 const LOOK_MS = 1_000;
+/** The pause after batches that have migrated nothing. */
+const BACKOFF = { baseMs: 500, maxMs: 15_000 };
 /** The calls of one partition that run at a time. */
 const BATCH = 16;
 /** A busy or held object is passed over after this long, until the next pass. */
@@ -32,8 +35,14 @@ interface Progress {
   /** The last object of this pass; empty at its start. */
   after: string;
   running: number;
+  /** The batches in a row that have migrated nothing. */
+  failures: number;
+  /** The times are on the monotonic clock. */
+  nextAtMs: number;
   warnedAtMs: number;
 }
+
+const START: Progress = { after: "", running: 0, failures: 0, nextAtMs: 0, warnedAtMs: -WARN_MS };
 
 /** What the migrations need beside the member. */
 export interface MigrationParts {
@@ -70,26 +79,36 @@ export class IndexMigrations {
   }
 
   #startBatch(at: LedPartition): void {
-    const { shard, collection } = at;
-    const progress = this.#progress.get(shard) ?? { after: "", running: 0, warnedAtMs: -WARN_MS };
-    const hasRoom = shard.hasRoom ?? this.#host.member.mayGrow;
-    if (progress.running > 0 || !hasRoom || !at.invocations.hasCallFormat()) return;
+    const { shard, collection, invocations } = at;
+    const { clock, timers } = this.#host.time;
+    const progress = this.#progress.get(shard) ?? { ...START };
     this.#progress.set(shard, progress);
-    const ids = nextBatch(at, progress.after);
+    if (progress.running > 0 || clock.monotonicMs() < progress.nextAtMs) return;
+    if (!(shard.hasRoom ?? this.#host.member.mayGrow) || !invocations.hasCallFormat()) return;
+    const { after } = progress;
+    const ids = nextBatch(at, after);
     progress.after = ids[BATCH - 1] ?? "";
     const fn = ids.length === 0 ? undefined : migrationOf(at);
     if (fn === undefined) return;
     const served = ids.filter((id) => collection.refusalAt(shard, id) === undefined);
     progress.running = served.length;
-    let hasSucceeded = false;
+    const onEnd = (): void => {
+      if ((progress.running -= 1) > 0) return;
+      // Older code answers without reaching the wanted count, so only the index shows progress.
+      const left = this.#guard.run(() => nextBatch(at, after)) ?? ids;
+      const hasAdvanced = served.some((id) => !left.includes(id));
+      progress.failures = hasAdvanced ? 0 : progress.failures + 1;
+      progress.nextAtMs = hasAdvanced
+        ? 0
+        : clock.monotonicMs() + backoffMs(BACKOFF, progress.failures - 1);
+      if (hasAdvanced) timers.endOfTurn(() => this.#look(shard));
+    };
     for (const object of served) {
       this.#call({ ...at, fn, object }, (result) => {
-        if (result instanceof Uint8Array && responseStatus(result) === ResponseStatus.OKAY)
-          hasSucceeded = true;
-        else this.#warn(progress, { collection: collection.name, object }, result);
-        progress.running -= 1;
-        if (progress.running > 0 || !hasSucceeded || progress.after === "") return;
-        this.#host.time.timers.endOfTurn(() => this.#look(shard));
+        const isOkay =
+          result instanceof Uint8Array && responseStatus(result) === ResponseStatus.OKAY;
+        if (!isOkay) this.#warn(progress, { collection: collection.name, object }, result);
+        onEnd();
       });
     }
   }
@@ -113,7 +132,10 @@ export class IndexMigrations {
       timeLimitMs: timeLimitMsOf(fn, this.#parts),
       waitMs: TURN_WAIT_MS,
     };
-    runUnkeyed(this.#host, call, { ok: done, fail: done });
+    runUnkeyed(this.#host, call, {
+      ok: ([answer = new Uint8Array(0)]) => done(answer),
+      fail: done,
+    });
   }
 
   #warn(progress: Progress, fields: object, result: Uint8Array | GrpcFailure): void {

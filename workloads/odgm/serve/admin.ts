@@ -43,7 +43,7 @@ const COUNTS_MS = 15_000;
 /** The parts of the status that come from the program, not from the member. */
 interface Program {
   readonly version: string;
-  readonly census: Pick<CallCensus, "healthOf">;
+  readonly census: Pick<CallCensus, "healthOf" | "pendingIndexOf">;
   /** The connection checks, which are absent outside Kubernetes. */
   readonly connections?: Pick<ConnectionChecks, "failing"> | undefined;
 }
@@ -165,7 +165,8 @@ function shardsOf(member: Member, census: Program["census"]): ShardStatus[] {
   const withCalls = (shard: Shard, bytesPerObject: number): ShardStatus => {
     const status = shardStatus(member, shard, bytesPerObject);
     const calls = census.healthOf(shard);
-    return calls === undefined ? status : { ...status, calls };
+    const pendingIndex = census.pendingIndexOf(shard);
+    return { ...status, ...(calls && { calls }), ...(pendingIndex && { pendingIndex }) };
   };
   if (!member.isGrid) {
     return member.collections.flatMap(({ bytesPerObject, shards }) =>

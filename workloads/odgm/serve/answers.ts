@@ -1,5 +1,6 @@
 // Handles reads and writes of one object on the shard that owns it.
 import { assertNever } from "#api/base/index.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import type { HiddenEntries } from "#workloads/core/grid/entries/index.ts";
 import {
   hiddenAccess,
@@ -124,7 +125,10 @@ export function responseOf(
       throw refuse("CRDT_UNSUPPORTED", `entry "${outcome.key}": merging CRDT maps is not served`);
     case "entry-missing": {
       const object = `class ${at.collection.name}: object "${at.id}" does not exist`;
-      const text = `${object}, and cannot be created without entry "${outcome.key}"`;
+      const text =
+        outcome.key === SYSTEM_ENTRY
+          ? `${object}, and only a method can create it, because an index names a migration`
+          : `${object}, and cannot be created without entry "${outcome.key}"`;
       throw refuse("INVALID_ENTRY", text);
     }
     case "refused":

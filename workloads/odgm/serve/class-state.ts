@@ -18,7 +18,7 @@ import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { Callers } from "../invoke/function-call.ts";
 import { callerIn } from "../invoke/function-call.ts";
-import { classState, isProtected } from "../meta/class-settings.ts";
+import { classSettings, classState, isProtected } from "../meta/class-settings.ts";
 
 const SYSTEM_HIDDEN: HiddenEntries = new Map([[SYSTEM_ENTRY, "Private"]]);
 
@@ -71,8 +71,19 @@ export function withClassRules(
   }
   const denied = hiddenIn(write, hidden);
   if (denied !== undefined) throw refuseHidden(spec.collection, denied, hidden);
-  if (state === undefined) return write;
+  if (state === undefined) return withMigrationCount(spec, write);
   const checked = checkWrite(state, write);
-  if (checked.kind === "ok") return checked.write;
+  if (checked.kind === "ok") return withMigrationCount(spec, checked.write);
   throw refuse("INVALID_ENTRY", checked.message);
+}
+
+/**
+ * While an index names a migration, only a method can create an object. Any other object would stop
+ * the index, and then go through all migrations without a caller asking for that.
+ */
+function withMigrationCount(spec: CollectionSpec, write: ObjectWrite): ObjectWrite {
+  const isNeeded = classSettings(spec).indexes?.some(({ migrations }) => migrations !== undefined);
+  if (isNeeded !== true || write.kind === "delete") return write;
+  if (write.sets.some(({ key }) => key === SYSTEM_ENTRY)) return write;
+  return { ...write, terms: { missing: SYSTEM_ENTRY, ...write.terms } };
 }

@@ -1,8 +1,9 @@
 // Prepares a listing that has a query: chooses its index, and checks what the caller may see. The
 // files of listings then read and merge its pages.
 import { utf8Encode } from "#api/base/index.ts";
+import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
-import { contentOf, parseQuery } from "#api/workload/oaas/classes/indexes.ts";
+import { contentOf, parseQuery, shapeOf } from "#api/workload/oaas/classes/indexes.ts";
 import type { HiddenEntries } from "#workloads/core/grid/entries/index.ts";
 import { hiddenAccess } from "#workloads/core/grid/entries/index.ts";
 import type { IndexScan } from "#workloads/core/grid/indexes/index.ts";
@@ -37,7 +38,14 @@ export function prepareQuery(
   if (!hasCallFormat(spec)) {
     throw refuse("UNSUPPORTED", `class ${name} has no indexes while it defers new formats`);
   }
-  const scan = chooseIndex(query, indexesOf(spec));
+  const { index, shape } = query;
+  const isMeant = (one: IndexDefinition): boolean =>
+    shape === undefined || (one.name === index && shapeOf(one) === shape);
+  const indexes = indexesOf(spec).filter(isMeant);
+  if (shape !== undefined && indexes.length === 0) {
+    throw refuse("INDEX_NOT_READY", `index ${index} of this version of ${name} is not defined yet`);
+  }
+  const scan = chooseIndex(query, indexes);
   if (typeof scan === "string") throw refuse("INVALID_QUERY", `class ${name}: ${scan}`);
   // The order and the cursor show the values of all fields of the index.
   const { definition, select, reverse } = scan;

@@ -183,7 +183,11 @@ describe.each([
       return typeof page === "string" ? page : page.items.map(({ id }) => id);
     };
     const after = (migrations: number, day: number) => ({ $oaas: { migrations }, day });
-    await bed.apply(put("a", { day: 1 }), put("b", after(1, 2)), put("c", after(3, 3)));
+    await bed.apply(
+      put("a", { day: 1, $oaas: { migrations: { toString: 1 } } }),
+      put("b", after(1, 2)),
+      put("c", after(3, 3)),
+    );
     await bed.keep([definition]);
     expect(answer()).toBe('must migrate object "a" for index byDay');
     await bed.apply(put("a", after(2, 4)));
@@ -195,7 +199,20 @@ describe.each([
     ]);
   });
 
-  it("are migrated for without renewing a time to live", async () => {
+  it("are dropped but not built without room", async () => {
+    const bed = await open();
+    await bed.apply(put("a", { day: 1 }));
+    await bed.keep([BY_DAY, BY_STATE]);
+    const wanted = [BY_STATE, { ...BY_DAY, fields: ["day", "state"] }].map(contentOf);
+    const { indexes } = bed.single.shard;
+    while (indexes.needsStep(wanted, false)) {
+      indexes.step(wanted, () => undefined, GUARD);
+      await bed.apply();
+    }
+    expect([bed.records, indexes.needsStep(wanted, true)]).toEqual([[1, 1], true]);
+  });
+
+  it("keep the times to live of an object that is migrated for them", async () => {
     const bed = await open();
     const termsOf = (ttlMs: number) => ({ ttlMs, entryTtls: [{ key: "day", ttlMs: ttlMs / 2 }] });
     const expiries = () =>

@@ -54,7 +54,7 @@ export function keepIndexes(member: IndexedMember, { timers }: Time, log: Logger
     const due = member.collections.flatMap(({ spec, shards }) => {
       const wanted = indexesOf(spec).map(contentOf);
       return shards.flatMap(({ indexes, hasRoom = member.mayGrow }) =>
-        (hasRoom || wanted.length === 0) && indexes?.needsStep(wanted) ? [{ indexes, wanted }] : [],
+        indexes?.needsStep(wanted, hasRoom) === true ? [{ indexes, wanted }] : [],
       );
     });
     stop = timers.schedule(due.length > 0 ? AGAIN_MS : LOOK_MS, look);

@@ -112,7 +112,7 @@ export interface ObjectPage {
 /** The indexes of a Basic or Raft shard. */
 export interface ShardIndexes {
   /** Whether this replica decides the writes, may use their format, and has a step to take. */
-  needsStep(wanted: readonly string[]): boolean;
+  needsStep(wanted: readonly string[], hasRoom?: boolean): boolean;
   /** Commits `Indexes.step`. Calls `done` once, also if the step has failed. */
   step(wanted: readonly string[], done: () => void, guard: Pick<DamageGuard, "run">): void;
   /** One step of a query; a text in its place says why its index is not ready. */

@@ -11,8 +11,11 @@ import { costProblem } from "./rule-cost.ts";
 export interface RuleFacts {
   /** undefined: the call has no credential. */
   readonly caller: Principal | undefined;
-  /** `id` is empty for listings and for calls of the class. */
-  readonly object: { readonly id: string; readonly namespace: string };
+  /**
+   * `id` is empty for listings and for calls of the class. Without it, a rule passes only if it
+   * does so for every object.
+   */
+  readonly object: { readonly id?: string; readonly namespace: string };
   /** `function` is empty for raw state. */
   readonly request: { readonly function: string };
 }

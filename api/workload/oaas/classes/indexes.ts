@@ -29,6 +29,8 @@ export interface Query {
   readonly reverse: boolean;
   /** The fields to return; absent for those of the index. */
   readonly select?: readonly string[] | undefined;
+  /** The {@link shapeOf} that the asking code declares, if it is of the queried class. */
+  readonly shape?: string | undefined;
 }
 
 /** Whether a text can name an index. */
@@ -44,6 +46,11 @@ export function isScalar(value: unknown): value is Scalar {
 /** Identifies the content of an index. The name has no part in it, so a rename rebuilds nothing. */
 export function contentOf({ fields, initial, migrations }: Omit<IndexDefinition, "name">): string {
   return JSON.stringify({ fields, initial, migrations });
+}
+
+/** Tells the versions of one index apart, except by initial values, which pods may compute. */
+export function shapeOf({ fields, migrations = 0 }: IndexDefinition): string {
+  return JSON.stringify([migrations, ...fields]);
 }
 
 /** Encodes definitions for the runner's report, without spaces and colons. */
@@ -93,17 +100,18 @@ export function isDefinition({ name, fields, initial, migrations = 1 }: IndexDef
 export function parseQuery(json: string): Query | string {
   const value = parseJson(json);
   if (!isRecord(value)) return "a query must be a JSON object";
-  const { index, where = {}, reverse = false, select, ...rest } = value;
+  const { index, where = {}, reverse = false, select, shape, ...rest } = value;
   const [unknown] = Object.keys(rest);
   if (unknown !== undefined) return `a query has no option ${unknown}`;
   if (typeof index !== "string" || !isIndexName(index)) return "index must name an index";
+  if (shape !== undefined && typeof shape !== "string") return "shape must be a text";
   if (typeof reverse !== "boolean") return "reverse must be true or false";
   if (select !== undefined && !(isTexts(select) && select.length <= SELECT_MAX)) {
     return `select must list at most ${SELECT_MAX} fields`;
   }
   if (!isRecord(where)) return 'where must be an object, such as {"state":"unpaid"}';
   const problem = Object.entries(where).flatMap(([field, one]) => problemOf(field, one) ?? []);
-  return problem[0] ?? { index, where: where as Query["where"], reverse, select };
+  return problem[0] ?? { index, where: where as Query["where"], reverse, select, shape };
 }
 
 function problemOf(field: string, condition: unknown): string | undefined {

@@ -5,7 +5,6 @@
 import { utf8Encode } from "#api/base/index.ts";
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import { contentOf } from "#api/workload/oaas/classes/indexes.ts";
-import { dataOf } from "#workloads/core/grid/entries/index.ts";
 import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectReader, StoreRange } from "#workloads/core/grid/store/index.ts";
@@ -26,8 +25,9 @@ import {
   readJson,
   writeCatalog,
 } from "./catalog.ts";
+import type { StoredField } from "./positions.ts";
 import { positionOf, valuesOf } from "./positions.ts";
-import { storedFields } from "./stored-fields.ts";
+import { decodeField, storedFields } from "./stored-fields.ts";
 import { unmigratedPositionOf } from "./unmigrated.ts";
 
 /** One step indexes or deletes this many records, and ends early after reading this many bytes. */
@@ -53,9 +53,14 @@ export class Indexes {
     this.#catalog = readCatalog(reader);
   }
 
-  /** Whether the partition has exactly the indexes with these contents, and all are complete. */
-  isSettled(wanted: readonly string[]): boolean {
-    return this.#keeps(wanted) && !this.#isBuilding && this.#catalog.dropped.length === 0;
+  /**
+   * Whether a step is needed until the partition has exactly the indexes with these contents.
+   * Without room, only the steps that drop an index count.
+   */
+  needsStep(wanted: readonly string[], hasRoom: boolean): boolean {
+    const { kept, dropped } = this.#catalog;
+    if (dropped.length > 0 || kept.some((one) => !wanted.includes(contentOf(one)))) return true;
+    return hasRoom && (!this.#keeps(wanted) || this.#isBuilding);
   }
 
   /** Moves an object to its current positions. Returns the bytes that it has read. */
@@ -64,10 +69,10 @@ export class Indexes {
     const record = objects.record(id);
     let bytes = 0;
     const fieldOf = storedFields(id, record, objects);
-    const read = (field: string): Uint8Array | undefined => {
+    const read = (field: string): StoredField | undefined => {
       const value = fieldOf(field);
       bytes += value?.byteLength ?? 0;
-      return value && dataOf(value);
+      return decodeField(value);
     };
     const kept = record === undefined || record.tombstone ? [] : this.#catalog.kept;
     const now = kept.map((index) => {
@@ -87,11 +92,12 @@ export class Indexes {
     return bytes;
   }
 
-  /** Adopts the wanted contents if they differ. Otherwise builds a batch, or else deletes one. */
+  /** Adopts the wanted contents if they differ. Otherwise deletes a batch, or else builds one. */
   step(wanted: readonly string[], writer: IndexWriter): void {
     if (!this.#keeps(wanted)) this.#catalog = withWanted(this.#catalog, wanted);
+    else if (this.#catalog.dropped.length > 0)
+      this.#catalog = withoutBatch(this.#catalog, writer.records);
     else if (this.#isBuilding) this.#catalog = this.#build(writer);
-    else this.#catalog = withoutBatch(this.#catalog, writer.records);
     writeCatalog(writer.records, this.#catalog);
   }
 

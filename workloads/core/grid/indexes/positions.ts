@@ -20,6 +20,10 @@ type Content = Omit<IndexDefinition, "name">;
 
 const ABOVE = "~";
 const BELOW = "/";
+const INFINITIES: ReadonlyMap<unknown, number> = new Map([
+  ['"Infinity"', Infinity],
+  ['"-Infinity"', -Infinity],
+]);
 const float = new DataView(new ArrayBuffer(8));
 
 /** The positions from `start` up to but without `end` include all that a query matches. */
@@ -30,14 +34,21 @@ export interface QueryPlan {
   matches(values: readonly unknown[]): boolean;
 }
 
-/** The indexed values of an object. `dataOf` returns the JSON of a field; undefined if absent. */
+/** A stored field: its JSON, and its type note, which says what a null stands for. */
+export interface StoredField {
+  readonly data: Uint8Array;
+  readonly note: string;
+}
+
+/** The indexed values of an object. `fieldOf` returns undefined for an absent field. */
 export function valuesOf(
   { fields, initial }: Content,
-  dataOf: (field: string) => Uint8Array | undefined,
+  fieldOf: (field: string) => StoredField | undefined,
 ): readonly unknown[] {
   return fields.map((field, at) => {
-    const data = dataOf(field);
-    return parseJson((data === undefined ? initial[at] : utf8Decode(data)) ?? "");
+    const stored = fieldOf(field);
+    const value = parseJson((stored === undefined ? initial[at] : utf8Decode(stored.data)) ?? "");
+    return value === null ? (INFINITIES.get(stored?.note) ?? null) : value;
   });
 }
 

@@ -14,7 +14,7 @@ import type { KeptIndex } from "./catalog.ts";
 import { NUMBER_DIGITS, positionKey, readCatalog } from "./catalog.ts";
 import type { QueryPlan } from "./positions.ts";
 import { planQuery, positionOf, valuesOf } from "./positions.ts";
-import { storedFields } from "./stored-fields.ts";
+import { decodeField, storedFields } from "./stored-fields.ts";
 import { unmigratedObjects } from "./unmigrated.ts";
 
 /** A page ends after the object that brings its fields to this size. */
@@ -78,12 +78,11 @@ export function scanIndex(
   { after, limit, has }: IndexPage,
 ): { readonly items: readonly ObjectItem[]; readonly resumeAfter: string | undefined } | string {
   const { records } = source;
-  const content = contentOf(scan.definition);
-  const index = readCatalog(records).kept.find((one) => contentOf(one) === content);
   const { name } = scan.definition;
-  if (index === undefined || index.builtTo !== undefined) return `is still building index ${name}`;
-  const old = index.migrations === undefined ? undefined : firstUnmigrated(records, index, has);
-  if (old !== undefined) return `must migrate object ${JSON.stringify(old)} for index ${name}`;
+  const { index, unmigrated } = readinessOf(records, scan.definition, has);
+  if (index === undefined) return `is still building index ${name}`;
+  if (unmigrated !== undefined)
+    return `must migrate object ${JSON.stringify(unmigrated)} for index ${name}`;
   const items: ObjectItem[] = [];
   const [start, end] = restOf(scan, after);
   if (compareText(start, end) >= 0) return { items, resumeAfter: undefined };
@@ -103,6 +102,19 @@ export function scanIndex(
     }
   }
   return { items, resumeAfter: undefined };
+}
+
+/** The stored index once it is built, and an object that it then still waits for. */
+export function readinessOf(
+  records: RecordReader,
+  definition: IndexDefinition,
+  has?: IndexPage["has"],
+): { readonly index?: KeptIndex; readonly unmigrated?: string | undefined } {
+  const content = contentOf(definition);
+  const index = readCatalog(records).kept.find((one) => contentOf(one) === content);
+  if (index === undefined || index.builtTo !== undefined) return {};
+  if (index.migrations === undefined) return { index };
+  return { index, unmigrated: firstUnmigrated(records, index, has) };
 }
 
 /** Skips the objects that a move has yet to delete here, unless they are many. */
@@ -139,10 +151,7 @@ function resultOf(
   const fieldOf = storedFields(id, record, objects);
   const liveOf = (field: string): Uint8Array | undefined =>
     expiry !== undefined && hasEnded(expiry, field, nowMs) ? undefined : fieldOf(field);
-  const values = valuesOf(definition, (field) => {
-    const value = liveOf(field);
-    return value && dataOf(value);
-  });
+  const values = valuesOf(definition, (field) => decodeField(liveOf(field)));
   if (!plan.matches(values) || positionOf(values, id) !== position) return undefined;
   const fields = select.flatMap((key): readonly Entry[] => {
     const value = liveOf(key) ?? initialOf(definition, key);

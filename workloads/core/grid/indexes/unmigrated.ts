@@ -7,6 +7,7 @@ import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 
 import type { KeptIndex } from "./catalog.ts";
 import { positionKey } from "./catalog.ts";
+import type { StoredField } from "./positions.ts";
 
 /** Sorts before the digits with which other positions begin. `END` follows it. */
 const MARK = "!";
@@ -16,13 +17,14 @@ const END = '"';
 export function unmigratedPositionOf(
   { migrations }: KeptIndex,
   id: string,
-  dataOf: (field: string) => Uint8Array | undefined,
+  fieldOf: (field: string) => StoredField | undefined,
 ): string | undefined {
   if (migrations === undefined) return undefined;
-  const data = dataOf(SYSTEM_ENTRY);
+  const data = fieldOf(SYSTEM_ENTRY)?.data;
   const system = (data && parseJson(utf8Decode(data) ?? "")) as
     { readonly migrations?: unknown; readonly destroyed?: unknown } | null | undefined;
-  const isCurrent = Number(system?.migrations) >= migrations || system?.destroyed === true;
+  const count = typeof system?.migrations === "number" ? system.migrations : 0;
+  const isCurrent = count >= migrations || system?.destroyed === true;
   return isCurrent ? undefined : MARK + id;
 }
 

@@ -13,7 +13,7 @@ import type { AttemptFailure, StoredRefusal } from "./details.ts";
 import { releaseObject } from "./holder-records.ts";
 import { enterObject } from "./holders.ts";
 import type { Invocation } from "./invocation.ts";
-import { indexKey, isSuspended, KIND, parseIndexKey, queueKey } from "./keys.ts";
+import { indexKey, isSuspended, KIND, parseIndexKey, queueKey, queueKindOf } from "./keys.ts";
 import { queueLater } from "./later.ts";
 import { putLetter } from "./letters.ts";
 import { expiredKeys } from "./listings.ts";
@@ -300,10 +300,12 @@ function start(
 ): InvocationOutcome {
   const existing = findInvocation(writer, id, nowMs);
   // A durable call leaves records behind if its slot goes and returns before the `forget` command.
-  const durableKey = indexKey(writer.number, KIND.durableWaiting, atMs, id);
   const isPending = existing?.durable !== undefined;
-  if (!(isPending && existing.atMs === atMs) && writer.get(durableKey) !== undefined) {
-    writer.set(durableKey, undefined);
+  for (const kind of [KIND.durableWaiting, KIND.suspended]) {
+    const key = indexKey(writer.number, kind, atMs, id);
+    const isOwn = isPending && existing.atMs === atMs && queueKindOf(existing) === kind;
+    if (isOwn || writer.get(key) === undefined) continue;
+    writer.set(key, undefined);
     if (!isPending) deleteSteps(id, writer);
   }
   if (existing?.work !== undefined) {

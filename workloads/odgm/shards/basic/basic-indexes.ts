@@ -44,9 +44,9 @@ export class BasicIndexes implements ShardIndexes {
     this.#indexes.load(source);
   }
 
-  needsStep(wanted: readonly string[]): boolean {
+  needsStep(wanted: readonly string[], hasRoom = true): boolean {
     const { callFormat, gate } = this.#host;
-    return callFormat.isEnabled && !gate.isClosed && !this.#indexes.isSettled(wanted);
+    return callFormat.isEnabled && !gate.isClosed && this.#indexes.needsStep(wanted, hasRoom);
   }
 
   /**

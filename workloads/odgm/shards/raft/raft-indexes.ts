@@ -20,9 +20,9 @@ export interface RaftIndexHost {
 /** The group's feature level rises with its first index. */
 export function raftIndexes({ group, machine, invocations, source }: RaftIndexHost): ShardIndexes {
   return {
-    needsStep: (wanted) =>
+    needsStep: (wanted, hasRoom = true) =>
       group.isLeading &&
-      !machine.indexes.isSettled(wanted) &&
+      machine.indexes.needsStep(wanted, hasRoom) &&
       invocations.hasCallFormat() &&
       // A generation allows call format 2 only after every member has confirmed its release.
       group.reaches(COMMAND_LEVELS.index, true),

@@ -2,6 +2,8 @@
 // members of OaaSObject find it by their object, and functions such as `remote` by their caller.
 import { AsyncLocalStorage } from "node:async_hooks";
 
+import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
+
 import type { Caller } from "../../caller.ts";
 import type { Later, Sender, When } from "./deferred-effects.ts";
 import type { ObjectRef } from "./object-ref.ts";
@@ -31,6 +33,8 @@ export interface Binding {
   /** The name of the running method. */
   readonly method: string;
   readonly world: World;
+  /** The indexes that this version of the class declares. */
+  readonly indexes: readonly IndexDefinition[];
   readonly caller: () => Caller | undefined;
   /** Undefined for a call that has no id, until the method reads it and gets a random one. */
   callId: string | undefined;

@@ -113,6 +113,8 @@ function initialOf(name: string, object: object, field: string): string {
     throw new Error(`index ${name} has ${JSON.stringify(field)}, which is not a field: ${fix}`);
   }
   const value = (object as Record<string, unknown>)[field] ?? null;
+  // JSON has no name for infinity, but reads this number as it.
+  if (value === Infinity || value === -Infinity) return value < 0 ? "-1e999" : "1e999";
   const isPlain = ["string", "number", "boolean"].includes(typeof value);
   if (value === null || isPlain || types.isDate(value)) return JSON.stringify(value);
   throw new Error(`index ${name} has ${field}, which is not a text, number, boolean, Date or null`);

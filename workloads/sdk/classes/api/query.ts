@@ -1,7 +1,8 @@
 // Queries across the objects of a class.
 import { types } from "node:util";
 
-import { parseQuery, QUERY_LIMIT_MAX } from "#api/workload/oaas/classes/indexes.ts";
+import type { Query } from "#api/workload/oaas/classes/indexes.ts";
+import { parseQuery, QUERY_LIMIT_MAX, shapeOf } from "#api/workload/oaas/classes/indexes.ts";
 import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 
 import { OaaSError } from "../errors.ts";
@@ -83,11 +84,13 @@ export async function query<T = Record<string, unknown>>(
   index: string,
   options: QueryOptions<NoInfer<T>> = {},
 ): Promise<QueryPage<T>> {
-  const { world, ref } = runningBinding("query");
+  const { world, ref, indexes } = runningBinding("query");
   if (packageOf(cls) !== packageOf(ref.cls)) {
     throw new OaaSError(`${cls} is not of this package: call one of its methods, which may query`);
   }
-  return await queryIn(world, cls, index, options);
+  // During a rollout, the data pods have the indexes of two versions under one name.
+  const own = cls === ref.cls ? indexes.find(({ name }) => name === index) : undefined;
+  return await queryIn(world, cls, index, { ...options, shape: own && shapeOf(own) });
 }
 
 /** Validates a query, and runs it in a world. */
@@ -95,7 +98,7 @@ export async function queryIn<T>(
   world: Pick<World, "find">,
   cls: string,
   index: string,
-  { limit = LIMIT_DEFAULT, cursor, ...options }: QueryOptions<T>,
+  { limit = LIMIT_DEFAULT, cursor, ...options }: QueryOptions<T> & Pick<Query, "shape">,
 ): Promise<QueryPage<T>> {
   if (!Number.isInteger(limit) || limit < 1 || limit > QUERY_LIMIT_MAX) {
     throw new OaaSError(`limit must be a whole number from 1 to ${QUERY_LIMIT_MAX}`);

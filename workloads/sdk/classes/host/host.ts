@@ -31,6 +31,7 @@ import { methodWorld } from "./method-world.ts";
 import { assertKnownMigrations, migrationsOf } from "../state/migrations.ts";
 import type { Condition } from "../api/binding.ts";
 import { bind, runBound } from "../api/binding.ts";
+import { indexesOf } from "../api/indexes.ts";
 import { ObjectRef } from "../api/object-ref.ts";
 import { decodeArgument, decodePayload, encodeArgument, encodeResult } from "../state/payloads.ts";
 import { isRowKey } from "../state/row-keys.ts";
@@ -76,6 +77,7 @@ export function classHandlers(
     target,
     methods,
     migrations,
+    indexes: indexesOf(target),
     world,
     commit,
     told: new Set(),
@@ -344,6 +346,7 @@ function bindOwn(what: MethodCall, object: object, attempt: Attempt, own: Own | 
   bind(object, {
     ref,
     method: what.name,
+    indexes: what.indexes,
     workflow: attempt.workflow,
     world: methodWorld(what, attempt, own),
     later: own?.later,

@@ -1,4 +1,6 @@
 // One call of a method, and the class that it belongs to.
+import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
+
 import type { Invocation } from "../../serve.ts";
 import type { MethodOptions } from "../api/decorators.ts";
 import type { Migration } from "../state/migrations.ts";
@@ -15,6 +17,7 @@ export interface HostedClass {
   readonly target: ObjectClass;
   readonly methods: ReadonlyMap<string, MethodOptions>;
   readonly migrations: readonly Migration[];
+  readonly indexes: readonly IndexDefinition[];
   readonly world: HostWorld;
   readonly commit: Commit;
   /** The large fields of the class that have already caused a warning. */

@@ -33,7 +33,10 @@ export function findInMemory(
     const needed = system.migrations < (definition.migrations ?? 0) ? migrations : [];
     // The method that stores the migration reports its warnings.
     const { state = stored } = migrate(stored, system, needed, () => undefined);
-    const values = valuesOf(definition, (field) => state.entries.get(field));
+    const values = valuesOf(definition, (field) => {
+      const data = state.entries.get(field);
+      return data && { data, note: state.notes?.get(field) ?? "" };
+    });
     const position = positionOf(values, id);
     const isLater = after === undefined || compare(position, after) > 0;
     return isLater && plan.matches(values) ? [{ id, state, position }] : [];

@@ -67,6 +67,23 @@ describe("a query", () => {
   });
 });
 
+it("infinity sorts as a number, as a stored and as an initial value", async () => {
+  class Lease extends OaaSObject {
+    static indexes = { byEnd: index("end") };
+    end = Infinity;
+    endAt(end: number): void {
+      this.end = end;
+    }
+  }
+  expose(Lease, { endAt: {} });
+  const world = new TestWorld({ "t.Lease": Lease });
+  for (const end of [Infinity, -Infinity, 7])
+    await world.object("t.Lease", `at${end}`).invoke("endAt", end);
+  await world.object("t.Lease", "unset").set("other", 1);
+  const { items } = await world.query("t.Lease", "byEnd", { where: { end: { gt: 5 } } });
+  expect(items.map(({ fields }) => fields["end"])).toEqual([7, Infinity, Infinity]);
+});
+
 it("an index that names a migration has the migrated values of old objects", async () => {
   class Product extends OaaSObject {
     static migrations: Migration[] = [({ title }) => ({ name: title as string })];
