@@ -15,7 +15,7 @@ import type { SeedRecord } from "../seed.ts";
 
 /** The idempotency key of every sleeper. */
 export const SLEEPER_KEY = "sleeper";
-/** A step returns the first text, and its copies hold the second, which only a replay can return. */
+/** A step returns `run`, and its copies hold `copied`, which only a replay can return. */
 export const STEP_MARKS = { run: "fresh", copied: "saved" } as const;
 /** The number of sleepers of each method that are resumed. */
 export const SAMPLE = 10;

@@ -1,5 +1,5 @@
-// The delay of chunks from a workflow's step to its client, beside a plain server of events. A delay
-// counts from the time at which the chunk was due, so a producer that falls behind hides nothing.
+// The delay of chunks from a workflow's step to its client, beside a plain server of events. A
+// delay counts from the time at which the chunk was due, so a late producer hides nothing.
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
