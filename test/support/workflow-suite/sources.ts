@@ -70,7 +70,7 @@ export default class Booking extends OaaSObject {
     this.day = day;
   }
 
-  @method({ stateless: true })
+  @method({ stateless: true, readonly: true })
   async daysFrom(gte: number) {
     const { items } = await query<Booking>("hotel.Booking", "byDay", { where: { state: "new", day: { gte } } });
     return items.map(({ id }) => id);

@@ -122,6 +122,7 @@ class Bed {
   readonly started: string[] = [];
   readonly running = new Map<string, Started & { attempt: number; onEnd: DurableEnd }>();
   readonly options: Record<string, string> = {};
+  fn: object | undefined = { concurrency: "Exclusive", codeRevision: "" };
   queue = this.#open();
 
   restart(): void {
@@ -178,7 +179,7 @@ class Bed {
       spec: { options: this.options },
       ownShards: this.shards,
       objectIds: "Folded",
-      functions: { find: () => ({ concurrency: "Exclusive" }) },
+      functions: { find: () => this.fn },
       refusalAt: () => undefined,
       partitionOf: () => 0,
       ownerOf: () => ({ kind: "local", shard: this.shards[0] }),
@@ -433,3 +434,20 @@ it.each([{ gone: [] }, { gone: ["", "0", "1"] }])(
     expect([hasExpired(shard, Date.now()), shard.commands]).toEqual([false, 100]);
   },
 );
+
+it.each([
+  { change: "is deployed", fn: { codeRevision: "new" } },
+  { change: "is removed", fn: undefined },
+])("runs a workflow that is due in half a minute as soon as its code $change", ({ fn }) => {
+  bed.fn = { codeRevision: "old" };
+  bed.accept("a", "book", { workflow: true });
+  pass(5);
+  const retry = { id: "book", attempt: 1, dueMs: Date.now() + 30_000, revision: "old" };
+  bed.shards[0].run({ command: { kind: "retry", ...retry } });
+  bed.end("failed");
+  pass(5_000);
+  expect(bed.started).toEqual(["book"]);
+  bed.fn = fn;
+  pass(2_000);
+  expect(bed.started).toEqual(["book", "book"]);
+});

@@ -10,6 +10,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { refuse } from "../../base/errors.ts";
 import { storedTraceOf } from "../../meta/stored-trace.ts";
 import type { QueuedAt } from "./queue.ts";
+import { NO_CODE } from "./workflow-rules.ts";
 import type { CallingHost } from "../function-call.ts";
 import { needsObjectLock } from "../function-call.ts";
 import { chained } from "../turns/chain.ts";
@@ -49,7 +50,7 @@ export function prepareQueued(
   const fn =
     name === SEND_FUNCTION
       ? SEND_BUILTIN
-      : (declared ?? create(CollectionFunctionSchema, { name }));
+      : (declared ?? create(CollectionFunctionSchema, { name, codeRevision: NO_CODE }));
   const disabled = fn.disabled
     ? refuse("FUNCTION_DISABLED", `function "${name}" is disabled`)
     : undefined;

@@ -12,6 +12,9 @@ import { refuse } from "../../base/errors.ts";
 /** A deploy resumes a parked workflow. These retries cover a deploy that changes no revision. */
 const PARKED_BACKOFF = { baseMs: 10_000, maxMs: 6 * 3_600_000 };
 
+/** The revision of a method that its class does not declare. */
+export const NO_CODE = "none";
+
 /** Throws if a method waits for a workflow in its turn, which would block its object for months. */
 export function checkWorkflowCaller(fn: CollectionFunction, call: DataCall): void {
   if (!fn.workflow || call.respondAsync === true || !isNested(call.headers)) return;

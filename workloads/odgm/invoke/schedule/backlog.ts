@@ -12,6 +12,7 @@ import {
 
 import type { Time } from "../../base/timers.ts";
 import type { DamageGuard } from "../../storage/damage-guard.ts";
+import { NO_CODE } from "../durable/workflow-rules.ts";
 import type { AttemptKind } from "./budget.ts";
 import type { FindClass, LedPartition, Standing } from "./due-call.ts";
 import { standingOf } from "./due-call.ts";
@@ -128,7 +129,7 @@ export class Backlog {
     if (name !== id) return firstSend(reader, name, nowMs, this.#marks);
     const call = findPendingCall(reader, id);
     if (call === undefined) return undefined;
-    const revision = this.at.collection.functions.find(call.fn)?.codeRevision;
+    const revision = this.at.collection.functions.find(call.fn)?.codeRevision ?? NO_CODE;
     return isDue(call, nowMs, revision) ? { id, call } : undefined;
   }
 

@@ -1,6 +1,7 @@
 import type { ListedInvocation } from "#workloads/core/grid/invocations/index.ts";
 import {
   AHEAD_MS_MAX,
+  INVOCATION_KINDS,
   mayBeDueEarly,
   parseIndexKey,
   timeText,
@@ -42,7 +43,7 @@ export class DueIndex {
   #patrol = START;
   /**
    * The position of a cyclic scan of the future entries, which finds calls that a wrong clock has
-   * stored there.
+   * stored there, and workflows whose code has changed.
    */
   #ahead = START;
   readonly #refills = new Set<Refill>();
@@ -112,7 +113,9 @@ export class DueIndex {
    * number.
    */
   patrolAhead(nowMs: number, limit: number): number {
-    const first = { id: "", atMs: Math.floor(nowMs) + AHEAD_MS_MAX };
+    // Other code makes a workflow due at once, however short its pause is.
+    const leadMs = this.#kind === INVOCATION_KINDS.waiting ? AHEAD_MS_MAX : 1;
+    const first = { id: "", atMs: Math.floor(nowMs) + leadMs };
     const page: ListedInvocation[] = [];
     for (const { key } of this.#scan(this.#ahead.atMs < first.atMs ? first : this.#ahead)) {
       if (page.push(parseIndexKey(key)) === limit) break;

@@ -16,6 +16,8 @@ import { migrationsOf } from "../state/migrations.ts";
 const MARK = Symbol.for("oaas.index");
 /** Changes every part of a date, from its millisecond to its year. */
 const SHIFT_MS = 400 * 86_400_000 + 3_661_001;
+/** This many new objects reveal an initial value that chance picks from a few. */
+const SAMPLES = 256;
 
 /** An item of `static indexes`, which {@link index} returns. */
 export interface Index {
@@ -71,7 +73,8 @@ export function indexesOf(target: new () => object): readonly IndexDefinition[] 
   const items = Object.entries(indexes ?? {}).filter(([, item]) => isIndex(item));
   if (items.length === 0) return [];
   if (items.length > INDEXES_MAX) throw new Error(`a class has at most ${INDEXES_MAX} indexes`);
-  const objects = [new target(), runShifted(SHIFT_MS, () => new target())] as const;
+  const samples = Array.from({ length: SAMPLES }, () => new target());
+  const objects = [runShifted(SHIFT_MS, () => new target()), ...samples];
   const known = migrationsOf(target).length;
   return items.map(([name, item]) => {
     const { fields, migrations } = item as Index;
@@ -91,7 +94,7 @@ function isIndex(value: unknown): value is Index {
 function definitionOf(
   name: string,
   fields: readonly string[],
-  [object, later]: readonly [object, object],
+  objects: readonly object[],
 ): IndexDefinition {
   if (!isIndexName(name)) throw new Error(`index "${name}" must be named like a variable`);
   const count = new Set(fields).size;
@@ -99,8 +102,8 @@ function definitionOf(
     throw new Error(`index ${name} must have 1 to ${INDEX_FIELDS_MAX} different fields`);
   }
   const initial = fields.map((field) => {
-    const [json, other] = [object, later].map((one) => initialOf(name, one, field));
-    return json !== undefined && json === other ? json : "null";
+    const [json = "null", ...others] = new Set(objects.map((one) => initialOf(name, one, field)));
+    return others.length === 0 ? json : "null";
   });
   const definition = { name, fields, initial };
   if (isDefinition(definition)) return definition;

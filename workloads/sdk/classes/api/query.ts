@@ -70,7 +70,7 @@ export interface QueryPage<T> {
  *   state = "new";
  *   day = "";
  *
- *   @method({ stateless: true })
+ *   @method({ stateless: true, readonly: true })
  *   async unpaid(day: string) {
  *     const where = { state: "unpaid", day: { lte: day } };
  *     const { items } = await query<Booking>("shop.Booking", "byDay", { where });

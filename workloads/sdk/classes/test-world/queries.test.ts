@@ -114,6 +114,15 @@ describe("the indexes of a class", () => {
     });
   });
 
+  it("have null for an initial value that is usually the same", () => {
+    let made = 0;
+    class Trial {
+      static indexes = { byGroup: index("group") };
+      group = (made += 1) % 50 === 0 ? "test" : "control";
+    }
+    expect(indexesOf(Trial)).toMatchObject([{ initial: ["null"] }]);
+  });
+
   it.each([
     [{ a: index("missing") }, "which is not a field"],
     [{ a: index("rows") }, "which is not a text"],

@@ -16,7 +16,8 @@ import type { Task } from "../steps/task.ts";
 const STUCK_MS = 1_000;
 const NAMED_MAX = 3;
 const FIX =
-  "restore the code up to there, and put the change into a workflow of another name; " +
+  "restore the code up to there, with the arguments of its calls, " +
+  "and put the change into a workflow of another name; " +
   "if the code is unchanged, put every pause, time and random value into a step";
 
 /** The error of an attempt whose code has not reached the recorded steps. */
