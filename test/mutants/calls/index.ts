@@ -4,6 +4,7 @@ import type { Mutant } from "#hack/mutants/model.ts";
 
 import { COMMITS_MUTANTS } from "./commits.ts";
 import { HOST_MUTANTS } from "./host.ts";
+import { INDEXES_MUTANTS } from "./indexes.ts";
 import { TURNS_MUTANTS } from "./turns.ts";
 import { WORKFLOWS_MUTANTS } from "./workflows.ts";
 
@@ -13,4 +14,5 @@ export const CALLS_MUTANTS: readonly Mutant[] = [
   ...HOST_MUTANTS,
   ...COMMITS_MUTANTS,
   ...WORKFLOWS_MUTANTS,
+  ...INDEXES_MUTANTS,
 ];

@@ -13,8 +13,8 @@ import { STORIES } from "./program/stories.ts";
 const WORKER = join(import.meta.dirname, "../run/worker.ts");
 const MUTANT_HOOK = join(import.meta.dirname, "../../../hack/mutants/hook.mjs");
 const SEEDS = [1, 2, 3, 4, 5, 6];
-/** The plans of the story `workflows` are random, so it takes more seeds to meet all its cases. */
-const WORKFLOW_SEEDS = 20;
+/** The stories `workflows` and `indexes` are random, so they need more seeds. */
+const RANDOM_SEEDS = 20;
 
 let worker: ChildProcess;
 
@@ -44,11 +44,15 @@ it.each(Object.keys(STORIES))("the story %s keeps the contract", async (story) =
   }
 });
 
-it("the story workflows keeps the contract", async () => {
-  for (let seed = 1; seed <= WORKFLOW_SEEDS; seed += 1) {
-    expect(await simulate({ story: "workflows", seed })).toMatchObject({ seed, violations: [] });
-  }
-});
+it.each(["workflows", "indexes"])(
+  "the story %s keeps the contract",
+  async (story) => {
+    for (let seed = 1; seed <= RANDOM_SEEDS; seed += 1) {
+      expect(await simulate({ story, seed })).toMatchObject({ seed, violations: [] });
+    }
+  },
+  120_000,
+);
 
 it.each([
   ["Basic", 1],

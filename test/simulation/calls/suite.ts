@@ -8,18 +8,19 @@ import { flowViolationsOf } from "./check/workflows.ts";
 import type { Product, Versions } from "./cluster/product.ts";
 import { loadProduct } from "./cluster/product.ts";
 import { replaceGlobals } from "./machine/globals.ts";
-import { describeFlows, describePlan } from "./program/describe.ts";
+import { describeFlows, describeIndexes, describePlan } from "./program/describe.ts";
 import { flowPlan } from "./program/flows.ts";
 import { asUpgrade, generatePlan } from "./program/generate.ts";
 import type { History } from "./program/history.ts";
+import { indexPlan } from "./program/index-plan.ts";
 import type { Plan } from "./program/plan.ts";
 import { FAULT_KINDS } from "./program/plan.ts";
 import { shrink } from "./program/shrink.ts";
 import { storyPlan } from "./program/stories.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
-/** The remainders, modulo 20, of the seeds with workflows. They spare the regressions of calls. */
-const WORKFLOW_SEEDS = [10, 12, 15, 17];
+/** The remainders, modulo 20, of the seeds of each story. They spare the regressions of calls. */
+const SHARES = { workflows: [10, 12, 15, 17], indexes: [2, 18] };
 const products = new Map<string, Product>();
 
 // The order matters: modules keep references to what these two calls replace.
@@ -28,6 +29,7 @@ const own = await loadProduct(ROOT);
 const { runPlan } = await import("./cluster/scenario.ts");
 const { directYear, yearPlan } = await import("./cluster/year.ts");
 const { FlowDirector } = await import("./cluster/workflows.ts");
+const { IndexDirector } = await import("./cluster/indexes.ts");
 
 async function productAt(root: string): Promise<Product> {
   const product = products.get(root) ?? (await loadProduct(root));
@@ -61,10 +63,20 @@ async function runWorkflows(seed: number, traceAll: boolean): Promise<SeedReport
   return { seed, violations: flowViolationsOf(plan, history), trace, ...summaryOf(history) };
 }
 
-/** A fifth of the seeds have workflows, unless an option asks for a program of calls. */
-function hasWorkflows({ seed, story, steps, sources }: SeedOptions): boolean {
-  if (story !== undefined) return story === "workflows";
-  return WORKFLOW_SEEDS.includes(seed % 20) && steps === undefined && sources === undefined;
+async function runIndexes(seed: number, traceAll: boolean): Promise<SeedReport> {
+  const plan = indexPlan(seed);
+  const versions = { own, first: own };
+  const history = await runPlan(versions, plan, traceAll, (_versions, _plan, fresh) =>
+    new IndexDirector(versions, plan, fresh, traceAll).direct(),
+  );
+  const trace = traceAll ? [...describeIndexes(plan), ...history.trace] : [];
+  return { seed, violations: history.problems, trace, ...summaryOf(history) };
+}
+
+/** Some seeds run a random story, unless an option asks for a program of calls. */
+function storyOf({ seed, story, steps, sources }: SeedOptions): string | undefined {
+  if (story !== undefined || steps !== undefined || sources !== undefined) return story;
+  return Object.entries(SHARES).find(([, remainders]) => remainders.includes(seed % 20))?.[0];
 }
 
 function summaryOf(history: History): Pick<SeedReport, "faults" | "writes" | "digest"> {
@@ -75,14 +87,16 @@ function summaryOf(history: History): Pick<SeedReport, "faults" | "writes" | "di
   return {
     faults,
     writes: history.objects.flatMap(({ log }) => log).length,
-    digest: hash("sha256", JSON.stringify([course, history.objects])).slice(0, 16),
+    digest: hash("sha256", JSON.stringify([course, history.objects, history.queries])).slice(0, 16),
   };
 }
 
 async function runSeed(options: SeedOptions): Promise<SeedReport> {
-  const { seed, steps, story, sources, traceAll = false } = options;
+  const { seed, steps, sources, traceAll = false } = options;
+  const story = storyOf(options);
   if (story === "year") return runYear(seed);
-  if (hasWorkflows(options)) return runWorkflows(seed, traceAll);
+  if (story === "workflows") return runWorkflows(seed, traceAll);
+  if (story === "indexes") return runIndexes(seed, traceAll);
   const versions = { own, first: sources === undefined ? own : await productAt(sources) };
   const generated =
     story === undefined ? generatePlan(seed, steps, options.upgrades) : storyPlan(story, seed);

@@ -42,19 +42,25 @@ export class Faults {
 
   /** Triggers the faults that wait for this moment. Runs in the runner. */
   onRun(run: Run, on: Fault["on"]): void {
-    const { kernel } = machine();
     if (on === "start") this.#noteFailover(run);
     for (const fault of this.#waiting) {
       if (fault.call !== run.call.id || fault.on !== on) continue;
       this.#waiting.delete(fault);
-      this.active += 1;
       const caller = this.#history.runs.findLast(({ invokes, sends }) =>
         [...invokes, ...sends].some(({ path }) => path === run.path),
       );
-      kernel.at(kernel.nowMs + fault.delayMs, kernel.director, () => {
-        this.#record(fault, fault.hitsCaller ? (caller ?? run) : run).catch(kernel.onCrash);
-      });
+      const { call, member } = fault.hitsCaller ? (caller ?? run) : run;
+      this.begin(fault, call.object, member);
     }
+  }
+
+  /** Injects a fault after its delay. It hits the pods of the object, of which `leader` leads. */
+  begin(fault: Fault, object: number, leader: string | undefined): void {
+    const { kernel } = machine();
+    this.active += 1;
+    kernel.at(kernel.nowMs + fault.delayMs, kernel.director, () => {
+      this.#record(fault, object, leader).catch(kernel.onCrash);
+    });
   }
 
   /** Drops the faults that were not triggered. */
@@ -68,16 +74,18 @@ export class Faults {
     if (last !== undefined && last.member !== run.member) failovers.push(run.startMs);
   }
 
-  async #record(fault: Fault, run: Run): Promise<void> {
-    const { members } = this.#cluster.of(run.call.object);
-    const leader = run.member;
+  async #record(fault: Fault, object: number, leader: string | undefined): Promise<void> {
+    const { members } = this.#cluster.of(object);
     const member = members.find(({ process }) => process.name === leader) ?? members[0];
-    const startMs = performance.now();
-    const span: History["faults"][number] = { kind: fault.kind, object: run.call.object, startMs };
+    const span: History["faults"][number] = {
+      kind: fault.kind,
+      object,
+      startMs: performance.now(),
+    };
     this.#history.faults.push(span);
-    this.#history.note(`FAULT ${fault.kind} at r${run.id}, ${leader}`);
+    this.#history.note(`FAULT ${fault.kind} at object ${object}, ${leader}`);
     try {
-      if (member !== undefined) await this.#inject(fault, run.call.object, member);
+      if (member !== undefined) await this.#inject(fault, object, member);
     } finally {
       span.endMs = performance.now();
       this.#history.note(`FAULT ${fault.kind} is over`);

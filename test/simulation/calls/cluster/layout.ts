@@ -6,6 +6,7 @@ import { CollectionSpecSchema, PartitionAssignmentSchema } from "#api/gen/oaas-a
 import type { ClsRouting } from "#api/gen/oprc-route_pb.ts";
 import { ClsRoutingSchema, Partitioning } from "#api/gen/oprc-route_pb.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+import { encodeClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import { callTimeoutOf } from "#api/workload/oaas/classes/code.ts";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 import { STORED_CALLS_OPTION } from "#api/workload/oaas/programs/options.ts";
@@ -66,7 +67,7 @@ export function assignmentOf(
 export function specOf(
   index: number,
   cls: ClassPlan,
-  { hasTinyLimits, isDev, hasWorkflows }: Plan,
+  { hasTinyLimits, isDev, hasWorkflows, settings }: Plan,
 ): CollectionSpec {
   const collection = CLASSES[index] ?? "";
   const method = {
@@ -90,6 +91,7 @@ export function specOf(
     shardType: cls.shardType,
     objectIds: "Exact",
     persistent: true,
+    resolvedClassJson: index === 0 && settings !== undefined ? encodeClassSettings(settings) : "",
     options: hasTinyLimits ? { logEntriesMax: "8", [STORED_CALLS_OPTION]: "2" } : {},
     members: ordinalsOf(cls).map((ordinal) => ({
       id: BigInt(ordinal + 1),

@@ -9,18 +9,23 @@ import {
   SlotMoveSchema,
   SlotMoveState,
 } from "#api/gen/oaas-admin_pb.ts";
+import type { ClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
+import { encodeClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
+import { machine } from "../machine/globals.ts";
 import type { ClassPlan, Plan } from "../program/plan.ts";
 import { isUpgrade } from "../program/plan.ts";
 import { assignmentOf, callFormatOf, endpointOf, ordinalsOf, specOf } from "./layout.ts";
-import { eventually } from "./polling.ts";
+import { eventually, orFailure } from "./polling.ts";
 
 const CALL = { timeoutMs: 2_000 };
+/** New settings reach the members up to this far apart. */
+const SKEW_MS = 600;
 
 /** The operator of one class. It runs in the director process. */
 export class Operator {
@@ -31,6 +36,7 @@ export class Operator {
   readonly #publish: () => void;
   readonly #admins: readonly GrpcClient<typeof OdgmAdmin>[];
   readonly #moves = new SerialQueue();
+  readonly #changes = new SerialQueue();
 
   /** `publish` tells the gateway that `spec` has changed. */
   constructor(index: number, cls: ClassPlan, plan: Plan, publish: () => void) {
@@ -70,6 +76,32 @@ export class Operator {
     });
   }
 
+  /** Replaces the settings of the class, also during a move. */
+  configure(settings: ClassSettings): Promise<void> {
+    return this.#change({ resolvedClassJson: encodeClassSettings(settings) }, SKEW_MS);
+  }
+
+  /** Runs the work after the moves that have begun, and before further ones. */
+  withoutMoves(work: () => Promise<void>): Promise<void> {
+    return this.#moves.run(work);
+  }
+
+  /** The partition that has the object. */
+  partitionOf(objectId: string): number {
+    return this.#rangeOf(slotOf(xxh3, objectId)).partition;
+  }
+
+  /** The ordinal of a member that says that it leads the object's partition, or else 0. */
+  async leaderOf(objectId: string): Promise<number> {
+    const wanted = this.partitionOf(objectId);
+    const ask = async (admin: GrpcClient<typeof OdgmAdmin>): Promise<boolean> => {
+      const status = await orFailure(admin.getStatus({}, { timeoutMs: 20 }));
+      const shards = "shards" in status ? status.shards : [];
+      return shards.some(({ leader, partition }) => leader && partition === wanted);
+    };
+    return Math.max(0, (await Promise.all(this.#admins.map(ask))).indexOf(true));
+  }
+
   /** Makes a member hand over the partitions that it leads. */
   async resign(ordinal: number): Promise<void> {
     await eventually("a resignation", async () =>
@@ -82,8 +114,7 @@ export class Operator {
     return this.#moves.run(async () => {
       const { slots, partitions, generation: id } = this.spec;
       const first = slotOf(xxh3, objectId);
-      const range = slots.find((one) => one.first <= first && first <= one.last);
-      assert(range !== undefined, "every slot is assigned");
+      const range = this.#rangeOf(first);
       const { partition: from, last } = range;
       const to = partitions.length;
       const advance = async (state: SlotMoveState, goal: SlotMoveProgress, change = {}) => {
@@ -109,14 +140,26 @@ export class Operator {
     });
   }
 
-  async #change(change: Partial<CollectionSpec>): Promise<void> {
-    await this.#apply({ ...this.spec, ...change, generation: this.spec.generation + 1n });
-    this.#publish();
+  #rangeOf(slot: number): CollectionSpec["slots"][number] {
+    const range = this.spec.slots.find(({ first, last }) => first <= slot && slot <= last);
+    assert(range !== undefined, "every slot is assigned");
+    return range;
   }
 
-  async #apply(spec: CollectionSpec): Promise<void> {
+  #change(change: Partial<CollectionSpec>, skewMs = 0): Promise<void> {
+    return this.#changes.run(async () => {
+      await this.#apply({ ...this.spec, ...change, generation: this.spec.generation + 1n }, skewMs);
+      this.#publish();
+    });
+  }
+
+  async #apply(spec: CollectionSpec, skewMs = 0): Promise<void> {
+    const { kernel } = machine();
     await Promise.all(
-      this.#admins.map((admin) => eventually("a generation", () => admin.apply({ spec }, CALL))),
+      this.#admins.map(async (admin) => {
+        if (skewMs > 0 && kernel.rng.next() < 0.3) await kernel.sleep(kernel.between(0, skewMs));
+        await eventually("a generation", () => admin.apply({ spec }, CALL));
+      }),
     );
     this.spec = spec;
   }

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import type * as GatewayEnv from "#api/workload/oaas/programs/gateway.ts";
 import type * as OdgmEnv from "#api/workload/oaas/programs/odgm.ts";
 import { pathInRelease } from "#test/support/moved-files.ts";
+import type * as Indexes from "#workloads/core/grid/indexes/indexes.ts";
 import type * as Gateway from "#workloads/gateway/program.ts";
 import type * as Table from "#workloads/gateway/routing/table.ts";
 import type * as MemberTime from "#workloads/odgm/base/member-clock.ts";
@@ -54,6 +55,10 @@ export async function loadProduct(root: string) {
   const purges = { areFrequent: false };
   // Releases up to 28b0dd5a do not purge.
   if (existsSync(join(root, PURGES))) pacePurges(await load<typeof Purges>(PURGES), purges);
+  // With few objects per step, writes and faults meet an index that is partly built.
+  if (existsSync(join(root, INDEXES))) {
+    Object.assign((await load<typeof Indexes>(INDEXES)).STEP, { records: 2 });
+  }
   const { randomText } = await load<typeof RandomText>("workloads/odgm/base/random-text.ts");
   return {
     ...(await load<typeof OdgmEnv>("api/workload/oaas/programs/odgm.ts")),
@@ -106,6 +111,7 @@ function divideClock({ memberClock, MemberClock }: typeof MemberTime): void {
   }
 }
 
+const INDEXES = "workloads/core/grid/indexes/indexes.ts";
 const PURGES = "workloads/odgm/shards/purge.ts";
 const PURGE_STEP_MS = 30;
 

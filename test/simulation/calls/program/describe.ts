@@ -1,6 +1,7 @@
 // A plan as text, for the head of a trace.
 import type { FlowPlan } from "./flows.ts";
 import { flowsOf } from "./flows.ts";
+import type { IndexPlan } from "./index-plan.ts";
 import type { Action, Call, Plan } from "./plan.ts";
 
 /** One line for the cluster, and one for each request and fault. */
@@ -43,4 +44,9 @@ export function describeFlows({ flows, ...plan }: FlowPlan): readonly string[] {
       ...actions.map((action) => `  ${JSON.stringify(action, brief)}`),
     ]);
   return [...describePlan(plan), ...lines];
+}
+
+/** {@link describePlan}, and a line for each event. */
+export function describeIndexes({ events, ...plan }: IndexPlan): readonly string[] {
+  return [...describePlan(plan), ...events.map((event) => `event ${JSON.stringify(event)}`)];
 }

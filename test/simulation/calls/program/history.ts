@@ -86,6 +86,8 @@ export class History {
   readonly reads: { object: number; startMs: number; endMs: number; seen: readonly number[] }[] =
     [];
   readonly effects: Effect[] = [];
+  /** The queries with their times and outcomes, as text. */
+  readonly queries: string[] = [];
   /** Each fault names an object whose pods it has hit. */
   readonly faults: (Span & { readonly kind: Fault["kind"]; readonly object: number })[] = [];
   /** When an object first ran on another member. Raft also hands over without a fault. */

@@ -1,4 +1,5 @@
 // The plan of a seed, as plain data: the cluster, the programs that clients call, and the faults.
+import type { ClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 
 /** The classes, one per package. */
 export const CLASSES = ["shop.Cart", "bank.Account"] as const;
@@ -126,6 +127,8 @@ export interface Plan {
   readonly startsAhead?: boolean;
   /** Whether the classes have the methods of flow-interpreter.ts. */
   readonly hasWorkflows?: boolean;
+  /** The settings of the first class in its first generation. */
+  readonly settings?: ClassSettings;
   readonly requests: readonly Request[];
   readonly faults: readonly Fault[];
 }

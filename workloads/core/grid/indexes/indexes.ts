@@ -31,7 +31,7 @@ import { decodeField, storedFields } from "./stored-fields.ts";
 import { unmigratedPositionOf } from "./unmigrated.ts";
 
 /** One step indexes or deletes this many records, and ends early after reading this many bytes. */
-const STEP = { records: 500, bytes: 4 * 1024 * 1024 };
+export const STEP = { records: 500, bytes: 4 * 1024 * 1024 };
 
 /** The newest records of a partition, and its newest objects, which may not be among those yet. */
 export interface IndexWriter {
