@@ -11,6 +11,7 @@ import { readCatalog, unmigratedObjects } from "#workloads/core/grid/indexes/ind
 import { responseStatus } from "#workloads/core/net/rest/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
+import type { Time } from "../base/timers.ts";
 import { ownPrincipal, withPrincipal } from "../meta/principals.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
 import { timeLimitMsOf } from "./call-checks.ts";
@@ -30,6 +31,8 @@ const BATCH = 16;
 const TURN_WAIT_MS = 1_000;
 /** A partition logs at most one failure in this time. */
 const WARN_MS = 60_000;
+
+type Host = DurableHost & { readonly time: Time };
 
 interface Progress {
   /** The last object of this pass; empty at its start. */
@@ -53,14 +56,14 @@ export interface MigrationParts {
 
 /** Passes over the unmigrated objects of each led partition, until there are none. */
 export class IndexMigrations {
-  readonly #host: DurableHost;
+  readonly #host: Host;
   readonly #parts: MigrationParts;
   readonly #guard: DamageGuard;
   readonly #progress = new WeakMap<LedPartition["shard"], Progress>();
   readonly #stop: CancelTimer;
   #isClosed = false;
 
-  constructor(host: DurableHost, parts: MigrationParts) {
+  constructor(host: Host, parts: MigrationParts) {
     this.#host = host;
     this.#parts = parts;
     this.#guard = new DamageGuard(host.log);
