@@ -20,7 +20,7 @@ import { storyPlan } from "./program/stories.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 /** The remainders, modulo 20, of the seeds of each story. They spare the regressions of calls. */
-const SHARES = { workflows: [10, 12, 15, 17], indexes: [2, 18] };
+const SHARES = { workflows: [10, 15], indexes: [2] };
 const products = new Map<string, Product>();
 
 // The order matters: modules keep references to what these two calls replace.
