@@ -12,6 +12,11 @@ import { S3_REGION } from "#api/workload/s3/s3.ts";
 /** The File keys and bucket settings of a class, as the grid receives them. */
 export type ClassFiles = Pick<ClassBody, "keys" | "files">;
 
+interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
 interface Bucket {
   readonly endpoint: string;
   close(): Promise<void>;
@@ -25,10 +30,12 @@ export class DevFiles {
   /** Where the grid finds the keys of the bucket. */
   readonly secretsDir: string;
   readonly #folder: string;
+  readonly #listen: Address;
   readonly #log: Logger;
   #bucket: Bucket | undefined;
 
-  constructor(folder: string, log: Logger) {
+  constructor(folder: string, listen: Address, log: Logger) {
+    this.#listen = listen;
     this.#folder = folder;
     this.#log = log;
     this.secretsDir = join(folder, "secrets");
@@ -76,7 +83,7 @@ export class DevFiles {
     ];
     const gateway = await startStandalone({
       folder: join(this.#folder, "bucket"),
-      listen: { host: "127.0.0.1", port: 0 },
+      listen: this.#listen,
       ...keys,
       buckets: [{ name: BUCKET, cors }],
       log: this.#log,

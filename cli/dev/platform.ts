@@ -65,15 +65,19 @@ export async function startPlatform(options: {
   readonly dataDir: string;
   /** The folder in which the bucket of File keys is stored. */
   readonly filesDir: string;
+  /** The address at which the gateway and the bucket listen. Default: loopback. */
+  readonly host?: string | undefined;
   readonly port: number;
+  /** The port of the bucket. Default: a free one. */
+  readonly filesPort?: number | undefined;
   /** Names by which the gateway may be called, besides localhost. */
   readonly allowedHosts?: readonly string[] | undefined;
   readonly rules: DevRules;
   readonly log: Logger;
   readonly onStoreFailure: (cause: unknown) => void;
 }): Promise<Platform> {
-  const { dataDir, port, log, onStoreFailure } = options;
-  const files = new DevFiles(options.filesDir, log);
+  const { dataDir, host = LOOPBACK, port, filesPort = 0, log, onStoreFailure } = options;
+  const files = new DevFiles(options.filesDir, { host, port: filesPort }, log);
   const grid = parseOdgmEnv({
     [ODGM_ENV.dataDir]: dataDir,
     [ODGM_ENV.listen]: `${LOOPBACK}:0`,
@@ -106,7 +110,7 @@ export async function startPlatform(options: {
     callers: gatewayCallers(callers, () => routes.hasInvalidRules),
     hostProblem: hostCheck(options.allowedHosts ?? []),
   };
-  const gateway = await openGateway(port, embedding, log);
+  const gateway = await openGateway(host, port, embedding, log);
   return {
     port: gateway.port,
     dataService: `${LOOPBACK}:${odgm.ports.grpc}`,
@@ -132,8 +136,13 @@ export async function startPlatform(options: {
   };
 }
 
-async function openGateway(port: number, embedding: Embedding, log: Logger): Promise<Gateway> {
-  const address = `${LOOPBACK}:${port}`;
+async function openGateway(
+  host: string,
+  port: number,
+  embedding: Embedding,
+  log: Logger,
+): Promise<Gateway> {
+  const address = `${host}:${port}`;
   // The settings of a standalone gateway need no certificates and start no health server.
   const entry = parseGatewayEnv({
     [GATEWAY_ENV_PREFIX + GATEWAY_ENV.listen]: address,

@@ -21,8 +21,12 @@ import { SpareHost } from "./spare-host.ts";
 export interface ServerOptions {
   /** The folder for objects and files. It is created if it does not exist. */
   readonly state: string;
+  /** The address at which the gateway and the bucket listen. Default: loopback. */
+  readonly host?: string | undefined;
   /** 0 picks a free port. */
   readonly port: number;
+  /** The port of the bucket for File keys. Default: a free one. */
+  readonly filesPort?: number | undefined;
   /** Names by which the gateway may be called, besides localhost. */
   readonly allowedHosts?: readonly string[] | undefined;
   /** First port for debuggers; each further class has the next one. */
@@ -53,7 +57,9 @@ export async function openServer(project: Project, options: ServerOptions): Prom
   const platform = await startPlatform({
     dataDir: join(state, "data"),
     filesDir: join(state, "files"),
+    host: options.host,
     port: options.port,
+    filesPort: options.filesPort,
     allowedHosts: options.allowedHosts,
     rules: (await loadRules(folder)).rules,
     log,

@@ -1,5 +1,5 @@
-// The embedded platform as a program of its own, for `oaas/testing`. It serves a project as it is
-// at the start. The processes of the classes run this file too, so that it is a single program.
+// The embedded platform as a program of its own, for `oaas/testing` and for `docker run`. The
+// processes of the classes run this file too, because an image has a single program.
 import { CLASS_ARGUMENT } from "./protocol.ts";
 
 if (process.argv[2] === CLASS_ARGUMENT) {

@@ -1,35 +1,26 @@
-// The owner is the test process that has started this program. The program ends when its connection
-// to the owner closes, which the operating system also does for an owner that is killed.
-import { rmSync } from "node:fs";
-
+// The owner is the test process that has started this program and holds its standard input. The
+// operating system or Docker closes that input even if the owner is killed.
 import type { StartReport } from "./protocol.ts";
-
-/** The connection to the owner. */
-export interface Owner {
-  /** Sends the result of the start. An owner that is gone misses it. */
-  report(report: StartReport): void;
-  /** Resolves when the connection has closed. */
-  readonly gone: Promise<void>;
-}
+import { REPORT_PREFIX } from "./protocol.ts";
 
 /**
- * The parent process, over Node's IPC channel. It must have started this process as the leader of a
- * process group. When this process exits, it removes the folder `state`.
+ * Shuts this process down as on SIGTERM when its owner is gone. The process must lead a process
+ * group or a container. Call this after all other listeners of "exit" are added.
  */
-export function parentOwner(state: string): Owner {
-  process.on("exit", () => {
-    rmSync(state, { recursive: true, force: true, maxRetries: 5 });
-    // The group includes the programs that classes have started.
-    if (!process.connected && process.platform !== "win32") process.kill(-process.pid, "SIGKILL");
-  });
+export function endWithOwner(): void {
   // The owner reads this output. Once it is gone, a failed write must not interrupt the shutdown.
   for (const output of [process.stdout, process.stderr]) output.on("error", () => undefined);
-  return {
-    // A send fails only if the channel has closed, which `gone` reports.
-    report: (report) => void process.send?.(report, () => undefined),
-    gone: new Promise((resolve) => {
-      if (process.connected) process.once("disconnect", resolve);
-      else resolve();
-    }),
-  };
+  const end = (): void => void process.emit("SIGTERM", "SIGTERM");
+  process.stdin.once("end", end).once("error", end).resume();
+  // The first process of a container takes all others with it, and Windows has no process groups.
+  if (process.pid === 1 || process.platform === "win32") return;
+  process.on("exit", () => {
+    // The group includes the programs that classes have started.
+    if (!process.stdin.readable) process.kill(-process.pid, "SIGKILL");
+  });
+}
+
+/** Sends the result of the start to the owner. */
+export function reportToOwner(report: StartReport): void {
+  process.stdout.write(`${REPORT_PREFIX}${JSON.stringify(report)}\n`);
 }

@@ -38,7 +38,7 @@ interface Crd {
 
 /** Loads the schema of an OPackage's spec from the CRD. */
 export async function loadSpecSchema(): Promise<Schema> {
-  // This code lies in dist/ of the npm package, and in cli/settings/ of a clone.
+  // This code lies in dist/ of the npm package, /app of the image, and cli/settings/ of a clone.
   const packaged = join(import.meta.dirname, "..", CRD);
   const path = existsSync(packaged) ? packaged : join(import.meta.dirname, "..", "..", CRD);
   const { spec } = parse(await readFile(path, "utf8")) as Crd;

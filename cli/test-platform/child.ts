@@ -1,4 +1,4 @@
-// Starts the embedded program as a child process. The child removes its data when its IPC channel
+// Starts the embedded program as a child process. The child removes its data when its input
 // closes, so a test process that is killed leaves nothing behind.
 import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
@@ -6,15 +6,12 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
-import { Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
-import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 
-import type { StartReport } from "../embedded/protocol.ts";
 import type { Launch, Launched } from "./launch.ts";
-import { START_MS, StartError, STOP_MS, within } from "./launch.ts";
+import { own } from "./owned-program.ts";
 
 /** These variables configure the test runner, and would disturb the platform. */
 const RUNNER_VARIABLES = ["NODE_OPTIONS", "NODE_TEST_CONTEXT", "WATCH_REPORT_DEPENDENCIES"];
@@ -23,36 +20,29 @@ const RUNNER_VARIABLES = ["NODE_OPTIONS", "NODE_TEST_CONTEXT", "WATCH_REPORT_DEP
 export async function launchChild({ folder, env, print }: Launch): Promise<Launched> {
   const state = resolve(tmpdir(), `oaas-test-${randomUUID()}`);
   const inherited = Object.entries(process.env).filter(([key]) => !RUNNER_VARIABLES.includes(key));
-  const child = spawn(process.execPath, [programFile(), folder, "--state", state], {
+  const args = [programFile(), "--owned", `--folder=${folder}`, "--port=0", `--state=${state}`];
+  const child = spawn(process.execPath, args, {
     env: { ...Object.fromEntries(inherited), ...env },
-    stdio: ["ignore", "pipe", "pipe", "ipc"],
     // In a process group of its own, the child outlives a kill of the test's group and cleans up.
     detached: true,
     windowsHide: true,
   });
   await once(child, "spawn");
-  const outputs = [child.stdout, child.stderr].filter((one) => one instanceof Socket);
-  const readers = outputs.map((input) => createInterface({ input }).on("line", print));
-  const ended = Promise.all([once(child, "exit"), ...readers.map((one) => once(one, "close"))]);
-  const stop = async (): Promise<void> => {
-    if (child.connected) child.disconnect();
-    await within(STOP_MS, ended);
-    killGroup(child);
-    await within(STOP_MS, ended);
-    await rm(state, { recursive: true, force: true, maxRetries: 5 });
-  };
-  const reported = once(child, "message").then(([report]) => report as StartReport);
-  const report = await within(START_MS, Promise.race([reported, ended.then(() => undefined)]));
-  if (report?.kind !== "ready") {
-    const end = child.signalCode ?? child.exitCode;
-    await stop();
-    const silence =
-      end === null ? `no answer within ${START_MS / 1000} s` : `it has ended (${end})`;
-    throw new StartError(report?.problem ?? silence);
-  }
-  // A test that forgets to stop the platform still ends, and the platform ends with it.
-  for (const handle of [child, child.channel, ...outputs]) handle?.unref();
-  return { url: `http://127.0.0.1:${report.port}`, stop };
+  // The group is killed at once, because its id can be reused later.
+  const exited = once(child, "exit").then(() => killGroup(child));
+  const { port, stop } = await own({
+    input: child.stdin,
+    outputs: [child.stdout, child.stderr],
+    print,
+    remove: async () => {
+      child.ref();
+      child.kill("SIGKILL");
+      await exited;
+      await rm(state, { recursive: true, force: true, maxRetries: 5 });
+    },
+  });
+  child.unref();
+  return { url: `http://127.0.0.1:${port}`, stop };
 }
 
 /** The bundle in the npm package, or the source in a clone. */
@@ -64,10 +54,7 @@ function programFile(): string {
 /** Ends what is left of the child's process group, such as programs that a class has started. */
 function killGroup(child: ChildProcess): void {
   // Windows has no process groups, and ends the processes that Node has started with their parent.
-  if (process.platform === "win32" || child.pid === undefined) {
-    child.kill("SIGKILL");
-    return;
-  }
+  if (process.platform === "win32" || child.pid === undefined) return;
   try {
     process.kill(-child.pid, "SIGKILL");
   } catch (cause: unknown) {

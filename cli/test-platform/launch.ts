@@ -11,6 +11,20 @@ export class StartError extends Error {
   }
 }
 
+/** How to run the platform in a container. */
+export interface ContainerOptions {
+  /**
+   * The image `embedded`, of the same version as this package. Default: the variable `OAAS_IMAGE`,
+   * or else "oaas-operator.local/embedded:dev".
+   */
+  readonly image?: string | undefined;
+  /**
+   * The folder that the container can read. It must contain the project and all that the classes
+   * import, such as the `node_modules` of a workspace. Default: the project's folder.
+   */
+  readonly mount?: string | URL | undefined;
+}
+
 /** The project to serve, and the receiver of the platform's output. */
 export interface Launch {
   /** The real, absolute path of the project. */
@@ -24,22 +38,4 @@ export interface Launched {
   readonly url: string;
   /** Ends the platform and removes its data. Call it once. */
   stop(): Promise<void>;
-}
-
-/** The time for a start, generous enough for many classes on a busy machine. */
-export const START_MS = 180_000;
-/** The time for a stop. It exceeds the bound of the program's own shutdown. */
-export const STOP_MS = 15_000;
-
-/** The result of `work`, or undefined if it takes longer than `limitMs`. */
-export async function within<T>(limitMs: number, work: Promise<T>): Promise<T | undefined> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<undefined>((resolve) => {
-    timer = setTimeout(() => resolve(undefined), limitMs);
-  });
-  try {
-    return await Promise.race([work, late]);
-  } finally {
-    clearTimeout(timer);
-  }
 }

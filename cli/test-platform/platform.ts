@@ -7,7 +7,8 @@ import { connect } from "#workloads/sdk/client/index.ts";
 import { tokenOfCaller } from "../dev/dev-token.ts";
 import { Problem } from "../problem.ts";
 import { launchChild } from "./child.ts";
-import type { Launched } from "./launch.ts";
+import { launchContainer } from "./container.ts";
+import type { ContainerOptions, Launched } from "./launch.ts";
 import { StartError } from "./launch.ts";
 
 const LINES_KEPT = 10_000;
@@ -19,6 +20,11 @@ export interface PlatformOptions {
   readonly folder?: string | URL | undefined;
   /** Variables for the classes. They take precedence over the project's `.env`. */
   readonly env?: Readonly<Record<string, string>> | undefined;
+  /**
+   * Starts the platform in a container, for which Docker and the package `testcontainers` must be
+   * installed. Default: in processes on this machine.
+   */
+  readonly container?: boolean | ContainerOptions | undefined;
   /** Receives each line that the platform and the classes print. */
   readonly onOutput?: ((line: string) => void) | undefined;
 }
@@ -50,7 +56,8 @@ export interface TestPlatform extends AsyncDisposable {
  * objects. Resolves when every class can be called. Several platforms can run at the same time, and
  * each ends with the process that has started it.
  *
- * Rejects with a {@link StartError} if a class, `oaas-rules.yaml` or `oaas.yaml` has a fault.
+ * Rejects with a {@link StartError} if a class, `oaas-rules.yaml` or `oaas.yaml` has a fault,
+ * or if something is missing that a container needs.
  *
  * @example
  * ```ts
@@ -71,8 +78,11 @@ export async function startPlatform(options: PlatformOptions = {}): Promise<Test
   const folder = await realpath(given).catch((cause: Error) => {
     throw new StartError(`the folder ${String(given)} cannot be read: ${cause.message}`, { cause });
   });
+  const { container = false, env = {} } = options;
+  const launch = { folder, env, print };
   try {
-    return platformOf(await launchChild({ folder, env: options.env ?? {}, print }), lines);
+    if (container === false) return platformOf(await launchChild(launch), lines);
+    return platformOf(await launchContainer(launch, container === true ? {} : container), lines);
   } catch (cause: unknown) {
     throw cause instanceof StartError ? explained(cause, folder, lines) : cause;
   }

@@ -1,4 +1,4 @@
-// Finds the folders that become images: those with a Dockerfile in the three program folders.
+// Finds the folders that become images: those with a Dockerfile in the program folders.
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -8,6 +8,7 @@ const PLACES = [
   { folder: "operators", prefix: "operator-" },
   { folder: "workloads", prefix: "" },
   { folder: "workloads/sdk/samples", prefix: "fn-" },
+  { folder: "cli", prefix: "" },
 ] as const;
 
 /** Every image of the repository at `root`, sorted by name. */
@@ -21,6 +22,11 @@ export async function discoverImages(root: string): Promise<readonly ImageSource
     }
   }
   return found.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Whether an image runs in a cluster. Those of the command line run on a user's machine. */
+export function isForCluster({ folder }: ImageSource): boolean {
+  return !folder.startsWith("cli/");
 }
 
 /** The images of these names, in the order of `sources`; IMAGE_UNKNOWN for any other name. */

@@ -8,10 +8,13 @@ import { encodeConfig, type ArchivedImage } from "./archive.ts";
 import type { StoredLayer } from "./base-layer.ts";
 import { parseDockerfile, type ImageDeclaration } from "./dockerfile.ts";
 import { hostProgramEntries, PACKAGES_LABEL, PROGRAMS_LABEL } from "./host-programs.ts";
-import { digestOf, packLayer } from "./layer.ts";
+import { digestOf, packLayer, type LayerEntry } from "./layer.ts";
 import type { ImageSource } from "./model.ts";
 import { nativeEntries, type PackageSource } from "./native-packages.ts";
 import type { System } from "./system.ts";
+
+/** The label that lists files of the repository, which the image has at the same path below `/`. */
+const FILES_LABEL = "io.oaas.files";
 
 /** The system and base layer that all images of one platform share. */
 export interface Platform {
@@ -31,7 +34,14 @@ export interface ReadImage {
 /** Reads the Dockerfile and bundles the program. */
 export async function readProgram(root: string, source: ImageSource): Promise<ReadImage> {
   const declaration = await readDeclaration(root, source);
-  return { name: source.name, declaration, program: await bundleProgram(root, source) };
+  const { files, nativePackages } = await bundleProgram(root, source);
+  const data = (declaration.labels[FILES_LABEL]?.split(" ") ?? []).map(
+    async (path): Promise<LayerEntry> => {
+      return { kind: "file", path, mode: 0o644, data: await readFile(join(root, path)) };
+    },
+  );
+  const program = { files: [...files, ...(await Promise.all(data))], nativePackages };
+  return { name: source.name, declaration, program };
 }
 
 /** Reads the declaration in the image's Dockerfile. */

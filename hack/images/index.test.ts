@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import tar from "tar-stream";
 
-import { archivesOf, buildImages, type BuiltImage } from "./index.ts";
+import { archivesOf, buildClusterImages, buildImages, type BuiltImage } from "./index.ts";
 
 const SMALL_PROGRAM = "/bin/true";
 const TESTDATA = join(import.meta.dirname, "testdata");
@@ -83,6 +83,19 @@ describe("buildImages", () => {
     expect(changed.archive).not.toBe(copy.archive);
     await writeFile(greeting, text);
     expect(await build(root, "two")).toEqual(copy);
+  });
+
+  it("builds an image of cli/ with its files, but not for a cluster", async () => {
+    const root = join(scratch, "with-cli");
+    await cp(join(TESTDATA, "fixture"), root, { recursive: true });
+    await cp(join(root, "workloads", "tiny"), join(root, "cli", "local"), { recursive: true });
+    await writeFile(join(root, "cli/local/Dockerfile"), "LABEL io.oaas.files=cli/note.txt\n");
+    await writeFile(join(root, "cli/note.txt"), "read at run time");
+    const options = { root, output: join(scratch, "with-cli-out"), nodePath: SMALL_PROGRAM };
+    const all = await buildImages(undefined, options);
+    expect(all.map(({ name }) => name)).toEqual(["local", "tiny"]);
+    expect(await readFile(all[0]?.archive ?? "", "latin1")).toContain("read at run time");
+    expect((await buildClusterImages(options)).map(({ name }) => name)).toEqual(["tiny"]);
   });
 
   it("puts the images of a build into one archive", async () => {

@@ -7,7 +7,7 @@ import { withProgress } from "#hack/cluster/progress.ts";
 
 import { writeArchive, type ArchivedImage } from "./archive.ts";
 import { ensureBaseLayer, type StoredLayer } from "./base-layer.ts";
-import { discoverImages, selectImages } from "./discover.ts";
+import { discoverImages, isForCluster, selectImages } from "./discover.ts";
 import { packImage, readProgram } from "./image.ts";
 import { digestOf } from "./layer.ts";
 import { repositoryOf, type BuiltImage } from "./model.ts";
@@ -50,6 +50,17 @@ export async function buildImages(
 ): Promise<readonly BuiltImage[]> {
   const say = (line: string): void => options.say?.(line);
   return await withProgress(say, "building images", () => build(names, options));
+}
+
+/** Builds all images that run in a cluster, like {@link buildImages}. */
+export async function buildClusterImages(
+  options: BuildOptions = {},
+): Promise<readonly BuiltImage[]> {
+  const sources = await discoverImages(resolve(options.root ?? REPOSITORY_ROOT));
+  return await buildImages(
+    sources.filter(isForCluster).map(({ name }) => name),
+    options,
+  );
 }
 
 async function build(

@@ -10,7 +10,7 @@ const ROOT_MANIFEST = {
   bin: { oaas: "bin/oaas.mjs" },
   exports: { "./runtime": "./controllers/runtime/index.ts" },
   dependencies: { undici: "8.0.0", "@scope/thing": "1.0.0", unused: "9.9.9" },
-  devDependencies: { "kubernetes-types": "1.30.0", jest: "30.0.0" },
+  devDependencies: { "kubernetes-types": "1.30.0", jest: "30.0.0", testcontainers: "12.0.0" },
 };
 
 describe("the manifest of the package", () => {
@@ -40,6 +40,15 @@ describe("the manifest of the package", () => {
       readonly dependencies: object;
     };
     expect(Object.keys(dependencies)).toHaveLength(3);
+  });
+
+  it("leaves the installation of testcontainers to the user", () => {
+    const packed = packedManifest(ROOT_MANIFEST, ["testcontainers"]);
+    expect(packed).toHaveProperty("dependencies", {});
+    expect(packed).toMatchObject({
+      peerDependencies: { testcontainers: "^12.0.0" },
+      peerDependenciesMeta: { testcontainers: { optional: true } },
+    });
   });
 
   it("is refused if an import is no dependency of ours", () => {

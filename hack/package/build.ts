@@ -51,6 +51,9 @@ const BUNDLES = "dist";
  */
 const LEFT_OUT: ReadonlySet<string> = new Set(["@automerge/automerge"]);
 
+/** Packages that are imported only on demand, and that a user who needs them installs. */
+const OPTIONAL_PEERS: readonly string[] = ["testcontainers"];
+
 /** Imports between units (`#api/...ts`) are not rewritten, as the manifest's `imports` do that. */
 const NOT_REWRITTEN = 2877;
 
@@ -183,11 +186,13 @@ function javaScriptOf(path: string): string {
 export function packedManifest(manifest: RootManifest, specifiers: readonly string[]): object {
   const known = { ...manifest.devDependencies, ...manifest.dependencies };
   const names = [...new Set(specifiers.flatMap(packageOf))].filter((name) => !LEFT_OUT.has(name));
-  const dependencies = names.sort().map((name) => {
+  const versions = names.sort().map((name) => {
     const version = known[name];
     if (version === undefined) throw new PackageError(`${name} is imported, but no dependency`);
-    return [name, version];
+    return [name, version] as const;
   });
+  const dependencies = versions.filter(([name]) => !OPTIONAL_PEERS.includes(name));
+  const peers = versions.filter(([name]) => OPTIONAL_PEERS.includes(name));
   const exported = Object.entries(manifest.exports).map(([entry, file]) => [
     entry,
     { types: file.replace(/\.ts$/, ".d.ts"), default: javaScriptOf(file) },
@@ -205,6 +210,8 @@ export function packedManifest(manifest: RootManifest, specifiers: readonly stri
     ),
     bin: manifest.bin,
     dependencies: Object.fromEntries(dependencies),
+    peerDependencies: Object.fromEntries(peers.map(([name, version]) => [name, `^${version}`])),
+    peerDependenciesMeta: Object.fromEntries(peers.map(([name]) => [name, { optional: true }])),
   };
 }
 

@@ -4,6 +4,11 @@ import type { TidyException } from "./model.ts";
 /** The accepted breaches, sorted by path. */
 export const EXCEPTIONS: readonly TidyException[] = [
   {
+    rule: "packages",
+    path: "cli/test-platform/container.ts",
+    reason: "testcontainers is an optional peer of the npm package, and is imported on demand",
+  },
+  {
     rule: "twice",
     path: "workloads/core/rawstor/ost/volumes/bodies.ts",
     reason: "the console cannot import workloads, so it has its own one-line isRecord",

@@ -4,7 +4,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { deployStorage } from "#hack/scripts/deploy/storage.ts";
-import { buildImages } from "#hack/images/index.ts";
+import { buildClusterImages } from "#hack/images/index.ts";
 import { Commits } from "#test/support/commits.ts";
 
 import { DATABASE_POD, startDatabase } from "./support/database.ts";
@@ -42,7 +42,7 @@ beforeAll(async () => {
   world = await openWorld("e2e-database");
   csi = world.kube.in("rawstor-csi");
   rawstor = world.kube.in("rawstor-system");
-  await deployStorage(world.cluster, await buildImages(), say);
+  await deployStorage(world.cluster, await buildClusterImages(), say);
   await addTargets(world.kube, DISKS);
   const head = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorVolume" };
   const spec = { size: "16Mi", deletionPolicy: "Delete" };

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { BUSYBOX_IMAGE } from "#hack/cluster/engines/local/node-config.ts";
 import { deployStorage } from "#hack/scripts/deploy/storage.ts";
-import { buildImages } from "#hack/images/index.ts";
+import { buildClusterImages } from "#hack/images/index.ts";
 import { dataPosition } from "#workloads/ost/disk/layout.ts";
 import { mayUseReservedResources } from "#workloads/platform/kernel/index.ts";
 
@@ -47,7 +47,7 @@ let guide: Runbook;
 beforeAll(async () => {
   world = await openWorld("e2e-claim");
   csi = world.kube.in("rawstor-csi");
-  const images = await buildImages();
+  const images = await buildClusterImages();
   await deployStorage(world.cluster, images, (line) => process.stderr.write(`${line}\n`));
   guide = await openGuide("volumes", world.cluster);
   await guide.run(`${APPLY}apiVersion: rawstor.io/v1alpha1`);

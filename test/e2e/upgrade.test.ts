@@ -14,7 +14,7 @@ import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { deploymentsIn, substituteImages } from "#hack/scripts/deploy/deploy.ts";
 import type { BuiltImage } from "#hack/images/index.ts";
-import { archivesOf, buildImages } from "#hack/images/index.ts";
+import { archivesOf, buildClusterImages } from "#hack/images/index.ts";
 import { REPOSITORY_HOST } from "#hack/images/model.ts";
 import { kustomize } from "#hack/release/config.ts";
 import { writeRelease } from "#hack/release/write.ts";
@@ -268,7 +268,7 @@ async function hasCallFormat(format: number): Promise<void> {
 
 it("this release goes over it by the commands of the guide, and defers new formats", async () => {
   await orLogs(cluster, async () => {
-    await loadAsVersion(await buildImages(), VERSION);
+    await loadAsVersion(await buildClusterImages(), VERSION);
     await upgrade(["--defer-new-formats"]);
     await served("upgraded");
     await transfers?.begin();

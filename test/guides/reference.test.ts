@@ -22,6 +22,7 @@ const OPTIONS: ts.CompilerOptions = {
   paths: {
     oaas: [join(ROOT, "workloads/sdk/classes/index.ts")],
     "oaas/client": [join(ROOT, "workloads/sdk/client/index.ts")],
+    "oaas/testing": [join(ROOT, "cli/test-platform/index.ts")],
     "oaas/functions": [join(ROOT, "workloads/sdk/functions.ts")],
   },
 };
@@ -48,6 +49,7 @@ function errorsOf(files: ReadonlyMap<string, string>): readonly string[] {
 it("every example of the reference compiles, and a wrong one does not", () => {
   for (const page of PAGES) expect(examplesOf(page).length).toBeGreaterThanOrEqual(3);
   const wrong = 'import { connect } from "oaas/client";\nconnect({ url: 1 });';
-  const files = new Map(PAGES.flatMap(examplesOf)).set(join(ROOT, "wrong-example.ts"), wrong);
+  const examples = [...PAGES, "docs/reference/testing.md"].flatMap(examplesOf);
+  const files = new Map(examples).set(join(ROOT, "wrong-example.ts"), wrong);
   expect(errorsOf(files)).toEqual([expect.stringMatching(/wrong-example\.ts.* TS2322: /)]);
 });

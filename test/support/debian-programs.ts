@@ -17,8 +17,11 @@ export interface UnpackedProgram {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** The program in /usr/sbin of the package with the same name. Needs no root. */
-export async function ensureDebianServer(name: string): Promise<UnpackedProgram> {
+/** The program in /usr/sbin of a package, by default the one with its name. Needs no root. */
+export async function ensureDebianServer(
+  name: string,
+  debianPackage: string = name,
+): Promise<UnpackedProgram> {
   const folder = await ensureCachedFolder(`debian-${name}`, async (scratch) => {
     const [lists, archives] = [join(scratch, "lists"), join(scratch, "archives")];
     for (const path of [lists, archives]) mkdirSync(join(path, "partial"), { recursive: true });
@@ -26,7 +29,13 @@ export async function ensureDebianServer(name: string): Promise<UnpackedProgram>
     const apt = ["apt-get", "-q", ...settings.flatMap((setting) => ["-o", setting])];
     await check(hostRunner, [...apt, "update"], DEADLINE);
     // This also fetches the libraries that the machine lacks.
-    const download = ["--download-only", "--reinstall", "--no-install-recommends", "-y", name];
+    const download = [
+      "--download-only",
+      "--reinstall",
+      "--no-install-recommends",
+      "-y",
+      debianPackage,
+    ];
     await check(hostRunner, [...apt, "install", ...download], DEADLINE);
     for (const file of readdirSync(archives).filter((one) => one.endsWith(".deb"))) {
       await check(hostRunner, ["dpkg-deb", "-x", join(archives, file), join(scratch, "root")]);

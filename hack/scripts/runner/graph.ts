@@ -10,7 +10,7 @@ const CODE = /\.(tsx?|mjs)$/;
 /** Documentation and unit tests do not count as part of a folder, except the tests of examples. */
 const NOT_SHIPPED = /\.md$|^(?!examples\/).*\.test\.ts$|\/(testing|testdata)\//;
 
-/** The folders of the programs that have an image. */
+/** The folders of the programs that have an image for clusters. */
 export const PROGRAMS = [
   ...["csi-driver", "gateway", "mds", "odgm", "ost", "runner", "s3"].map(
     (name) => `workloads/${name}`,
@@ -24,8 +24,9 @@ export const COMPUTED_USES: Readonly<Record<string, readonly string[]>> = {
   "test/integration/scripts/convert.test.ts": ["hack/convert/main.ts"],
   "test/integration/scripts/workload.test.ts": ["hack/bootstrap.mjs", "hack/scripts/workload.ts"],
   "test/guides/examples/project.ts": ["examples", "workloads/sdk/client"],
-  "test/integration/images/help.test.ts": PROGRAMS,
+  "test/integration/images/help.test.ts": [...PROGRAMS, "cli/embedded"],
   "test/integration/images/push.test.ts": PROGRAMS,
+  "test/integration/test-platform/platform.test.ts": ["cli/embedded", "crds"],
   "hack/scripts/embedded/launch.ts": ["examples/shop"],
   "test/guides/first-operator.test.ts": [
     "controllers/runtime",

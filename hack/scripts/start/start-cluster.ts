@@ -11,7 +11,7 @@ import type { Cluster } from "#hack/cluster/index.ts";
 import type { ClusterOptions } from "#hack/cluster/options.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { waitFor } from "#hack/cluster/wait.ts";
-import { archivesOf, buildImages } from "#hack/images/index.ts";
+import { archivesOf, buildClusterImages } from "#hack/images/index.ts";
 import type { BuiltImage } from "#hack/images/index.ts";
 import { applyManifest, deploySystem, readSample, SAMPLES } from "../deploy/deploy.ts";
 import { writeToClaim } from "./first-claim.ts";
@@ -72,7 +72,7 @@ export async function startCluster(options: StartOptions): Promise<void> {
   // The image of the CSI driver takes these programs from this machine.
   if (options.storage === true) await storagePrograms();
   // The images are built while the cluster starts.
-  const images = buildImages(undefined, { say });
+  const images = buildClusterImages({ say });
   images.catch(() => undefined); // `run` awaits it later.
   const cluster = await openCluster({ ...options, say });
   try {

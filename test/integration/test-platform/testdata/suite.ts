@@ -39,7 +39,11 @@ async function until(isReached: () => boolean): Promise<void> {
   assert.ok(isReached(), `not reached: ${String(isReached)}`);
 }
 
-const leftOf = (mark: string): readonly string[] => [...processesOf(mark), ...readdirSync(tmpdir())];
+/** Processes and temporary files, except the lock file that testcontainers keeps for itself. */
+function leftOf(mark: string): readonly string[] {
+  const names = readdirSync(tmpdir()).filter((name) => !/^testcontainers-.*\.lock$/.test(name));
+  return [...processesOf(mark), ...names];
+}
 
 describe("two platforms", () => {
   const mark = randomUUID();
