@@ -14,6 +14,7 @@ import type {
 } from "#api/gen/oaas-steps_pb.ts";
 import {
   EmitRequestSchema,
+  EmitResponseSchema,
   ListStepsRequestSchema,
   ListStepsResponseSchema,
   RecordStepRequestSchema,
@@ -111,7 +112,7 @@ export function answerSteps(
   if (request.$typeName === "oaas.EmitRequest") {
     if ((running ?? findStage()) === undefined) throw staleAttempt(id);
     host.streams.append({ cls: collection.name, object, fn: request.fnId, key: id }, request);
-    respond.ok([EMPTY_RESPONSE]);
+    respond.ok([takeOthers({ ...host, collection, shard }, request, settings)]);
   } else if (notes === undefined) {
     if (running === undefined || keyOfId(running.id) !== id) throw staleAttempt(id);
     return answerAttempt({ ...host, call, collection, shard, object, respond }, running, request);
@@ -124,6 +125,23 @@ export function answerSteps(
     });
   }
   return undefined;
+}
+
+/** Takes the chunks of the other workflows in a request, if their attempts run on this shard. */
+function takeOthers(
+  { collection, shard, durable, streams }: StepsHost & LocalPartition,
+  { others }: EmitRequest,
+  settings: NameSettings,
+): Uint8Array {
+  const refused = others.flatMap((other, at) => {
+    const { invocationId: id, secret, fnId: fn } = other;
+    const object = checkedId(other.objectId, collection.objectIds, settings);
+    const isRunning = durable.findAttempt({ collection, shard, id }, object)?.secret === secret;
+    if (!isRunning || collection.refusalAt(shard, object) !== undefined) return [at];
+    streams.append({ cls: collection.name, object, fn, key: id }, other);
+    return [];
+  });
+  return toBinary(EmitResponseSchema, create(EmitResponseSchema, { refused }));
 }
 
 function answerAttempt(

@@ -7,6 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
 
 import type { Logger } from "#api/base/index.ts";
+import type { EmitRequest, EmitResponse } from "#api/gen/oaas-steps_pb.ts";
 import {
   EmitRequestSchema,
   ListStepsRequestSchema,
@@ -51,6 +52,7 @@ import type {
 } from "../../object-client.ts";
 import type { FoundPage, PageRequest } from "../../object-queries.ts";
 import { OaaSError } from "../errors.ts";
+import { EmitBatches } from "./emit-batches.ts";
 import { errorOfAnswer, messageOf } from "./error-codec.ts";
 import { outcomeOf, sealFor } from "./nested/outcomes.ts";
 import { GridFiles } from "./grid-files.ts";
@@ -112,6 +114,7 @@ export class GridWorld implements HostWorld {
   readonly #others: ObjectClient;
   readonly #functions: GrpcClient<typeof OprcFunction>;
   readonly #steps: GrpcClient<typeof Steps>;
+  readonly #emits = new EmitBatches();
   readonly #files: GridFiles;
   readonly #probe: TargetProbe;
   readonly #warnings = new Warnings();
@@ -191,7 +194,10 @@ export class GridWorld implements HostWorld {
     const fields = { ...callScope(ref, callId), fnId, run, batch, items: [...items] };
     const request = create(EmitRequestSchema, fields);
     const options = { headers: handedOn(), timeoutMs: EMIT_MS };
-    await withRetries(() => this.#steps.emit(request, options).catch(throwAsObjectError), EMIT_MS);
+    const send = (one: EmitRequest): Promise<EmitResponse> => this.#steps.emit(one, options);
+    // Other calls than workflows are identified by a header, which a batch has only once.
+    if (request.secret !== "" && (await this.#emits.post({ request, send }))) return;
+    await withRetries(() => send(request).catch(throwAsObjectError), EMIT_MS);
   }
 
   async awaitCancel(ref: ObjectRef, callId: string, signal: AbortSignal): Promise<void> {

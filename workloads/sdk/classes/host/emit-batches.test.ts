@@ -1,0 +1,46 @@
+import { create } from "@bufbuild/protobuf";
+import { expect, it } from "@jest/globals";
+
+import type { EmitRequest } from "#api/gen/oaas-steps_pb.ts";
+import { EmitRequestSchema, EmitResponseSchema } from "#api/gen/oaas-steps_pb.ts";
+
+import { EmitBatches } from "./emit-batches.ts";
+
+/**
+ * Posts a request for each id. The member refuses "moved", and fails a batch that "stale" leads.
+ */
+async function postAll(ids: readonly string[], characters = 1) {
+  const batches = new EmitBatches();
+  const sent: string[] = [];
+  const send = async ({ objectId, others }: EmitRequest) => {
+    const named = others.map((one) => one.objectId);
+    sent.push([objectId, ...named].join());
+    if (objectId === "stale") throw new Error("the attempt has ended");
+    const refused = named.flatMap((id, at) => (id === "moved" ? [at] : []));
+    return await Promise.resolve(create(EmitResponseSchema, { refused }));
+  };
+  const posts = ids.map((objectId) => {
+    const fields = {
+      objectId,
+      partitionId: objectId === "far" ? 1 : 0,
+      items: [{ value: "x".repeat(characters) }],
+    };
+    return batches.post({ request: create(EmitRequestSchema, fields), send });
+  });
+  return { taken: await Promise.all(posts), sent };
+}
+
+it("sends the first request at once, and those behind it together, by partition", async () => {
+  expect(await postAll(["a", "b", "far", "moved", "c"])).toEqual({
+    taken: [true, true, true, false, true],
+    sent: ["a", "far", "b,moved,c"],
+  });
+});
+
+it("hands back every request of a batch that has failed", async () => {
+  expect((await postAll(["a", "stale", "b"])).taken).toEqual([true, false, false]);
+});
+
+it("limits the size of a batch", async () => {
+  expect((await postAll(["a", "b", "c", "d"], 100_000)).sent).toEqual(["a", "b,c", "d"]);
+});
