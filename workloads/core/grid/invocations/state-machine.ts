@@ -64,7 +64,10 @@ export function runInvocation(
   nowMs: number,
   versionOf: VersionOf = () => 0,
 ): InvocationOutcome {
-  if (command.kind !== "finish" || nowMs % FINISH_SWEEP_MS === 0) sweep(writer, nowMs);
+  if (command.kind === "step") return recordStep(command, writer, nowMs);
+  const isFrequent =
+    command.kind === "finish" || (command.kind === "accept" && command.workflow === true);
+  if (!isFrequent || nowMs % FINISH_SWEEP_MS === 0) sweep(writer, nowMs);
   switch (command.kind) {
     case "open":
       return open(command, writer, nowMs);
@@ -86,8 +89,6 @@ export function runInvocation(
       suspend({ id: command.id, call }, command, writer, { nowMs, versionOf });
       return { kind: "done" };
     }
-    case "step":
-      return recordStep(command, writer, nowMs);
     case "cancel":
     case "hasten":
       return steer(command, writer, nowMs);
@@ -272,6 +273,8 @@ function recordStep(
   nowMs: number,
 ): InvocationOutcome {
   const call = runningDurableCall(writer, command, nowMs);
+  // Released replicas sweep at every step, but never see a workflow.
+  if (call?.workflow !== true) sweep(writer, nowMs);
   if (call === undefined) return { kind: "superseded" };
   const { id, name, send } = command;
   if (hasStep(writer, id, name)) return { kind: "done" };

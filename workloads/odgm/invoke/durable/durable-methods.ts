@@ -85,7 +85,12 @@ export class DurableMethods {
     this.#host = host;
     this.#stopChecking = host.time.timers.every(CHECK_MS, () => {
       host.stages.abandonStale();
-      for (const name of this.#waiters.keys()) this.#check(name);
+      for (const [name, [first]] of this.#waiters) {
+        const { collection, object = "", id = "" } = first?.call ?? {};
+        // The running attempt of a workflow reports its end, also after a change of the leader.
+        const attempt = collection && host.stages.findAttempt(collection.name, object, id);
+        if (attempt?.secret === undefined) this.#check(name);
+      }
     });
   }
 
