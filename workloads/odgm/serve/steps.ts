@@ -59,10 +59,6 @@ import { stagingToken } from "./staged-data.ts";
 const POLLS_MAX = 64;
 /** A poll is answered after this fraction of its timeout at the latest. */
 const POLL_SHARE = 0.9;
-const CANCELLED_RESPONSE = toBinary(
-  RecordStepResponseSchema,
-  create(RecordStepResponseSchema, { cancelled: true }),
-);
 
 /** The parts of the member that serve steps. */
 export interface StepsHost {
@@ -79,6 +75,7 @@ interface LedRequest extends StepsHost, LocalPartition {
   readonly call: DataCall;
   readonly object: string;
   readonly respond: Responder;
+  readonly settings: NameSettings;
 }
 
 /** Answers a request of oaas.Steps, or forwards it to the leader. Refuses it by throwing. */
@@ -109,13 +106,14 @@ export function answerSteps(
   const { attempt: staged, notes } = findStage() ?? {};
   const named = durable.findAttempt({ collection, shard, id }, object);
   const running = named?.secret === secret ? named : staged;
+  const at = { ...host, call, collection, shard, object, respond, settings };
   if (request.$typeName === "oaas.EmitRequest") {
     if ((running ?? findStage()) === undefined) throw staleAttempt(id);
     host.streams.append({ cls: collection.name, object, fn: request.fnId, key: id }, request);
-    respond.ok([takeOthers({ ...host, collection, shard }, request, settings)]);
+    respond.ok([takeOtherChunks(at, request)]);
   } else if (notes === undefined) {
     if (running === undefined || keyOfId(running.id) !== id) throw staleAttempt(id);
-    return answerAttempt({ ...host, call, collection, shard, object, respond }, running, request);
+    return answerAttempt(at, running, request);
   } else if (step === undefined) respond.ok([listResponse({ isCancelled: false }, notes.list())]);
   else {
     notes.add(step, (failure) => {
@@ -127,21 +125,42 @@ export function answerSteps(
   return undefined;
 }
 
-/** Takes the chunks of the other workflows in a request, if their attempts run on this shard. */
-function takeOthers(
-  { collection, shard, durable, streams }: StepsHost & LocalPartition,
-  { others }: EmitRequest,
-  settings: NameSettings,
-): Uint8Array {
-  const refused = others.flatMap((other, at) => {
-    const { invocationId: id, secret, fnId: fn } = other;
-    const object = checkedId(other.objectId, collection.objectIds, settings);
-    const isRunning = durable.findAttempt({ collection, shard, id }, object)?.secret === secret;
-    if (!isRunning || collection.refusalAt(shard, object) !== undefined) return [at];
-    streams.append({ cls: collection.name, object, fn, key: id }, other);
+/** The object and attempt of another workflow in a request, if that runs on this shard. */
+function findOther({ collection, shard, durable, settings }: LedRequest, other: StepsRequest) {
+  const object = checkedId(other.objectId, collection.objectIds, settings);
+  const running = durable.findAttempt({ collection, shard, id: other.invocationId }, object);
+  const isHere = running?.secret === other.secret && !collection.refusalAt(shard, object);
+  return isHere ? { object, running } : undefined;
+}
+
+function takeOtherChunks(at: LedRequest, { others }: EmitRequest): Uint8Array {
+  const refused = others.flatMap((other, position) => {
+    const { object } = findOther(at, other) ?? {};
+    if (object === undefined) return [position];
+    at.streams.append(
+      { cls: at.collection.name, object, fn: other.fnId, key: other.invocationId },
+      other,
+    );
     return [];
   });
   return toBinary(EmitResponseSchema, create(EmitResponseSchema, { refused }));
+}
+
+/** Records the step of another workflow. `done` gets false if that has failed or is cancelled. */
+function recordOtherStep(
+  at: LedRequest,
+  other: RecordStepRequest,
+  done: (isTaken: boolean) => void,
+): void {
+  const found = other.send === undefined ? findOther(at, other) : undefined;
+  const { invocations } = at.shard;
+  if (found === undefined || invocations === undefined) return done(false);
+  const { name, result } = checkedStep(other.step);
+  const { running, object: place } = found;
+  const command = { kind: "step" as const, id: running.id, attempt: running.number, name, result };
+  invocations.run({ command, place }, (outcome) =>
+    done(!(outcome instanceof GrpcFailure) && outcome.kind === "done" && !running.isCancelled),
+  );
 }
 
 function answerAttempt(
@@ -165,10 +184,22 @@ function answerAttempt(
   const send = request.send && queuedSend(request.send, at);
   const { id, number: attempt } = running;
   const command = { kind: "step" as const, id, attempt, name, result, send };
+  const refused: number[] = [];
+  let open = 1 + request.others.length;
+  const onRecorded = (): void => {
+    if ((open -= 1) > 0) return;
+    const response = create(RecordStepResponseSchema, { cancelled: running.isCancelled, refused });
+    respond.ok([toBinary(RecordStepResponseSchema, response)]);
+  };
+  for (const [position, other] of request.others.entries()) {
+    recordOtherStep(at, other, (isTaken) => {
+      if (!isTaken) refused.push(position);
+      onRecorded();
+    });
+  }
   invocations.run({ command, place: object }, (outcome) => {
     if (outcome instanceof GrpcFailure) respond.fail(outcome);
-    else if (outcome.kind === "done")
-      respond.ok([running.isCancelled ? CANCELLED_RESPONSE : EMPTY_RESPONSE]);
+    else if (outcome.kind === "done") onRecorded();
     else respond.fail(outcome.kind === "steps-full" ? tooManySteps() : staleAttempt(keyOfId(id)));
   });
   return undefined;

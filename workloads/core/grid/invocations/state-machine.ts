@@ -39,8 +39,8 @@ import type { VersionOf } from "./workflows.ts";
 import { hasRoomForWorkflow, passWait, resumed, suspend } from "./workflows.ts";
 
 /**
- * A `finish` command sweeps expired records only if its time is a multiple of this many
- * milliseconds, because the scan costs more than the command itself.
+ * A `finish` command and the acceptance of a workflow sweep expired records only if their time is a
+ * multiple of this many milliseconds, because the scan costs more than the command itself.
  */
 const FINISH_SWEEP_MS = 7;
 /** Maximum number of expired invocations that one command deletes. */

@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
 
 import type { Logger } from "#api/base/index.ts";
-import type { EmitRequest, EmitResponse } from "#api/gen/oaas-steps_pb.ts";
+import type { EmitRequest, EmitResponse, RecordStepRequest } from "#api/gen/oaas-steps_pb.ts";
 import {
   EmitRequestSchema,
   ListStepsRequestSchema,
@@ -52,7 +52,7 @@ import type {
 } from "../../object-client.ts";
 import type { FoundPage, PageRequest } from "../../object-queries.ts";
 import { OaaSError } from "../errors.ts";
-import { EmitBatches } from "./emit-batches.ts";
+import { RequestBatches } from "./request-batches.ts";
 import { errorOfAnswer, messageOf } from "./error-codec.ts";
 import { outcomeOf, sealFor } from "./nested/outcomes.ts";
 import { GridFiles } from "./grid-files.ts";
@@ -114,7 +114,8 @@ export class GridWorld implements HostWorld {
   readonly #others: ObjectClient;
   readonly #functions: GrpcClient<typeof OprcFunction>;
   readonly #steps: GrpcClient<typeof Steps>;
-  readonly #emits = new EmitBatches();
+  readonly #emits = new RequestBatches<EmitRequest>();
+  readonly #records = new RequestBatches<RecordStepRequest>();
   readonly #files: GridFiles;
   readonly #probe: TargetProbe;
   readonly #warnings = new Warnings();
@@ -177,6 +178,14 @@ export class GridWorld implements HostWorld {
   ): Promise<{ readonly isCancelled: boolean }> {
     const fields = { step: { name, result }, ...(send && { send: queued(send) }) };
     const request = create(RecordStepRequestSchema, { ...callScope(ref, callId), ...fields });
+    // A send needs the principal in the headers of its own request.
+    if (request.secret !== "" && send === undefined) {
+      signal?.throwIfAborted();
+      const options = ownOptions();
+      const post = { request, bytes: name.length + result.byteLength };
+      const record = (one: RecordStepRequest) => this.#steps.recordStep(one, options);
+      if (await this.#records.post({ ...post, send: record })) return { isCancelled: false };
+    }
     const { cancelled } = await withRetries(() => {
       signal?.throwIfAborted();
       return this.#steps.recordStep(request, ownOptions()).catch(throwAsObjectError);
@@ -195,8 +204,9 @@ export class GridWorld implements HostWorld {
     const request = create(EmitRequestSchema, fields);
     const options = { headers: handedOn(), timeoutMs: EMIT_MS };
     const send = (one: EmitRequest): Promise<EmitResponse> => this.#steps.emit(one, options);
-    // Other calls than workflows are identified by a header, which a batch has only once.
-    if (request.secret !== "" && (await this.#emits.post({ request, send }))) return;
+    // A call that is not a workflow is identified by a header, which a batch has only once.
+    const bytes = items.reduce((sum, one) => sum + Object.values(one).join("").length, 0);
+    if (request.secret !== "" && (await this.#emits.post({ request, bytes, send }))) return;
     await withRetries(() => send(request).catch(throwAsObjectError), EMIT_MS);
   }
 

@@ -4,13 +4,13 @@ import { expect, it } from "@jest/globals";
 import type { EmitRequest } from "#api/gen/oaas-steps_pb.ts";
 import { EmitRequestSchema, EmitResponseSchema } from "#api/gen/oaas-steps_pb.ts";
 
-import { EmitBatches } from "./emit-batches.ts";
+import { RequestBatches } from "./request-batches.ts";
 
 /**
  * Posts a request for each id. The member refuses "moved", and fails a batch that "stale" leads.
  */
-async function postAll(ids: readonly string[], characters = 1) {
-  const batches = new EmitBatches();
+async function postAll(ids: readonly string[], bytes = 1) {
+  const batches = new RequestBatches<EmitRequest>();
   const sent: string[] = [];
   const send = async ({ objectId, others }: EmitRequest) => {
     const named = others.map((one) => one.objectId);
@@ -20,12 +20,8 @@ async function postAll(ids: readonly string[], characters = 1) {
     return await Promise.resolve(create(EmitResponseSchema, { refused }));
   };
   const posts = ids.map((objectId) => {
-    const fields = {
-      objectId,
-      partitionId: objectId === "far" ? 1 : 0,
-      items: [{ value: "x".repeat(characters) }],
-    };
-    return batches.post({ request: create(EmitRequestSchema, fields), send });
+    const fields = { objectId, partitionId: objectId === "far" ? 1 : 0 };
+    return batches.post({ request: create(EmitRequestSchema, fields), bytes, send });
   });
   return { taken: await Promise.all(posts), sent };
 }
