@@ -31,7 +31,7 @@ interface Flags {
 
 const BUDGET_MINUTES: Readonly<Record<Form, number>> = {
   quick: 20,
-  changed: 55,
+  changed: 50,
   steps: 55,
   all: Infinity,
 };

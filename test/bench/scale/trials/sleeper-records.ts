@@ -60,9 +60,8 @@ export class Sleepers {
   *records(): Generator<SeedRecord> {
     for (let kind: number = INVOCATION_KINDS.first; kind <= INVOCATION_KINDS.last; kind += 1) {
       for (let number = 0; number < this.#count; number += 1) {
-        for (const record of this.#templates[methodOf(number)].records) {
-          if (record.kind === kind) yield this.#copy(record, number);
-        }
+        const ofKind = this.#templates[methodOf(number)].records.filter((one) => one.kind === kind);
+        for (const record of ofKind) yield this.#copy(record, number);
       }
     }
   }
