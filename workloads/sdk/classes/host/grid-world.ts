@@ -204,8 +204,8 @@ export class GridWorld implements HostWorld {
     const request = create(EmitRequestSchema, fields);
     const options = { headers: handedOn(), timeoutMs: EMIT_MS };
     const send = (one: EmitRequest): Promise<EmitResponse> => this.#steps.emit(one, options);
-    // A call that is not a workflow is identified by a header, which a batch has only once.
     const bytes = items.reduce((sum, one) => sum + Object.values(one).join("").length, 0);
+    // A call that is not a workflow is identified by a header, which a batch has only once.
     if (request.secret !== "" && (await this.#emits.post({ request, bytes, send }))) return;
     await withRetries(() => send(request).catch(throwAsObjectError), EMIT_MS);
   }
