@@ -2,6 +2,7 @@
 // new owner, and waits while a slot is moving, a member is starting or a leader is being elected.
 // Such a call has had no effect, so any kind of call can be retried. Members and gateways do their
 // own routing, and get the failure instead.
+import { OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { isPassing } from "#api/workload/reasons.ts";
 import type { ReplyExtras, Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
@@ -32,7 +33,9 @@ export function withRetries(
     retried.start(call);
   } catch (cause: unknown) {
     // A stored call keeps the partition that it was accepted in, because its keys may depend on it.
-    const mayBeOutdated = call.token !== undefined || call.isOwn === true;
+    // The requests of a workflow have no token, but name it as their owner.
+    const mayBeOutdated =
+      call.token !== undefined || call.isOwn === true || OWNER_HEADER in call.headers;
     if (!mayBeOutdated || !(cause instanceof GrpcFailure) || cause.code !== "WRONG_PARTITION")
       throw cause;
     retried.fail(cause);

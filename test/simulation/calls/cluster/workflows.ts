@@ -10,6 +10,7 @@ import { flowsOf, LONG_MS, plainCallsOf } from "../program/flows.ts";
 import type { History, Run } from "../program/history.ts";
 import type { Stage } from "../program/interpreter.ts";
 import type { Call } from "../program/plan.ts";
+import { addressOf } from "../program/plan.ts";
 import { Client } from "./client.ts";
 import { Cluster } from "./cluster.ts";
 import { Faults } from "./faults.ts";
@@ -71,8 +72,10 @@ export class FlowDirector {
   /** Starts the workflows, brings them to their ends, and reads what is stored. */
   async direct(): Promise<void> {
     await this.#cluster.ready();
+    await this.#split();
     await Promise.all(this.#plan.flows.map((flow) => this.#client.start(flow)));
     await this.#probe(await this.#rest());
+    await this.#split();
     if (this.#plan.renames) {
       await this.#deploy(new Set(this.#history.effects.map(({ step }) => Number(step))));
       await this.#advance();
@@ -88,6 +91,13 @@ export class FlowDirector {
       this.#history.objects[call.object] ??= await eventually("an object", stored);
     }
     await eventually("the lists of workflows to disappear", async () => !this.#hasLists());
+  }
+
+  async #split(): Promise<void> {
+    const [first] = this.#plan.flows;
+    if (!this.#plan.splits || first === undefined) return;
+    this.#history.note(`object ${first.object} moves to a new partition`);
+    await this.#cluster.of(first.object).operator.move(addressOf(first.object).objectId);
   }
 
   #addWaits({ id, actions }: Flow): void {

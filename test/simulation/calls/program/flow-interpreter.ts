@@ -102,7 +102,7 @@ class Replay {
   }
 
   async #act(action: FlowAction): Promise<string> {
-    const { product } = this.#setting;
+    const { product, self } = this.#setting;
     switch (action.kind) {
       case "step":
         return this.#step(action.id, action.failures);
@@ -115,7 +115,8 @@ class Replay {
         const { clsId, objectId } = addressOf(target.object);
         const other = product.remote<Methods>(clsId, objectId);
         const method = "actions" in target ? "flow" : methodOf(target);
-        const argument = { id, path: `${this.#flow.path}/${id}` };
+        // A replay finds a call by its argument, so a split must not change the own address.
+        const argument = { id, path: `${this.#flow.path}/${id}`, replyTo: String(self.ref) };
         if (action.kind === "invoke") return JSON.stringify(await other[method](argument));
         await product.send(other)[method](argument);
         return "sent";

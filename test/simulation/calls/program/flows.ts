@@ -51,6 +51,8 @@ export interface FlowPlan extends Plan {
   readonly flows: readonly Flow[];
   /** Whether a deploy renames the steps that waiting workflows have passed. */
   readonly renames: boolean;
+  /** Whether the first workflow's object moves to a new partition before it starts and at rest. */
+  readonly splits: boolean;
 }
 
 const KINDS = ["step", "step", "sleep", "until", "until", "invoke", "send"] as const;
@@ -100,6 +102,7 @@ class Generator {
       flows,
       // A standalone member has no operator to deploy with.
       renames: !base.isDev && this.#pick([true, false]),
+      splits: !base.isDev && this.#pick([true, false, false]),
     };
   }
 

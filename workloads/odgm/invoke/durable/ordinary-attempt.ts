@@ -139,10 +139,12 @@ export function attemptJob(
 
 /**
  * A stored request can name a partition that its object has left. Requests with a token follow the
- * move by themselves, and the request of a send names its target.
+ * move by themselves, and the request of a send names its target. The requests of a workflow follow
+ * it too, because its address must not change: a replay finds its calls by their arguments.
  */
 function withPresentPartition({ fn, object, shard }: DurableCall, request: Uint8Array): Uint8Array {
-  if (needsObjectLock(fn) || fn.name === SEND_FUNCTION || object === undefined) return request;
+  const followsMoves = needsObjectLock(fn) || fn.workflow;
+  if (followsMoves || fn.name === SEND_FUNCTION || object === undefined) return request;
   const named = decodeInvokeRequest(request)?.partition ?? 0;
   return named === 0 || named === shard.partition
     ? request
