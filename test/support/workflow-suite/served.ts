@@ -88,6 +88,7 @@ export function describeWorkflows(bed: WorkflowBed): void {
   describe("an http method", () => describeHttp(hotel));
   describe("a stream", () => describeStreams(hotel));
   describe("a waiting workflow", () => describeChanges(hotel, bed));
+  describe("a waiting workflow", () => describeOtherKind(hotel, bed));
   describe("a query", () => describeQueries(bed));
 }
 
@@ -374,5 +375,21 @@ function describeChanges(hotel: Hotel, bed: WorkflowBed): void {
       );
     },
     2 * PATIENCE_MS,
+  );
+}
+
+function describeOtherKind(hotel: Hotel, bed: WorkflowBed): void {
+  it(
+    "is parked while its method is no workflow",
+    async () => {
+      const call = await start(hotel.booking("kind")).book(ORDER);
+      await hotel.awaitsApproval("kind");
+      await bed.deploy(bookingSource().replace("workflow: true", "durable: true"));
+      await hotel.booking("kind").approve();
+      await hotel.callOf("kind", ({ last_error }) => last_error?.code === "CODE_CHANGED");
+      await bed.deploy(bookingSource());
+      expect(await call.result()).toBe("paid");
+    },
+    4 * PATIENCE_MS,
   );
 }

@@ -46,7 +46,10 @@ export function prepareQueued(
   const principal = isAlarm(id, invocation)
     ? ownPrincipal(collection.spec, host.callers?.namespace)
     : queued?.principal;
-  const declared = collection.functions.find(name);
+  const workflow = invocation.workflow === true;
+  const named = collection.functions.find(name);
+  // A method of another kind cannot continue a workflow, so it counts as missing.
+  const declared = workflow && named?.workflow !== true ? undefined : named;
   const fn =
     name === SEND_FUNCTION
       ? SEND_BUILTIN
@@ -59,7 +62,6 @@ export function prepareQueued(
   const refusal = disabled ?? (hasWorkload(fn) ? undefined : refuse("NO_FUNCTION", text));
   const depth = durable && durable.depth > 0 ? eventTrace(id, durable.depth, xxh3) : {};
   const trace = { ...depth, ...storedTraceOf(queued?.request) };
-  const workflow = invocation.workflow === true;
   const headers = withPrincipal(trace, principal);
   return {
     collection,
