@@ -22,6 +22,7 @@ import { callableMethods, durableOf } from "../api/decorators.ts";
 import type { MethodOptions } from "../api/decorators.ts";
 import { Later } from "../api/deferred-effects.ts";
 import type { HostedClass, MethodCall, ObjectClass } from "./method-call.ts";
+import { refusalOfTarget } from "./method-call.ts";
 import { completedAnswer, completedFailure } from "./answers.ts";
 import { Attempt } from "./attempt.ts";
 import { encodeResponse, HttpAnswer, requestOf } from "./http.ts";
@@ -380,12 +381,9 @@ function assertUnchanged(name: string, changed: readonly string[], later: Later)
 }
 
 /** Throws if a send or an alarm names a method that cannot be called. */
-async function assertTargets({ world, ref, methods }: MethodCall, later: Later): Promise<void> {
+async function assertTargets(what: MethodCall, later: Later): Promise<void> {
   for (const target of later.targets) {
-    // During a rollout the gateway does not know a new method yet.
-    const isOwn = target.ref.cls === ref.cls && methods.has(target.method);
-    if (isOwn && target.ref.id === ref.id) continue;
-    const refusal = await world.refusalOf(target.ref, isOwn ? undefined : target.method);
+    const refusal = await refusalOfTarget(what, target.ref, target.method);
     if (refusal === undefined) continue;
     throw new Error(`${target.action} of ${target.method} on ${target.ref}: ${refusal}`);
   }

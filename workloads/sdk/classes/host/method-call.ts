@@ -36,3 +36,21 @@ export interface MethodCall extends HostedClass {
   /** The method is the condition of a workflow, which reads the newest state and nothing else. */
   readonly isCondition?: boolean;
 }
+
+/** Why a send or an alarm of this call would be refused; undefined if no reason is known. */
+export async function refusalOfTarget(
+  { world, ref: own, methods }: MethodCall,
+  ref: ObjectRef,
+  method: string,
+): Promise<string | undefined> {
+  // During a rollout the gateway does not know a new method yet.
+  const options = ref.cls === own.cls ? methods.get(method) : undefined;
+  if (options === undefined) return await world.refusalOf(ref, method);
+  if (options.http !== undefined) return refusalOfHttp(method);
+  return ref.id === own.id ? undefined : await world.refusalOf(ref, undefined);
+}
+
+/** Why an `http` method is not the target of a send or an alarm. */
+export function refusalOfHttp(method: string): string {
+  return `${method} is an http method, so it takes no send or alarm: use another method`;
+}

@@ -22,6 +22,7 @@ import type { ObjectClass } from "../host/host.ts";
 import { classHandlers } from "../host/host.ts";
 import { classWarnings } from "../host/warnings.ts";
 import { unshiftedNowMs, withShiftedDate } from "../shifted-date.ts";
+import { refusalOfHttp } from "../host/method-call.ts";
 import { migrationsOf } from "../state/migrations.ts";
 import type { CallRequest } from "./memory-calls.ts";
 import type { MemoryClock } from "./memory-clock.ts";
@@ -85,6 +86,12 @@ export class MemoryMethods {
     const found = this.#classes.get(cls);
     if (found === undefined) throw new Error(`the test has no class ${cls}`);
     return found;
+  }
+
+  /** Why this method takes no send or alarm; undefined if it does. */
+  refusalOf(cls: string, method: string): string | undefined {
+    const isHttp = this.#classes.get(cls)?.methods.get(method)?.http !== undefined;
+    return isHttp ? refusalOfHttp(method) : this.missing(cls, method);
   }
 
   /** Why this method cannot be called; undefined if it can. */

@@ -266,8 +266,8 @@ export class TestWorld implements HostWorld {
   /** @internal */
   refusalOf(ref: ObjectRef, method: string | undefined): Promise<string | undefined> {
     const id = parseId(this.#objectIds, ref.id);
-    const missing = method === undefined ? undefined : this.#methods.missing(ref.cls, method);
-    return Promise.resolve(missing ?? (id.kind === "ok" ? undefined : id.message));
+    const refusal = method === undefined ? undefined : this.#methods.refusalOf(ref.cls, method);
+    return Promise.resolve(refusal ?? (id.kind === "ok" ? undefined : id.message));
   }
 
   /**

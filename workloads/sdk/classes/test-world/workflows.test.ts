@@ -30,6 +30,9 @@ class Base extends OaaSObject {
     await sleep("nap", { after: days * DAY });
     return days;
   }
+  hook(): string {
+    return "ok";
+  }
   remove(): void {
     this.destroy();
   }
@@ -38,6 +41,7 @@ expose(Base, {
   note: {},
   approve: {},
   remove: {},
+  hook: { http: ["POST"] },
   approvedBy: { readonly: true },
   hasNotes: { readonly: true },
   othersApprover: { readonly: true },
@@ -353,6 +357,14 @@ describe("an http method", () => {
     }
     expect(await notes()).toEqual([["https://shop.example/hook?a=1", [0xff, 0]]]);
   });
+
+  it.each<MethodOptions>([{}, { stateless: true }, { workflow: true }])(
+    "fails a method with %j that sends to it",
+    async (options) => {
+      const { item } = open((self) => send(self).hook(), options);
+      await expect(item.invoke("run")).rejects.toThrow("hook is an http method, so it takes no");
+    },
+  );
 
   it("is warned of a cookie, which the gateway would drop", async () => {
     const respond = () => new Response("", { headers: { "set-cookie": "a=1" } });

@@ -17,6 +17,7 @@ import { isOaaSError, OaaSError } from "../../errors.ts";
 import { batchBytes } from "../../state/write-size.ts";
 import { messageOf } from "../error-codec.ts";
 import type { MethodCall } from "../method-call.ts";
+import { refusalOfTarget } from "../method-call.ts";
 import type { Run } from "../run.ts";
 import { shielded } from "../run.ts";
 import { assertStep } from "../steps/options.ts";
@@ -106,9 +107,8 @@ export class Workflow implements WorkflowBinding, TaskGate {
     const effect = async (): Promise<null> => {
       await previous;
       run.assertAlive(true);
-      const isOwn = ref.cls === own.cls && this.#what.methods.has(method);
       // The method may not await its send, so a failure must end the attempt to be noticed.
-      const refusal = await world.refusalOf(ref, isOwn ? undefined : method).catch(messageOf);
+      const refusal = await refusalOfTarget(this.#what, ref, method).catch(messageOf);
       if (refusal !== undefined) throw run.abandon(`send of ${method} on ${ref}: ${refusal}`);
       return null;
     };
