@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { parseAllDocuments } from "yaml";
@@ -41,6 +42,12 @@ const ROOT = join(import.meta.dirname, "..", "..");
 const FORMER_VERSION = "1.2.3";
 const VERSION = "1.2.4";
 const MINUTES_8 = 480_000;
+/**
+ * Thirty pods restart on the cores that also run this test. With shorter pauses, its clients and
+ * its listings of the cluster take the CPU time that a pod needs to start.
+ */
+const PAUSE_MS = { traffic: 300, listing: 3_000 };
+const READERS = 8;
 /** One class of each shard type. */
 const CLASSES = { Basic: "quickstart.Counter", Raft: "kept.Agreed", Mst: "kept.Merged" } as const;
 const TARGET = { name: "one", nodeName: "node-1", path: "/var/lib/rawstor/disks/disk-1" };
@@ -62,8 +69,10 @@ const say = (line: string): void => void process.stderr.write(`upgrade: ${line}\
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "upgrade-"));
   const { root, images } = await releaseAt(UPGRADE_FROM);
+  const current = await buildClusterImages();
   cluster = await openOwnCluster("upgrade", 3);
   await loadAsVersion(images, FORMER_VERSION);
+  await loadAsVersion(current, VERSION);
   former = { root, images: images.map((image) => ({ ...image, tag: FORMER_VERSION })) };
 }, 1_200_000);
 
@@ -112,6 +121,7 @@ async function settled(images: readonly Pick<BuiltImage, "name" | "tag">[]): Pro
     .map(({ name, tag }) => `${REPOSITORY_HOST}/${name}:${tag}`);
   const table = (): Promise<string> => world.kube.run("get", "oaas,rawstor,pods", "-A");
   const isSettled = async (): Promise<true> => {
+    await delay(PAUSE_MS.listing);
     const list = await world.kube.run(
       "get",
       "pods",
@@ -165,14 +175,17 @@ async function hasEverything(): Promise<void> {
   for (const [shardType, cls] of Object.entries(CLASSES)) {
     const count = clients.get(shardType)?.acknowledged ?? 0;
     expect(count).toBeGreaterThan(0);
-    for (let n = 0; n < count; n += 1) {
-      // Mst replicas may lag for a moment, so a missing value is retried. A wrong value fails at
-      // once.
-      const entries = await eventually(`${cls}/n-${n}`, 30_000, () =>
-        gateway.entries(cls, `n-${n}`),
-      );
-      expect(entries).toEqual({ n: String(n) });
-    }
+    const readers = Array.from({ length: READERS }, async (_, first) => {
+      for (let n = first; n < count; n += READERS) {
+        // Mst replicas may lag for a moment, so a missing value is retried. A wrong value fails at
+        // once.
+        const entries = await eventually(`${cls}/n-${n}`, 30_000, () =>
+          gateway.entries(cls, `n-${n}`),
+        );
+        expect(entries).toEqual({ n: String(n) });
+      }
+    });
+    await Promise.all(readers);
   }
   await withTarget(async (client) => {
     const object = await client.open(OST_OBJECT);
@@ -228,7 +241,12 @@ it("the former release is installed, filled and put under load", async () => {
     const count = () => gateway.invokeOn(CLASSES.Basic, "visits", "counter", '{"amount":1}');
     clients.set("function", new RetryingClient(count));
     const addresses = [...world.gateways.values()];
-    traffic = new Traffic({ cls: CLASSES.Raft, partitions: common.partitions, addresses });
+    traffic = new Traffic({
+      cls: CLASSES.Raft,
+      partitions: common.partitions,
+      addresses,
+      pauseMs: PAUSE_MS.traffic,
+    });
     await served("former release");
   });
 });
@@ -255,6 +273,7 @@ async function upgrade(flags: readonly string[]): Promise<void> {
 /** Waits until the collections of all packages report this format of calls. */
 async function hasCallFormat(format: number): Promise<void> {
   await eventually(`format ${format} of calls`, MINUTES_8, async () => {
+    await delay(PAUSE_MS.listing);
     const collections = await world.kube.list("odgmcollections");
     const ofPackages = collections.filter(
       ({ metadata }) => !["agreed", "merged"].includes(metadata.name),
@@ -268,7 +287,6 @@ async function hasCallFormat(format: number): Promise<void> {
 
 it("this release goes over it by the commands of the guide, and defers new formats", async () => {
   await orLogs(cluster, async () => {
-    await loadAsVersion(await buildClusterImages(), VERSION);
     await upgrade(["--defer-new-formats"]);
     await served("upgraded");
     await transfers?.begin();

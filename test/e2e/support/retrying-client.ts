@@ -7,7 +7,7 @@ import { errorMessage } from "#api/base/index.ts";
 import type { Answer } from "./gateway.ts";
 
 const RETRIED = [502, 503, 504];
-const PAUSE_MS = 100;
+const PAUSE_MS = 250;
 const HEAL_MS = 120_000;
 
 /** Makes call number 0, 1, 2, ... one after the other, until it is stopped. */
