@@ -53,14 +53,15 @@ class Hotel {
     return this.object<Booking>("Booking", id);
   }
 
-  /** Resolves to the first stored call of a booking that matches. */
+  /** Resolves to the first stored call of an object that matches. */
   async callOf(
     id: string,
     matches: (call: CallSummary) => boolean,
+    cls = "Booking",
   ): Promise<CallSummary | undefined> {
     let found: CallSummary | undefined;
     const isListed = async (): Promise<boolean> => {
-      const response = await fetch(this.urlOf(`Booking/objects/${id}/calls`));
+      const response = await fetch(this.urlOf(`${cls}/objects/${id}/calls`));
       found = ((await response.json()) as Partial<CallPage>).calls?.find(matches);
       return found !== undefined;
     };
@@ -86,7 +87,9 @@ export function describeWorkflows(bed: WorkflowBed): void {
   describe("a workflow", () => describeWaits(hotel));
   describe("a workflow", () => describeNested(hotel));
   describe("an http method", () => describeHttp(hotel));
+  describe("an http method", () => describeRefusedSends(hotel));
   describe("a stream", () => describeStreams(hotel));
+  describe("a stream", () => describeStalledReader(hotel));
   describe("a waiting workflow", () => describeChanges(hotel, bed));
   describe("a waiting workflow", () => describeOtherKind(hotel, bed));
   describe("a query", () => describeQueries(bed));
@@ -267,6 +270,39 @@ function describeHttp(hotel: Hotel): void {
   });
 }
 
+function describeRefusedSends(hotel: Hotel): void {
+  it.each(["reply", "replyDurably"])(
+    "leaves a dead letter if %s refuses its send, and a retry delivers it",
+    async (name) => {
+      const answer = await fetch(hotel.urlOf("Mail/http/relay"), { method: "POST", body: name });
+      expect(answer.ok).toBe(true);
+      const letter = await hotel.callOf(name, ({ state }) => state === "dead", "Mail");
+      expect(letter?.last_error?.message).toContain("no mail yet");
+      await hotel.object<{ greet(): void }>("Mail", name).greet();
+      await fetch(hotel.urlOf(`Mail/objects/${name}/calls/${letter?.id}/retry`), {
+        method: "POST",
+      });
+      expect(await hotel.mails(name, 2)).toEqual(["hello", "reply"]);
+    },
+  );
+}
+
+function describeStalledReader(hotel: Hotel): void {
+  it(
+    "that is not read delays no method",
+    async () => {
+      const unread = await fetch(hotel.urlOf("Chat/objects/stalled/streams/flood"), {
+        method: "POST",
+      });
+      const hasCommitted = () => hotel.object<Chat>("Chat", "stalled").approved();
+      await waitUntil(hasCommitted, { deadlineMs: PATIENCE_MS, what: "the end of the method" });
+      const events = (await unread.text()).match(/^event: \w+/gm);
+      expect([events?.includes("event: gap"), events?.at(-1)]).toEqual([true, "event: result"]);
+    },
+    PATIENCE_MS,
+  );
+}
+
 function describeStreams(hotel: Hotel): void {
   const chat = (id: string) => hotel.object<Chat>("Chat", id);
 
@@ -314,7 +350,7 @@ function describeStreams(hotel: Hotel): void {
     ).toEqual([]);
   });
 
-  it("reports a gap after an overflow, and delays no method", async () => {
+  it("reports a gap after an overflow", async () => {
     const kept: unknown[] = [];
     const call = stream(chat("d")).count(
       { to: 100, bytes: 60_000 },

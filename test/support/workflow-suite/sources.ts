@@ -135,7 +135,7 @@ export default class Booking extends OaaSObject {
 }
 
 /** Receives sends, and has the webhook. */
-export const MAIL_SOURCE = `import { method, OaaSObject, remote, send } from "oaas";
+export const MAIL_SOURCE = `import { method, OaaSError, OaaSObject, remote, send } from "oaas";
 
 export default class Mail extends OaaSObject {
   notes: string[] = [];
@@ -148,6 +148,28 @@ export default class Mail extends OaaSObject {
   @method({ readonly: true })
   show() {
     return this.notes;
+  }
+
+  @method()
+  reply() {
+    if (this.notes.length === 0) throw new OaaSError("no mail yet");
+    this.notes.push("reply");
+  }
+
+  @method({ durable: true })
+  replyDurably() {
+    this.reply();
+  }
+
+  @method()
+  greet() {
+    this.notes.push("hello");
+  }
+
+  @method({ http: ["POST"], stateless: true })
+  async relay(request: Request) {
+    const name = (await request.text()) as "reply";
+    await send(remote<Mail>("hotel.Mail", name))[name](undefined, { idempotencyKey: "event" });
   }
 
   @method({ http: ["POST", "PATCH"], stateless: true })
@@ -191,6 +213,12 @@ export default class Chat extends OaaSObject {
   count({ to, bytes = 0, fails = false }: { to: number; bytes?: number; fails?: boolean }) {
     for (let at = 1; at <= to; at += 1) emit(bytes === 0 ? BigInt(at) : "x".repeat(bytes));
     return fails ? pause(200).then(() => Promise.reject(new OaaSError("no", { code: "refused" }))) : to;
+  }
+
+  @method({ timeout: 120_000 })
+  async flood() {
+    for (let at = 0; at < 500; at += 1) await pause(2).then(() => emit("x".repeat(60_000)));
+    this.isApproved = true;
   }
 
   @method()

@@ -1,5 +1,5 @@
-// The headers that name a call's owner, which may repeat it, and its origin. Members set both
-// headers. A gateway accepts them from a class of any package, and drops those of a client.
+// The headers that name a call's owner, which may repeat it, and its origin.
+// A gateway accepts them from a class of any package, and drops those of a client.
 import { escapeId, unescapeId } from "../classes/object-ids.ts";
 
 /**
@@ -14,11 +14,12 @@ export const ORIGIN_HEADER = "x-oprc-origin";
 /** Most characters of {@link OWNER_HEADER}. */
 export const OWNER_LENGTH_MAX = 4_096;
 
-const DELIVERIES = ["send", "ordered", "alarm", "event", "step"] as const;
+const DELIVERIES = ["send", "ordered", "alarm", "event", "step", "queued"] as const;
 
 /**
  * The kind of call that a member delivers. The sender of an `ordered` send awaits it before it
- * makes the next, and a `step` is a call that a macro makes.
+ * makes the next, and a `step` is a call that a macro makes. A runner marks the send of a stateless
+ * method as `queued`: it is stored only at its target.
  */
 export type Delivery = (typeof DELIVERIES)[number];
 

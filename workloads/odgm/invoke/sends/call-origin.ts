@@ -46,14 +46,18 @@ export function ownerOf(headers: DataCall["headers"]): string | undefined {
 export function originOf(headers: DataCall["headers"]): "client" | "send" | "alarm" | "event" {
   const delivery = parseDelivery(headers[ORIGIN_HEADER]);
   if (delivery === "step") return "client";
-  if (delivery !== undefined) return delivery === "ordered" ? "send" : delivery;
+  if (delivery === "ordered" || delivery === "queued") return "send";
+  if (delivery !== undefined) return delivery;
   const isOlderSend = headers[RETRIED_BY_HEADER] === "send" && !(OWNER_HEADER in headers);
   return isOlderSend ? "send" : "client";
 }
 
-/** Whether the call is certainly a send. Older releases mark a send and its nested calls alike. */
+/**
+ * Whether the call is certainly a send that its sender has stored. Older releases mark a send and
+ * its nested calls alike.
+ */
 export function isSend(headers: DataCall["headers"]): boolean {
-  return ORIGIN_HEADER in headers && originOf(headers) === "send";
+  return headers[ORIGIN_HEADER] === "send" || headers[ORIGIN_HEADER] === "ordered";
 }
 
 /** The owner of the calls that a durable call makes. */

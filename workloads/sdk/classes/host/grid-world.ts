@@ -24,6 +24,7 @@ import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import { CANCEL_POLL_MS } from "#api/workload/oaas/calls/attempts.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import { RETRIED_BY_HEADER, STILL_RUNNING_TEXT } from "#api/workload/oaas/calls/durable.ts";
+import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { GrpcCode, isNotDone } from "#api/workload/reasons.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import {
@@ -284,7 +285,7 @@ export class GridWorld implements HostWorld {
     { key, formerKey, isAuthorsKey, signal }: Queueing = {},
   ): Promise<void> {
     const retrier = isAuthorsKey === true ? { [RETRIED_BY_HEADER]: "outside" } : {};
-    const headers = { [PREFER_HEADER]: "respond-async", ...retrier };
+    const headers = { [PREFER_HEADER]: "respond-async", [ORIGIN_HEADER]: "queued", ...retrier };
     await this.#call(ref, method, payload, { key, formerKey, signal, headers }).catch(
       (cause: unknown) => {
         // A provider may change the body of an event that it delivers again.
