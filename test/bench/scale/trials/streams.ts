@@ -19,10 +19,10 @@ import type { Speech } from "./speech.ts";
 import { speak } from "./speech.ts";
 
 const ADDED_MS_MAX = 100;
-/** Streams open, and later end, this far apart. */
-const STAGGER_MS = 3;
+/** Streams open, and later end, this far apart. Faster starts would queue up on two cores. */
+const STAGGER_MS = 10;
 /** The time between the last opening and the first chunk, and after the last chunk. */
-const MARGIN_MS = 500;
+const MARGIN_MS = 2_000;
 const CALL_MS = 600_000;
 
 const SOURCE = `import { method, OaaSObject } from "oaas";

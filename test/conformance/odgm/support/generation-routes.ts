@@ -12,8 +12,10 @@ export async function writeRoutesOf(path: string, spec: CollectionSpec): Promise
     data: { linkAddress: addresses.get(members[0] ?? 0n) ?? "" },
     replicas: members.map((id) => ({ member: id, linkAddress: addresses.get(id) ?? "" })),
   }));
+  // The gateway avoids the address of a class's Service, so that must differ from every replica's.
+  const service = spec.members[0]?.linkAddress.replace("127.0.0.1", "localhost") ?? "";
   await writeRoutes(path, [
-    explicitClass(COLLECTION, spec.members[0]?.linkAddress ?? "", {
+    explicitClass(COLLECTION, service, {
       partitions: spec.partitions.length,
       generation: spec.generation,
       partitioning: Partitioning.HASHED,
