@@ -44,6 +44,8 @@ interface Poll {
   readonly collection: ServedCollection;
   readonly shard: Shard;
   readonly call: StreamedCall;
+  /** The `nameOf` the call. */
+  readonly name: string;
   /** When the poll is answered without events, on the monotonic clock. */
   readonly endMs: number;
   readonly respond: Responder;
@@ -80,9 +82,10 @@ export class CallStreams {
     chunks.append(batch);
     this.#keep(name, chunks);
     for (const poll of this.#polls.get(name) ?? []) this.#check(poll);
-    for (const [oldest] of this.#buffers) {
-      if (this.#bytes <= STREAM_BYTES_MAX.pod) break;
+    if (this.#bytes <= STREAM_BYTES_MAX.pod) return;
+    for (const oldest of this.#buffers.keys()) {
       this.#take(oldest);
+      if (this.#bytes <= STREAM_BYTES_MAX.pod) return;
     }
   }
 
@@ -104,8 +107,8 @@ export class CallStreams {
     const waitMs = request.waits ? Math.min(STREAM_POLL_MS, call.timeoutMs / 2) : 0;
     const streamed = { cls: collection.name, object, fn: request.fnId, key: request.invocationId };
     const endMs = this.#time.clock.monotonicMs() + waitMs;
-    const poll = { request, collection, shard, call: streamed, endMs, respond };
     const name = nameOf(streamed);
+    const poll = { request, collection, shard, call: streamed, name, endMs, respond };
     this.#polls.set(name, (this.#polls.get(name) ?? new Set()).add(poll));
     this.#pollCount += 1;
     const chunks = this.#take(name);
@@ -140,13 +143,14 @@ export class CallStreams {
   #responseTo(poll: Poll): Uint8Array | undefined {
     const { request, collection, shard, call, endMs, pendingAt } = poll;
     const { clock } = this.#time;
-    if (shard.lead.kind !== "here" || !collection.ownShards.includes(shard)) {
+    const owner = collection.ownerOf(shard.partition);
+    if (shard.lead.kind !== "here" || owner.kind !== "local" || owner.shard !== shard) {
       throw refuse("NO_LEADER", "the partition has another leader now");
     }
     const elsewhere = collection.refusalAt(shard, call.object);
     if (elsewhere !== undefined) throw elsewhere;
     const { cursor, awaitsEnd } = request;
-    const chunks = this.#buffers.get(nameOf(call))?.chunks;
+    const chunks = this.#buffers.get(poll.name)?.chunks;
     const events = chunks?.read(cursor) ?? (cursor === "" ? [] : [LOST_STREAM]);
     poll.pendingAt = shard.appliedIndex;
     const mayHaveEnded = awaitsEnd && pendingAt !== poll.pendingAt;
@@ -158,7 +162,7 @@ export class CallStreams {
   }
 
   #remove(poll: Poll): void {
-    const name = nameOf(poll.call);
+    const { name } = poll;
     const polls = this.#polls.get(name);
     if (polls?.delete(poll) !== true) return;
     this.#pollCount -= 1;

@@ -68,6 +68,8 @@ import type { HostWorld, LogLevel, Queueing, ReadOptions, Sealed } from "../api/
 
 const CALL_MS = 30_000;
 const EMIT_MS = 2_000;
+/** Each batch of chunks wakes a data pod and a gateway, which costs more than its chunks do. */
+const EMIT_INTERVAL_MS = 15;
 const PAUSE_MS = 50;
 const PAUSE_MS_MAX = 500;
 /**
@@ -115,7 +117,7 @@ export class GridWorld implements HostWorld {
   readonly #others: ObjectClient;
   readonly #functions: GrpcClient<typeof OprcFunction>;
   readonly #steps: GrpcClient<typeof Steps>;
-  readonly #emits = new RequestBatches<EmitRequest>();
+  readonly #emits = new RequestBatches<EmitRequest>(EMIT_INTERVAL_MS);
   readonly #records = new RequestBatches<RecordStepRequest>();
   readonly #files: GridFiles;
   readonly #probe: TargetProbe;

@@ -38,5 +38,27 @@ it("hands back every request of a batch that has failed", async () => {
 });
 
 it("limits the size of a batch", async () => {
-  expect((await postAll(["a", "b", "c", "d"], 100_000)).sent).toEqual(["a", "b,c", "d"]);
+  const { sent } = await postAll([..."abcdefghijklmnopqrst"], 16_000);
+  expect(sent.map((batch) => batch.split(",").length)).toEqual([1, 16, 3]);
+});
+
+it("hands back a large request, so that it waits for no other", async () => {
+  expect(await postAll(["a", "b"], 100_000)).toEqual({ taken: [false, false], sent: [] });
+});
+
+it.each([
+  [0, "a b,c d e"],
+  [15, "a b,c d,e"],
+])("with an interval of %i ms, sends %s", async (intervalMs, want) => {
+  const batches = new RequestBatches<EmitRequest>(intervalMs);
+  const sent: string[] = [];
+  const send = ({ objectId, others }: EmitRequest) => {
+    sent.push([objectId, ...others.map((one) => one.objectId)].join());
+    return Promise.resolve({ refused: [] });
+  };
+  const post = (objectId: string) =>
+    batches.post({ request: create(EmitRequestSchema, { objectId }), bytes: 1, send });
+  await Promise.all(["a", "b", "c"].map(post));
+  await Promise.all(["d", "e"].map(post));
+  expect(sent.join(" ")).toBe(want);
 });

@@ -1,8 +1,11 @@
 // Sends the steps or chunks of many workflows in one request per partition. A batch forms while the
 // one before it is under way, so a single workflow waits for nothing.
+import { setTimeout as delay } from "node:timers/promises";
 
 /** A batch takes no further request beyond this size or count. */
 const BATCH = { bytes: 256 * 1024, requests: 1_000 };
+/** Larger requests are sent alone. Few would fit into a batch, and the rest would wait for it. */
+const REQUEST_BYTES_MAX = 16 * 1024;
 
 /** A request of oaas.Steps that can carry others. */
 interface Carrier<Request> {
@@ -33,9 +36,16 @@ interface Waiting<Request> extends Post<Request> {
 export class RequestBatches<Request extends Carrier<Request>> {
   /** The waiting requests of each partition that has a batch under way. */
   readonly #queues = new Map<string, Waiting<Request>[]>();
+  readonly #intervalMs: number;
+
+  /** While requests share batches that are not full, these begin at least `intervalMs` apart. */
+  constructor(intervalMs = 0) {
+    this.#intervalMs = intervalMs;
+  }
 
   /** Resolves to false unless the request has plainly succeeded. It must then be sent alone. */
   post(post: Post<Request>): Promise<boolean> {
+    if (post.bytes > REQUEST_BYTES_MAX) return Promise.resolve(false);
     const name = `${post.request.partitionId} ${post.request.clsId}`;
     return new Promise((done) => {
       const queue = this.#queues.get(name);
@@ -49,11 +59,14 @@ export class RequestBatches<Request extends Carrier<Request>> {
     for (let first = queue.shift(); first !== undefined; first = queue.shift()) {
       const rest = queue.splice(0, countAfter(first, queue));
       const others = rest.map(({ request }) => request);
+      const isPaced = this.#intervalMs > 0 && rest.length > 0 && queue.length === 0;
+      const interval = isPaced ? delay(this.#intervalMs) : undefined;
       // A failure can be that of the first request. Sent alone, each reports its own.
       const answer = await first.send({ ...first.request, others }).catch(() => undefined);
       const refused = new Set(answer?.refused);
       first.done(answer !== undefined && answer.cancelled !== true);
       rest.forEach(({ done }, at) => done(answer !== undefined && !refused.has(at)));
+      if (interval !== undefined) await interval;
     }
     this.#queues.delete(name);
   }
