@@ -29,11 +29,15 @@ require("node:http").createServer(async (request, response) => {
   setTimeout(() => response.end(require("node:os").hostname()), ms);
 }).listen(8000);`;
 
-const source = (more: string): string => `import { method, OaaSObject } from "oaas";
+const source = (more: string): string => `import { method, OaaSObject, remote, sleep } from "oaas";
 export default class Visits extends OaaSObject {
   count = 0;
   @method() add() { return (this.count += 1); }
   @method() async tell() { await this.object("${CLASS}/0/home").send("sent", 0); }
+  @method({ workflow: true }) async nap(after: number) {
+    await sleep("nap", { after });
+    return await remote<Visits>(this.ref).add();
+  }
   ${more}
 }`;
 
@@ -170,6 +174,20 @@ describe("functions that scale to zero", () => {
       await asleep("plain");
       expect((await gateway.put(CLASS, "noted", { note: "1" })).status).toBeLessThan(300);
       await delivered("triggered");
+    },
+    TEST_MS,
+  );
+
+  it(
+    "sleep while a workflow waits, and are woken at its deadline",
+    async () => {
+      for (const [id, ms] of Object.entries({ long: "86400000", short: "60000" })) {
+        expect((await gateway.invokeOn(CLASS, id, "nap", ms)).status).toBe(202);
+      }
+      await asleep(CODE);
+      await until("the end of the short workflow", async () => {
+        return (await gateway.entries(CLASS, "short"))?.["count"] === "1";
+      });
     },
     TEST_MS,
   );
