@@ -149,7 +149,9 @@ function describeWaits(hotel: Hotel): void {
     for (const call of calls)
       await expect(call.result()).rejects.toMatchObject({ code: "CALL_CANCELLED" });
     const letter = await hotel.callOf("gone", ({ state }) => state === "dead");
-    expect(letter?.last_error?.message).toBe("the object was deleted while its workflow waited");
+    expect(letter?.last_error?.message).toBe(
+      'object "gone" was deleted while its workflow book waited',
+    );
   });
 
   it("ends when an object that was never written is deleted or destroyed", async () => {

@@ -80,7 +80,7 @@ export function scanIndex(
   const { records } = source;
   const { name } = scan.definition;
   const { index, unmigrated } = readinessOf(records, scan.definition, has);
-  if (index === undefined) return `is still building index ${name}`;
+  if (index === undefined) return `is still building index ${name}; a full disk pauses the build`;
   if (unmigrated !== undefined)
     return `must migrate object ${JSON.stringify(unmigrated)} for index ${name}`;
   const items: ObjectItem[] = [];

@@ -102,7 +102,7 @@ export class DurableAttempt implements RunningAttempt {
       this.#noteReport(report);
       this.#giveUp(new GrpcFailure(status.INTERNAL, "FUNCTION_STATUS", why), why);
     } else if (stored.wait?.isOrphaned === true) {
-      this.#giveUp(orphaned(), failureText(orphaned()));
+      this.#giveUp(orphaned(stored), failureText(orphaned(stored)));
     } else if (refusal?.code === "NO_FUNCTION" && this.secret !== undefined) {
       this.#park(`the class has no workflow "${fn.name}" any more: restore it, or cancel the call`);
     } else if (refusal !== undefined) {

@@ -40,6 +40,6 @@ export function parkedUntilMs({ lastError }: Invocation, nowMs: number): number 
 }
 
 /** The result of a workflow whose object was deleted while it waited. */
-export function orphaned(): GrpcFailure {
-  return refuse("CALL_CANCELLED", "the object was deleted while its workflow waited");
+export function orphaned({ object, fn }: Pick<Invocation, "object" | "fn">): GrpcFailure {
+  return refuse("CALL_CANCELLED", `object "${object}" was deleted while its workflow ${fn} waited`);
 }
