@@ -20,7 +20,9 @@ export function isDue(call: Invocation, nowMs: number, revision = ""): boolean {
   if (atMs <= nowMs) return true;
   if (revision !== "" && (call.revision ?? revision) !== revision) return true;
   if (isSuspended(call)) return wait?.kind === "call" && wait.sinceMs > nowMs + AHEAD_MS_MAX;
-  if (call.durable === undefined) return call.fn !== SEND_FUNCTION || attempt > 0;
+  // Only a failure proves that an alarm was due. Its attempts can include the `start` of the alarm
+  // that it has replaced.
+  if (call.durable === undefined) return call.fn !== SEND_FUNCTION || lastError !== undefined;
   if (attempt === 0 || call.state === "running") return true;
   if (atMs <= nowMs + AHEAD_MS_MAX) return false;
   // In call format 2, every long backoff begins with a recorded failure, so a call without one is

@@ -14,6 +14,7 @@ import {
   findInvocation,
   hasExpired,
   isCurrentAttempt,
+  isDue,
   isInvocationRecord,
   runInvocation,
   slotOfInvocationRecord,
@@ -21,6 +22,7 @@ import {
 } from "./index.ts";
 import type { InvocationResult } from "./invocation.ts";
 import { RESULT_BYTES_MAX } from "./invocation.ts";
+import { laterId, queueLater } from "./later.ts";
 import { RecordLayer } from "./layer.ts";
 
 const NOTHING: RecordReader = { number: 3, get: () => undefined, scan: () => [] };
@@ -175,4 +177,18 @@ it("every record of an invocation says with which slot it moves", () => {
     slotOfInvocationRecord(key, value),
   ]);
   expect(slots).toEqual([9, 9, 9, { last: 9 }].map((slot) => [true, slot]));
+});
+
+it("keeps the time of an alarm that gets the start of the one that it has replaced", () => {
+  const partition = new Partition();
+  const { records, nowMs } = partition;
+  const alarm = { name: "alarm close", afterMs: 3_600_000, request: Buffer.from("request") };
+  const id = laterId(call.object, alarm.name);
+  queueLater([alarm], { object: call.object, slot: call.slot }, records, nowMs);
+  partition.run({ kind: "start", id, atMs: nowMs });
+  const stored = partition.find(id);
+  expect([nowMs, nowMs + alarm.afterMs].map((atMs) => stored && isDue(stored, atMs))).toEqual([
+    false,
+    true,
+  ]);
 });
