@@ -1,4 +1,4 @@
-// Tests a query while a deploy has reached only some members.
+// Tests a query while a deploy or a move has reached only some members.
 import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
@@ -7,6 +7,7 @@ import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { NOTHING_HIDDEN } from "#workloads/core/grid/entries/index.ts";
 
+import { refuse } from "../base/errors.ts";
 import type { Member } from "../member/member.ts";
 import { decodeObjectList } from "./decode.ts";
 import type { Everywhere } from "./list-everywhere.ts";
@@ -23,8 +24,9 @@ function collectionWith(indexes: readonly IndexDefinition[]) {
 }
 
 /** The outcome of a first page, whose only partition is on a member with these indexes. */
-function outcomeWith(indexes: readonly IndexDefinition[]): Promise<string> {
+function outcomeWith(indexes: readonly IndexDefinition[], redirects = 0): Promise<string> {
   const answer = (request: Uint8Array): readonly Uint8Array[] => {
+    if (redirects-- > 0) throw refuse("WRONG_PARTITION", "the object has moved");
     const prepare = (json: string) => prepareQuery(json, collectionWith(indexes), NOTHING_HIDDEN);
     return encodePage([], decodeObjectList(request, prepare).page);
   };
@@ -55,4 +57,8 @@ it.each([
   ["lacks the index", "INDEX_NOT_READY", []],
 ])("a query for which another member %s gives %s", async (_, outcome, indexes) => {
   expect(await outcomeWith(indexes)).toBe(outcome);
+});
+
+it("repeats a page that meets a move which its generation lacks", async () => {
+  expect(await outcomeWith([OLD], 1)).toBe("a page");
 });

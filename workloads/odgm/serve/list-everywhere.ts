@@ -118,7 +118,10 @@ class EveryPartition {
     } catch (cause: unknown) {
       const failure = toFailure(cause);
       if (failure.code === "SLOT_MOVING") return failure;
-      if (failure.code === "WRONG_PARTITION" && this.#noteMoved(partition, failure)) return failure;
+      if (failure.code === "WRONG_PARTITION") {
+        this.#noteMoved(partition, failure);
+        return refuse("SLOT_MOVING", `slots of partition ${partition} have moved`, { cause });
+      }
       if (this.#wanted.page.query === undefined || !OTHER_INDEXES.includes(failure.code)) {
         throw failure;
       }
@@ -126,13 +129,12 @@ class EveryPartition {
     }
   }
 
-  /** Records the moves that a redirect shows to be finished. False if no known move matches it. */
-  #noteMoved(from: number, { rightPartition }: GrpcFailure): boolean {
+  /** Records the moves that a redirect shows to be finished. A new generation brings the others. */
+  #noteMoved(from: number, { rightPartition }: GrpcFailure): void {
     const moved = this.#wanted.collection.spec.moves.filter(
       (move) => move.from === from && move.to === rightPartition,
     );
     for (const { id } of moved) this.#over.add(id);
-    return moved.length > 0;
   }
 
   #listLocal(shard: Shard, spans: readonly SlotSpan[]): Promise<ObjectPage> {
