@@ -17,6 +17,7 @@ import type * as Purges from "#workloads/odgm/shards/purge.ts";
 import type * as Ballast from "#workloads/odgm/storage/ballast.ts";
 import type * as DataDir from "#workloads/odgm/storage/data-dir.ts";
 import type * as Clock from "#workloads/platform/clock/index.ts";
+import type * as Incoming from "#workloads/platform/incoming/limits.ts";
 import type * as World from "#workloads/sdk/classes/host/grid-world.ts";
 import type * as Host from "#workloads/sdk/classes/host/host.ts";
 import type * as Classes from "#workloads/sdk/classes/index.ts";
@@ -52,6 +53,8 @@ export async function loadProduct(root: string) {
   const clockPath = "workloads/odgm/base/member-clock.ts";
   const time = existsSync(join(root, clockPath)) && (await load<typeof MemberTime>(clockPath));
   if (time !== false) divideClock(time);
+  // Releases up to 28b0dd5a do not count connections.
+  if (existsSync(join(root, INCOMING))) divideIncoming(await load<typeof Incoming>(INCOMING));
   const purges = { areFrequent: false };
   // Releases up to 28b0dd5a do not purge.
   if (existsSync(join(root, PURGES))) pacePurges(await load<typeof Purges>(PURGES), purges);
@@ -98,19 +101,40 @@ function divideClock({ memberClock, MemberClock }: typeof MemberTime): void {
     nowMs: () => Date.now() - machine().kernel.current.clockErrorMs + process.clockErrorMs,
     monotonicMs: () => performance.now(),
   });
-  const names = [...Object.keys(memberClock), ...Object.getOwnPropertyNames(MemberClock.prototype)];
+  divide(memberClock, clocks, (process) => new MemberClock(systemOf(process)));
+}
+
+/** Forwards each member of `shared` to an instance that belongs to the running process. */
+function divide<T extends object>(
+  shared: T,
+  instances: WeakMap<Process, T>,
+  create: (process: Process) => T,
+): void {
+  const names = [
+    ...Object.keys(shared),
+    ...Object.getOwnPropertyNames(Object.getPrototypeOf(shared)),
+  ];
   for (const name of names) {
     const get = (): unknown => {
       const { current } = machine().kernel;
-      const clock = clocks.get(current) ?? new MemberClock(systemOf(current));
-      clocks.set(current, clock);
-      const value: unknown = Reflect.get(clock, name);
-      return typeof value === "function" ? value.bind(clock) : value;
+      const instance = instances.get(current) ?? create(current);
+      instances.set(current, instance);
+      const value: unknown = Reflect.get(instance, name);
+      return typeof value === "function" ? value.bind(instance) : value;
     };
-    Object.defineProperty(memberClock, name, { get });
+    Object.defineProperty(shared, name, { get });
   }
 }
 
+/**
+ * The limits on connections are one per real process. Each pod gets its own, because shared ones
+ * would keep the sockets of all earlier seeds, and shed new connections for them.
+ */
+function divideIncoming({ processIncoming, IncomingLimits }: typeof Incoming): void {
+  divide(processIncoming, new WeakMap(), () => new IncomingLimits());
+}
+
+const INCOMING = "workloads/platform/incoming/limits.ts";
 const INDEXES = "workloads/core/grid/indexes/indexes.ts";
 const PURGES = "workloads/odgm/shards/purge.ts";
 const PURGE_STEP_MS = 30;
