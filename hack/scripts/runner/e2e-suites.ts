@@ -128,7 +128,7 @@ const OTHERS: readonly E2eSuite[] = [
   },
   { name: "tenants", minutes: 2, about: [...OPERATOR, "workloads/gateway/routing"] },
   { name: "outage", minutes: 2.5, about: [...OPERATOR, "config"] },
-  { name: "scale-to-zero", minutes: 6, about: ["operators/oaas/zero", GATEWAY] },
+  { name: "scale-to-zero", minutes: 7, about: ["operators/oaas/zero", GATEWAY] },
   { name: "goals", minutes: 5, about: ["operators/oaas/goals", "controllers/class-runtime"] },
   { name: "release", minutes: 2.5, about: ["hack/release", "hack/images/push"], cluster: "own" },
   {
