@@ -34,6 +34,8 @@ UNPREDICTABLE = [
     r"KEY_ERROR: .*File",
     # The gateway passes any payload on, and a class takes only JSON with a valid note of types.
     r"the payload is not JSON",
+    # `where` is JSON about the fields of an index, and a query excludes `prefix`.
+    r"INVALID_QUERY: .*(where|prefix)",
     # JSON Schema cannot describe protobuf.
     r"INVALID_PROTOBUF:",
 ]
@@ -64,6 +66,16 @@ def before_call(_context: object, case: schemathesis.Case, kwargs: dict[str, obj
                 for name in (values.keys() & case.path_parameters.keys()) - kept:
                     case.path_parameters[name] = values[name]
     steer_headers(case)
+    if id_of(case).startswith("listObjects"):
+        steer_query(case)
+
+
+def steer_query(case: schemathesis.Case) -> None:
+    """Names the index of the class, without which a listing ignores `select` and `reverse`."""
+    query = case.query or {}
+    if query.keys() & {"index", "where", "select", "reverse"}:
+        if "index" not in query or is_valid(case, ParameterLocation.QUERY):
+            query["index"] = "byCount"
 
 
 def steer_headers(case: schemathesis.Case) -> None:

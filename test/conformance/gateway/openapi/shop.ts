@@ -2,13 +2,14 @@
 import type { CallPage } from "#api/workload/oaas/calls/call-inspection.ts";
 
 /** The class. Its inputs are recursive at the root and in a definition. */
-export const CART = `import { method, OaaSObject } from "oaas";
+export const CART = `import { index, method, OaaSObject } from "oaas";
 import { z } from "zod";
 
 const Tree = z.object({ name: z.string(), get parts() { return z.array(Tree).max(2).optional(); } });
 const Item = z.object({ sku: z.enum(["tea", "milk"]), count: z.int().min(1).max(99).default(1) });
 
 export default class Cart extends OaaSObject {
+  static indexes = { byCount: index("count") };
   count = 0;
   picture = null;
 
