@@ -60,9 +60,7 @@ const TRIES = 5;
  */
 const ANSWER_MS = 1_000;
 const ANSWER_SHARE = 1 / 20;
-const NOT_STORED =
-  "is a workflow, but this call was not stored as one: " +
-  "restore the former method until its calls have ended, or turn deferNewFormats off";
+const NOT_STORED = "is a workflow, but this call began before it was one, or deferNewFormats is on";
 const KEEP_KIND =
   "restore the method until its calls have ended, and give the new one another name";
 const STORED = "is no longer a workflow, but this call was stored as one";
