@@ -3,6 +3,8 @@
 //
 //   GET    /v1/status                  200 S3StoreReport, also while the index is empty or down
 //   POST   /v1/initialize              204; 409 if the index is empty although segments exist
+//   POST   /v1/recover                 S3RecoveryRequest -> 204 at once. Begins to fill an empty
+//                                      index from its journal, unless a gateway is doing that
 //   PUT    /v1/backups                 S3BackupRecord -> 204
 //   GET    /v1/buckets/NAME            200 S3BucketReport, 404
 //   PUT    /v1/buckets/NAME            S3BucketSettings -> 204; 409 if it has another owner
@@ -14,11 +16,13 @@
 //
 // An error has the body S3AdminError. Calls that need the index answer 503 while it is empty or
 // down, never 404. Deleting a bucket deletes its objects.
+import type { S3JournalReport, S3RecoveryReport } from "./s3-journal.ts";
 
 /** The paths. A bucket's name or an access key id follows `buckets` or `keys` after a slash. */
 export const s3AdminPaths = {
   status: "/v1/status",
   initialize: "/v1/initialize",
+  recover: "/v1/recover",
   backups: "/v1/backups",
   buckets: "/v1/buckets",
   keys: "/v1/keys",
@@ -41,6 +45,10 @@ export interface S3StoreReport {
   readonly backups?: S3BackupRecord;
   /** The sweeper's last complete scan; absent before the first. */
   readonly scan?: S3ScanReport;
+  /** Present while the index is Ready, unless the gateway is of a release without a journal. */
+  readonly journal?: S3JournalReport;
+  /** Present only while the index is Empty. */
+  readonly recovery?: S3RecoveryReport;
 }
 
 /** The result of a scan of the whole index. */
