@@ -25,6 +25,11 @@ export const KEY_CHECK_KEY = "m/key-check";
  * meanwhile.
  */
 export const RESERVE_WANTED_KEY = "sweeper/reserve-wanted";
+/**
+ * The journal sets this key while it trades its reserve volume for new ones. No segment is created
+ * meanwhile, not even for compaction.
+ */
+export const JOURNAL_ROOM_KEY = "journal/room-wanted";
 
 /** The number of hexadecimal digits in a bucket's id. */
 export const BUCKET_ID_LENGTH = 16;
