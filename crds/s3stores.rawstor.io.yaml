@@ -508,9 +508,14 @@ spec:
                         maxLength: 32
                       maxProperties: 8
                 tls:
-                  description: "Also serves HTTPS, on port 8443. Default: only HTTP, on port 8080."
+                  description: "Serves HTTPS, on port 8443. Default: only HTTP, on port 8080."
                   type: object
                   properties:
+                    only:
+                      description: Closes the plain port, and makes AWS_ENDPOINT_URL in the Secrets of keys the HTTPS
+                        endpoint. The certificate must then cover STORE.rawstor-s3.svc. Default
+                        false.
+                      type: boolean
                     secretRef:
                       description: Secret with tls.crt and tls.key.
                       type: object

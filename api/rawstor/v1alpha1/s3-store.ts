@@ -95,7 +95,7 @@ export interface S3StoreSpec {
   readonly replicas?: Int32;
   /** CPU and memory of each gateway. Default: requests of 100m and 256Mi, and a limit of 1Gi. */
   readonly resources?: ResourceRequirements;
-  /** Also serves HTTPS, on port 8443. Default: only HTTP, on port 8080. */
+  /** Serves HTTPS, on port 8443. Default: only HTTP, on port 8080. */
   readonly tls?: S3Tls;
   /**
    * A request to BUCKET.DOMAIN is virtual-hosted. Default: only path-style requests.
@@ -122,6 +122,11 @@ export interface S3StoreSpec {
 export interface S3Tls {
   /** Secret with tls.crt and tls.key. */
   readonly secretRef: LocalObjectReference;
+  /**
+   * Closes the plain port, and makes AWS_ENDPOINT_URL in the Secrets of keys the HTTPS endpoint.
+   * The certificate must then cover STORE.rawstor-s3.svc. Default false.
+   */
+  readonly only?: boolean;
 }
 
 /** The part of a volume's policy that applies to segments. */
