@@ -49,7 +49,7 @@ export const STORED_FORMATS: readonly string[] = [
   "workloads/rawstor/volume/stored-snapshots.ts",
   "api/workload/rawstor/volume/immutable-volume.ts",
   "workloads/core/s3/layout",
-  "workloads/rawstor/immutable/root-keys.ts",
+  ...inFolder("workloads/rawstor/immutable", "record-frame", "root-keys"),
   ...inFolder("workloads", "rawstor/immutable/chunk-codec", "s3/segments/folder-segments"),
   "workloads/mds/reconstruct/stored-fields.ts",
   ...inFolder("workloads/rawstor", "encryption/encrypted-device", "encryption/wrapped-key"),

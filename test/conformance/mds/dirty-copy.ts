@@ -29,7 +29,8 @@ export function marksOf(
   return withCopy(target, id, epoch, (object) => object.dirtyRegions());
 }
 
-async function withCopy<T>(
+/** Works on one copy directly, without the client of its volume. */
+export async function withCopy<T>(
   target: Target | undefined,
   id: string,
   epoch: number,

@@ -18,13 +18,25 @@ export interface AppendDevice {
   close(): Promise<void>;
 }
 
+/** How chunks are laid out on the device. */
+export interface Framing {
+  /** The offset of the first chunk. */
+  readonly startBytes: number;
+  /** What `blocksOf` adds to each chunk besides padding. */
+  readonly headerBytes: number;
+  blocksOf(stored: Uint8Array, place: StoredChunk): Uint8Array;
+}
+
+const BARE: Framing = { startBytes: 0, headerBytes: 0, blocksOf: padded };
+
 /** The writer of an immutable volume. Appends may run concurrently. */
 export class Appender {
   readonly #device: AppendDevice;
   readonly #codec: ChunkCodec;
+  readonly #framing: Framing;
   readonly #running = new Set<Promise<unknown>>();
   /** The end of the last chunk that has an offset. */
-  #tailBytes = 0;
+  #tailBytes: number;
   /**
    * An upper bound of the bytes that the chunks which are still being encoded will add to
    * `#tailBytes`.
@@ -34,9 +46,15 @@ export class Appender {
   #hasFailed = false;
   #closing: Promise<void> | undefined;
 
-  constructor(device: AppendDevice, codec: ChunkCodec) {
+  constructor(device: AppendDevice, codec: ChunkCodec, framing = BARE) {
     this.#device = device;
     this.#codec = codec;
+    this.#framing = framing;
+    this.#tailBytes = framing.startBytes;
+  }
+
+  protected get hasFailed(): boolean {
+    return this.#hasFailed;
   }
 
   get sizeBytes(): number {
@@ -83,19 +101,23 @@ export class Appender {
     return (this.#closing ??= Promise.allSettled(this.#running).then(() => this.#device.close()));
   }
 
+  #spaceFor(bytes: number): number {
+    return this.#codec.spaceFor(this.#framing.headerBytes + bytes);
+  }
+
   #fits(bytes: number): boolean {
-    return this.usedBytes + this.#codec.spaceFor(bytes) <= this.sizeBytes;
+    return this.usedBytes + this.#spaceFor(bytes) <= this.sizeBytes;
   }
 
   async #store(chunk: Uint8Array): Promise<StoredChunk> {
     const bytes = chunk.byteLength;
-    this.#promisedBytes += this.#codec.spaceFor(bytes);
+    this.#promisedBytes += this.#spaceFor(bytes);
     const { stored, encoding } = await this.#codec.encode(chunk);
-    const blocks = padded(stored);
     const offset = this.#tailBytes;
-    this.#promisedBytes -= this.#codec.spaceFor(bytes);
-    this.#tailBytes += blocks.byteLength;
+    this.#promisedBytes -= this.#spaceFor(bytes);
     const place = { offset, storedBytes: stored.byteLength, bytes, hash: xxh3(stored), encoding };
+    const blocks = this.#framing.blocksOf(stored, place);
+    this.#tailBytes += blocks.byteLength;
     await this.#device.write(offset, blocks);
     return place;
   }

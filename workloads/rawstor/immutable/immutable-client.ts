@@ -15,10 +15,13 @@ import { connectWith, objectIdOf, RETRY_FOR_MS } from "../volume/open-volume.ts"
 import { pause } from "../volume/ports.ts";
 import type { RedundantVolume, RedundantVolumeOptions } from "../volume/redundant-volume.ts";
 import { openRedundantVolume } from "../volume/redundant-volume.ts";
+import type { AppendDevice } from "./appender.ts";
 import { Appender } from "./appender.ts";
 import type { ChunkCodecOptions, StoredChunk } from "./chunk-codec.ts";
 import { ChunkCodec } from "./chunk-codec.ts";
 import { ChunkReader } from "./chunk-reader.ts";
+import { RecordAppender } from "./record-appender.ts";
+import { readFrames } from "./record-reader.ts";
 
 const TIMEOUT_MS = 30_000;
 /** A target accepts 4,096 connections, so sixteen such clients fit even if all read one target. */
@@ -84,27 +87,28 @@ export class ImmutableClient {
    * RAWSTOR_REFUSED if its mode, compression or encryption is not the client's.
    */
   async openAppender(volumeId: string): Promise<Appender> {
-    const checkMap = (spec: RawstorMapSpec): Promise<void> => {
-      const problem = codecProblem(spec, this.#codec);
-      if (problem === undefined) return Promise.resolve();
-      return Promise.reject(new RawstorError("RAWSTOR_REFUSED", `volume ${volumeId}: ${problem}`));
-    };
-    const volume = await this.#take(volumeId, { isBackground: false, checkMap });
-    // The targets have corrected a map from a backup, or mds has answered from a stale cache.
-    const problem = isSealed(volume.spec) ? "it is sealed" : codecProblem(volume.spec, this.#codec);
-    if (problem !== undefined) {
-      await volume.close();
-      throw new RawstorError("RAWSTOR_FENCED", `volume ${volumeId}: ${problem}`);
+    return new Appender(await this.#openDevice(volumeId), this.#codec);
+  }
+
+  /** Like `openAppender`, for a volume that `readRecords` reads. One append may run at a time. */
+  async openRecordAppender(volumeId: string): Promise<Appender> {
+    return RecordAppender.open(volumeId, await this.#openDevice(volumeId), this.#codec);
+  }
+
+  /** The `keyCheck` with which a volume of records was begun. Rejects as `readFrames` does. */
+  async readKeyCheck(volumeId: string): Promise<string | undefined> {
+    for await (const { stored } of readFrames(volumeId, () => this.#locator.locate(volumeId))) {
+      return stored.byteLength === 0 ? undefined : Buffer.from(stored).toString();
     }
-    return new Appender(
-      {
-        sizeBytes: volume.sizeBytes,
-        hasFailed: () => volume.health.kind === "failed",
-        write: (offset, blocks) => volume.write(offset, blocks, { sync: true }),
-        close: () => volume.close(),
-      },
-      this.#codec,
-    );
+    return undefined;
+  }
+
+  /** The records in order; the caller owns them. Throws as `readFrames` and `read` do. */
+  async *readRecords(volumeId: string): AsyncGenerator<Uint8Array> {
+    const frames = readFrames(volumeId, () => this.#locator.locate(volumeId));
+    for await (const { place, stored } of frames) {
+      if (place.offset > 0) yield await this.#codec.decode(Buffer.from(stored), place);
+    }
   }
 
   /** The chunk as it was appended. Rejects as `ChunkReader.read` and `ChunkCodec.decode` do. */
@@ -132,6 +136,27 @@ export class ImmutableClient {
     this.#reader.close();
     this.#locator.close();
     this.#dial.close();
+  }
+
+  async #openDevice(volumeId: string): Promise<AppendDevice> {
+    const checkMap = (spec: RawstorMapSpec): Promise<void> => {
+      const problem = codecProblem(spec, this.#codec);
+      if (problem === undefined) return Promise.resolve();
+      return Promise.reject(new RawstorError("RAWSTOR_REFUSED", `volume ${volumeId}: ${problem}`));
+    };
+    const volume = await this.#take(volumeId, { isBackground: false, checkMap });
+    // The targets have corrected a map from a backup, or mds has answered from a stale cache.
+    const problem = isSealed(volume.spec) ? "it is sealed" : codecProblem(volume.spec, this.#codec);
+    if (problem !== undefined) {
+      await volume.close();
+      throw new RawstorError("RAWSTOR_FENCED", `volume ${volumeId}: ${problem}`);
+    }
+    return {
+      sizeBytes: volume.sizeBytes,
+      hasFailed: () => volume.health.kind === "failed",
+      write: (offset, blocks) => volume.write(offset, blocks, { sync: true }),
+      close: () => volume.close(),
+    };
   }
 
   async #fence(volumeId: string): Promise<"sealed" | "missing"> {

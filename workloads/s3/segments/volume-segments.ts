@@ -6,14 +6,15 @@ import { readFile } from "node:fs/promises";
 import type { Logger } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import { effectivePolicy } from "#api/rawstor/v1alpha1/index.ts";
-import type { ImmutableClientOptions } from "#workloads/rawstor/index.ts";
+import type { Appender, ImmutableClientOptions } from "#workloads/rawstor/index.ts";
 import { ImmutableClient } from "#workloads/rawstor/index.ts";
 
-import type { ChunkPlace, SegmentInfo, SegmentRef, Segments, SegmentWriter } from "./port.ts";
+import type { ChunkPlace, SegmentInfo, SegmentRef, SegmentWriter } from "./port.ts";
 import { SegmentError } from "./port.ts";
+import type { RecordSegments, RecordWriter } from "./record-port.ts";
 import type { SegmentVolume, SegmentVolumesOptions } from "./segment-volumes.ts";
 import { idOf, isMarkedSealed, SegmentVolumes } from "./segment-volumes.ts";
-import { assertSize, translated, Writers } from "./writers.ts";
+import { assertSize, segmentErrorOf, translated, Writers } from "./writers.ts";
 
 const ALLOCATION_MS = 60_000;
 
@@ -28,7 +29,7 @@ export interface VolumeSegmentsOptions
 }
 
 /** Reads the passphrase and the certificates; it needs neither mds nor the API server yet. */
-export async function openVolumeSegments(options: VolumeSegmentsOptions): Promise<Segments> {
+export async function openVolumeSegments(options: VolumeSegmentsOptions): Promise<RecordSegments> {
   const { passphraseFile, policy } = options;
   const { compression, encrypted } = effectivePolicy(policy);
   assert(encrypted === (passphraseFile !== undefined), "a passphrase comes with policy.encryption");
@@ -38,7 +39,7 @@ export async function openVolumeSegments(options: VolumeSegmentsOptions): Promis
   return new VolumeSegments(new SegmentVolumes(options), client, options.log);
 }
 
-class VolumeSegments implements Segments {
+class VolumeSegments implements RecordSegments {
   readonly #volumes: SegmentVolumes;
   readonly #client: ImmutableClient;
   readonly #log: Logger;
@@ -61,11 +62,47 @@ class VolumeSegments implements Segments {
   }
 
   create(name: string, sizeBytes: number): Promise<SegmentWriter> {
+    return this.#create(name, sizeBytes, (id) => this.#client.openAppender(id));
+  }
+
+  async createRecords(name: string, sizeBytes: number): Promise<RecordWriter> {
+    const writer = await this.#create(name, sizeBytes, (id) => this.#client.openRecordAppender(id));
+    return {
+      id: writer.id,
+      sizeBytes: writer.sizeBytes,
+      get usedBytes() {
+        return writer.usedBytes;
+      },
+      roomFor: (bytes) => writer.roomFor(bytes),
+      append: async (record) => {
+        await writer.append(record);
+      },
+      close: () => writer.close(),
+    };
+  }
+
+  readKeyCheck({ name, id }: SegmentRef): Promise<string | undefined> {
+    return translated("read", name, () => this.#client.readKeyCheck(id));
+  }
+
+  async *readRecords({ name, id }: SegmentRef): AsyncGenerator<Uint8Array> {
+    try {
+      yield* this.#client.readRecords(id);
+    } catch (cause: unknown) {
+      throw segmentErrorOf("read", name, cause);
+    }
+  }
+
+  #create(
+    name: string,
+    sizeBytes: number,
+    open: (id: string) => Promise<Appender>,
+  ): Promise<SegmentWriter> {
     assertSize(sizeBytes);
     return translated("create", name, async () => {
       await this.#volumes.create(name, sizeBytes);
       const id = idOf(await this.#volumes.allocated(name, ALLOCATION_MS, this.#closing.signal));
-      const writer = await this.#writers.add(name, id, await this.#client.openAppender(id));
+      const writer = await this.#writers.add(name, id, await open(id));
       try {
         // A seal that found no map has left only its label.
         const volume = await this.#volumes.get(name);

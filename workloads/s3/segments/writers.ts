@@ -38,12 +38,21 @@ export async function translated<T>(
   try {
     return await run();
   } catch (cause: unknown) {
-    if (cause instanceof SegmentError) throw cause;
-    const found = cause instanceof RawstorError ? CODES[cause.code] : undefined;
-    const allowed: readonly SegmentErrorCode[] = CODES_OF_CALLS[call];
-    const code = allowed.find((one) => one === found) ?? "UNAVAILABLE";
-    throw new SegmentError(code, `${call} ${name}: ${errorMessage(cause)}`, cause);
+    throw segmentErrorOf(call, name, cause);
   }
+}
+
+/** The error that {@link translated} throws for a failure. */
+export function segmentErrorOf(
+  call: keyof typeof CODES_OF_CALLS,
+  name: string,
+  cause: unknown,
+): SegmentError {
+  if (cause instanceof SegmentError) return cause;
+  const found = cause instanceof RawstorError ? CODES[cause.code] : undefined;
+  const allowed: readonly SegmentErrorCode[] = CODES_OF_CALLS[call];
+  const code = allowed.find((one) => one === found) ?? "UNAVAILABLE";
+  return new SegmentError(code, `${call} ${name}: ${errorMessage(cause)}`, cause);
 }
 
 /** A name becomes part of a path, in a folder or in the Kubernetes API. */
