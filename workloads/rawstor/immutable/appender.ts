@@ -7,6 +7,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { RawstorError } from "../errors.ts";
 import type { ChunkCodec, StoredChunk } from "./chunk-codec.ts";
 import { alignedBytes } from "./chunk-codec.ts";
+import { encodeSliceTable } from "./slice-table.ts";
 
 /** An empty range of bytes with one writer. */
 export interface AppendDevice {
@@ -74,17 +75,19 @@ export class Appender {
 
   /**
    * Stores a chunk durably; it must not change until the call has settled. Rejects with
-   * RAWSTOR_CLOSED, RAWSTOR_NO_SPACE, or as the device does.
+   * RAWSTOR_CLOSED, RAWSTOR_NO_SPACE, or as the device does. With `sliceTable`, a large chunk is
+   * followed by a table for reads of ranges, unless only the chunk fits.
    */
-  async append(chunk: Uint8Array): Promise<StoredChunk> {
+  async append(chunk: Uint8Array, { sliceTable = false } = {}): Promise<StoredChunk> {
     assert(chunk.byteLength > 0, "a chunk is not empty");
+    assert(!sliceTable || this.#framing.headerBytes === 0, "a framed chunk has no slice table");
     if (this.#closing !== undefined) {
       throw new RawstorError("RAWSTOR_CLOSED", "the writer is closed");
     }
     if (!this.#fits(chunk.byteLength)) {
       throw new RawstorError("RAWSTOR_NO_SPACE", `no room for ${String(chunk.byteLength)} bytes`);
     }
-    const storing = this.#store(chunk);
+    const storing = this.#store(chunk, sliceTable);
     this.#running.add(storing);
     try {
       return await storing;
@@ -109,14 +112,20 @@ export class Appender {
     return this.usedBytes + this.#spaceFor(bytes) <= this.sizeBytes;
   }
 
-  async #store(chunk: Uint8Array): Promise<StoredChunk> {
+  async #store(chunk: Uint8Array, wantsTable: boolean): Promise<StoredChunk> {
     const bytes = chunk.byteLength;
     this.#promisedBytes += this.#spaceFor(bytes);
     const { stored, encoding } = await this.#codec.encode(chunk);
-    const offset = this.#tailBytes;
+    const form = { storedBytes: stored.byteLength, bytes, hash: xxh3(stored), encoding };
+    const table = wantsTable ? await encodeSliceTable(this.#codec, stored, form) : undefined;
     this.#promisedBytes -= this.#spaceFor(bytes);
-    const place = { offset, storedBytes: stored.byteLength, bytes, hash: xxh3(stored), encoding };
-    const blocks = this.#framing.blocksOf(stored, place);
+    const bothBytes = alignedBytes(stored.byteLength + (table?.byteLength ?? 0));
+    const hasTable = table !== undefined && this.usedBytes + bothBytes <= this.sizeBytes;
+    const offset = this.#tailBytes;
+    const place = { ...form, offset, tableBytes: hasTable ? table.byteLength : undefined };
+    const blocks = hasTable
+      ? Buffer.concat([stored, table], bothBytes)
+      : this.#framing.blocksOf(stored, place);
     this.#tailBytes += blocks.byteLength;
     await this.#device.write(offset, blocks);
     return place;

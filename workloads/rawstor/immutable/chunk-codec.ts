@@ -26,6 +26,9 @@ const ROOT_SALT = 4;
 
 const TAG_BYTES = 16;
 const NONCE = new Uint8Array(12);
+const AES_BLOCK_BYTES = 16;
+/** GCM encrypts in counter mode, from this value on (NIST SP 800-38D, section 7.1). */
+const FIRST_COUNTER = 2;
 
 /** The location and encoding of a chunk. The user of the volume stores this record. */
 export interface StoredChunk {
@@ -37,6 +40,8 @@ export interface StoredChunk {
   /** XXH3-64 of the stored bytes. */
   readonly hash: bigint;
   readonly encoding: number;
+  /** The length of the slice table behind the stored bytes, if the chunk has one. */
+  readonly tableBytes?: number | undefined;
 }
 
 /** The compression and encryption of new chunks. Reading needs only the passphrase. */
@@ -55,6 +60,16 @@ export function alignedBytes(bytes: number): number {
 /** Whether these are the bytes that were stored at a place. */
 export function isIntact(stored: Uint8Array, place: StoredChunk): boolean {
   return stored.byteLength === place.storedBytes && xxh3(stored) === place.hash;
+}
+
+/**
+ * The length of the salts before a stored chunk's first byte, which is 0 without encryption.
+ * Undefined if the encoding does not keep the positions of the bytes.
+ */
+export function headerBytesOf(encoding: number): number | undefined {
+  if (encoding === 0) return 0;
+  if (encoding === AES_GCM) return SALT_BYTES;
+  return encoding === (AES_GCM | ROOT_SALT) ? 2 * SALT_BYTES : undefined;
 }
 
 /** Encodes and decodes chunks. Compression runs in the thread pool. */
@@ -117,7 +132,10 @@ export class ChunkCodec {
    * Decodes a chunk from bytes that {@link isIntact} has accepted. The result may be `stored`
    * itself. Throws RAWSTOR_KEY for a missing or wrong passphrase and for an unknown encoding.
    */
-  async decode(stored: Uint8Array, { encoding, bytes }: StoredChunk): Promise<Uint8Array> {
+  async decode(
+    stored: Uint8Array,
+    { encoding, bytes }: Pick<StoredChunk, "encoding" | "bytes">,
+  ): Promise<Uint8Array> {
     if ((encoding & ~(ZSTD | AES_GCM | ROOT_SALT)) !== 0) {
       const message = `the chunk has encoding ${String(encoding)} of a newer release: upgrade`;
       throw new RawstorError("RAWSTOR_KEY", message);
@@ -127,6 +145,21 @@ export class ChunkCodec {
     if (chunk.byteLength === bytes) return chunk;
     const message = `the chunk has ${String(chunk.byteLength)} bytes, not ${String(bytes)}`;
     throw new RawstorError("RAWSTOR_DAMAGED", message);
+  }
+
+  /**
+   * Decrypts the bytes at `position` of the chunk that begins with `header`. It verifies nothing:
+   * the caller has authenticated both. Throws RAWSTOR_KEY without a passphrase.
+   */
+  async decryptAt(header: Uint8Array, bytes: Uint8Array, position: number): Promise<Uint8Array> {
+    const root = await this.#keys?.withSalt(header.subarray(0, -SALT_BYTES));
+    if (root === undefined) throw new RawstorError("RAWSTOR_KEY", "no passphrase is set");
+    const counter = Buffer.concat([NONCE], AES_BLOCK_BYTES);
+    counter.writeUInt32BE(FIRST_COUNTER + Math.floor(position / AES_BLOCK_BYTES), NONCE.length);
+    const key = chunkKeyOf(root.key, header.subarray(-SALT_BYTES));
+    const decipher = createDecipheriv("aes-256-ctr", key, counter);
+    decipher.update(new Uint8Array(position % AES_BLOCK_BYTES));
+    return decipher.update(bytes);
   }
 
   async #decrypt(stored: Uint8Array, encoding: number): Promise<Uint8Array> {

@@ -11,16 +11,20 @@ import { objectIdOf, parseAddress, TIMEOUTS } from "../volume/open-volume.ts";
 import type { VolumeView } from "../volume/ports.ts";
 import { salvage } from "../volume/salvage.ts";
 import type { StoredChunk } from "./chunk-codec.ts";
-import { alignedBytes, isIntact } from "./chunk-codec.ts";
+import { alignedBytes, CHUNK_ALIGN_BYTES, isIntact } from "./chunk-codec.ts";
 import { ConnectionPool } from "./connection-pool.ts";
+import { CopyOrder } from "./copy-order.ts";
+import type { ReadBytes } from "./slice-table.ts";
 import type { TargetReader } from "./target-reader.ts";
 import { connectTargetReader } from "./target-reader.ts";
 
 const MAPS_MAX = 8192;
 /** A map that has served a read despite a failed copy is loaded again at most this often. */
 const RELOAD_MS = 5_000;
-/** A target that did not answer is asked last for this long. */
-const SUSPECT_MS = 30_000;
+/** A copy on another node counts as this many requests, because it also loads the network. */
+const REMOTE_REQUESTS = 4;
+/** So does a copy whose connection would replace another, so that spreading causes no churn. */
+const EVICTION_REQUESTS = 4;
 const IDLE_MS = 60_000;
 
 /** The map of a volume, and its key on the targets. */
@@ -30,7 +34,7 @@ export type LocatedVolume = VolumeView & { readonly key: Uint8Array };
 export interface ChunkReaderOptions {
   /** Asks mds; undefined if there is no such volume. */
   readonly locate: (volumeId: string) => Promise<LocatedVolume | undefined>;
-  /** The reader's node. Copies on this node are read first. */
+  /** The reader's node. Copies on this node are read first, unless they are busy. */
   readonly node: string;
   /** Maximum number of connections to all targets together. */
   readonly connectionsMax: number;
@@ -57,8 +61,7 @@ export class ChunkReader {
   readonly #maps = new Map<string, KnownMap>();
   /** The running requests to mds, which concurrent reads share. */
   readonly #loads = new Map<string, Promise<KnownMap>>();
-  /** Until when each suspect address is asked last. `#readBlocks` sets and deletes entries. */
-  readonly #suspectUntilMs = new Map<string, number>();
+  readonly #order = new CopyOrder();
   readonly #idleTimer: NodeJS.Timeout;
   #isClosed = false;
 
@@ -90,6 +93,26 @@ export class ChunkReader {
     throw errorOf(newer.volume, place, failures);
   }
 
+  /**
+   * Runs `attempt` on the best copy; it must verify what it reads. Returns undefined if it rejects
+   * with a RawstorError: the caller then uses `read`, which tries every copy and reports failures.
+   */
+  async tryBestCopy(
+    volumeId: string,
+    attempt: (read: ReadBytes) => Promise<Uint8Array>,
+  ): Promise<Uint8Array | undefined> {
+    const map = this.#maps.get(volumeId) ?? (await this.#load(volumeId));
+    const [copy] = this.#inReadingOrder(map);
+    if (copy === undefined || this.#isClosed) return undefined;
+    try {
+      return await attempt((offset, length) => this.#readBytes(map, copy, offset, length));
+    } catch (cause: unknown) {
+      if (!(cause instanceof RawstorError)) throw cause;
+      this.#reloadInBackground(map);
+      return undefined;
+    }
+  }
+
   /** Closes the reader. Running reads finish their current request. */
   close(): void {
     this.#isClosed = true;
@@ -104,7 +127,7 @@ export class ChunkReader {
     failures: Failure[],
   ): Promise<Uint8Array | undefined> {
     const late = failures.filter(({ cause }) => codeOf(cause) === "RAWSTOR_TIMEOUT");
-    for (const copy of this.#inReadingOrder(map.volume)) {
+    for (const copy of this.#inReadingOrder(map)) {
       if (this.#isClosed) throw new RawstorError("RAWSTOR_CLOSED", "the reader is closed");
       if (late.some((one) => one.copy.address === copy.address)) continue;
       try {
@@ -126,7 +149,7 @@ export class ChunkReader {
     const sources = map.volume.spec.copies
       .filter(({ target, state }) => state === "Current" && last.get(target) === "RAWSTOR_DAMAGED")
       .map((copy) => ({
-        read: (offset: number, length: number) => this.#readBlocks(map, copy, offset, length),
+        read: (offset: number, length: number) => this.#readBytes(map, copy, offset, length),
       }));
     if (sources.length < 2) return undefined;
     const lengthBytes = alignedBytes(place.storedBytes);
@@ -138,24 +161,20 @@ export class ChunkReader {
     return isIntact(stored, place) ? stored : undefined;
   }
 
-  /** Ties keep the order of the map, which placement randomizes for each volume. */
-  #inReadingOrder({ spec, nodes }: LocatedVolume): readonly MapCopy[] {
-    const nowMs = performance.now();
-    const rankOf = ({ target, address, state }: MapCopy): number =>
-      (nowMs < (this.#suspectUntilMs.get(address) ?? 0) ? 4 : 0) +
-      (state === "Current" ? 0 : 2) +
-      (nodes[target] === this.#options.node ? 0 : 1);
-    return spec.copies.toSorted((a, b) => rankOf(a) - rankOf(b));
+  #inReadingOrder({ id, volume: { spec, nodes } }: KnownMap): readonly MapCopy[] {
+    const costOf = ({ target, address }: MapCopy): number =>
+      (nodes[target] === this.#options.node ? 0 : REMOTE_REQUESTS) +
+      (this.#pool.wouldEvict(connectionKeyOf(id, address)) ? EVICTION_REQUESTS : 0);
+    return this.#order.of(spec.copies, costOf);
   }
 
   async #readCopy(map: KnownMap, copy: MapCopy, place: StoredChunk): Promise<Uint8Array> {
-    const blocks = await this.#readBlocks(map, copy, place.offset, alignedBytes(place.storedBytes));
-    const stored = blocks.subarray(0, place.storedBytes);
+    const stored = await this.#readBytes(map, copy, place.offset, place.storedBytes);
     if (isIntact(stored, place)) return stored;
     throw new RawstorError("RAWSTOR_DAMAGED", "the bytes do not match the chunk's hash");
   }
 
-  async #readBlocks(
+  async #readBytes(
     map: KnownMap,
     { address }: MapCopy,
     offset: number,
@@ -171,18 +190,11 @@ export class ChunkReader {
         epoch: spec.epoch,
         timeouts: TIMEOUTS,
       });
-    let blocks: Uint8Array;
-    try {
-      blocks = await this.#pool.use(`${map.id} ${address}`, connect, (reader) =>
-        reader.read(offset, lengthBytes),
-      );
-    } catch (cause: unknown) {
-      const isSilent = ["RAWSTOR_UNREACHABLE", "RAWSTOR_TIMEOUT"].includes(codeOf(cause));
-      if (isSilent) this.#suspectUntilMs.set(address, performance.now() + SUSPECT_MS);
-      throw cause;
-    }
-    this.#suspectUntilMs.delete(address);
-    return blocks;
+    const skipped = offset % CHUNK_ALIGN_BYTES;
+    const reading = this.#pool.use(connectionKeyOf(map.id, address), connect, (reader) =>
+      reader.read(offset - skipped, alignedBytes(skipped + lengthBytes)),
+    );
+    return (await this.#order.track(address, reading)).subarray(skipped, skipped + lengthBytes);
   }
 
   #reloadInBackground(known: KnownMap): void {
@@ -212,6 +224,10 @@ export class ChunkReader {
     if (this.#maps.size > MAPS_MAX) this.#maps.delete(oldest);
     return known;
   }
+}
+
+function connectionKeyOf(volumeId: string, address: string): string {
+  return `${volumeId} ${address}`;
 }
 
 function codeOf(cause: unknown): string {

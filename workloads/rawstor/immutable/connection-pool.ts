@@ -51,6 +51,11 @@ export class ConnectionPool<T extends PooledConnection> {
     }
   }
 
+  /** Whether a call on this connection would retire another one. */
+  wouldEvict(key: string): boolean {
+    return this.#entries.size >= this.#connectionsMax && !this.#entries.has(key);
+  }
+
   /** Retires the connections on which no call has started since this `performance.now()`. */
   retireUnusedSince(sinceMs: number): void {
     for (const [key, { usedAtMs }] of this.#entries) if (usedAtMs < sinceMs) this.#retire(key);

@@ -22,6 +22,8 @@ import { ChunkCodec } from "./chunk-codec.ts";
 import { ChunkReader } from "./chunk-reader.ts";
 import { RecordAppender } from "./record-appender.ts";
 import { readFrames } from "./record-reader.ts";
+import type { ChunkRange, ReadBytes } from "./slice-table.ts";
+import { isWorthSlicing, readSlices } from "./slice-table.ts";
 
 const TIMEOUT_MS = 30_000;
 /** A target accepts 4,096 connections, so sixteen such clients fit even if all read one target. */
@@ -114,6 +116,15 @@ export class ImmutableClient {
   /** The chunk as it was appended. Rejects as `ChunkReader.read` and `ChunkCodec.decode` do. */
   async read(volumeId: string, place: StoredChunk): Promise<Uint8Array> {
     return this.#codec.decode(await this.#reader.read(volumeId, place), place);
+  }
+
+  /** A range of the chunk, through its slice table if possible. Rejects as `read` does. */
+  async readRange(volumeId: string, place: StoredChunk, range: ChunkRange): Promise<Uint8Array> {
+    const attempt = (read: ReadBytes) => readSlices(this.#codec, read, place, range);
+    const sliced = isWorthSlicing(place, range)
+      ? await this.#reader.tryBestCopy(volumeId, attempt)
+      : undefined;
+    return sliced ?? (await this.read(volumeId, place)).subarray(range.start, range.end);
   }
 
   /**

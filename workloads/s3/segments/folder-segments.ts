@@ -27,9 +27,11 @@ import type { AppendDevice } from "#workloads/rawstor/immutable/appender.ts";
 import { Appender } from "#workloads/rawstor/immutable/appender.ts";
 import type { ChunkCodecOptions } from "#workloads/rawstor/immutable/chunk-codec.ts";
 import { ChunkCodec, isIntact } from "#workloads/rawstor/immutable/chunk-codec.ts";
+import type { ReadBytes } from "#workloads/rawstor/immutable/slice-table.ts";
+import { isWorthSlicing, readSlices } from "#workloads/rawstor/immutable/slice-table.ts";
 
 import type { ChunkPlace, SegmentInfo, SegmentRef, Segments, SegmentWriter } from "./port.ts";
-import { SEGMENT_NAME, SegmentError } from "./port.ts";
+import { type ChunkRange, SEGMENT_NAME, SegmentError } from "./port.ts";
 import { assertName, assertSize, translated, Writers } from "./writers.ts";
 
 const VERSION = 1;
@@ -91,13 +93,29 @@ class FolderSegments implements Segments {
     });
   }
 
-  read({ name, id }: SegmentRef, place: ChunkPlace): Promise<Uint8Array> {
+  read(segment: SegmentRef, place: ChunkPlace): Promise<Uint8Array> {
+    return this.readRange(segment, place, { start: 0, end: place.bytes });
+  }
+
+  readRange({ name, id }: SegmentRef, place: ChunkPlace, range: ChunkRange): Promise<Uint8Array> {
     assert(/^[-0-9a-f]{36}$/u.test(id), "the id of a segment is a UUID");
     const path = join(this.#pathOf(name), `${id}.chunks`);
+    const read: ReadBytes = async (offset, lengthBytes) => {
+      const bytes = await unlessMissing(() => readBytes(path, offset, lengthBytes));
+      if (bytes === undefined) throw new SegmentError("NOT_FOUND", `there is no segment ${name}`);
+      return bytes;
+    };
     return translated("read", name, async () => {
-      const stored = await unlessMissing(() => readRange(path, place));
-      if (stored === undefined) throw new SegmentError("NOT_FOUND", `there is no segment ${name}`);
-      if (isIntact(stored, place)) return await this.#codec.decode(stored, place);
+      try {
+        if (isWorthSlicing(place, range)) return await readSlices(this.#codec, read, place, range);
+      } catch (cause: unknown) {
+        // If only the table is damaged, the whole chunk still serves.
+        if (!(cause instanceof RawstorError)) throw cause;
+      }
+      const stored = await read(place.offset, place.storedBytes);
+      if (isIntact(stored, place)) {
+        return (await this.#codec.decode(stored, place)).subarray(range.start, range.end);
+      }
       const message = `the chunk at ${String(place.offset)} of ${path} does not match its hash`;
       throw new SegmentError("DAMAGED", message);
     });
@@ -164,10 +182,10 @@ function openDevice(stem: string, sizeBytes: number): AppendDevice {
   };
 }
 
-async function readRange(path: string, { offset, storedBytes }: ChunkPlace): Promise<Uint8Array> {
+async function readBytes(path: string, offset: number, lengthBytes: number): Promise<Uint8Array> {
   const fd = openSync(path, "r");
   try {
-    const buffer = Buffer.allocUnsafe(storedBytes);
+    const buffer = Buffer.allocUnsafe(lengthBytes);
     return buffer.subarray(0, await readFully(fd, buffer, offset));
   } finally {
     closeSync(fd);

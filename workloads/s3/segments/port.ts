@@ -3,11 +3,14 @@
 // name and records it before the segment exists. The id distinguishes a segment from a later one of
 // the same name.
 import { PlatformError } from "#api/base/index.ts";
+import type { ChunkRange } from "#workloads/rawstor/immutable/slice-table.ts";
+
+export type { ChunkRange };
 
 /** The longest chunk, before compression. */
 export const MAX_CHUNK_BYTES = 2 ** 20;
 
-/** Chunks begin at multiples of this, so a chunk occupies `storedBytes` rounded up to it. */
+/** Chunks begin at multiples of this, so `storedBytes` plus `tableBytes` is rounded up to it. */
 export const CHUNK_ALIGNMENT_BYTES = 4096;
 
 /** A name is a DNS label, and unique among all stores: it names a RawstorVolume. */
@@ -25,6 +28,8 @@ export interface ChunkPlace {
   readonly hash: bigint;
   /** How the stored bytes are compressed and encrypted, 0 to 255; 0 means not at all. */
   readonly encoding: number;
+  /** The length of the slice table behind the stored bytes, if the chunk has one. */
+  readonly tableBytes?: number | undefined;
 }
 
 /** A reference to an existing segment. */
@@ -86,6 +91,11 @@ export interface Segments {
    * NOT_FOUND, DAMAGED, KEY or UNAVAILABLE.
    */
   read(segment: SegmentRef, place: ChunkPlace): Promise<Uint8Array>;
+  /**
+   * Like `read`, for a range of at least one byte. If the chunk has a slice table, little more than
+   * the range is read, so damage elsewhere in the chunk may go unnoticed.
+   */
+  readRange(segment: SegmentRef, place: ChunkPlace, range: ChunkRange): Promise<Uint8Array>;
   /**
    * Fences the writer, wherever it runs: no append that starts after the return succeeds.
    * Idempotent; does nothing if the segment does not exist.

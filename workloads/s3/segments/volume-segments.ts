@@ -10,7 +10,7 @@ import type { Appender, ImmutableClientOptions } from "#workloads/rawstor/index.
 import { ImmutableClient } from "#workloads/rawstor/index.ts";
 
 import type { ChunkPlace, SegmentInfo, SegmentRef, SegmentWriter } from "./port.ts";
-import { SegmentError } from "./port.ts";
+import { type ChunkRange, SegmentError } from "./port.ts";
 import type { RecordSegments, RecordWriter } from "./record-port.ts";
 import type { SegmentVolume, SegmentVolumesOptions } from "./segment-volumes.ts";
 import { idOf, isMarkedSealed, SegmentVolumes } from "./segment-volumes.ts";
@@ -120,6 +120,10 @@ class VolumeSegments implements RecordSegments {
 
   read({ name, id }: SegmentRef, place: ChunkPlace): Promise<Uint8Array> {
     return translated("read", name, () => this.#client.read(id, place));
+  }
+
+  readRange({ name, id }: SegmentRef, place: ChunkPlace, range: ChunkRange): Promise<Uint8Array> {
+    return translated("read", name, () => this.#client.readRange(id, place, range));
   }
 
   seal(name: string): Promise<void> {

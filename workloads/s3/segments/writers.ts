@@ -86,7 +86,7 @@ export class Writers {
       append: (chunk) => {
         const { byteLength } = chunk;
         assert(byteLength > 0 && byteLength <= MAX_CHUNK_BYTES, "a chunk has 1 byte to 1 MiB");
-        return translated("append", name, () => appender.append(chunk));
+        return translated("append", name, () => appender.append(chunk, { sliceTable: true }));
       },
       close: async () => {
         await appender.close();

@@ -9,7 +9,6 @@ import {
   PART,
   partKey,
   partPrefix,
-  type PartRun,
   TOKEN,
   UPLOAD,
   UPLOAD_ID_LENGTH,
@@ -32,6 +31,7 @@ import type {
   UploadRef,
   UploadSettings,
 } from "./object-store.ts";
+import { runsOf } from "./put-parts.ts";
 import { infoOf, readObject } from "./reads.ts";
 import { headersRefusal, isRefusal, keyRefusal, NO_UPLOAD } from "./refusals.ts";
 import { scanAll } from "./scan.ts";
@@ -249,16 +249,6 @@ function isMadeBy(object: ObjectEntry, uploadId: string, parts: CompleteRequest[
     Array.from({ length }, (_, at) => first + at),
   );
   return numbers.length === parts.length && parts.every(({ number }, at) => number === numbers[at]);
-}
-
-function runsOf(parts: readonly PartInfo[]): PartRun[] {
-  const runs: [number, number, number][] = [];
-  for (const { number, sizeBytes } of parts) {
-    const run = runs.at(-1);
-    if (run?.[2] === sizeBytes && run[0] + run[1] === number) run[1] += 1;
-    else runs.push([number, 1, sizeBytes]);
-  }
-  return runs;
 }
 
 function partInfoOf({ key, value }: IndexEntry): PartInfo {

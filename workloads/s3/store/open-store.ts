@@ -21,7 +21,7 @@ import type { ObjectStore } from "./object-store.ts";
 import type { Placements } from "./placement.ts";
 import { Pool } from "./pool.ts";
 import { Quotas } from "./quotas.ts";
-import { openObject } from "./reads.ts";
+import { createPartCache, openObject } from "./reads.ts";
 import type { Writing } from "./transaction.ts";
 import { deleteObject, deleteObjects, putObject, replaceHeaders } from "./writes.ts";
 
@@ -87,6 +87,7 @@ export function openStore(options: StoreOptions): Store {
 function objectStoreOf(writing: Writing, { keys, buckets }: StoreAdmin): ObjectStore {
   const { context } = writing;
   const { index } = context;
+  const parts = createPartCache();
   return {
     getKey: (accessKeyId) => translated(keys.get(accessKeyId)),
     getBucket: async (name) => {
@@ -95,7 +96,7 @@ function objectStoreOf(writing: Writing, { keys, buckets }: StoreAdmin): ObjectS
       return { name, id: entry.id, createdMs: entry.createdMs, settings: entry.settings };
     },
     put: (...given) => translated(putObject(writing, ...given)),
-    open: (...given) => translated(openObject(context, ...given)),
+    open: (...given) => translated(openObject(context, parts, ...given)),
     replaceHeaders: (...given) => translated(replaceHeaders(writing, ...given)),
     delete: (...given) => translated(deleteObject(writing, ...given)),
     deleteMany: (...given) => translated(deleteObjects(writing, ...given)),

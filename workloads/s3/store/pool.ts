@@ -132,9 +132,9 @@ export class Pool implements Placements {
       hold(slot);
       const { name, writer } = slot.segment;
       try {
-        const { offset, storedBytes, hash, encoding } = await writer.append(bytes);
+        const place = await writer.append(bytes);
         const segment = { name, id: writer.id };
-        return { segment, offset, storedBytes, bytes: bytes.length, hash, encoding };
+        return { ...place, segment };
       } catch (cause: unknown) {
         if (!(cause instanceof SegmentError)) throw cause;
         const fields = { segment: name, error: cause.message };

@@ -1,5 +1,7 @@
 // GET and HEAD. One read of the index fixes the version; a reader holds no lease on it. If a chunk
 // cannot be read, its entry is read again, because compaction may have moved the chunk.
+import { LRUCache } from "lru-cache";
+
 import { assert } from "#api/base/index.ts";
 import {
   type Chunk,
@@ -12,7 +14,7 @@ import {
   uploadTokenKey,
 } from "#workloads/core/s3/layout/entries.ts";
 
-import { SegmentError } from "../segments/port.ts";
+import { type ChunkRange, SegmentError } from "../segments/port.ts";
 import { awaitedLater, type Context, failureOf } from "./context.ts";
 import { type Bucket, type ObjectInfo, type OpenObject, StoreError } from "./object-store.ts";
 import { keyRefusal } from "./refusals.ts";
@@ -30,7 +32,9 @@ interface ChunkList {
 /** An opened object whose chunks are in part entries. */
 interface PartSource {
   readonly uploadId: string;
+  readonly multipart: boolean;
   readonly runs: readonly PartRun[];
+  readonly version: string;
   readonly modifiedMs: number;
   /** Whether the key still holds the opened version. */
   readonly isCurrent: () => Promise<boolean>;
@@ -38,6 +42,23 @@ interface PartSource {
 
 /** How often one chunk may move while it is being read. */
 const MOVES_MAX = 4;
+/** Enough for 40 to 60 GiB of objects. */
+const CACHED_CHUNKS_MAX = 65_536;
+/** The key and the segments of a cached part take about as much memory as this many chunks. */
+const PART_OVERHEAD_CHUNKS = 3;
+
+/**
+ * The chunks of recently read parts, by the object's version. The bytes of a version never change,
+ * so an entry cannot give outdated bytes. At worst it names a place that compaction has emptied.
+ */
+export type PartCache = LRUCache<string, readonly Chunk[]>;
+
+/** An empty cache for one gateway. */
+export function createPartCache(): PartCache {
+  const sizeCalculation = (chunks: readonly Chunk[]): number =>
+    chunks.length + PART_OVERHEAD_CHUNKS;
+  return new LRUCache({ maxSize: CACHED_CHUNKS_MAX, sizeCalculation });
+}
 
 /** The metadata of an object for the HTTP front. */
 export function infoOf(key: string, object: ObjectEntry): ObjectInfo {
@@ -58,6 +79,7 @@ export async function readObject(
 /** See `ObjectStore.open`. */
 export async function openObject(
   context: Context,
+  cache: PartCache,
   bucket: Bucket,
   key: string,
 ): Promise<OpenObject | undefined> {
@@ -81,7 +103,7 @@ export async function openObject(
       const lists =
         content.kind === "chunks"
           ? [{ chunks: content.chunks, start: 0, reload }]
-          : partLists(context, { ...content, modifiedMs, isCurrent }, start, end);
+          : partLists(context, cache, { ...content, version, modifiedMs, isCurrent }, start, end);
       return readRange(context, lists, start, end);
     },
   };
@@ -95,30 +117,59 @@ function* partsOf(runs: readonly PartRun[]): Generator<{ number: number; sizeByt
 
 /** The parts that overlap the range. Each is read when the reader gets near it. */
 async function* partLists(
-  { index }: Context,
-  { uploadId, runs, modifiedMs, isCurrent }: PartSource,
+  context: Context,
+  cache: PartCache,
+  source: PartSource,
   start: number,
   end: number,
 ): AsyncGenerator<ChunkList> {
-  let position = 0;
-  for (const { number, sizeBytes } of partsOf(runs)) {
-    if (position >= end) return;
+  for (const { number, sizeBytes, position } of partsWithin(source.runs, start, end)) {
+    const key = `${source.version} ${source.uploadId} ${number}`;
     const reload = async (): Promise<readonly Chunk[]> => {
-      const value = await index.get(partKey(uploadId, number));
-      if (value === undefined) throw gone();
-      const part = PART.decode(value);
-      // A restore of the index can reopen the upload, whose parts can then change. A part also
-      // looks newer than its object if the gateways' clocks differ, so the version decides.
-      const mayDiffer =
-        part.sizeBytes !== sizeBytes ||
-        part.modifiedMs > modifiedMs ||
-        (await index.get(uploadTokenKey(uploadId))) !== undefined;
-      if (mayDiffer && !(await isCurrent())) throw gone();
-      return part.chunks;
+      const chunks = await readPart(context, source, number, sizeBytes);
+      cache.set(key, chunks);
+      return chunks;
     };
-    if (position + sizeBytes > start) yield { chunks: await reload(), start: position, reload };
-    position += sizeBytes;
+    yield { chunks: cache.get(key) ?? (await reload()), start: position, reload };
   }
+}
+
+function* partsWithin(
+  runs: readonly PartRun[],
+  start: number,
+  end: number,
+): Generator<{ number: number; sizeBytes: number; position: number }> {
+  let runStart = 0;
+  for (const [first, count, sizeBytes] of runs) {
+    if (runStart >= end) return;
+    if (sizeBytes === 0) continue;
+    const after = Math.min(Math.ceil((end - runStart) / sizeBytes), count);
+    for (let at = Math.max(Math.floor((start - runStart) / sizeBytes), 0); at < after; at += 1) {
+      yield { number: first + at, sizeBytes, position: runStart + at * sizeBytes };
+    }
+    runStart += count * sizeBytes;
+  }
+}
+
+async function readPart(
+  { index }: Context,
+  { uploadId, multipart, modifiedMs, isCurrent }: PartSource,
+  number: number,
+  sizeBytes: number,
+): Promise<readonly Chunk[]> {
+  const value = await index.get(partKey(uploadId, number));
+  if (value === undefined) throw gone();
+  const part = PART.decode(value);
+  // A single PUT has no upload, so its parts never get other bytes.
+  if (!multipart) return part.chunks;
+  // A restore of the index can reopen the upload, whose parts can then change. A part also
+  // looks newer than its object if the gateways' clocks differ, so the version decides.
+  const mayDiffer =
+    part.sizeBytes !== sizeBytes ||
+    part.modifiedMs > modifiedMs ||
+    (await index.get(uploadTokenKey(uploadId))) !== undefined;
+  if (mayDiffer && !(await isCurrent())) throw gone();
+  return part.chunks;
 }
 
 async function* readRange(
@@ -134,7 +185,7 @@ async function* readRange(
     for await (const list of lists) {
       for (const { at, from, to } of cutsOf(list, start, end)) {
         missing -= to - from;
-        const read = readChunk(context, list, at).then((bytes) => bytes.subarray(from, to));
+        const read = readChunk(context, list, at, { start: from, end: to });
         const isAhead = ahead.push(awaitedLater(read)) >= context.tuning.chunksInFlight;
         yield* ahead.splice(0, isAhead ? 1 : 0);
       }
@@ -161,12 +212,17 @@ function* cutsOf(
   }
 }
 
-async function readChunk({ segments }: Context, list: ChunkList, at: number): Promise<Uint8Array> {
+async function readChunk(
+  { segments }: Context,
+  list: ChunkList,
+  at: number,
+  range: ChunkRange,
+): Promise<Uint8Array> {
   for (let moves = 0; ; moves += 1) {
     const chunk = list.chunks[at];
     assert(chunk !== undefined, "compaction keeps the boundaries of chunks");
     try {
-      return await segments.read(chunk.segment, chunk);
+      return await segments.readRange(chunk.segment, chunk, range);
     } catch (cause: unknown) {
       if (!(cause instanceof SegmentError) || moves === MOVES_MAX) throw cause;
       list.chunks = await list.reload();

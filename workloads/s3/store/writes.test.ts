@@ -18,7 +18,8 @@ describe("put", () => {
       expect(info).toMatchObject({ key: "a", sizeBytes: size, etag: etagOf(text) });
       const other = site.start();
       expect([await get(other, bucket, "a"), await get(other, bucket, "b")]).toEqual([text, text]);
-      expect(site.index.entries(PREFIX.part)).toHaveLength(size > 3 * CHUNK ? 2 : 0);
+      const parts = size > 3 * CHUNK ? Math.ceil(size / (24 * CHUNK)) : 0;
+      expect(site.index.entries(PREFIX.part)).toHaveLength(2 * parts);
     },
   );
 

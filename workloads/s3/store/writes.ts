@@ -22,6 +22,7 @@ import type {
   Refusal,
   WriteConditions,
 } from "./object-store.ts";
+import { planPutParts, runsOf } from "./put-parts.ts";
 import { infoOf, readObject } from "./reads.ts";
 import { conditionRefusal, headersRefusal, isRefusal, keyRefusal } from "./refusals.ts";
 import { guardObject, transact, type Writing } from "./transaction.ts";
@@ -74,9 +75,12 @@ function entriesOf(
   let content: Content = { kind: "chunks", chunks };
   if (chunks.length > context.tuning.inlineChunks) {
     const uploadId = randomHex(context.rng, UPLOAD_ID_LENGTH);
-    const part = { bucketId: bucket.id, key, sizeBytes, modifiedMs, etag, chunks };
-    set.push({ key: partKey(uploadId, 1), value: PART.encode(part) });
-    content = { kind: "parts", uploadId, multipart: false, runs: [[1, 1, sizeBytes]] };
+    const parts = planPutParts(chunks, context.tuning);
+    for (const part of parts) {
+      const value = PART.encode({ ...part, bucketId: bucket.id, key, modifiedMs, etag });
+      set.push({ key: partKey(uploadId, part.number), value });
+    }
+    content = { kind: "parts", uploadId, multipart: false, runs: runsOf(parts) };
   }
   const object = { version, sizeBytes, modifiedMs, etag, checksum, headers, content };
   set.push({ key: objectKey(bucket.id, key), value: OBJECT.encode(object) });

@@ -232,8 +232,9 @@ class Scan {
   }
 
   #countChunks(chunks: readonly Chunk[]): void {
-    for (const { segment, storedBytes } of chunks) {
-      const aligned = Math.ceil(storedBytes / CHUNK_ALIGNMENT_BYTES) * CHUNK_ALIGNMENT_BYTES;
+    for (const { segment, storedBytes, tableBytes = 0 } of chunks) {
+      const bytes = storedBytes + tableBytes;
+      const aligned = Math.ceil(bytes / CHUNK_ALIGNMENT_BYTES) * CHUNK_ALIGNMENT_BYTES;
       this.#liveBytes.set(segment.name, (this.#liveBytes.get(segment.name) ?? 0) + aligned);
     }
   }

@@ -12,6 +12,7 @@ import {
 } from "../segments/port.ts";
 import type {
   ChunkPlace,
+  ChunkRange,
   SegmentInfo,
   SegmentRef,
   Segments,
@@ -105,6 +106,10 @@ export class MemorySegments implements Segments {
 
   read(segment: SegmentRef, place: ChunkPlace): Promise<Uint8Array> {
     return this.gate({ kind: "read", name: segment.name }, () => this.disks.read(segment, place));
+  }
+
+  async readRange(segment: SegmentRef, place: ChunkPlace, range: ChunkRange): Promise<Uint8Array> {
+    return (await this.read(segment, place)).subarray(range.start, range.end);
   }
 
   seal(name: string): Promise<void> {

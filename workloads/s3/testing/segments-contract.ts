@@ -40,13 +40,17 @@ function appendTests(open: OpenSegments): void {
     for (const { chunk, place } of appended) {
       expect(place.offset % 4096).toBe(0);
       expect(isSame(await other.read({ name, id: writer.id }, place), chunk)).toBe(true);
+      const range = { start: chunk.length >> 1, end: Math.ceil(chunk.length * 0.51) };
+      const part = await other.readRange({ name, id: writer.id }, place, range);
+      expect(isSame(part, chunk.subarray(range.start, range.end))).toBe(true);
     }
     expect(writer.usedBytes < 2 * MIB).toBe(secret !== undefined);
   });
 
   it("a full segment refuses a chunk, and takes a smaller one", async () => {
     const writer = await (await open()).create(newName(), MIB);
-    const first = writer.append(randomBytes(MIB - 4096));
+    // The slice table fits into the chunk's last block.
+    const first = writer.append(randomBytes(MIB - 8000));
     expect([writer.roomFor(4096), writer.roomFor(4097)]).toEqual([true, false]);
     await expect(writer.append(randomBytes(4097))).rejects.toMatchObject({ code: "FULL" });
     await first;

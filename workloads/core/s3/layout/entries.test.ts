@@ -61,7 +61,7 @@ describe("values", () => {
   it("of the largest part fit a batch twice, as compaction needs", () => {
     const chunks = Array.from({ length: 5120 }, (_, n) => {
       const segment = { name: `${n >> 4}`.padEnd(63, "s"), id: "i".repeat(36) };
-      return { ...CHUNK, segment, storedBytes: MIB + 32, bytes: MIB };
+      return { ...CHUNK, segment, storedBytes: MIB + 32, bytes: MIB, tableBytes: 2160 };
     });
     expect(layout.PART.encode(layout.partWithChunks(PART, chunks)).length).toBeLessThan(400 * 1024);
   });

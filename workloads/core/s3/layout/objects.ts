@@ -16,6 +16,8 @@ export interface Chunk {
   readonly bytes: number;
   readonly hash: bigint;
   readonly encoding: number;
+  /** The length of the slice table behind the stored bytes, if the chunk has one. */
+  readonly tableBytes?: number | undefined;
 }
 
 /** Headers that are stored with an object and returned with it, such as content-type. */
@@ -93,6 +95,8 @@ type PackedChunks = readonly [
     bytes: number,
     hash: string,
     encoding: number,
+    // Older releases ignore this, and drop it when they rewrite the entry.
+    tableBytes?: number,
   ])[],
 ];
 type PackedContent =
@@ -201,19 +205,21 @@ function unpackChecksum(packed: PackedChecksum): StoredChecksum | undefined {
 
 function packChunks(chunks: readonly Chunk[]): PackedChunks {
   const segments: (readonly [string, string])[] = [];
-  const packed = chunks.map(({ segment, offset, storedBytes, bytes, hash, encoding }) => {
+  const packed = chunks.map((chunk) => {
+    const { segment, offset, storedBytes, bytes, hash, encoding, tableBytes } = chunk;
     let at = segments.findLastIndex(([name]) => name === segment.name);
     if (at < 0) at = segments.push([segment.name, segment.id]) - 1;
-    return [at, offset, storedBytes, bytes, hash.toString(16), encoding] as const;
+    const fields = [at, offset, storedBytes, bytes, hash.toString(16), encoding] as const;
+    return tableBytes === undefined ? fields : ([...fields, tableBytes] as const);
   });
   return [segments, packed];
 }
 
 function unpackChunks([names, chunks]: PackedChunks): Chunk[] {
   const segments = names.map(([name, id]) => ({ name, id }));
-  return chunks.map(([at, offset, storedBytes, bytes, hash, encoding]) => {
+  return chunks.map(([at, offset, storedBytes, bytes, hash, encoding, tableBytes]) => {
     const segment = segments[at];
     assert(segment !== undefined, "a chunk names a segment of its entry");
-    return { segment, offset, storedBytes, bytes, hash: BigInt(`0x${hash}`), encoding };
+    return { segment, offset, storedBytes, bytes, hash: BigInt(`0x${hash}`), encoding, tableBytes };
   });
 }
