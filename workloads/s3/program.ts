@@ -19,6 +19,7 @@ import { openTlsFolder } from "#workloads/platform/tls/index.ts";
 import { startAdmin } from "./admin/server.ts";
 import { createS3Handler } from "./http/index.ts";
 import { openOdgmIndex } from "./index/odgm-index.ts";
+import { Journal } from "./journal/index.ts";
 import type { Endpoint, Listener } from "./listener.ts";
 import { listen } from "./listener.ts";
 import { createMetrics } from "./metrics.ts";
@@ -51,7 +52,8 @@ export async function startGateway(
   const secretOf = await readSecrets(config.masterKeyFile);
   const index = await openOdgmIndex({ ...config.index, log });
   const segments = await openVolumeSegments({ ...config.segments, store: name, node, kube, log });
-  const running = runStore({ name, index, segments, log, reclaimDelayMs });
+  const journal = new Journal({ store: name, index, segments, log });
+  const running = runStore({ name, index, segments, journal, log, reclaimDelayMs });
   const { store } = running;
   const { registry, onRequest } = createMetrics(name, running);
   collectDefaultMetrics({ register: registry });
@@ -69,6 +71,7 @@ export async function startGateway(
     tlsFolder: config.adminTlsFolder,
     index,
     store,
+    journal,
     secretOf,
     log,
   });

@@ -1,7 +1,8 @@
-// The store and the sweeper on one index and one set of segments, as every gateway runs them.
+// The store, the sweeper and the journal on one index and one set of segments.
 import type { Logger } from "#api/base/index.ts";
 
 import type { Index } from "./index/port.ts";
+import type { Journal } from "./journal/index.ts";
 import type { Segments } from "./segments/port.ts";
 import type { Store } from "./store/index.ts";
 import { openStore } from "./store/index.ts";
@@ -15,6 +16,8 @@ export interface RunningStoreOptions {
   readonly segments: Segments;
   readonly log: Logger;
   readonly reclaimDelayMs?: number;
+  /** The journal on the same index and segments, which is closed too. A folder has none. */
+  readonly journal?: Journal;
 }
 
 /** A gateway without its listeners. */
@@ -22,19 +25,21 @@ export interface RunningStore {
   readonly index: Index;
   readonly store: Store;
   readonly sweeper: Sweeper;
+  readonly journal?: Journal | undefined;
   /** Seals the open segments. Writes that still run fail. */
   close(): Promise<void>;
 }
 
 /** Starts the store and the sweeper. The index may still be empty or down. */
-export function runStore({ name, ...options }: RunningStoreOptions): RunningStore {
+export function runStore({ name, journal, ...options }: RunningStoreOptions): RunningStore {
   const { index, segments, log } = options;
   const store = openStore({ index, segments, log, segmentPrefix: name });
-  const sweeper = startSweeper({ ...options, placements: store.placements });
+  const allowsReclaim = async (): Promise<boolean> => (await journal?.allowsReclaim()) ?? true;
+  const sweeper = startSweeper({ ...options, placements: store.placements, allowsReclaim });
   const close = async (): Promise<void> => {
-    await sweeper.close();
+    await Promise.all([journal?.close(), sweeper.close()]);
     await store.close();
     await Promise.all([segments.close(), index.close()]);
   };
-  return { index, store, sweeper, close };
+  return { index, store, sweeper, journal, close };
 }

@@ -39,6 +39,7 @@ export const STORED_FORMATS: readonly string[] = [
   "workloads/odgm/meta/stored-trace.ts",
   ...inFolder("workloads/s3/index", "local-index", "odgm-messages"),
   "workloads/s3/sweeper/records.ts",
+  ...inFolder("workloads/s3/journal", "records", "state"),
   "api/workload/oaas/classes/files.ts",
   ...inFolder("workloads", "core/grid/entries/files", "odgm/files/unused-blobs"),
   "workloads/odgm/files/folder-survey.ts",

@@ -1,6 +1,7 @@
 // The bodies of the admin API. They are checked before they reach the index, because every gateway
 // reads them from there with each request.
 import type { S3BackupRecord, S3BucketSettings, S3KeySettings } from "#api/workload/s3/s3-admin.ts";
+import type { S3RecoveryRequest } from "#api/workload/s3/s3-journal.ts";
 
 /** Returns the path of the first value that is wrong. */
 type Check = (value: unknown, path: string) => string | undefined;
@@ -40,6 +41,7 @@ function recordOf(fields: Readonly<Record<string, Check>>): Check {
 
 const CHECKS = {
   backups: recordOf({ required: flag, lastGoodStartMs: optional(count) }),
+  recovery: recordOf({ journal: optional(text) }),
   bucket: recordOf({
     owner: text,
     cors: listOf(
@@ -68,6 +70,7 @@ const CHECKS = {
 
 interface Bodies {
   readonly backups: S3BackupRecord;
+  readonly recovery: S3RecoveryRequest;
   readonly bucket: S3BucketSettings;
   readonly key: S3KeySettings;
 }

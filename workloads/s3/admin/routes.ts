@@ -10,7 +10,7 @@ import { readBackups, readSweepReport, recordBackups } from "../sweeper/index.ts
 import { BadRequest, parseBody } from "./bodies.ts";
 
 /** The parts of the store that the routes use. */
-export interface Administered extends Pick<RunningStore, "index" | "store"> {
+export interface Administered extends Pick<RunningStore, "index" | "store" | "journal"> {
   readonly secretOf: (accessKeyId: string) => string;
 }
 
@@ -57,7 +57,11 @@ async function route(target: Administered, { method, url, body }: AdminRequest):
       return json(await timelyReportOf(target));
     case `POST ${s3AdminPaths.initialize}`:
       if ((await admin.initialize()) === "done") return DONE;
-      return adminError(409, "the index is empty although segments exist; restore its backup");
+      return adminError(409, "the index is empty although segments exist; restore it");
+    case `POST ${s3AdminPaths.recover}`:
+      if (target.journal === undefined) throw new BadRequest("this store has no journal");
+      void target.journal.recover(parseBody("recovery", body));
+      return DONE;
     case `PUT ${s3AdminPaths.backups}`:
       await recordBackups(target.index, parseBody("backups", body));
       return DONE;
@@ -104,9 +108,10 @@ async function timelyReportOf(target: Administered): Promise<S3StoreReport> {
   return await Promise.race([reportOf(target), late]).finally(() => clearTimeout(timer));
 }
 
-async function reportOf({ index, store }: Administered): Promise<S3StoreReport> {
+async function reportOf({ index, journal, store }: Administered): Promise<S3StoreReport> {
   const status = await store.admin.status();
-  if (status.index !== "Ready") return status;
+  const recovery = status.index === "Empty" ? await journal?.recoveryReport() : undefined;
+  if (status.index !== "Ready") return { ...status, ...(recovery && { recovery }) };
   const [backups, scan, writeProblem] = await Promise.all([
     readBackups(index),
     readSweepReport(index),
@@ -117,5 +122,6 @@ async function reportOf({ index, store }: Administered): Promise<S3StoreReport> 
     ...(writeProblem !== undefined && { writeProblem }),
     ...(backups && { backups }),
     ...(scan && { scan }),
+    ...(journal && { journal: await journal.report() }),
   };
 }

@@ -1,7 +1,7 @@
 // Assembles a gateway's store from an index and segments.
 import { assert } from "#api/base/index.ts";
 import type { Clock, Logger, Rng, Scheduler } from "#api/base/index.ts";
-import { systemClock, systemRng } from "#workloads/platform/clock/index.ts";
+import { systemClock, systemRng, systemScheduler } from "#workloads/platform/clock/index.ts";
 
 import type { Index } from "../index/port.ts";
 import { SEGMENT_NAME, type Segments } from "../segments/port.ts";
@@ -51,15 +51,6 @@ export interface Store {
 }
 
 const PREFIX_LENGTH_MAX = 42;
-
-const systemScheduler: Scheduler = {
-  schedule: (delayMs, run) => {
-    const timer = setTimeout(run, delayMs);
-    return () => {
-      clearTimeout(timer);
-    };
-  },
-};
 
 /** Starts the heartbeat and the creation of spares. The index may still be empty or down. */
 export function openStore(options: StoreOptions): Store {

@@ -1,6 +1,6 @@
 // The dependencies and settings of a sweeper.
 import type { Clock, Logger, Rng, Scheduler } from "#api/base/index.ts";
-import { systemClock, systemRng } from "#workloads/platform/clock/index.ts";
+import { systemClock, systemRng, systemScheduler } from "#workloads/platform/clock/index.ts";
 
 import type { Index } from "../index/port.ts";
 import type { Segments } from "../segments/port.ts";
@@ -42,6 +42,8 @@ export interface SweeperOptions {
   /** The open segments of this gateway's store, into which compaction writes. */
   readonly placements: Placements;
   readonly log: Logger;
+  /** See `Journal.allowsReclaim`. Without a journal, it is always true. */
+  readonly allowsReclaim?: () => Promise<boolean>;
   /** An hour by default. A shorter delay also shortens the time between sweeps. */
   readonly reclaimDelayMs?: number;
   readonly tuning?: Partial<Omit<SweeperSettings, "reclaimDelayMs">>;
@@ -66,13 +68,6 @@ export interface SweeperContext extends Required<
 
 const HOUR_MS = 3_600_000;
 
-const systemScheduler: Scheduler = {
-  schedule(delayMs, run) {
-    const timer = setTimeout(run, delayMs);
-    return () => clearTimeout(timer);
-  },
-};
-
 /** Fills in the defaults and generates the id. */
 export function contextOf(options: SweeperOptions): SweeperContext {
   const { index, segments, placements, log, reclaimDelayMs = HOUR_MS } = options;
@@ -94,7 +89,20 @@ export function contextOf(options: SweeperOptions): SweeperContext {
   const settings = Object.assign(defaults, options.tuning);
   const id = randomHex({ rng });
   const unreadable = new Set<string>();
-  return { index, segments, placements, log, clock, rng, scheduler, id, settings, unreadable };
+  const { allowsReclaim = () => Promise.resolve(true) } = options;
+  return {
+    allowsReclaim,
+    index,
+    segments,
+    placements,
+    log,
+    clock,
+    rng,
+    scheduler,
+    id,
+    settings,
+    unreadable,
+  };
 }
 
 /** Draws 96 random bits as hexadecimal text. */

@@ -1,7 +1,8 @@
 // Deletes unreferenced segments. A scan that began after a segment was sealed marks it. A later
-// scan deletes it if it finds no reference either, `reclaimDelay` has passed, and a good backup of
-// the index began after the mark. The delay protects running reads, the backup a restored index,
-// and the second scan corrects a first one during which the index was restored.
+// scan deletes it if it finds no reference either, `reclaimDelay` has passed, the journal has caught
+// up, and a good backup of the index began after the mark. The delay protects running reads, the
+// journal and the backup a lost index, and the second scan corrects a first one during which the
+// index was restored.
 import { SEGMENT, type SegmentEntry } from "#workloads/core/s3/layout/entries.ts";
 
 import type { IndexCondition } from "../index/port.ts";
@@ -41,6 +42,7 @@ export async function reclaim(
   const { required, lastGoodStartMs = -Infinity } =
     record === undefined ? { required: true } : BACKUPS.decode(record);
   const waiting = { reclaimableBytes: 0, awaitingBackupBytes: 0, dueMs: Infinity };
+  let isAllowed: boolean | undefined;
   for (const known of sealed.filter(({ name }) => !liveBytes.has(name))) {
     const { unreferencedMs, sizeBytes } = known.segment;
     const dueMs = (unreferencedMs ?? nowMs) + settings.reclaimDelayMs;
@@ -48,6 +50,8 @@ export async function reclaim(
       waiting.dueMs = Math.min(waiting.dueMs, dueMs);
     } else if (required && lastGoodStartMs <= unreferencedMs + settings.clockSkewMs) {
       waiting.awaitingBackupBytes += sizeBytes;
+    } else if (!(isAllowed ??= await context.allowsReclaim())) {
+      waiting.dueMs = Math.min(waiting.dueMs, dueMs);
     } else if (await remove(context, term, known, { key: BACKUPS_KEY, equals: record })) {
       continue;
     }

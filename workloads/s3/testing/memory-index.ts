@@ -1,4 +1,12 @@
-import { checkBatch, checkKey, checkScan, IndexError } from "../index/port.ts";
+import type { IndexChanges, IndexEffect, IndexFeed, IndexPosition } from "../index/feed.ts";
+import {
+  batchBytes,
+  INDEX_LIMITS,
+  checkBatch,
+  checkKey,
+  checkScan,
+  IndexError,
+} from "../index/port.ts";
 import type {
   Index,
   IndexBatch,
@@ -8,10 +16,14 @@ import type {
   IndexScan,
 } from "../index/port.ts";
 
+/** The feed keeps at least this many batches. */
+const FEED_BATCHES = 2048;
+
 /** A call that is about to take effect. */
 export type IndexCall =
   | { readonly kind: "get"; readonly key: string }
   | { readonly kind: "scan"; readonly scan: IndexScan }
+  | { readonly kind: "changes" }
   | { readonly kind: "commit"; readonly batch: IndexBatch };
 
 /**
@@ -24,7 +36,7 @@ export type IndexFault = "unavailable" | "applied" | "lost" | "late";
  * An index in memory, for tests and the simulation. It enforces the limits of the port, and a test
  * can make any call wait or fail. The methods that end in `Now` bypass `intercept`.
  */
-export class MemoryIndex implements Index {
+export class MemoryIndex implements Index, IndexFeed {
   /** Runs before each call. It may wait, use the index, and name a fault. */
   intercept?: (call: IndexCall) => IndexFault | undefined | Promise<IndexFault | undefined>;
   /** While true, batches that set an entry throw FULL. */
@@ -35,6 +47,40 @@ export class MemoryIndex implements Index {
   /** The keys of `#values` in the order of their UTF-8 bytes. */
   #keys: string[] = [];
   readonly #late: IndexBatch[] = [];
+  /** Counts the calls of `restore`, each of which begins a history. */
+  #restores = 0;
+  #sequence = 0;
+  /** The effects of the last batches, up to `#sequence`. */
+  #effects: IndexEffect[] = [];
+
+  get head(): IndexPosition {
+    return { history: `history-${this.#restores}`, sequence: this.#sequence };
+  }
+
+  async changes(after: IndexPosition | undefined): Promise<IndexChanges> {
+    if ((await this.intercept?.({ kind: "changes" })) !== undefined) throw unavailable();
+    return this.changesNow(after);
+  }
+
+  changesNow(after: IndexPosition | undefined, batchesMax = Infinity): IndexChanges {
+    const { head } = this;
+    const behind = after?.history === head.history ? head.sequence - after.sequence : Infinity;
+    if (behind > this.#effects.length) return { kind: "gap", head };
+    const effects: IndexEffect[] = [];
+    let bytes = 0;
+    for (const effect of this.#effects.slice(this.#effects.length - behind)) {
+      bytes += batchBytes({ conditions: [], ...effect });
+      if (bytes > INDEX_LIMITS.batchBytes || effects.length === batchesMax) break;
+      effects.push(effect);
+    }
+    const through = { history: head.history, sequence: head.sequence - behind + effects.length };
+    return { kind: "changes", effects, through, more: effects.length < behind };
+  }
+
+  /** Empties the feed, as a restart of all replicas does. */
+  forgetChanges(): void {
+    this.#effects = [];
+  }
 
   async get(key: string): Promise<Uint8Array | undefined> {
     if ((await this.intercept?.({ kind: "get", key })) !== undefined) throw unavailable();
@@ -110,6 +156,9 @@ export class MemoryIndex implements Index {
     for (const key of batch.remove) {
       if (this.#values.delete(key)) this.#keys.splice(this.#positionOf(key), 1);
     }
+    this.#sequence += 1;
+    const length = this.#effects.push({ set: batch.set, remove: batch.remove });
+    if (length === 2 * FEED_BATCHES) this.#effects = this.#effects.slice(FEED_BATCHES);
     return { committed: true };
   }
 
@@ -125,6 +174,7 @@ export class MemoryIndex implements Index {
   restore(entries: readonly IndexEntry[]): void {
     this.#values = new Map(entries.map(({ key, value }) => [key, value]));
     this.#keys = entries.map(({ key }) => key);
+    [this.#restores, this.#sequence, this.#effects] = [this.#restores + 1, 0, []];
   }
 
   /** The position of the first key that is not below `key`. */

@@ -35,6 +35,9 @@ export interface MemoryVolume {
   /** The volume's chunks, by offset. */
   readonly chunks: Map<number, Uint8Array>;
   sealed: boolean;
+  /** The content of a volume of records. A test damages a record by setting it to undefined. */
+  records?: (Uint8Array | undefined)[];
+  keyCheck?: string | undefined;
 }
 
 /** The in-memory volumes that the gateways of one store share. */

@@ -2,10 +2,12 @@
 // are few, so their fields are stored by name, and a new optional field needs no new version.
 import { type Codec, plainCodec } from "./codec.ts";
 
-/** Marks an index as initialized. It never changes. */
+/** Marks an index as initialized. Only a recovery changes it. */
 export interface StoreEntry {
   readonly id: string;
   readonly createdMs: number;
+  /** Makes the marker differ from that of the lost index, which fences the work begun there. */
+  readonly recoveredMs?: number;
 }
 
 /** A rule for cross-origin requests. The store does not interpret it. */
