@@ -15,7 +15,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file oaas-stream.proto.
  */
 export const file_oaas_stream: GenFile = /*@__PURE__*/
-  fileDesc("ChFvYWFzLXN0cmVhbS5wcm90bxIEb2FhcyImCglDYWxsQmF0Y2gSGQoFY2FsbHMYASADKAsyCi5vYWFzLkNhbGwilgMKBENhbGwSCgoCaWQYASABKAQSHAoGbWV0aG9kGAIgASgOMgwub2Fhcy5NZXRob2QSDwoHcmVxdWVzdBgDIAEoDBITCgtkZWFkbGluZV9tcxgEIAEoDRISCgpnZW5lcmF0aW9uGAUgASgEEhEKCWZvcndhcmRlZBgGIAEoCBIoCgdoZWFkZXJzGAcgAygLMhcub2Fhcy5DYWxsLkhlYWRlcnNFbnRyeRInCghpZGVudGl0eRgIIAEoCzIVLm9hYXMuUmVxdWVzdElkZW50aXR5EiAKBmRlbWFuZBgJIAEoCzIQLm9hYXMuUmVhZERlbWFuZBISCgp3YW50c19oaW50GAogASgIEiMKBXRva2VuGAsgASgLMhQub2Fhcy5FeGNsdXNpdmVUb2tlbhIPCgdwYXJ0aWFsGAwgASgIEhUKDXJlc3BvbmRfYXN5bmMYDSABKAgSEQoJZXhhY3RfaWRzGA4gASgIGi4KDEhlYWRlcnNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBImUKD1JlcXVlc3RJZGVudGl0eRIoCgdzZXNzaW9uGAEgASgLMhUub2Fhcy5TZXNzaW9uSWRlbnRpdHlIABIgCgNrZXkYAiABKAsyES5vYWFzLktleUlkZW50aXR5SABCBgoEa2luZCJLCg9TZXNzaW9uSWRlbnRpdHkSDwoHc2Vzc2lvbhgBIAEoCRIQCghzZXF1ZW5jZRgCIAEoBBIVCg1zZXR0bGVkX2JlbG93GAMgASgEIhoKC0tleUlkZW50aXR5EgsKA2tleRgBIAEoCSJyCgpSZWFkRGVtYW5kEiYKC2NvbnNpc3RlbmN5GAEgASgOMhEub2Fhcy5Db25zaXN0ZW5jeRIaChJzdGFsZW5lc3NfYm91bmRfbXMYAiABKA0SIAoFbWFya3MYAyADKAsyES5vYWFzLlNlc3Npb25NYXJrIjEKC1Nlc3Npb25NYXJrEhMKC2luY2FybmF0aW9uGAEgASgJEg0KBWluZGV4GAIgASgEImQKDkV4Y2x1c2l2ZVRva2VuEgwKBHRlcm0YASABKAQSEAoIc2VxdWVuY2UYAiABKAQSEgoKY29sbGVjdGlvbhgDIAEoCRIOCgZvYmplY3QYBCABKAkSDgoGc3RhZ2VkGAUgASgIIrABChdDb25kaXRpb25hbEJhdGNoUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgEIAEoCRIgCgZ2YWx1ZXMYBSADKAsyEC5vYWFzLkJhdGNoRW50cnkSEwoLZGVsZXRlX2tleXMYBiADKAkSJQoKY29uZGl0aW9ucxjrByADKAsyEC5vYWFzLkJhdGNoRW50cnkiNwoKQmF0Y2hFbnRyeRILCgNrZXkYASABKAkSEgoFdmFsdWUYAiABKAxIAIgBAUIICgZfdmFsdWUiLgoYQ29uZGl0aW9uYWxCYXRjaFJlc3BvbnNlEhIKCmZhaWxlZF9rZXkYASABKAkiXQoTQXdhaXRWZXJzaW9uUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgEIAEoCRINCgVzdGFtcBgFIAEoCSI2ChRBd2FpdFZlcnNpb25SZXNwb25zZRIPCgd2ZXJzaW9uGAEgASgEEg0KBXN0YW1wGAIgASgJIkgKDlNlc3Npb25SZXF1ZXN0EhIKCmNvbGxlY3Rpb24YASABKAkSEQoJcGFydGl0aW9uGAIgASgNEg8KB3Nlc3Npb24YAyABKAkiYAoMR3JvdXBNZXNzYWdlEhIKCmNvbGxlY3Rpb24YASABKAkSEQoJcGFydGl0aW9uGAIgASgNEgwKBGZyb20YAyABKAkSCgoCdG8YBCABKAkSDwoHcGF5bG9hZBgFIAEoDCIqCgpSZXBseUJhdGNoEhwKB3JlcGxpZXMYASADKAsyCy5vYWFzLlJlcGx5IvUBCgVSZXBseRIKCgJpZBgBIAEoBBIMCgRjb2RlGAIgASgNEg8KB21lc3NhZ2UYAyABKAkSEAoIcmVzcG9uc2UYBCABKAwSDAoEbW9yZRgFIAEoCBIOCgZyZWFzb24YBiABKAkSFwoPcmlnaHRfcGFydGl0aW9uGAcgASgNEhIKCmdlbmVyYXRpb24YCCABKAQSIAoGbGVhZGVyGAkgASgLMhAub2Fhcy5MZWFkZXJIaW50Eh8KBG1hcmsYCiABKAsyES5vYWFzLlNlc3Npb25NYXJrEhAKCHJlcGVhdGVkGAsgASgIEg8KB3BhcnRpYWwYDCABKAgiMgoKTGVhZGVySGludBIOCgZtZW1iZXIYASABKAQSFAoMbGlua19hZGRyZXNzGAIgASgJKp0BCgtDb25zaXN0ZW5jeRIbChdDT05TSVNURU5DWV9VTlNQRUNJRklFRBAAEhQKEENPTlNJU1RFTkNZX05PTkUQARIgChxDT05TSVNURU5DWV9SRUFEX1lPVVJfV1JJVEVTEAISIQodQ09OU0lTVEVOQ1lfQk9VTkRFRF9TVEFMRU5FU1MQAxIWChJDT05TSVNURU5DWV9TVFJPTkcQBCq+BgoGTWV0aG9kEhYKEk1FVEhPRF9VTlNQRUNJRklFRBAAEg4KCk1FVEhPRF9HRVQQARIRCg1NRVRIT0RfREVMRVRFEAISDgoKTUVUSE9EX1NFVBADEhAKDE1FVEhPRF9NRVJHRRAEEhcKE01FVEhPRF9MSVNUX09CSkVDVFMQBRIUChBNRVRIT0RfR0VUX1ZBTFVFEAYSFAoQTUVUSE9EX1NFVF9WQUxVRRAHEhcKE01FVEhPRF9ERUxFVEVfVkFMVUUQCBIbChdNRVRIT0RfQkFUQ0hfU0VUX1ZBTFVFUxAJEhYKEk1FVEhPRF9MSVNUX1ZBTFVFUxAKEhAKDE1FVEhPRF9TVEFUUxALEhcKE01FVEhPRF9DQVBBQklMSVRJRVMQDBIUChBNRVRIT0RfSU5WT0tFX0ZOEA0SFQoRTUVUSE9EX0lOVk9LRV9PQkoQDhIRCg1NRVRIT0RfQ0FOQ0VMEA8SEAoMTUVUSE9EX0dST1VQEBASFwoTTUVUSE9EX09QRU5fU0VTU0lPThAREhgKFE1FVEhPRF9DTE9TRV9TRVNTSU9OEBISFQoRTUVUSE9EX01PVkVfU0xPVFMQExIQCgxNRVRIT0RfRVZFTlQQFBIZChVNRVRIT0RfR0VUX0lOVk9DQVRJT04QFRIcChhNRVRIT0RfTElTVF9ERUFEX0xFVFRFUlMQFhIWChJNRVRIT0RfUkVDT1JEX1NURVAQFxIVChFNRVRIT0RfTElTVF9TVEVQUxAYEhgKFE1FVEhPRF9BV0FJVF9WRVJTSU9OEBkSFgoSTUVUSE9EX1NJR05fVVBMT0FEEBoSGAoUTUVUSE9EX1NJR05fRE9XTkxPQUQQGxIcChhNRVRIT0RfQ09ORElUSU9OQUxfQkFUQ0gQHBIVChFNRVRIT0RfTElTVF9DQUxMUxAdEhMKD01FVEhPRF9HRVRfQ0FMTBAeEhYKEk1FVEhPRF9DQU5DRUxfQ0FMTBAfEhUKEU1FVEhPRF9SRVRSWV9DQUxMECASFQoRTUVUSE9EX0FTS19MRUFERVIQIRIPCgtNRVRIT0RfRU1JVBAiEhYKEk1FVEhPRF9SRUFEX1NUUkVBTRAjMj8KCkRhdGFTdHJlYW0SMQoIRXhjaGFuZ2USDy5vYWFzLkNhbGxCYXRjaBoQLm9hYXMuUmVwbHlCYXRjaCgBMAEyOQoETGluaxIxCghFeGNoYW5nZRIPLm9hYXMuQ2FsbEJhdGNoGhAub2Fhcy5SZXBseUJhdGNoKAEwAWIGcHJvdG8z");
+  fileDesc("ChFvYWFzLXN0cmVhbS5wcm90bxIEb2FhcyImCglDYWxsQmF0Y2gSGQoFY2FsbHMYASADKAsyCi5vYWFzLkNhbGwilgMKBENhbGwSCgoCaWQYASABKAQSHAoGbWV0aG9kGAIgASgOMgwub2Fhcy5NZXRob2QSDwoHcmVxdWVzdBgDIAEoDBITCgtkZWFkbGluZV9tcxgEIAEoDRISCgpnZW5lcmF0aW9uGAUgASgEEhEKCWZvcndhcmRlZBgGIAEoCBIoCgdoZWFkZXJzGAcgAygLMhcub2Fhcy5DYWxsLkhlYWRlcnNFbnRyeRInCghpZGVudGl0eRgIIAEoCzIVLm9hYXMuUmVxdWVzdElkZW50aXR5EiAKBmRlbWFuZBgJIAEoCzIQLm9hYXMuUmVhZERlbWFuZBISCgp3YW50c19oaW50GAogASgIEiMKBXRva2VuGAsgASgLMhQub2Fhcy5FeGNsdXNpdmVUb2tlbhIPCgdwYXJ0aWFsGAwgASgIEhUKDXJlc3BvbmRfYXN5bmMYDSABKAgSEQoJZXhhY3RfaWRzGA4gASgIGi4KDEhlYWRlcnNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBImUKD1JlcXVlc3RJZGVudGl0eRIoCgdzZXNzaW9uGAEgASgLMhUub2Fhcy5TZXNzaW9uSWRlbnRpdHlIABIgCgNrZXkYAiABKAsyES5vYWFzLktleUlkZW50aXR5SABCBgoEa2luZCJLCg9TZXNzaW9uSWRlbnRpdHkSDwoHc2Vzc2lvbhgBIAEoCRIQCghzZXF1ZW5jZRgCIAEoBBIVCg1zZXR0bGVkX2JlbG93GAMgASgEIhoKC0tleUlkZW50aXR5EgsKA2tleRgBIAEoCSJyCgpSZWFkRGVtYW5kEiYKC2NvbnNpc3RlbmN5GAEgASgOMhEub2Fhcy5Db25zaXN0ZW5jeRIaChJzdGFsZW5lc3NfYm91bmRfbXMYAiABKA0SIAoFbWFya3MYAyADKAsyES5vYWFzLlNlc3Npb25NYXJrIjEKC1Nlc3Npb25NYXJrEhMKC2luY2FybmF0aW9uGAEgASgJEg0KBWluZGV4GAIgASgEImQKDkV4Y2x1c2l2ZVRva2VuEgwKBHRlcm0YASABKAQSEAoIc2VxdWVuY2UYAiABKAQSEgoKY29sbGVjdGlvbhgDIAEoCRIOCgZvYmplY3QYBCABKAkSDgoGc3RhZ2VkGAUgASgIIrABChdDb25kaXRpb25hbEJhdGNoUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgEIAEoCRIgCgZ2YWx1ZXMYBSADKAsyEC5vYWFzLkJhdGNoRW50cnkSEwoLZGVsZXRlX2tleXMYBiADKAkSJQoKY29uZGl0aW9ucxjrByADKAsyEC5vYWFzLkJhdGNoRW50cnkiNwoKQmF0Y2hFbnRyeRILCgNrZXkYASABKAkSEgoFdmFsdWUYAiABKAxIAIgBAUIICgZfdmFsdWUiLgoYQ29uZGl0aW9uYWxCYXRjaFJlc3BvbnNlEhIKCmZhaWxlZF9rZXkYASABKAkihQEKElJlYWRDaGFuZ2VzUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgEIAEoCRIjCgVhZnRlchgFIAEoCzIULm9hYXMuQ2hhbmdlUG9zaXRpb24SEQoJbWF4X2J5dGVzGAYgASgNIkIKDkNoYW5nZVBvc2l0aW9uEg8KB2hpc3RvcnkYASABKAkSDwoHdmVyc2lvbhgCIAEoBBIOCgZkaWdlc3QYAyABKAYiaQoTUmVhZENoYW5nZXNSZXNwb25zZRImCghwb3NpdGlvbhgBIAEoCzIULm9hYXMuQ2hhbmdlUG9zaXRpb24SCwoDZ2FwGAIgASgIEg8KB2JhdGNoZXMYAyADKAwSDAoEbW9yZRgEIAEoCCJFCgxBcHBsaWVkQmF0Y2gSIAoGdmFsdWVzGAEgAygLMhAub2Fhcy5CYXRjaEVudHJ5EhMKC2RlbGV0ZV9rZXlzGAIgAygJIl0KE0F3YWl0VmVyc2lvblJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYBCABKAkSDQoFc3RhbXAYBSABKAkiNgoUQXdhaXRWZXJzaW9uUmVzcG9uc2USDwoHdmVyc2lvbhgBIAEoBBINCgVzdGFtcBgCIAEoCSJICg5TZXNzaW9uUmVxdWVzdBISCgpjb2xsZWN0aW9uGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIPCgdzZXNzaW9uGAMgASgJImAKDEdyb3VwTWVzc2FnZRISCgpjb2xsZWN0aW9uGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIMCgRmcm9tGAMgASgJEgoKAnRvGAQgASgJEg8KB3BheWxvYWQYBSABKAwiKgoKUmVwbHlCYXRjaBIcCgdyZXBsaWVzGAEgAygLMgsub2Fhcy5SZXBseSL1AQoFUmVwbHkSCgoCaWQYASABKAQSDAoEY29kZRgCIAEoDRIPCgdtZXNzYWdlGAMgASgJEhAKCHJlc3BvbnNlGAQgASgMEgwKBG1vcmUYBSABKAgSDgoGcmVhc29uGAYgASgJEhcKD3JpZ2h0X3BhcnRpdGlvbhgHIAEoDRISCgpnZW5lcmF0aW9uGAggASgEEiAKBmxlYWRlchgJIAEoCzIQLm9hYXMuTGVhZGVySGludBIfCgRtYXJrGAogASgLMhEub2Fhcy5TZXNzaW9uTWFyaxIQCghyZXBlYXRlZBgLIAEoCBIPCgdwYXJ0aWFsGAwgASgIIjIKCkxlYWRlckhpbnQSDgoGbWVtYmVyGAEgASgEEhQKDGxpbmtfYWRkcmVzcxgCIAEoCSqdAQoLQ29uc2lzdGVuY3kSGwoXQ09OU0lTVEVOQ1lfVU5TUEVDSUZJRUQQABIUChBDT05TSVNURU5DWV9OT05FEAESIAocQ09OU0lTVEVOQ1lfUkVBRF9ZT1VSX1dSSVRFUxACEiEKHUNPTlNJU1RFTkNZX0JPVU5ERURfU1RBTEVORVNTEAMSFgoSQ09OU0lTVEVOQ1lfU1RST05HEAQq1wYKBk1ldGhvZBIWChJNRVRIT0RfVU5TUEVDSUZJRUQQABIOCgpNRVRIT0RfR0VUEAESEQoNTUVUSE9EX0RFTEVURRACEg4KCk1FVEhPRF9TRVQQAxIQCgxNRVRIT0RfTUVSR0UQBBIXChNNRVRIT0RfTElTVF9PQkpFQ1RTEAUSFAoQTUVUSE9EX0dFVF9WQUxVRRAGEhQKEE1FVEhPRF9TRVRfVkFMVUUQBxIXChNNRVRIT0RfREVMRVRFX1ZBTFVFEAgSGwoXTUVUSE9EX0JBVENIX1NFVF9WQUxVRVMQCRIWChJNRVRIT0RfTElTVF9WQUxVRVMQChIQCgxNRVRIT0RfU1RBVFMQCxIXChNNRVRIT0RfQ0FQQUJJTElUSUVTEAwSFAoQTUVUSE9EX0lOVk9LRV9GThANEhUKEU1FVEhPRF9JTlZPS0VfT0JKEA4SEQoNTUVUSE9EX0NBTkNFTBAPEhAKDE1FVEhPRF9HUk9VUBAQEhcKE01FVEhPRF9PUEVOX1NFU1NJT04QERIYChRNRVRIT0RfQ0xPU0VfU0VTU0lPThASEhUKEU1FVEhPRF9NT1ZFX1NMT1RTEBMSEAoMTUVUSE9EX0VWRU5UEBQSGQoVTUVUSE9EX0dFVF9JTlZPQ0FUSU9OEBUSHAoYTUVUSE9EX0xJU1RfREVBRF9MRVRURVJTEBYSFgoSTUVUSE9EX1JFQ09SRF9TVEVQEBcSFQoRTUVUSE9EX0xJU1RfU1RFUFMQGBIYChRNRVRIT0RfQVdBSVRfVkVSU0lPThAZEhYKEk1FVEhPRF9TSUdOX1VQTE9BRBAaEhgKFE1FVEhPRF9TSUdOX0RPV05MT0FEEBsSHAoYTUVUSE9EX0NPTkRJVElPTkFMX0JBVENIEBwSFQoRTUVUSE9EX0xJU1RfQ0FMTFMQHRITCg9NRVRIT0RfR0VUX0NBTEwQHhIWChJNRVRIT0RfQ0FOQ0VMX0NBTEwQHxIVChFNRVRIT0RfUkVUUllfQ0FMTBAgEhUKEU1FVEhPRF9BU0tfTEVBREVSECESDwoLTUVUSE9EX0VNSVQQIhIWChJNRVRIT0RfUkVBRF9TVFJFQU0QIxIXChNNRVRIT0RfUkVBRF9DSEFOR0VTECQyPwoKRGF0YVN0cmVhbRIxCghFeGNoYW5nZRIPLm9hYXMuQ2FsbEJhdGNoGhAub2Fhcy5SZXBseUJhdGNoKAEwATI5CgRMaW5rEjEKCEV4Y2hhbmdlEg8ub2Fhcy5DYWxsQmF0Y2gaEC5vYWFzLlJlcGx5QmF0Y2goATABYgZwcm90bzM");
 
 /**
  * @generated from message oaas.CallBatch
@@ -423,6 +423,144 @@ export const ConditionalBatchResponseSchema: GenMessage<ConditionalBatchResponse
   messageDesc(file_oaas_stream, 10);
 
 /**
+ * A linearizable read of the batches that have changed an object after a position. Each replica
+ * answers from the batches that it has in memory.
+ *
+ * @generated from message oaas.ReadChangesRequest
+ */
+export type ReadChangesRequest = Message<"oaas.ReadChangesRequest"> & {
+  /**
+   * @generated from field: string cls_id = 1;
+   */
+  clsId: string;
+
+  /**
+   * @generated from field: uint32 partition_id = 2;
+   */
+  partitionId: number;
+
+  /**
+   * @generated from field: string object_id = 4;
+   */
+  objectId: string;
+
+  /**
+   * Unset: the answer is a gap.
+   *
+   * @generated from field: oaas.ChangePosition after = 5;
+   */
+  after?: ChangePosition | undefined;
+
+  /**
+   * Limits the batches, with 32 bytes added for each entry and removal. It is capped at 4 MiB. The
+   * first batch is returned whatever its size.
+   *
+   * @generated from field: uint32 max_bytes = 6;
+   */
+  maxBytes: number;
+};
+
+/**
+ * Describes the message oaas.ReadChangesRequest.
+ * Use `create(ReadChangesRequestSchema)` to create a new message.
+ */
+export const ReadChangesRequestSchema: GenMessage<ReadChangesRequest> = /*@__PURE__*/
+  messageDesc(file_oaas_stream, 11);
+
+/**
+ * @generated from message oaas.ChangePosition
+ */
+export type ChangePosition = Message<"oaas.ChangePosition"> & {
+  /**
+   * Changes when the partition is founded anew or restored.
+   *
+   * @generated from field: string history = 1;
+   */
+  history: string;
+
+  /**
+   * The version of the object.
+   *
+   * @generated from field: uint64 version = 2;
+   */
+  version: bigint;
+
+  /**
+   * The digest of the partition's objects.
+   *
+   * @generated from field: fixed64 digest = 3;
+   */
+  digest: bigint;
+};
+
+/**
+ * Describes the message oaas.ChangePosition.
+ * Use `create(ChangePositionSchema)` to create a new message.
+ */
+export const ChangePositionSchema: GenMessage<ChangePosition> = /*@__PURE__*/
+  messageDesc(file_oaas_stream, 12);
+
+/**
+ * @generated from message oaas.ReadChangesResponse
+ */
+export type ReadChangesResponse = Message<"oaas.ReadChangesResponse"> & {
+  /**
+   * The position after the batches; with a gap, the newest one.
+   *
+   * @generated from field: oaas.ChangePosition position = 1;
+   */
+  position?: ChangePosition | undefined;
+
+  /**
+   * The replica does not have all batches after the requested position, and returns none.
+   *
+   * @generated from field: bool gap = 2;
+   */
+  gap: boolean;
+
+  /**
+   * Encoded AppliedBatch messages, oldest first.
+   *
+   * @generated from field: repeated bytes batches = 3;
+   */
+  batches: Uint8Array[];
+
+  /**
+   * @generated from field: bool more = 4;
+   */
+  more: boolean;
+};
+
+/**
+ * Describes the message oaas.ReadChangesResponse.
+ * Use `create(ReadChangesResponseSchema)` to create a new message.
+ */
+export const ReadChangesResponseSchema: GenMessage<ReadChangesResponse> = /*@__PURE__*/
+  messageDesc(file_oaas_stream, 13);
+
+/**
+ * @generated from message oaas.AppliedBatch
+ */
+export type AppliedBatch = Message<"oaas.AppliedBatch"> & {
+  /**
+   * @generated from field: repeated oaas.BatchEntry values = 1;
+   */
+  values: BatchEntry[];
+
+  /**
+   * @generated from field: repeated string delete_keys = 2;
+   */
+  deleteKeys: string[];
+};
+
+/**
+ * Describes the message oaas.AppliedBatch.
+ * Use `create(AppliedBatchSchema)` to create a new message.
+ */
+export const AppliedBatchSchema: GenMessage<AppliedBatch> = /*@__PURE__*/
+  messageDesc(file_oaas_stream, 14);
+
+/**
  * Answered when a durable change has given the object another stamp, or shortly before the deadline.
  *
  * @generated from message oaas.AwaitVersionRequest
@@ -456,7 +594,7 @@ export type AwaitVersionRequest = Message<"oaas.AwaitVersionRequest"> & {
  * Use `create(AwaitVersionRequestSchema)` to create a new message.
  */
 export const AwaitVersionRequestSchema: GenMessage<AwaitVersionRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 11);
+  messageDesc(file_oaas_stream, 15);
 
 /**
  * @generated from message oaas.AwaitVersionResponse
@@ -482,7 +620,7 @@ export type AwaitVersionResponse = Message<"oaas.AwaitVersionResponse"> & {
  * Use `create(AwaitVersionResponseSchema)` to create a new message.
  */
 export const AwaitVersionResponseSchema: GenMessage<AwaitVersionResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 12);
+  messageDesc(file_oaas_stream, 16);
 
 /**
  * @generated from message oaas.SessionRequest
@@ -511,7 +649,7 @@ export type SessionRequest = Message<"oaas.SessionRequest"> & {
  * Use `create(SessionRequestSchema)` to create a new message.
  */
 export const SessionRequestSchema: GenMessage<SessionRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 13);
+  messageDesc(file_oaas_stream, 17);
 
 /**
  * What one replica of a partition says to another.
@@ -554,7 +692,7 @@ export type GroupMessage = Message<"oaas.GroupMessage"> & {
  * Use `create(GroupMessageSchema)` to create a new message.
  */
 export const GroupMessageSchema: GenMessage<GroupMessage> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 14);
+  messageDesc(file_oaas_stream, 18);
 
 /**
  * @generated from message oaas.ReplyBatch
@@ -571,7 +709,7 @@ export type ReplyBatch = Message<"oaas.ReplyBatch"> & {
  * Use `create(ReplyBatchSchema)` to create a new message.
  */
 export const ReplyBatchSchema: GenMessage<ReplyBatch> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 15);
+  messageDesc(file_oaas_stream, 19);
 
 /**
  * @generated from message oaas.Reply
@@ -661,7 +799,7 @@ export type Reply = Message<"oaas.Reply"> & {
  * Use `create(ReplySchema)` to create a new message.
  */
 export const ReplySchema: GenMessage<Reply> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 16);
+  messageDesc(file_oaas_stream, 20);
 
 /**
  * @generated from message oaas.LeaderHint
@@ -687,7 +825,7 @@ export type LeaderHint = Message<"oaas.LeaderHint"> & {
  * Use `create(LeaderHintSchema)` to create a new message.
  */
 export const LeaderHintSchema: GenMessage<LeaderHint> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 17);
+  messageDesc(file_oaas_stream, 21);
 
 /**
  * @generated from enum oaas.Consistency
@@ -948,6 +1086,13 @@ export const Method = {
    * @generated from enum value: METHOD_READ_STREAM = 35;
    */
   READ_STREAM: 35,
+
+  /**
+   * See ReadChangesRequest. Only the Raft partitions of a private collection serve it.
+   *
+   * @generated from enum value: METHOD_READ_CHANGES = 36;
+   */
+  READ_CHANGES: 36,
 } as const;
 
 /**

@@ -1,4 +1,4 @@
-// Three real members of a private collection, and clients of the S3 index on them.
+// Real members of a private collection, and clients of the S3 index on them.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -18,10 +18,9 @@ import {
 import { clearAll } from "#test/conformance/odgm/support/odgm-process.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { GrpcFailure, silentLogger } from "#workloads/platform/index.ts";
+import type { IndexFeed } from "#workloads/s3/index/feed.ts";
 import { openOdgmIndex } from "#workloads/s3/index/odgm-index.ts";
 import type { Index } from "#workloads/s3/index/port.ts";
-
-const ORDINALS = [0, 1, 2];
 
 /**
  * The members of the index. The bed acts as their operator, and only the grid's GATEWAY is
@@ -44,9 +43,10 @@ export class IndexBed {
   static async start(
     collectionOptions: Readonly<Record<string, string>>,
     program: MemberProgram = {},
+    members = 3,
   ): Promise<IndexBed> {
     const grid = await Grid.make({ ...program, env: { ODGM_PRIVATE: "true" } });
-    await Promise.all(ORDINALS.map((ordinal) => grid.start(ordinal)));
+    await Promise.all(Array.from({ length: members }, (_, ordinal) => grid.start(ordinal)));
     const bed = new IndexBed(grid, collectionOptions);
     bed.#incarnations = [...(await grid.format())];
     bed.#founders = [...bed.#incarnations];
@@ -55,11 +55,15 @@ export class IndexBed {
     return bed;
   }
 
-  /** A client with the certificate of this identity. */
-  async open(identity = GATEWAY, timeoutMs = 60_000): Promise<Index> {
+  /** A client with the certificate of this identity, which knows these members. */
+  async open(
+    identity = GATEWAY,
+    timeoutMs = 60_000,
+    ordinals = [...this.#founders.keys()],
+  ): Promise<Index & IndexFeed> {
     const tlsDir = this.grid.tlsDir(identity);
     writeFileSync(join(tlsDir, SERVER_IDENTITY_FILE), MEMBER);
-    const addresses = this.grid.pods.map(({ odgm }) => odgm.at("link"));
+    const addresses = ordinals.map((ordinal) => this.grid.pod(ordinal).odgm.at("link"));
     const collection = COLLECTION;
     const index = await openOdgmIndex({
       addresses,
@@ -86,7 +90,7 @@ export class IndexBed {
   async leader(): Promise<number> {
     let leader = -1;
     const isLed = async (): Promise<boolean> => {
-      const shards = await Promise.all(ORDINALS.map((ordinal) => this.shardOf(ordinal)));
+      const shards = await Promise.all(this.#founders.map((_, ordinal) => this.shardOf(ordinal)));
       leader = shards.findIndex((shard) => shard?.raft?.role === RaftRole.LEADER);
       return leader >= 0;
     };
@@ -134,7 +138,7 @@ export class IndexBed {
       resolvedClassJson: "{}",
       options: this.#options,
       members,
-      partitions: [{ partition: 0, members: [1n, 2n, 3n], founded: 1n, founders }],
+      partitions: [{ partition: 0, members: members.map(({ id }) => id), founded: 1n, founders }],
     });
     this.#generation = await grid.rollOut(this.#generation, wanted);
   }

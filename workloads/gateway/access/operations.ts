@@ -42,6 +42,7 @@ export const METHOD_RULES: Readonly<Record<Method, RuleName>> = {
   [Method.GROUP]: "never",
   [Method.AWAIT_VERSION]: "never",
   [Method.CONDITIONAL_BATCH]: "never",
+  [Method.READ_CHANGES]: "never",
   [Method.ASK_LEADER]: "never",
   [Method.OPEN_SESSION]: "never",
   [Method.CLOSE_SESSION]: "never",

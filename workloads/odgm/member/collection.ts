@@ -72,6 +72,8 @@ export interface CollectionHost {
   readonly groups: GroupHost;
   /** The program's event settings, for classes that set none. */
   readonly events: EventDefaults;
+  /** See `MemberOptions.feedBytes`. */
+  readonly feedBytes?: number | undefined;
   /** See {@link DataDir.allowExtendedFormat}. */
   readonly allowExtendedFormat: () => Promise<void>;
   /** See {@link DataDir.allowCallFormat}. */
@@ -399,7 +401,7 @@ export class ServedCollection {
    * because it may be the leader that performs the membership change.
    */
   #raftShardFor(partition: number, isHere: boolean): RaftShard | undefined {
-    const { groups, incarnation, hasher, ordinal } = this.#host;
+    const { groups, incarnation, hasher, ordinal, feedBytes } = this.#host;
     const known = this.#raftShards.get(partition);
     const self = ordinal === undefined ? incarnation : undefined;
     const settings = raftSettings(this.#spec, partition, self);
@@ -419,6 +421,7 @@ export class ServedCollection {
       number,
       gridPosition: this.gridPosition,
       settings,
+      feedBytes: feedBytes && feedBytes / this.#spec.partitions.length,
       hasher,
       onChange: () => this.#raftChanged(partition),
     });

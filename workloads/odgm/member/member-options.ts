@@ -39,6 +39,8 @@ export interface MemberOptions {
   readonly storageLimit: number;
   readonly storageCapacityBytes: number | undefined;
   readonly events: EventDefaults;
+  /** For a private collection: the memory that the change feeds of its partitions share. */
+  readonly feedBytes?: number | undefined;
   /** Called when the store has failed. The member must stop serving. */
   readonly onStoreFailure: (cause: unknown) => void;
 }

@@ -465,7 +465,7 @@ export class Member {
   }
 
   async #openStore(format: FormatRecord, raw: KvEngine): Promise<OpenStore> {
-    const { log, metrics, dataDir, owner, events, fixedOrdinal } = this.#options;
+    const { log, metrics, dataDir, owner, events, feedBytes, fixedOrdinal } = this.#options;
     const wrote = (bytes: number): void => this.#open?.guard.wrote(bytes);
     observeStore(metrics.registry, raw);
     const store = guardStore(raw, this.#options.onStoreFailure, wrote);
@@ -498,6 +498,7 @@ export class Member {
       log,
       groups,
       events,
+      feedBytes,
       allowExtendedFormat: () => dataDir.allowExtendedFormat(),
       allowCallFormat: () => dataDir.allowCallFormat(),
       onChange: () => this.#changed(),

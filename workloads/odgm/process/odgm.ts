@@ -193,6 +193,7 @@ async function startMember(options: OdgmOptions) {
     storageLimit: config.storageLimit,
     storageCapacityBytes: config.storageCapacityBytes,
     events: config.events,
+    feedBytes: config.isPrivate === true ? feedBytes() : undefined,
     onStoreFailure: (cause) => {
       dataDir.markSuspect(String(cause));
       options.onStoreFailure(cause);
@@ -205,6 +206,11 @@ async function startMember(options: OdgmOptions) {
   fixedMember = fixed?.member;
   if (role.kind === "standalone" && !fixed) await prepareStandalone(member, role, log);
   return { member, metrics, tls, fixed };
+}
+
+/** The memory for change feeds: 64 MiB, but at most a sixteenth of the container's limit. */
+function feedBytes(): number {
+  return Math.min(64 * 2 ** 20, (process.constrainedMemory() || Infinity) / 16);
 }
 
 function portsOf(

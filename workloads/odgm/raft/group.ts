@@ -34,6 +34,8 @@ export const META_GROUP = 0x7fff_fffe as GroupId;
  */
 export interface GroupReader {
   readonly number: number;
+  /** See `StateDigest`. A replica's state has it, but a view of that state need not. */
+  readonly digest?: bigint | undefined;
   /** Returns the value of a key. Throws STORE_DAMAGED if the value is corrupt. */
   get(key: Uint8Array): StoreValue | undefined;
   /** Iterates in byte order of keys. The result must be consumed in the same event-loop turn. */

@@ -53,6 +53,7 @@ export const LINK_REQUIREMENTS: Readonly<Record<Method, LinkRequirement>> = {
   [Method.DELETE_VALUE]: "principal",
   [Method.BATCH_SET_VALUES]: "principal",
   [Method.CONDITIONAL_BATCH]: "principal",
+  [Method.READ_CHANGES]: "principal",
   [Method.INVOKE_FN]: "principal",
   [Method.INVOKE_OBJ]: "principal",
   [Method.GET_INVOCATION]: "principal",

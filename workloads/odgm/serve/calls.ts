@@ -45,6 +45,7 @@ import { CallStreams } from "../watch/call-streams.ts";
 import { VersionPolls } from "../watch/version-polls.ts";
 import type { ObjectAccess } from "./answers.ts";
 import { answerRead, answerWrite, forCaller } from "./answers.ts";
+import { answerChanges } from "./changes.ts";
 import { withClassRules, hiddenFromCaller } from "./class-state.ts";
 import type { DecodeSettings, ObjectRead } from "./decode.ts";
 import { decodeObjectList, decodeRead, decodeWrite } from "./decode.ts";
@@ -202,9 +203,7 @@ export class Calls {
         return undefined;
       case Method.INVOKE_FN:
       case Method.INVOKE_OBJ:
-        return this.#withRetries(call, respond, (now, answer) =>
-          this.#invocations.answer(now, answer),
-        );
+        return this.#withRetries(call, respond, (...one) => this.#invocations.answer(...one));
       case Method.GET_INVOCATION:
         return this.#withRetries(call, respond, (now, answer) =>
           answerLookup(this.#staging, now, this.#settings, answer),
@@ -215,6 +214,8 @@ export class Calls {
         return this.#polls.answer(this.#admit(call), respond);
       case Method.READ_STREAM:
         return this.#streams.answer(this.#admit(call), respond);
+      case Method.READ_CHANGES:
+        return answerChanges(this.#member, this.#settings, this.#admit(call), respond);
       case Method.RECORD_STEP:
       case Method.LIST_STEPS:
       case Method.EMIT:

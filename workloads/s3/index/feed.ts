@@ -6,8 +6,13 @@ import type { IndexBatch } from "./port.ts";
 export interface IndexPosition {
   /** Names one line of states. An index that was created again or restored has another one. */
   readonly history: string;
-  /** Grows with every batch, not necessarily by one. All replicas agree on it. */
+  /** Grows with every batch that changes something, by one or more. All replicas agree on it. */
   readonly sequence: number;
+  /**
+   * Identifies the content. An index that is started from older copies of its volumes keeps its
+   * history and uses sequences again. So a position that has lost its digest gets a gap.
+   */
+  readonly digest?: string | undefined;
 }
 
 /** What a committed batch has changed. Removals follow the entries. */

@@ -84,6 +84,13 @@ export class LeaderLink {
     }
   }
 
+  /** Sends a read once to every configured address, and returns the answers that arrive in time. */
+  async askAll(call: LeaderCall, endsAtMs: number): Promise<(readonly Uint8Array[])[]> {
+    const { addresses } = this.#options;
+    const results = await Promise.all(addresses.map((one) => this.#attempt(one, call, endsAtMs)));
+    return results.flatMap((result) => (result instanceof GrpcFailure ? [] : [result]));
+  }
+
   /** Calls in flight fail, and so do later ones. */
   close(): void {
     this.#isClosed = true;

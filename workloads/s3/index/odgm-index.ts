@@ -11,12 +11,15 @@ import { demandOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { GrpcFailure, TlsFolder } from "#workloads/platform/index.ts";
 import { openTlsFolder } from "#workloads/platform/index.ts";
 
+import type { IndexChanges, IndexFeed, IndexPosition } from "./feed.ts";
 import type { LeaderAnswer } from "./leader-link.ts";
 import { LeaderLink } from "./leader-link.ts";
 import {
+  decodeChanges,
   decodeCommit,
   decodeGet,
   decodeScan,
+  encodeChanges,
   encodeCommit,
   encodeGet,
   encodeScan,
@@ -31,6 +34,8 @@ import { WriteNumbers } from "./write-numbers.ts";
  * give up.
  */
 const DEFAULT_TIMEOUT_MS = 20_000;
+/** How long the other members are given to fill a gap in the changes of one. */
+const GAP_TIMEOUT_MS = 2000;
 const STRONG = demandOf("Strong", undefined);
 
 /** The options for connecting to the index. */
@@ -50,7 +55,7 @@ export interface OdgmIndexOptions {
  * Connects with the first operation, so the index may be down. Throws INVALID if there is no
  * address, or if the certificate cannot be read.
  */
-export async function openOdgmIndex(options: OdgmIndexOptions): Promise<Index> {
+export async function openOdgmIndex(options: OdgmIndexOptions): Promise<Index & IndexFeed> {
   const { addresses, tlsDir, log } = options;
   if (addresses.length === 0) throw new IndexError("INVALID", "the index needs an address");
   try {
@@ -69,7 +74,7 @@ interface Session {
   readonly numbers: WriteNumbers;
 }
 
-class OdgmIndex implements Index {
+class OdgmIndex implements Index, IndexFeed {
   readonly #collection: string;
   readonly #timeoutMs: number;
   readonly #link: LeaderLink;
@@ -108,6 +113,21 @@ class OdgmIndex implements Index {
     if (!answer.mayHaveRun) throw refusalOf(answer.failure);
     const text = `the index may have applied the batch: ${answer.failure.message}`;
     throw new IndexError("OUTCOME_UNKNOWN", text, answer.failure);
+  }
+
+  async changes(after: IndexPosition | undefined): Promise<IndexChanges> {
+    const call = { method: Method.READ_CHANGES, request: encodeChanges(this.#collection, after) };
+    const answer = await this.#link.call(call, performance.now() + this.#timeoutMs);
+    if (answer.kind === "failed") {
+      if (answer.failure.code !== "UNSUPPORTED") throw refusalOf(answer.failure);
+      const text = "a member of the index has no change feed: upgrade the oaas.io operator";
+      throw new IndexError("UNAVAILABLE", text, answer.failure);
+    }
+    const changes = decodeChanges(answer.responses);
+    if (changes.kind === "changes" || changes.head.history !== after?.history) return changes;
+    // A member that has just started remembers less than the others.
+    const others = await this.#link.askAll(call, performance.now() + GAP_TIMEOUT_MS);
+    return others.map(decodeChanges).find(({ kind }) => kind === "changes") ?? changes;
   }
 
   /** The index forgets the session by itself, after an hour. */

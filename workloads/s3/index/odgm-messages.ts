@@ -1,13 +1,19 @@
 // The index as odgm sees it: the object "index" in partition 0, with one entry for each key. A
 // value is stored as an oprc.ValData with only its field `data`, also if that is empty. Conditions
 // compare these bytes, so this encoding must never change.
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+
+import type { ReadChangesResponse } from "#api/gen/oaas-stream_pb.ts";
+import { ReadChangesRequestSchema, ReadChangesResponseSchema } from "#api/gen/oaas-stream_pb.ts";
 import { encodeCursor } from "#workloads/core/grid/store/index.ts";
 import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 
+import type { IndexChanges, IndexEffect, IndexPosition } from "./feed.ts";
 import type { IndexBatch, IndexEntry, IndexOutcome, IndexPage, IndexScan } from "./port.ts";
-import { batchBytes, IndexError } from "./port.ts";
+import { batchBytes, INDEX_LIMITS, IndexError } from "./port.ts";
 
 const OBJECT_ID = "index";
+const MALFORMED = "the index sent a malformed response";
 
 /** Encodes an oprc.SingleKeyRequest. */
 export function encodeGet(collection: string, key: string): Uint8Array {
@@ -74,6 +80,57 @@ export function encodeSession(collection: string, session: string): Uint8Array {
   return new WireWriter().text(1, collection).text(3, session).finish();
 }
 
+/** Encodes an oaas.ReadChangesRequest. A position without a digest counts as none. */
+export function encodeChanges(collection: string, after: IndexPosition | undefined): Uint8Array {
+  const { history = "", sequence = 0, digest = "" } = after ?? {};
+  const request = create(ReadChangesRequestSchema, {
+    clsId: collection,
+    objectId: OBJECT_ID,
+    maxBytes: INDEX_LIMITS.batchBytes,
+    after: /^[0-9a-f]{1,16}$/.test(digest)
+      ? { history, version: BigInt(sequence), digest: BigInt(`0x${digest}`) }
+      : {},
+  });
+  return toBinary(ReadChangesRequestSchema, request);
+}
+
+/** The changes in an oaas.ReadChangesResponse. */
+export function decodeChanges([bytes = new Uint8Array(0)]: readonly Uint8Array[]): IndexChanges {
+  let response: ReadChangesResponse;
+  try {
+    response = fromBinary(ReadChangesResponseSchema, bytes);
+  } catch (cause: unknown) {
+    throw new IndexError("UNAVAILABLE", MALFORMED, cause);
+  }
+  const { position, gap, batches, more } = response;
+  if (position === undefined) throw new IndexError("UNAVAILABLE", MALFORMED);
+  const { history, version, digest } = position;
+  const through = { history, sequence: Number(version), digest: digest.toString(16) };
+  if (gap) return { kind: "gap", head: through };
+  return { kind: "changes", effects: batches.map(decodeEffect), through, more };
+}
+
+function decodeEffect(batch: Uint8Array): IndexEffect {
+  const fields = new WireReader(batch);
+  const set: IndexEntry[] = [];
+  const remove: string[] = [];
+  while (fields.next()) {
+    if (fields.number === 1) set.push(readEntry(fields.message()));
+    else if (fields.number === 2) remove.push(fields.text());
+  }
+  return checked(fields, { set, remove });
+}
+
+function readEntry(fields: WireReader): IndexEntry {
+  let key = "";
+  let value: Uint8Array | undefined;
+  while (fields.next()) {
+    if (fields.number === 1) key = fields.text();
+    else if (fields.number === 2) value = readValue(fields.message());
+  }
+  return { key, value: value ?? new Uint8Array(0) };
+}
+
 function writeEntry(
   writer: WireWriter,
   { key, value }: { readonly key: string; readonly value: Uint8Array | undefined },
@@ -95,5 +152,5 @@ function readerOfOne([response = new Uint8Array(0)]: readonly Uint8Array[]): Wir
 
 function checked<T>(fields: WireReader, decoded: T): T {
   if (fields.isWhole) return decoded;
-  throw new IndexError("UNAVAILABLE", "the index sent a malformed response");
+  throw new IndexError("UNAVAILABLE", MALFORMED);
 }

@@ -24,6 +24,9 @@ export function damageReportingReader(group: Pick<Group, "state" | "stateDamaged
     get number() {
       return group.state.number;
     },
+    get digest() {
+      return group.state.digest;
+    },
     get: (key) => reportingDamage(group, () => group.state.get(key)),
     *scan(range, order) {
       try {

@@ -36,6 +36,7 @@ import type { PurgeBatch } from "../purge.ts";
 import { isMoving } from "../purge.ts";
 import type { SlotWatcher } from "../slots.ts";
 import { SWEPT_CALLS } from "../slots.ts";
+import type { ChangeFeed } from "./change-feed.ts";
 import type {
   LoggedProposal,
   PartitionCommand,
@@ -77,6 +78,8 @@ export class RaftMachine implements GroupMachine {
   readonly indexes = new Indexes();
   /** Notified of all writes while slots are copied away. */
   watcher: SlotWatcher | undefined;
+  /** Set for a private collection, before the first command. */
+  feed: ChangeFeed | undefined;
   /** See `ShardInvocations.onQueued`. */
   onQueued: ((key: Uint8Array) => void) | undefined;
   readonly events = new MachineEvents((id) => !this.moves.isInMove(id));
@@ -141,6 +144,7 @@ export class RaftMachine implements GroupMachine {
     this.sessions.restore(counters.storesKeys ? { ...records, keys: [] } : records);
     this.storedKeys = undefined;
     if (counters.storesKeys) this.storeKeys();
+    this.feed?.reset();
     this.moves.load(state);
     this.indexes.load(state);
     this.events.outbox.load(state);
@@ -240,6 +244,7 @@ export class RaftMachine implements GroupMachine {
   }
 
   private move(command: MoveCommand, state: GroupWriter): PartitionOutcome {
+    this.feed?.reset();
     const { outcome, objects } = this.moves.run(command, state);
     this.count += objects;
     if (command.kind === "arrive") this.tokenFloor = Math.max(this.tokenFloor, command.term);
@@ -314,8 +319,10 @@ export class RaftMachine implements GroupMachine {
     if (plan.kind !== "planned") return plan;
     const planned = { write, plan, depth: at.depth, nowMs: this.timeMs };
     this.events.appendForWrite(planned, at, this.recordWriter(state));
-    if (plan.changes.length > 0) this.change(write.id, plan, state, at.timeMs);
-    else if (write.kind === "delete") {
+    if (plan.changes.length > 0) {
+      this.store(plan.changes, state, write);
+      this.noteChange(write.id, plan, state, at.timeMs);
+    } else if (write.kind === "delete") {
       // An object that was never written can have workflows.
       wakeWorkflows(this.recordWriter(state), { object: write.id, isDeleted: true }, at.timeMs);
     }
@@ -327,15 +334,23 @@ export class RaftMachine implements GroupMachine {
     return { kind: "done", version: plan.version, repeated: false };
   }
 
-  /** Stores the changes of an object, and wakes the workflows that wait for it. */
-  private change(
+  private store(changes: readonly ObjectChange[], state: GroupWriter, write?: ObjectWrite): void {
+    if (this.feed !== undefined && write !== undefined) {
+      this.feed.record(write, state, () => changes.forEach((one) => keepChange(one, state)));
+      return;
+    }
+    this.feed?.reset();
+    for (const change of changes) keepChange(change, state);
+  }
+
+  /** Counts and indexes a changed object, and wakes the workflows that wait for it. */
+  private noteChange(
     object: string,
     { changes, objects }: { readonly changes: readonly ObjectChange[]; readonly objects: number },
     state: GroupWriter,
     timeMs: number,
   ): void {
     this.count += objects;
-    for (const change of changes) keepChange(change, state);
     this.reindex([object], state);
     this.watcher?.objectWritten(object, changes);
     wakeWorkflows(this.recordWriter(state), { object, isDeleted: objects < 0 }, timeMs);
@@ -407,7 +422,10 @@ export class RaftMachine implements GroupMachine {
   private expire(limit: number, state: GroupWriter): void {
     for (const { key, id } of dueObjects(state, this.timeMs, limit)) {
       const ending = planEnding(objectReader(state), id, this.timeMs);
-      if (ending !== undefined) this.change(id, ending, state, this.timeMs);
+      if (ending !== undefined) {
+        this.store(ending.changes, state);
+        this.noteChange(id, ending, state, this.timeMs);
+      }
       state.set(key, undefined);
     }
   }
@@ -415,6 +433,7 @@ export class RaftMachine implements GroupMachine {
   /** The leader has read the batch before this entry, so each record is checked again. */
   private purge({ tombstones, tokens, keys, tokenFloor }: PurgeBatch, state: GroupWriter): void {
     if (isMoving(this.moves.ledger)) return;
+    if (tombstones.length > 0) this.feed?.reset();
     purgeTombstones(tombstones, state);
     this.storedKeys?.purge(keys, state);
     for (const id of tokens) {

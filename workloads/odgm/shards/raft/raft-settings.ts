@@ -10,6 +10,7 @@ import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { leadersInOrder, replicasLackingFunctions, wantedGroupOf } from "../../meta/replicas.ts";
 import { DEFAULT_GROUP_SETTINGS } from "../../raft/group.ts";
 import type { GroupHost } from "../../raft/host.ts";
+import { ChangeFeed } from "./change-feed.ts";
 import type { RaftShardSettings } from "./raft-shard.ts";
 import { historyOf, RaftShard } from "./raft-shard.ts";
 
@@ -69,6 +70,7 @@ export function openRaftShard(
     readonly number: number;
     readonly gridPosition: number;
     readonly settings: RaftPartition;
+    readonly feedBytes: number | undefined;
     readonly hasher: Hasher;
     readonly onChange: () => void;
   },
@@ -82,6 +84,7 @@ export function openRaftShard(
     number,
     settings,
     onChange,
+    feed: parts.feedBytes === undefined ? undefined : new ChangeFeed(parts.feedBytes),
     self: host.self,
     history: historyOf(origins, hasher),
     ...(origins.length === 1 ? { basicHistory: origins[0] } : {}),

@@ -41,6 +41,7 @@ import type {
 } from "../shard.ts";
 import type { ChangeListener, ShardSlots, SlotWatcher } from "../slots.ts";
 import { hasHere, refusalOfMark, stillMoving, withListener } from "../slots.ts";
+import type { ChangeFeed } from "./change-feed.ts";
 import { damageReportingReader, reportingDamage } from "./damage-reports.ts";
 import { refusalOfMove } from "./move-levels.ts";
 import type { PartitionOutcome } from "./raft-commands.ts";
@@ -84,6 +85,8 @@ export interface RaftShardOptions {
   /** The shard's history name before a conversion from Basic. Session tokens may still carry it. */
   readonly basicHistory?: string | undefined;
   readonly settings: RaftShardSettings;
+  /** Present for a private collection. */
+  readonly feed?: ChangeFeed | undefined;
   readonly timers: Scheduler;
   /** Opens the group for this machine. */
   readonly open: (
@@ -123,12 +126,14 @@ export class RaftShard implements Shard {
   readonly invocations: RaftInvocations;
   readonly indexes: ShardIndexes;
   readonly purge: Purge;
+  readonly feed: ChangeFeed | undefined;
 
   constructor(options: RaftShardOptions) {
     this.options = options;
     this.partition = options.partition;
     this.number = options.number;
     this.leaseReads = options.settings.leaseReads;
+    this.feed = this.machine.feed = options.feed;
     this.group = options.open({
       machine: this.machine,
       wanted: options.settings.wanted,
