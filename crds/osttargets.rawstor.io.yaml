@@ -459,6 +459,12 @@ spec:
                       type: string
                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                       maxLength: 63
+                volumeCopies:
+                  description: Those of its objects that are copies of volumes.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
               default:
                 observedGeneration: -1
       subresources:

@@ -68,8 +68,7 @@ spec:
                   type: object
                   properties:
                     backup:
-                      description: "Backups of the index. Without them, losing the index loses every object. Default:
-                        none."
+                      description: "Backups of the index, in addition to its journal on the targets. Default: none."
                       type: object
                       properties:
                         keep:
@@ -218,8 +217,8 @@ spec:
                             maxLength: 32
                           maxProperties: 8
                     restore:
-                      description: Fills an empty index from a backup, once, while the gateways are stopped. It leaves any
-                        other index as it is. Remove it when the store is Ready.
+                      description: Fills an empty index from its journal or a backup. It leaves any other index as it is,
+                        and the condition Restored says so. Remove it when the store is Ready.
                       type: object
                       properties:
                         at:
@@ -228,11 +227,24 @@ spec:
                           type: string
                           format: date-time
                           maxLength: 64
+                        from:
+                          description: "Journal loses the last seconds. Backup loses all changes since the backup, and stops
+                            the gateways meanwhile. Default: Backup if `source` or `index.backup` is
+                            set, else Journal."
+                          type: string
+                          enum:
+                            - Journal
+                            - Backup
                         history:
                           description: Needed if the folder has several histories; the condition Stalled lists them.
                           type: string
                           pattern: ^([0-9a-f]{12}|unrecorded)$
                           maxLength: 12
+                        journal:
+                          description: Id of the journal. Needed if the disks hold several; the condition Stalled lists them.
+                          type: string
+                          pattern: ^[0-9a-f]{8}$
+                          maxLength: 8
                         source:
                           description: "Where the backups are. Default: `backup.target`."
                           type: object
@@ -352,9 +364,21 @@ spec:
                       minLength: 1
                       maxLength: 253
                   x-kubernetes-validations:
-                    - rule: "!has(self.restore) || has(self.restore.source) || has(self.backup)"
-                      message: restore needs restore.source, or backup
+                    - rule: "!has(self.restore) || has(self.restore.source) || has(self.backup) || (has(self.restore.from)
+                        ? self.restore.from == 'Journal' : !has(self.restore.at) &&
+                        !has(self.restore.history))"
+                      message: a restore from a backup needs restore.source, or backup
                       fieldPath: .restore
+                    - rule: "!has(self.restore) || !has(self.restore.from) || self.restore.from == 'Backup' ||
+                        !(has(self.restore.source) || has(self.restore.at) ||
+                        has(self.restore.history))"
+                      message: "source, at and history select a backup: remove them, or set from: Backup"
+                      fieldPath: .restore.from
+                    - rule: "!has(self.restore) || !has(self.restore.journal) || (has(self.restore.from) ?
+                        self.restore.from == 'Journal' : !has(self.restore.source) &&
+                        !has(self.backup))"
+                      message: "journal needs from: Journal"
+                      fieldPath: .restore.journal
                 policy:
                   description: How new segments are stored. A change leaves existing segments as they are.
                   type: object
@@ -558,7 +582,8 @@ spec:
                   message: "index.size cannot shrink: claims only grow (default 10Gi)"
                   fieldPath: .index.size
             status:
-              description: "Observed state. Conditions: Ready, DataReady, Redundant, BackedUp."
+              description: "Observed state. Conditions: Ready, DataReady, Redundant, Recoverable, BackedUp,
+                Restored."
               type: object
               properties:
                 acceptedGeneration:
@@ -644,6 +669,27 @@ spec:
                   format: int32
                   minimum: 0
                   maximum: 2147483647
+                recovered:
+                  description: The recovery from the journal that has filled the index, if one has.
+                  type: object
+                  properties:
+                    finishedAt:
+                      description: When the recovery ended.
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                    reachedAt:
+                      description: The index has every change that was acknowledged before this time.
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                    warning:
+                      description: Why later changes that the disks may hold were left out.
+                      type: string
+                      maxLength: 1024
+                  required:
+                    - finishedAt
+                    - reachedAt
                 segments:
                   description: The store's volumes.
                   type: object
@@ -737,8 +783,12 @@ spec:
         - name: Redundant
           type: string
           jsonPath: .status.conditions[?(@.type=="Redundant")].status
+        - name: Recoverable
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Recoverable")].status
         - name: Backup
           type: string
+          priority: 1
           jsonPath: .status.conditions[?(@.type=="BackedUp")].reason
         - name: Objects
           type: integer

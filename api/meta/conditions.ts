@@ -102,3 +102,7 @@ export const PASSPHRASE_CHANGED = "PassphraseChanged";
 
 /** S3Store: the last backup of its index is good. */
 export const BACKED_UP = "BackedUp";
+/** S3Store: its index can be recovered from the journal on the targets. */
+export const RECOVERABLE = "Recoverable";
+/** S3Store, only with `spec.index.restore`: that restore has filled the index. */
+export const RESTORED = "Restored";

@@ -105,6 +105,10 @@ export const ANNOTATIONS = {
   adoptableBy: "rawstor.io/adoptable-by",
   /** On a retained RawstorMap: the name of the S3 segment that it holds. */
   s3Segment: "rawstor.io/s3-segment",
+  /** On a reconstructed RawstorMap: other maps of its S3 store are still missing. */
+  s3Incomplete: "rawstor.io/s3-incomplete",
+  /** On an S3Store: "true" lets it start or recover although the disks may hold unknown data. */
+  skipDiskCheck: "rawstor.io/skip-disk-check",
   /** In the pod template of S3 gateways: uid of the master Secret, so that a new one rolls them. */
   s3Master: "rawstor.io/s3-master",
   /** On a certificate Secret: the certificate's expiry time, in RFC 3339. */

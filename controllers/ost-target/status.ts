@@ -172,6 +172,7 @@ function fieldsOf(observed: Observed, { record }: TargetPlan): TargetFields {
             diskFreeBytes: status.availableBytes,
           },
     objects: status?.objects,
+    volumeCopies: status?.volumeCopies,
     lastErrors: status?.lastErrors.map(({ time, code, message }) => ({
       time,
       code,

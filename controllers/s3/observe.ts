@@ -6,26 +6,15 @@ import { errorMessage } from "#api/base/index.ts";
 import { ANNOTATIONS, conditions, LABELS, REASONS } from "#api/meta/index.ts";
 import type { OdgmBackup, OdgmCollection, OdgmRestore } from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_BACKUP, ODGM_COLLECTION, ODGM_RESTORE } from "#api/oaas/v1alpha1/index.ts";
-import type {
-  RawstorMap,
-  RawstorVolume,
-  S3Bucket,
-  S3Key,
-  S3Store,
-} from "#api/rawstor/v1alpha1/index.ts";
-import {
-  RAWSTOR_MAP,
-  RAWSTOR_VOLUME,
-  S3_BUCKET,
-  S3_KEY,
-  S3_STORE,
-} from "#api/rawstor/v1alpha1/index.ts";
+import type { RawstorVolume, S3Bucket, S3Key, S3Store } from "#api/rawstor/v1alpha1/index.ts";
+import { S3_BUCKET, S3_KEY, S3_STORE } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import type { S3BucketReport, S3StoreReport } from "#api/workload/s3/s3-admin.ts";
 import { oneLine } from "#controllers/objects/index.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
+import { MAPS, observeDisks, VOLUMES } from "./observe-disks.ts";
 import type { ObservedBucket } from "./plan/bucket.ts";
 import type { ObservedKey } from "./plan/key.ts";
 import type { Asked, Stored, Trouble } from "./plan/model.ts";
@@ -43,16 +32,14 @@ import type { S3Port } from "./port.ts";
 import { deletionSelector } from "./render/deletion.ts";
 import { gatewaySelector } from "./render/store.ts";
 
+export { MAPS, VOLUMES };
+
 /** The kind S3Store. */
 export const STORES = defineKind<S3Store>(S3_STORE);
 /** The kind S3Bucket. */
 export const BUCKETS = defineKind<S3Bucket>(S3_BUCKET);
 /** The kind S3Key. */
 export const KEYS = defineKind<S3Key>(S3_KEY);
-/** Volumes, of which those with the label of a store are its segments. */
-export const VOLUMES = defineKind<RawstorVolume>(RAWSTOR_VOLUME);
-/** Maps, of which those with the label of a store hold segments that have lost their volume. */
-export const MAPS = defineKind<RawstorMap>(RAWSTOR_MAP);
 /** The kinds of a store's index. Without their CRDs, the operator must still serve volumes. */
 export const INDEX_KINDS = {
   collections: defineKind<OdgmCollection>({ ...ODGM_COLLECTION, optional: true }),
@@ -106,6 +93,7 @@ export async function observeStore(
     deployment: reader.get(KINDS.Deployment, { namespace, name }),
     pods,
     ...observeSegments(name, reader),
+    disks: observeDisks(name, reader),
     report,
     revokedKeys: asked.kind === "known" ? asked.value.ids.filter((id) => !wanted.has(id)) : [],
     deletions: asked.kind === "known" ? asked.value.deletions : [],

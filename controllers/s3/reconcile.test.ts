@@ -7,10 +7,10 @@ import { ANNOTATIONS, LABELS } from "#api/meta/index.ts";
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_ENV } from "#api/workload/oaas/programs/backup.ts";
 import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
+import { segmentMarksOf } from "#api/workload/s3/s3-marks.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 
 import { BUCKETS, INDEX_KINDS, KEYS, MAPS, STORES, VOLUMES } from "./observe.ts";
-import { segmentMarksOf } from "./plan/segments.ts";
 import { CLAIM, GATEWAYS, S3World } from "./testing/world.ts";
 
 const STORE = { namespace: "", name: "main" };

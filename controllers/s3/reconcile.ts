@@ -73,7 +73,7 @@ function storeController(defaults: StoreDefaults, around: Surroundings): AnyCont
     act,
     computeStatus: storeStatus,
     requeueAfterMs: ({ report }: ObservedStore, { calls }: StorePlan) => {
-      if (calls.length > 0) return READ_BACK_MS;
+      if (calls.some(({ kind }) => kind !== "recover")) return READ_BACK_MS;
       const isWell = report.kind === "known" && report.value.index === "Ready";
       return isWell ? LOOK_MS.store : LOOK_MS.troubled;
     },

@@ -14,6 +14,7 @@ import type { Kind, Live, ObjectKey, WatchedKind } from "#controllers/runtime/in
 import { keyOf, KINDS, watch } from "#controllers/runtime/index.ts";
 
 import { BUCKETS, KEYS, MAPS, segmentState, STORES, VOLUMES } from "./observe.ts";
+import { TARGETS } from "./observe-disks.ts";
 import { conditionOf } from "./plan/model.ts";
 import { DELETION_COMPONENT } from "./render/deletion.ts";
 
@@ -41,9 +42,10 @@ export const STORE_WATCHES: readonly WatchedKind<never>[] = [
     wakes: (_claim, reader) => reader.list(STORES).map(keyOf),
     matters: () => false,
   }),
+  // A store that waits for the targets polls them.
+  watch({ kind: TARGETS }),
   watch<RawstorMap>({
     kind: MAPS,
-    labelSelector: LABELS.s3Store,
     wakes: labelledStore,
     matters: (now, before) => now.spec.volume?.uid !== before.spec.volume?.uid,
   }),

@@ -6,12 +6,12 @@ import type { MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { changeMap, MAP_FINALIZER } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused, PAUSED_MESSAGE } from "#api/workload/rawstor/volume/volume-pause.ts";
 import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { segmentMarksOf } from "#api/workload/s3/s3-marks.ts";
 import type { CreateExportKey } from "#controllers/rawstor-volume/plan/export-model.ts";
 import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
 import type { Client, Live } from "#controllers/runtime/index.ts";
 import { defineKind, isStatus } from "#controllers/runtime/index.ts";
-import { segmentMarksOf } from "#controllers/s3/plan/segments.ts";
 
 import { createExportKey } from "./export-key.ts";
 

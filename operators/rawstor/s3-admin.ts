@@ -130,6 +130,8 @@ function requestOf(call: AdminCall): AdminRequest {
   switch (call.kind) {
     case "initialize":
       return { method: "POST", path: s3AdminPaths.initialize };
+    case "recover":
+      return { method: "POST", path: s3AdminPaths.recover, body: call.request };
     case "record-backups":
       return { method: "PUT", path: s3AdminPaths.backups, body: call.record };
     case "put-bucket":

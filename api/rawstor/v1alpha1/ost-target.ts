@@ -209,6 +209,8 @@ export interface OstTargetStatus extends StatusBase {
   readonly capacity?: TargetCapacity;
   /** Objects on it. */
   readonly objects?: Int64;
+  /** Those of its objects that are copies of volumes. */
+  readonly volumeCopies?: Int64;
   /**
    * The latest errors of the disk, newest first.
    *

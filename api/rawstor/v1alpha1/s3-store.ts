@@ -35,7 +35,8 @@ import type { EncryptionSecretRef, FailureDomain } from "./policy.ts";
  *   {name: "Gateways", type: "integer", jsonPath: ".status.readyReplicas"},
  *   {name: "Segments", type: "integer", jsonPath: ".status.segments.total"},
  *   {name: "Redundant", condition: "Redundant"},
- *   {name: "Backup", condition: "BackedUp", field: "reason"},
+ *   {name: "Recoverable", condition: "Recoverable"},
+ *   {name: "Backup", condition: "BackedUp", field: "reason", priority: 1},
  *   {name: "Objects", type: "integer", jsonPath: ".status.usage.objects", priority: 1},
  *   {name: "Bytes", type: "integer", jsonPath: ".status.usage.bytes", priority: 1},
  *   {name: "Endpoint", type: "string", jsonPath: ".status.endpoint", priority: 1},
@@ -182,9 +183,23 @@ export interface SegmentEncryption {
  *
  * @x-kubernetes-validations [
  *   {
- *     rule: "!has(self.restore) || has(self.restore.source) || has(self.backup)",
- *     message: "restore needs restore.source, or backup",
+ *     rule: "!has(self.restore) || has(self.restore.source) || has(self.backup) || \
+ *       (has(self.restore.from) ? self.restore.from == 'Journal' : \
+ *       !has(self.restore.at) && !has(self.restore.history))",
+ *     message: "a restore from a backup needs restore.source, or backup",
  *     fieldPath: ".restore",
+ *   },
+ *   {
+ *     rule: "!has(self.restore) || !has(self.restore.from) || self.restore.from == 'Backup' || \
+ *       !(has(self.restore.source) || has(self.restore.at) || has(self.restore.history))",
+ *     message: "source, at and history select a backup: remove them, or set from: Backup",
+ *     fieldPath: ".restore.from",
+ *   },
+ *   {
+ *     rule: "!has(self.restore) || !has(self.restore.journal) || (has(self.restore.from) ? \
+ *       self.restore.from == 'Journal' : !has(self.restore.source) && !has(self.backup))",
+ *     message: "journal needs from: Journal",
+ *     fieldPath: ".restore.journal",
  *   },
  * ]
  */
@@ -195,11 +210,11 @@ export interface S3Index {
   readonly size?: Quantity;
   /** CPU and memory of each replica. Default: requests of 100m and 512Mi, and a limit of 2Gi. */
   readonly resources?: ResourceRequirements;
-  /** Backups of the index. Without them, losing the index loses every object. Default: none. */
+  /** Backups of the index, in addition to its journal on the targets. Default: none. */
   readonly backup?: S3IndexBackup;
   /**
-   * Fills an empty index from a backup, once, while the gateways are stopped. It leaves any other
-   * index as it is. Remove it when the store is Ready.
+   * Fills an empty index from its journal or a backup. It leaves any other index as it is, and
+   * the condition Restored says so. Remove it when the store is Ready.
    */
   readonly restore?: S3IndexRestore;
 }
@@ -224,8 +239,23 @@ export interface S3IndexBackup {
   readonly keep?: Int32;
 }
 
-/** Which backup of the index to restore. */
+/** Where a lost index comes from. */
+export type S3RestoreOrigin = "Journal" | "Backup";
+
+/** Which journal or backup of the index to restore. */
 export interface S3IndexRestore {
+  /**
+   * Journal loses the last seconds. Backup loses all changes since the backup, and stops the
+   * gateways meanwhile. Default: Backup if `source` or `index.backup` is set, else Journal.
+   */
+  readonly from?: S3RestoreOrigin;
+  /**
+   * Id of the journal. Needed if the disks hold several; the condition Stalled lists them.
+   *
+   * @pattern ^[0-9a-f]{8}$
+   * @maxLength 8
+   */
+  readonly journal?: string;
   /** Where the backups are. Default: `backup.target`. */
   readonly source?: BackupTarget;
   /**
@@ -237,7 +267,7 @@ export interface S3IndexRestore {
   readonly history?: BackupHistoryName;
 }
 
-/** Observed state. Conditions: Ready, DataReady, Redundant, BackedUp. */
+/** Observed state. Conditions: Ready, DataReady, Redundant, Recoverable, BackedUp, Restored. */
 export interface S3StoreStatus extends StatusBase {
   /**
    * Address of the gateways inside the cluster.
@@ -255,6 +285,22 @@ export interface S3StoreStatus extends StatusBase {
   readonly lastScanAt?: Time;
   /** When the last good backup of the index began. */
   readonly lastBackupAt?: Time;
+  /** The recovery from the journal that has filled the index, if one has. */
+  readonly recovered?: S3RecoveredStatus;
+}
+
+/** The result of a recovery from the journal. */
+export interface S3RecoveredStatus {
+  /** The index has every change that was acknowledged before this time. */
+  readonly reachedAt: Time;
+  /** When the recovery ended. */
+  readonly finishedAt: Time;
+  /**
+   * Why later changes that the disks may hold were left out.
+   *
+   * @maxLength 1024
+   */
+  readonly warning?: string;
 }
 
 /** Segments by state. */

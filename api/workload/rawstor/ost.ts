@@ -491,6 +491,8 @@ export interface OstStatus {
    */
   readonly freeBytes?: number;
   readonly objects: number;
+  /** The objects that are copies of volumes. Absent in older programs. */
+  readonly volumeCopies?: number;
   /**
    * The id of the deletion for which the disk is durably closed. ALLOCATE then returns -EROFS, so
    * `objects` only falls. Absent while new objects are accepted.

@@ -24,6 +24,13 @@ rules:
   - apiGroups:
       - rawstor.io
     resources:
+      - osttargets
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - rawstor.io
+    resources:
       - rawstormaps
     verbs:
       - list

@@ -7,6 +7,7 @@ import { conditions, parseQuantity, REASONS, sha256Hex } from "#api/meta/index.t
 import type { S3Store } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_NAMESPACE, s3Ports } from "#api/workload/s3/s3.ts";
 import type { S3BackupRecord, S3BucketSettings, S3KeySettings } from "#api/workload/s3/s3-admin.ts";
+import type { S3RecoveryRequest } from "#api/workload/s3/s3-journal.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 
 /** An object as the API server stores it. */
@@ -33,6 +34,7 @@ export type Asked<T> =
 /** A call of a store's admin API. */
 export type AdminCall = { readonly store: string } & (
   | { readonly kind: "initialize" }
+  | { readonly kind: "recover"; readonly request: S3RecoveryRequest }
   | { readonly kind: "record-backups"; readonly record: S3BackupRecord }
   | { readonly kind: "put-bucket"; readonly name: string; readonly settings: S3BucketSettings }
   | { readonly kind: "delete-bucket"; readonly name: string; readonly owner: string }

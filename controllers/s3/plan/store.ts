@@ -2,7 +2,7 @@
 //
 // A store that has a record or a segment has had data. It never gets a new master Secret, new
 // claims or an initialized index automatically: it waits until an administrator restores the lost
-// parts.
+// parts. Any other store is new only if the disks agree (disks.ts).
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
@@ -14,8 +14,12 @@ import type { S3StoreReport } from "#api/workload/s3/s3-admin.ts";
 import type { Halt } from "#controllers/objects/index.ts";
 import { haltAt, present } from "#controllers/objects/index.ts";
 
+import type { ObservedDisks } from "./disks.ts";
+import { RUNBOOK, unknownData } from "./disks.ts";
 import type { Asked, BucketDeletion, S3Call, Stored } from "./model.ts";
 import { bytesOf, conditionOf, isSameJson, storeHost, storeNames } from "./model.ts";
+import type { Recovery } from "./recovery.ts";
+import { planRecovery, restoreOriginOf } from "./recovery.ts";
 import type { RetainedSegment } from "./segments.ts";
 import { adoptionCalls } from "./segments.ts";
 
@@ -49,6 +53,7 @@ export interface ObservedStore {
   /** The segment counts, which include the segments in `retained`. */
   readonly segments: Required<Omit<SegmentCounts, "unknown" | "missing">>;
   readonly retained: readonly RetainedSegment[];
+  readonly disks: ObservedDisks;
   readonly report: Asked<S3StoreReport>;
   /** Keys that the index records although no S3Key of an allowed namespace asks for them. */
   readonly revokedKeys: readonly string[];
@@ -63,7 +68,7 @@ export interface ObservedDeletion extends BucketDeletion {
 }
 
 /**
- * Idle: no restore is requested, or the index needs none. Stopping: the gateways are being stopped,
+ * Idle: no backup is requested, or the index needs none. Stopping: the gateways are being stopped,
  * so that none sees a partial index. Running: the OdgmRestore is in progress or has failed. Ended:
  * the OdgmRestore is kept, so that the same spec never restores twice.
  */
@@ -73,13 +78,15 @@ export type RestorePhase = "Idle" | "Stopping" | "Running" | "Ended";
 export interface StorePlan {
   readonly halt: Halt | undefined;
   readonly restore: RestorePhase;
+  /** Present while the index is empty and is to be filled from its journal. */
+  readonly recovery: Recovery | undefined;
   /** The index is empty although the store has had one. */
   readonly isIndexLost: boolean;
   readonly calls: readonly S3Call[];
 }
 
 /** Decides the next step for a store and its index. */
-export function planStore(observed: ObservedStore): StorePlan {
+export function planStore(observed: ObservedStore, now: Date): StorePlan {
   const { store } = observed;
   const { name } = store.metadata;
   const isNew = !hasHadData(observed) && store.spec.index?.restore === undefined;
@@ -91,12 +98,19 @@ export function planStore(observed: ObservedStore): StorePlan {
     missingKinds(observed) ??
     lostMaster(observed) ??
     missingSecret(observed) ??
-    lostClaims(observed);
+    lostClaims(observed) ??
+    perhapsNotNew(observed, now.getTime());
   const calls: S3Call[] = [];
   if (!observed.secrets.has(master)) calls.push({ kind: "create-master", name: master });
   if (isEmpty && isNew) calls.push({ kind: "initialize", store: name });
+  const recovery = isEmpty ? planRecovery(observed, now.getTime()) : undefined;
+  if (recovery?.kind === "Running") {
+    const request = present({ journal: store.spec.index?.restore?.journal });
+    calls.push({ kind: "recover", store: name, request });
+  }
   return {
     halt,
+    recovery,
     restore: restorePhase(observed),
     isIndexLost: isEmpty && !isNew,
     calls: halt === undefined ? [...calls, ...upkeepCalls(observed)] : [],
@@ -135,9 +149,14 @@ export function isIndexEmpty({ report }: ObservedStore): boolean {
   return report.kind === "known" && report.value.index === "Empty";
 }
 
+/** Whether a gateway has found the index initialized. */
+export function isIndexReady({ report }: ObservedStore): boolean {
+  return report.kind === "known" && report.value.index === "Ready";
+}
+
 function restorePhase(observed: ObservedStore): RestorePhase {
   const { store, restore, deployment, pods } = observed;
-  if (store.spec.index?.restore === undefined) return "Idle";
+  if (restoreOriginOf(store) !== "Backup") return "Idle";
   if (restore !== undefined) return hasEnded(restore) ? "Ended" : "Running";
   // Stopped gateways report nothing, so a replica count of 0 records that the index was empty.
   if (deployment?.spec?.replicas === 0) return pods.length === 0 ? "Running" : "Stopping";
@@ -191,6 +210,13 @@ function missingKinds({ hasIndexKinds }: ObservedStore): Halt | undefined {
   return { kind: "held", reason: REASONS.OperatorMissing, message };
 }
 
+/** Halts before a master Secret and claims are created, which would take the names of the old. */
+function perhapsNotNew(observed: ObservedStore, nowMs: number): Halt | undefined {
+  if (hasHadData(observed) || isIndexReady(observed)) return undefined;
+  const trouble = unknownData(observed.store, observed.disks, nowMs);
+  return trouble && { kind: "held", ...trouble };
+}
+
 function lostMaster(observed: ObservedStore): Halt | undefined {
   const { master } = storeNames(observed.store.metadata.name);
   if (observed.secrets.has(master) || !hasHadData(observed)) return undefined;
@@ -212,6 +238,7 @@ function lostClaims(observed: ObservedStore): Halt | undefined {
   const message =
     `the store is not new, and the claims of its index ${storeNames(store.metadata.name).index} ` +
     "are gone: create them again from their PersistentVolumes " +
-    "(docs/runbooks/restore-after-namespace-deletion.md), or set spec.index.restore";
+    "(docs/runbooks/restore-after-namespace-deletion.md), or set spec.index.restore " +
+    `(${RUNBOOK})`;
   return { kind: "held", reason: REASONS.IndexEmpty, message };
 }

@@ -18,6 +18,7 @@ const STALLING: ReadonlySet<string> = new Set([
   REASONS.IndexEmpty,
   REASONS.NameConflict,
   REASONS.OperatorMissing,
+  REASONS.RetainedData,
 ]);
 
 /** The problem that kept a pass from being applied; undefined if it was applied. */

@@ -12,6 +12,7 @@ import { conditionOf, storeEndpoint, storeNames, timeOf } from "../plan/model.ts
 import type { ObservedStore, StorePlan } from "../plan/store.ts";
 import type { PassOutcome } from "./ready.ts";
 import { conditionFor, readyConditions, troubleOf } from "./ready.ts";
+import { foreignJournals, lostIndex, recoveredOf, recoveryConditions } from "./recovery.ts";
 import type { Draft } from "./tenant.ts";
 
 const CHILD_MESSAGE_MAX = 2_000;
@@ -25,10 +26,12 @@ export function storeStatus(
   const { store, deployment, segments, report } = observed;
   const scan = report.kind === "known" ? report.value.scan : undefined;
   const data = dataTrouble(observed, plan);
-  const trouble = troubleOf(outcome) ?? data ?? serviceTrouble(observed);
+  const trouble =
+    troubleOf(outcome) ?? data ?? foreignJournals(observed) ?? serviceTrouble(observed);
   const backedUp = backupCondition(observed);
   const served = `${counted(deployment?.status?.readyReplicas ?? 0, "gateway")} ready`;
-  const well = backedUp.status === "True" ? served : `${served}; ${backedUp.message}`;
+  const isQuiet = backedUp.status === "True" || backedUp.reason === REASONS.NoBackup;
+  const well = isQuiet ? served : `${served}; ${backedUp.message}`;
   return {
     fields: present({
       endpoint: storeEndpoint(store.metadata.name),
@@ -41,11 +44,13 @@ export function storeStatus(
       usage: scan && { objects: scan.objects, bytes: scan.bytes },
       lastScanAt: timeOf(scan?.finishedMs),
       lastBackupAt: lastBackupAtOf(observed),
+      recovered: recoveredOf(observed),
     }),
     conditions: [
       ...readyConditions(trouble, well),
       conditionFor(conditions.DATA_READY, data, "a gateway answers from the index"),
       redundantCondition(observed),
+      ...recoveryConditions(observed, data),
       backedUp,
     ],
   };
@@ -69,16 +74,6 @@ function dataTrouble(observed: ObservedStore, plan: StorePlan): Trouble | undefi
   // a new one.
   if (report.value.index === "Ready" && hasRecord) return undefined;
   return { reason: REASONS.Formatting, message: "the index is being initialized" };
-}
-
-function lostIndex({ segments }: ObservedStore, { restore }: StorePlan): Trouble {
-  const mend =
-    restore === "Ended"
-      ? "the last restore has ended; to restore again, remove spec.index.restore and set it again"
-      : "set spec.index.restore to fill it from a backup";
-  const has = counted(segments.total, "segment");
-  const message = `the index is empty, but the store is not new and has ${has}: ${mend}`;
-  return { reason: REASONS.IndexEmpty, message };
 }
 
 function restoreTrouble({ restore }: ObservedStore): Trouble {
@@ -173,7 +168,7 @@ function backupCondition(observed: ObservedStore): ConditionDraft {
   const not = (reason: string, message: string) => conditionFor(type, { reason, message }, "");
   if (store.spec.index?.backup === undefined) {
     const message =
-      "the index has no backup, so losing it loses every object: set spec.index.backup";
+      "spec.index.backup is not set; the condition Recoverable reports on the journal";
     return not(REASONS.NoBackup, message);
   }
   const at = lastBackupAtOf(observed);

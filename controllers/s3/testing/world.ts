@@ -20,6 +20,7 @@ import type { LogLine } from "#controllers/runtime/testing/memory-logger.ts";
 
 import { OperatorKubePort } from "../kube-port.ts";
 import { BUCKETS, INDEX_KINDS, KEYS, MAPS, STORES, VOLUMES } from "../observe.ts";
+import { TARGETS } from "../observe-disks.ts";
 import type { AdminCall } from "../plan/model.ts";
 import type { AdminPort } from "../port.ts";
 import { s3Controllers } from "../reconcile.ts";
@@ -40,6 +41,7 @@ export class PlayedIndex implements AdminPort {
   isCutOff = false;
   scan: S3ScanReport | undefined;
   backups: S3BackupRecord | undefined;
+  journaling: Pick<S3StoreReport, "journal" | "recovery"> = {};
   readonly buckets = new Map<string, S3BucketReport>();
   readonly keys = new Map<string, S3KeySettings>();
   readonly calls: AdminCall[] = [];
@@ -48,7 +50,12 @@ export class PlayedIndex implements AdminPort {
     if (this.isCutOff) return Promise.reject(new Error("timeout"));
     const index = this.isDown ? "Unavailable" : this.isInitialized ? "Ready" : "Empty";
     const { backups, scan } = this;
-    return Promise.resolve({ index, ...(backups && { backups }), ...(scan && { scan }) });
+    return Promise.resolve({
+      index,
+      ...this.journaling,
+      ...(backups && { backups }),
+      ...(scan && { scan }),
+    });
   }
 
   bucket(_store: string, name: string): Promise<S3BucketReport | undefined> {
@@ -66,6 +73,7 @@ export class PlayedIndex implements AdminPort {
 
   async call(call: AdminCall): Promise<void> {
     this.calls.push(call);
+    if (call.kind === "recover") return;
     if (call.kind === "initialize") this.isInitialized = true;
     await this.#answer(undefined);
     if (call.kind === "record-backups") this.backups = call.record;
@@ -93,8 +101,9 @@ export class S3World {
   readonly #running: Promise<void>;
 
   constructor(indexKinds: readonly Kind[] = Object.values(INDEX_KINDS)) {
-    const kinds = [STORES, BUCKETS, KEYS, VOLUMES, MAPS, ...indexKinds];
+    const kinds = [STORES, BUCKETS, KEYS, VOLUMES, MAPS, TARGETS, ...indexKinds];
     this.server = new FakeApiServer({ clock: this.#clock, kinds });
+    this.putTarget("disk", "Available");
     const manager = new Manager({
       name: "operator",
       identity: "pod-0",
@@ -118,6 +127,14 @@ export class S3World {
     const marked = { ...metadata, labels, annotations };
     const object = { apiVersion, kind: kind.kind, metadata: marked, ...fields };
     this.server.userApply(kind, JSON.parse(JSON.stringify(object)) as KubeObject);
+  }
+
+  /** Applies a target whose condition Ready has this reason. */
+  putTarget(name: string, reason: string, volumeCopies = 0): void {
+    const key = { namespace: "", name };
+    const status = reason === "Available" ? "True" : "False";
+    this.put(TARGETS, key, { spec: {} });
+    this.report(TARGETS, key, { volumeCopies, conditions: [{ type: "Ready", status, reason }] });
   }
 
   /** The status that another controller writes about the present generation. */

@@ -3,7 +3,8 @@ import { errorMessage } from "#api/base/index.ts";
 
 import { clusterOf } from "../program.ts";
 import { inStoringOrder, wholeIdOf } from "./plan.ts";
-import { findVolumes, ReconstructError, storeMap } from "./reconstruct.ts";
+import { editMaps, findVolumes, ReconstructError, storeMap } from "./reconstruct.ts";
+import { asComplete, incompleteStores, withMissingMarks } from "./s3-stores.ts";
 import { volumeTable } from "./table.ts";
 
 /** The flags of the command, including the program's own. */
@@ -34,10 +35,17 @@ export async function reconstruct(
     print(volumeTable(volumes));
     const due = volumes.filter(({ step }) => step.kind === "create" || step.kind === "correct");
     const refused = volumes.filter(({ step }) => step.kind === "refuse").length;
-    if (isWritten) for (const volume of inStoringOrder(due)) await storeMap(cluster, volume);
+    const incomplete = incompleteStores(all, due);
+    if (isWritten) {
+      for (const volume of inStoringOrder(due)) await storeMap(cluster, volume);
+      const byId = new Map(all.map((one) => [one.id, one]));
+      await editMaps(cluster, (map) => withMissingMarks(map, byId.get(map.metadata.name ?? "")));
+      await editMaps(cluster, (map) => asComplete(map, incomplete));
+    }
     const done = isWritten ? "stored" : "to be stored: run it again with --write";
     const total = volumes.filter(({ step }) => step.kind !== "skip").length;
     print(`\n${due.length} of ${total} maps ${done}`);
+    for (const store of incomplete) print(`S3Store ${store} still lacks some of its maps`);
     return refused === 0 ? 0 : 1;
   } catch (cause: unknown) {
     print(`error: ${errorMessage(cause)}`);

@@ -18,6 +18,10 @@ import { parseAddress } from "#workloads/rawstor/volume/open-volume.ts";
 
 import type { FoundVolume, TargetRecords } from "./plan.ts";
 import { planMaps } from "./plan.ts";
+import { incompleteMarksOf } from "./s3-stores.ts";
+
+/** The operator changes a map while it adopts it, so a compare-and-swap is tried this often. */
+const EDIT_ATTEMPTS = 8;
 
 /** Reconstruction lacks a required input, which the message names. */
 export class ReconstructError extends PlatformError {
@@ -68,17 +72,17 @@ async function recordsOf(target: OstTarget, key: Uint8Array): Promise<TargetReco
 }
 
 /** Stores one map. A map that has changed since {@link findVolumes} is left as it is. */
-export async function storeMap(
-  cluster: KubeConfig,
-  { id, owner, step }: FoundVolume,
-): Promise<void> {
+export async function storeMap(cluster: KubeConfig, volume: FoundVolume): Promise<void> {
+  const { id, owner, step } = volume;
   const api = cluster.makeApiClient(CustomObjectsApi);
   const { group, version, plural, kind } = RAWSTOR_MAP;
   const place = { group, version, plural, fieldManager: "rawstor-mds" };
   if (step.kind === "create") {
     const [namespace = ""] = owner.split("/");
-    const annotations = namespace === "" ? {} : { [ANNOTATIONS.adoptableBy]: namespace };
-    const metadata = { name: id, annotations, finalizers: [MAP_FINALIZER] };
+    const adoptable = namespace === "" ? {} : { [ANNOTATIONS.adoptableBy]: namespace };
+    const marks = incompleteMarksOf(volume);
+    const annotations = { ...adoptable, ...marks?.annotations };
+    const metadata = { name: id, labels: marks?.labels, annotations, finalizers: [MAP_FINALIZER] };
     const body = { apiVersion: `${group}/${version}`, kind, metadata, spec: step.spec };
     await storing(id, () => api.createClusterCustomObject({ ...place, body }));
   }
@@ -89,6 +93,33 @@ export async function storeMap(
     if (outcome.kind === "same") return;
     const body = { ...map, spec: outcome.spec };
     await storing(id, () => api.replaceClusterCustomObject({ ...place, name: id, body }));
+  }
+}
+
+/** Returns the changed map, or undefined to leave it as it is. */
+type MapEdit = (map: RawstorMap) => RawstorMap | undefined;
+
+/** Applies an edit to every map. */
+export async function editMaps(cluster: KubeConfig, edit: MapEdit): Promise<void> {
+  const api = cluster.makeApiClient(CustomObjectsApi);
+  for (const map of await listAll<RawstorMap>(api, RAWSTOR_MAP)) {
+    const { name = "" } = map.metadata;
+    if (edit(map) !== undefined) await storing(name, () => editMap(api, name, edit));
+  }
+}
+
+async function editMap(api: CustomObjectsApi, name: string, edit: MapEdit): Promise<void> {
+  const { group, version, plural } = RAWSTOR_MAP;
+  const place = { group, version, plural, name, fieldManager: "rawstor-mds" };
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      const body = edit((await api.getClusterCustomObject(place)) as RawstorMap);
+      if (body !== undefined) await api.replaceClusterCustomObject({ ...place, body });
+      return;
+    } catch (cause: unknown) {
+      const isConflict = cause instanceof ApiException && cause.code === 409;
+      if (!isConflict || attempt === EDIT_ATTEMPTS) throw cause;
+    }
   }
 }
 

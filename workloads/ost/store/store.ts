@@ -240,6 +240,7 @@ export class OstStore {
       freeBytes: await budget.reportedFreeBytes(),
       // Read without an await in between, so that every object being created is counted.
       objects: table.size,
+      volumeCopies: [...table.objects].filter(({ owned }) => owned !== undefined).length,
       ...(allocationGate.closedFor === undefined ? {} : { closedFor: allocationGate.closedFor }),
       lastErrors: state.errors,
       ...(scrubber.completedAt === undefined ? {} : { scrubbedAt: scrubber.completedAt }),

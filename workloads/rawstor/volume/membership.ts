@@ -446,7 +446,9 @@ export class Membership {
   }
 
   #buildStoredMap(): VolumeMapDocument {
-    const { sizeBytes, policy, copies, volume } = this.spec;
+    const { sizeBytes, policy, copies } = this.spec;
+    // A retained map names no volume. The targets keep the last name, which reconstruction needs.
+    const volume = this.spec.volume ?? storedVolume([...this.links.values()]);
     const incarnations = Object.fromEntries(
       [...this.links.values()].flatMap(({ target, completeIncarnation: complete }) =>
         complete === undefined ? [] : [[target, complete] as const],
@@ -470,6 +472,14 @@ export class Membership {
     };
     return { ...stored };
   }
+}
+
+function storedVolume(links: readonly CopyLink[]): StoredMap["volume"] {
+  return links
+    .flatMap(({ initialRecord }) => initialRecord ?? [])
+    .sort((a, b) => a.epoch - b.epoch)
+    .flatMap(({ map }) => (map as Partial<StoredMap>).volume ?? [])
+    .at(-1);
 }
 
 /**

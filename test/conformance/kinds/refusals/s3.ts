@@ -41,9 +41,21 @@ export const s3StoreRefusals: readonly Refusal[] = [
   },
   {
     name: "a restore without a source",
-    spec: { index: { restore: {} } },
+    spec: { index: { restore: { from: "Backup" } } },
     field: "spec.index.restore",
     says: "needs restore.source, or backup",
+  },
+  {
+    name: "a restore from the journal at a time",
+    spec: { index: { restore: { from: "Journal", at: "2030-01-01T00:00:00Z" } } },
+    field: "spec.index.restore.from",
+    says: "select a backup",
+  },
+  {
+    name: "a journal for a restore from a backup",
+    spec: { index: { restore: { journal: "0123abcd", source: { claim: { name: "backups" } } } } },
+    field: "spec.index.restore.journal",
+    says: "needs from: Journal",
   },
 ];
 
