@@ -12,7 +12,7 @@ import { removeBundles } from "#test/bench/odgm/subject.ts";
 import { startGarage } from "./garage.ts";
 import { startOurs } from "./ours.ts";
 import type { Sample } from "./round.ts";
-import { runRound } from "./round.ts";
+import { putRanged, runRound } from "./round.ts";
 import type { Defer } from "./subject.ts";
 
 const NAMES = ["ours", "garage"] as const;
@@ -54,6 +54,7 @@ try {
     garage: await startGarage(folder, defer),
     ours: await startOurs(folder, defer),
   };
+  await putRanged(Object.values(subjects), folder);
   const samples = { ours: [] as Sample[], garage: [] as Sample[] };
   for (let round = 0; round <= rounds; round += 1) {
     for (const name of round % 2 === 0 ? NAMES : NAMES.toReversed()) {

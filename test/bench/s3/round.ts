@@ -1,4 +1,4 @@
-// One round of s5cmd against one store. It fails unless the store returns what it was given.
+// One round against one store. It fails unless the store returns what it was given.
 import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -14,6 +14,8 @@ import { BUCKET, KEY, REGION } from "./subject.ts";
 
 const SMALL = { name: "16KiB", bytes: 16 << 10, count: 400 };
 const LARGE = { name: "16MiB", bytes: 16 << 20, count: 4 };
+/** s5cmd uploads these in two parts. The gateway caches their lists of chunks, but no bytes. */
+const RANGED = { prefix: "ranged/", bytes: 64 << 20, count: 4, ranges: 3200 };
 const WORKERS = 32;
 const LISTINGS = 25;
 const run = promisify(execFile);
@@ -21,9 +23,18 @@ const run = promisify(execFile);
 /** The result of one operation in one round. */
 export interface Sample {
   readonly operation: string;
-  /** Objects that were written, read or listed. */
+  /** Objects or ranges that were written, read or listed. */
   readonly perSecond: number;
   readonly cpuSeconds: Readonly<Record<string, number>>;
+}
+
+/** Returns a function that gives the CPU time of each part since this call. */
+function startCpuMeter(pids: Subject["pids"]): () => Sample["cpuSeconds"] {
+  const cpuOf = (part: string): number =>
+    (pids[part] ?? []).reduce((sum, pid) => sum + cpuSeconds(pid), 0);
+  const before = Object.keys(pids).map((part) => [part, cpuOf(part)] as const);
+  return () =>
+    Object.fromEntries(before.map(([part, was]) => [part, Number((cpuOf(part) - was).toFixed(2))]));
 }
 
 async function s5cmd(
@@ -39,16 +50,33 @@ async function s5cmd(
     AWS_EC2_METADATA_DISABLED: "true",
   };
   const flags = ["--endpoint-url", `http://127.0.0.1:${port}`, "--numworkers", String(WORKERS)];
-  const cpuOf = (part: string): number =>
-    (pids[part] ?? []).reduce((sum, pid) => sum + cpuSeconds(pid), 0);
-  const before = Object.keys(pids).map((part) => [part, cpuOf(part)] as const);
+  const usedCpu = startCpuMeter(pids);
   const startedAtMs = performance.now();
   const { stdout } = await run(program, [...flags, ...args], { env, maxBuffer: 1 << 26 });
   const perSecond = (objects * 1000) / (performance.now() - startedAtMs);
   const lines = stdout.trim().split("\n").length;
   assert(lines === objects, `${operation} names ${lines} of ${objects} objects`);
-  const used = before.map(([part, was]) => [part, Number((cpuOf(part) - was).toFixed(2))] as const);
-  return { operation, perSecond, cpuSeconds: Object.fromEntries(used) };
+  return { operation, perSecond, cpuSeconds: usedCpu() };
+}
+
+/** Gives every store the objects whose ranges each round reads. */
+export async function putRanged(subjects: readonly Subject[], folder: string): Promise<void> {
+  const { prefix, bytes, count: objects } = RANGED;
+  const files = join(folder, prefix);
+  mkdirSync(files);
+  for (let at = 0; at < objects; at += 1) writeFileSync(`${files}${at}.bin`, randomBytes(bytes));
+  const put = ["cp", `${files}*`, `s3://${BUCKET}/${prefix}`];
+  for (const subject of subjects) await s5cmd(subject, { operation: "PUT", objects }, put);
+}
+
+async function getRanges({ port, pids }: Subject, folder: string): Promise<Sample> {
+  const { prefix, ranges } = RANGED;
+  const program = join(import.meta.dirname, "ranges.ts");
+  const args = [program, port, prefix, join(folder, prefix), ranges, WORKERS].map(String);
+  const env = { AWS_EC2_METADATA_DISABLED: "true" };
+  const usedCpu = startCpuMeter(pids);
+  const { stdout } = await run(process.execPath, args, { env });
+  return { operation: "GET range 4KiB", perSecond: ranges / Number(stdout), cpuSeconds: usedCpu() };
 }
 
 /** Writes and reads new random objects, because Garage stores equal blocks once, and lists them. */
@@ -70,6 +98,7 @@ export async function runRound(subject: Subject, folder: string, round: number):
     }
     for (const one of [sent, received]) rmSync(one, { recursive: true });
   }
+  samples.push(await getRanges(subject, folder));
   const commands = join(folder, "commands");
   writeFileSync(commands, `ls ${placeOf(SMALL.name)}*\n`.repeat(LISTINGS));
   const listing = { operation: "LIST", objects: LISTINGS * SMALL.count };

@@ -10,16 +10,10 @@ const SUSPECT_MS = 30_000;
 
 /** What one reader knows about the load and health of targets. */
 export class CopyOrder {
-  readonly #random: () => number;
   /** The requests that `track` has in flight, by address. An idle address has no entry. */
   readonly #running = new Map<string, number>();
   /** Until when each suspect address is asked last. `track` sets and deletes entries. */
   readonly #suspectUntilMs = new Map<string, number>();
-
-  /** `random` gives numbers from 0 to below 1. It breaks ties, so that idle readers differ. */
-  constructor(random: () => number = Math.random) {
-    this.#random = random;
-  }
 
   /**
    * The copies, best first. Load decides only among copies that are equally likely to serve.
@@ -31,7 +25,8 @@ export class CopyOrder {
       const isSuspect = nowMs < (this.#suspectUntilMs.get(copy.address) ?? 0);
       const doubt = (isSuspect ? 2 : 0) + (copy.state === "Current" ? 0 : 1);
       const load = (this.#running.get(copy.address) ?? 0) + costOf(copy);
-      return { copy, doubt, load: load + this.#random() };
+      // The random fraction breaks ties, so that idle readers choose different copies.
+      return { copy, doubt, load: load + Math.random() };
     });
     return ranked.sort((a, b) => a.doubt - b.doubt || a.load - b.load).map(({ copy }) => copy);
   }

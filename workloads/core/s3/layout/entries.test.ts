@@ -58,6 +58,14 @@ describe("values", () => {
     expect(decode).toThrow(expect.objectContaining({ code }));
   });
 
+  it("keep the length of a slice table behind the fields that older releases read", () => {
+    const [bare, sliced] = [CHUNK, { ...CHUNK, tableBytes: 2064 }];
+    const encode = (chunk: layout.Chunk) => layout.PART.encode(layout.partWithChunks(PART, [chunk]));
+    expect(layout.PART.decode(encode(sliced)).chunks).toEqual([sliced]);
+    const older = Buffer.from(encode(bare)).toString();
+    expect(Buffer.from(encode(sliced)).toString()).toBe(older.replace(/\]+$/u, ",2064$&"));
+  });
+
   it("of the largest part fit a batch twice, as compaction needs", () => {
     const chunks = Array.from({ length: 5120 }, (_, n) => {
       const segment = { name: `${n >> 4}`.padEnd(63, "s"), id: "i".repeat(36) };
