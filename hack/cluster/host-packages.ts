@@ -82,6 +82,11 @@ export const BACKUP_PROGRAMS: readonly HostProgram[] = [
   { program: "restic", package: "restic", purpose: "backs up the snapshot of a claim" },
 ];
 
+/** A client of S3 that archives the log of a database. */
+export const PGBACKREST_PROGRAMS: readonly HostProgram[] = [
+  { program: "pgbackrest", package: "pgbackrest", purpose: "backs up PostgreSQL to an S3 store" },
+];
+
 /** The programs that `npm run e2e` installs besides those of the cluster. */
 export const TEST_PROGRAMS: readonly HostProgram[] = [
   ...PYTHON_PROGRAMS,

@@ -144,9 +144,10 @@ export async function readDocument(call: Call, payload: Payload): Promise<XmlNod
   return parseDocument(utf8Decode(buffer.subarray(0, bytes)));
 }
 
-function parseDocument(text: string | undefined): XmlNode {
+/** The root of an XML text, which is undefined if it was not UTF-8. Throws MalformedXML. */
+export function parseDocument(text: string | undefined): XmlNode {
   const malformed = (reason: string, cause?: unknown): S3Error =>
-    new S3Error("MalformedXML", `The body must be ${reason}.`, cause);
+    new S3Error("MalformedXML", `The document must be ${reason}.`, cause);
   if (text === undefined) throw malformed("UTF-8");
   if (text.includes("<!DOCTYPE")) throw malformed("XML without a document type");
   if (text.split("<", DOCUMENT_TAGS_MAX + 2).length > DOCUMENT_TAGS_MAX + 1) {

@@ -63,6 +63,18 @@ export class Exchange implements Client {
     Object.assign(this.#common, headers);
   }
 
+  /** The scheme and host that the client used, also behind a proxy that ends TLS. */
+  origin(): string {
+    const { socket, headers } = this.#request;
+    const isTls = "encrypted" in socket || headers["x-forwarded-proto"] === "https";
+    return `${isTls ? "https" : "http"}://${headers.host ?? ""}`;
+  }
+
+  /** Closes the connection without an answer. */
+  disconnect(): void {
+    this.#request.socket.destroy();
+  }
+
   isGone(): boolean {
     return this.#request.socket.destroyed;
   }
@@ -102,10 +114,10 @@ export class Exchange implements Client {
   }
 
   /** As in S3, a slow copy answers 200 early; its result or its error follows in the body. */
-  keepAlive(): void {
+  keepAlive(headers: Readonly<Record<string, string>> = {}): void {
     this.#keepAlive = setInterval(() => {
       if (!this.#response.headersSent) {
-        this.#writeHead({ status: 200, body: "" }, undefined);
+        this.#writeHead({ status: 200, headers, body: "" }, undefined);
         this.#response.write(XML_DECLARATION);
       }
       this.#response.write(" ");

@@ -1,5 +1,6 @@
 // Handles an S3 request in this order: address, signature, CORS, route, headers, operation. Every
-// possible refusal is made before the body is read, and every request ends in one report.
+// possible refusal is made before the body is read, and every request ends in one report. A POST
+// form has its signature in the body, so its fields are read first.
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage, RequestListener, Server } from "node:http";
 import type { Server as TlsServer } from "node:https";
@@ -7,20 +8,24 @@ import type { Server as TlsServer } from "node:https";
 import { LRUCache } from "lru-cache";
 
 import type { Clock, Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { assert, errorReasons } from "#api/base/index.ts";
 import type {
   Address,
+  Claim,
   Operation,
   Refusal,
   RequestHead,
   S3ErrorCode,
 } from "#workloads/core/s3/protocol/index.ts";
 import {
+  checkEncryption,
   checkHeaders,
   corsHeadersOf,
+  encryptionHeadersOf,
   isRefusal,
   parseAddress,
   parseClaim,
+  parseFormClaim,
   parseOperation,
   parseTarget,
   refuse,
@@ -28,6 +33,7 @@ import {
   signingKeyOf,
   statusOf,
   verifyClaim,
+  verifyFormClaim,
   withQueryHeaders,
 } from "#workloads/core/s3/protocol/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
@@ -44,6 +50,9 @@ import type { StartDigest } from "./digests.ts";
 import { loadDigests } from "./digests.ts";
 import type { Patience } from "./exchange.ts";
 import { Exchange } from "./exchange.ts";
+import type { FormHead } from "./form-reader.ts";
+import { FormReader } from "./form-reader.ts";
+import { postObject } from "./forms.ts";
 import { defaultMemoryBytes, UNRESERVED_BYTES_MAX } from "./memory.ts";
 import { runOperation } from "./operations.ts";
 import { UnsignedLookups } from "./unsigned-lookups.ts";
@@ -108,6 +117,8 @@ interface Front extends S3HandlerOptions {
   readonly signingKeys: LRUCache<string, Uint8Array>;
   /** Requests in progress; `serve` raises and lowers it. */
   requests: number;
+  /** The requests among them that are in `readFormHead`, oldest first. */
+  readonly unsignedForms: Set<Exchange>;
   /** The budget of signed requests, by access key. */
   readonly signedRequests: Budget;
   readonly memory: Budget;
@@ -124,6 +135,12 @@ interface Progress {
 /** The signer of a request. A refusal names the key if only the signature is wrong. */
 type Signature = Pick<Call, "claim" | "signer"> | (Refusal & { readonly accessKeyId?: string });
 
+/** The part of a call that `admit` adds. */
+type Caller = Pick<Call, "claim" | "signer" | "accessKey" | "reserve">;
+
+/** A request before its signer is admitted. */
+type Received = Omit<Call, keyof Caller> & { readonly client: Exchange };
+
 /** The S3 API. Give it to a server with {@link attachS3Handler}. */
 export async function createS3Handler(options: S3HandlerOptions): Promise<RequestListener> {
   const { store, clock = systemClock } = options;
@@ -135,6 +152,7 @@ export async function createS3Handler(options: S3HandlerOptions): Promise<Reques
     startDigest: await loadDigests(),
     signingKeys: new LRUCache({ max: 1024 }),
     requests: 0,
+    unsignedForms: new Set(),
     signedRequests: new Budget(limits.requestsMax),
     memory: new Budget(limits.memoryBytes),
     unsigned: new UnsignedLookups(store, clock, limits.unsignedLookupsPerSecond),
@@ -205,12 +223,14 @@ async function answerOf(
   progress: Progress,
 ): Promise<Answer> {
   const { requestsMax } = front.limits;
-  if (front.requests > requestsMax) {
+  if (front.requests - front.unsignedForms.size > requestsMax) {
     throw new S3Error("SlowDown", `A gateway serves at most ${requestsMax} requests at a time.`);
   }
   const sent: RequestHead = { ...accepted(parseTarget(url)), method, headers: exchange.headers() };
   const address = accepted(parseAddress(sent, front.domains ?? []));
-  const signature = signatureOf(front, sent);
+  const signature = signatureOf(front, parseClaim(sent, front.clock.nowMs()), (claim, key) =>
+    verifyClaim(sent, claim, key, signingHashes),
+  );
   const cors = await corsOf(isRefusal(signature) ? front.unsigned : front.store, sent, address);
   exchange.addHeaders({ vary: VARY, ...cors });
   if (method === "OPTIONS") {
@@ -218,17 +238,75 @@ async function answerOf(
     if (cors !== undefined) return { status: 200 };
     throw new S3Error("AccessDenied", "No CORS rule of the S3Bucket admits this request.");
   }
-  const caller = await admit(front, signature, progress);
-  const head = accepted(withQueryHeaders(sent));
-  const operation = accepted(parseOperation(head, address));
-  progress.operation = operation;
-  accepted(checkHeaders(head, operation));
-  if (operation === "CopyObject" || operation === "UploadPartCopy") exchange.keepAlive();
   const { store, startDigest } = front;
-  const call = { ...caller, head, address, client: exchange, store, startDigest };
-  const answer = await runOperation(operation, call);
+  const request = { head: sent, address, client: exchange, store, startDigest };
+  const answer =
+    method === "POST" && parseOperation(sent, address) === "PostObject"
+      ? await answerForm(front, request, progress)
+      : await answerSigned(request, await admit(front, signature, progress), progress);
   front.unsigned.learn(address.bucket);
   return answer;
+}
+
+async function answerSigned(
+  request: Received,
+  caller: Caller,
+  progress: Progress,
+): Promise<Answer> {
+  const { address, client, store } = request;
+  const head = accepted(withQueryHeaders(request.head));
+  const operation = accepted(parseOperation(head, address));
+  assert(operation !== "PostObject", "headers from the query make no request a form");
+  progress.operation = operation;
+  accepted(checkHeaders(head, operation));
+  const isEncrypted = store.isEncrypted();
+  accepted(checkEncryption(head.headers, operation, isEncrypted));
+  const encryption = encryptionHeadersOf(operation, isEncrypted);
+  if (operation === "CopyObject" || operation === "UploadPartCopy") client.keepAlive(encryption);
+  const answer = await runOperation(operation, { ...request, ...caller, head });
+  return isEncrypted ? { ...answer, headers: { ...answer.headers, ...encryption } } : answer;
+}
+
+async function answerForm(front: Front, request: Received, progress: Progress): Promise<Answer> {
+  const { head, client, store } = request;
+  progress.operation = "PostObject";
+  // The headers of a form are not signed and never stored, but may ask for what the store lacks.
+  accepted(checkHeaders(head, "PostObject"));
+  accepted(checkEncryption(head.headers, "PostObject", store.isEncrypted()));
+  const reader = new FormReader(head.headers.get("content-type") ?? "", client.receive());
+  try {
+    const { fields, fileName } = await readFormHead(front, client, reader);
+    const signature = signatureOf(front, parseFormClaim(fields), (claim, key) =>
+      verifyFormClaim(fields, claim, key, signingHashes),
+    );
+    const caller = await admit(front, signature, progress);
+    const form = { fields, fileName, file: reader.file(), origin: client.origin() };
+    const answer = await postObject({ ...request, ...caller }, form, front.clock.nowMs());
+    const encryption = encryptionHeadersOf("PostObject", store.isEncrypted());
+    return { ...answer, headers: { ...answer.headers, ...encryption } };
+  } finally {
+    await reader.close();
+  }
+}
+
+/**
+ * Anyone can begin a form and stall before its signature. So such forms do not count against
+ * signed requests, and beyond `requestsMax` of them a new one replaces the oldest.
+ */
+async function readFormHead(
+  { unsignedForms, limits }: Front,
+  exchange: Exchange,
+  reader: FormReader,
+): Promise<FormHead> {
+  if (unsignedForms.size >= limits.requestsMax) {
+    [...unsignedForms].find((one) => !one.isGone())?.disconnect();
+  }
+  unsignedForms.add(exchange);
+  try {
+    return await reader.head();
+  } finally {
+    unsignedForms.delete(exchange);
+  }
 }
 
 /** A refused request also gets these headers, so that a page can read the reason. */
@@ -243,25 +321,24 @@ async function corsOf(
 }
 
 /** Checks a request's signature. It needs no index read, as secrets derive from key ids. */
-function signatureOf(front: Front, head: RequestHead): Signature {
-  const claim = parseClaim(head, front.clock.nowMs());
+function signatureOf(
+  front: Front,
+  claim: Claim | Refusal,
+  verify: (claim: Claim, key: Uint8Array) => Refusal | undefined,
+): Signature {
   if (isRefusal(claim)) return claim;
   const { accessKeyId, scope, timestamp } = claim;
   const name = `${accessKeyId}/${scope}`;
   const key =
     front.signingKeys.get(name) ?? signingKeyOf(front.secretOf(accessKeyId), scope, signingHashes);
-  const refusal = verifyClaim(head, claim, key, signingHashes);
+  const refusal = verify(claim, key);
   if (refusal !== undefined) return { ...refusal, accessKeyId };
   front.signingKeys.set(name, key);
   return { claim, signer: { key, timestamp, scope } };
 }
 
 /** Throws unless the key has signed, still exists, and is within its share of the requests. */
-async function admit(
-  front: Front,
-  signature: Signature,
-  { held }: Progress,
-): Promise<Pick<Call, "claim" | "signer" | "accessKey" | "reserve">> {
+async function admit(front: Front, signature: Signature, { held }: Progress): Promise<Caller> {
   if (isRefusal(signature)) {
     const { accessKeyId: id, refused, message } = signature;
     if (id !== undefined && (await front.unsigned.isUnknownKey(id))) throw unknownKey(id);

@@ -92,6 +92,19 @@ describe("a gateway", () => {
     await store.close();
   });
 
+  it("serves signed requests beside stalled forms, and drops the oldest form", async () => {
+    await start({ requestsMax: 2 });
+    const headers = { expect: "100-continue", "content-type": "multipart/form-data; boundary=b" };
+    const dropped: Promise<number>[] = [];
+    for (const number of [1, 2, 3]) {
+      const form = request(`http://127.0.0.1:${port}/own`, { method: "POST", headers });
+      dropped.push(once(form, "error").then(() => number));
+      await once(form, "continue");
+    }
+    expect(await Promise.race(dropped)).toBe(1);
+    expect(await ask("PUT", "/own/key", { body: "text" })).toBe("200");
+  });
+
   it("refuses every large request of a key that holds its share of the memory", async () => {
     await start({ memoryBytes: 4 * MIB, memoryWaitMs: 1 });
     const body = new Uint8Array(MIB / 2);

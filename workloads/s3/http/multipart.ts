@@ -13,6 +13,7 @@ import {
   parsePartNumber,
   parseStatedChecksum,
   parseStoredHeaders,
+  parseTagHeader,
   uriEncodePath,
 } from "#workloads/core/s3/protocol/index.ts";
 
@@ -21,6 +22,7 @@ import { badChecksum, payloadOf, readDocument, requestBody, storedPayloadOf } fr
 import type { Answer, Call } from "./call.ts";
 import { accepted, documentAnswer, documentTime, S3Error } from "./call.ts";
 import { algorithmOf, checksumHeaders, digestFields } from "./digests.ts";
+import { expirationHeaders } from "./lifecycle.ts";
 import { writingBytes } from "./memory.ts";
 import { copiedBody, openSource, writeConditionsOf } from "./writes.ts";
 
@@ -40,7 +42,8 @@ export async function createUpload(call: Call, bucket: Bucket): Promise<Answer> 
   const { key } = call.address;
   const headers = accepted(parseStoredHeaders(call.head.headers));
   const checksum = accepted(parseChecksumScheme(call.head.headers));
-  const upload = accepted(await call.store.createUpload(bucket, key, { headers, checksum }));
+  const tags = accepted(parseTagHeader(call.head.headers));
+  const upload = accepted(await call.store.createUpload(bucket, key, { headers, tags, checksum }));
   const answer = documentAnswer("InitiateMultipartUploadResult", [
     field("Bucket", bucket.name),
     field("Key", key),
@@ -106,13 +109,14 @@ export async function completeUpload(call: Call, bucket: Bucket): Promise<Answer
   };
   const request = { parts, conditions, finish };
   const info = accepted(await call.store.complete(bucket, uploadRefOf(call), request));
-  return documentAnswer("CompleteMultipartUploadResult", [
+  const answer = documentAnswer("CompleteMultipartUploadResult", [
     field("Location", uriEncodePath(call.head.path)),
     field("Bucket", bucket.name),
     field("Key", info.key),
     ...digestFields(info),
     field("ChecksumType", info.checksum?.type),
   ]);
+  return { ...answer, headers: expirationHeaders(bucket, info) };
 }
 
 function checkParts(call: Call, listed: readonly ListedPart[], stored: readonly PartInfo[]): void {

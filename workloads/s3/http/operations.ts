@@ -2,13 +2,14 @@
 // HEAD need Read, every other method ReadWrite.
 import { S3_REGION } from "#api/workload/s3/s3.ts";
 import type { Operation } from "#workloads/core/s3/protocol/index.ts";
-import { element, renderTextDocument } from "#workloads/core/s3/protocol/index.ts";
+import { renderTextDocument } from "#workloads/core/s3/protocol/index.ts";
 
 import type { Bucket } from "../store/object-store.ts";
 import { grantedBucket } from "./access.ts";
 import { corsRules, createBucket, listBuckets, privateAcl } from "./buckets.ts";
 import type { Answer, Call } from "./call.ts";
 import { documentAnswer, S3Error } from "./call.ts";
+import { lifecycleRules } from "./lifecycle.ts";
 import { listObjects, listObjectsV2, listParts, listUploads, listVersions } from "./listings.ts";
 import {
   abortUpload,
@@ -18,13 +19,15 @@ import {
   uploadPartCopy,
 } from "./multipart.ts";
 import { getObject, openObject } from "./reads.ts";
+import { deleteTags, putTags, tagsAnswer } from "./tags.ts";
 import { copyObject, deleteObject, deleteObjects, putObject } from "./writes.ts";
 
 type Run = (call: Call, bucket: Bucket) => Answer | Promise<Answer>;
 
-const noTags = (): Answer => documentAnswer("Tagging", [element("TagSet", [])]);
+/** A form is signed in its body, and `forms.ts` runs it. */
+type SignedInHead = Exclude<Operation, "PostObject">;
 
-const IN_BUCKET: Readonly<Record<Exclude<Operation, "ListBuckets" | "CreateBucket">, Run>> = {
+const IN_BUCKET: Readonly<Record<Exclude<SignedInHead, "ListBuckets" | "CreateBucket">, Run>> = {
   HeadBucket: () => ({ status: 200, headers: { "x-amz-bucket-region": S3_REGION } }),
   DeleteBucket: () => {
     throw new S3Error("AccessDenied", "Delete a bucket by deleting its S3Bucket resource.");
@@ -39,7 +42,8 @@ const IN_BUCKET: Readonly<Record<Exclude<Operation, "ListBuckets" | "CreateBucke
   }),
   GetBucketVersioning: () => documentAnswer("VersioningConfiguration", []),
   GetBucketAcl: (_call, bucket) => privateAcl(bucket),
-  GetBucketTagging: noTags,
+  GetBucketTagging: () => tagsAnswer(),
+  GetBucketLifecycleConfiguration: (_call, bucket) => lifecycleRules(bucket),
   GetBucketCors: (_call, bucket) => corsRules(bucket),
   DeleteObjects: deleteObjects,
   GetObject: getObject,
@@ -49,9 +53,11 @@ const IN_BUCKET: Readonly<Record<Exclude<Operation, "ListBuckets" | "CreateBucke
     return privateAcl(bucket);
   },
   GetObjectTagging: async (call, bucket) => {
-    await openObject(call, bucket, call.address.key);
-    return noTags();
+    const { info } = await openObject(call, bucket, call.address.key);
+    return tagsAnswer(info.tags);
   },
+  PutObjectTagging: putTags,
+  DeleteObjectTagging: deleteTags,
   PutObject: putObject,
   CopyObject: copyObject,
   DeleteObject: deleteObject,
@@ -64,7 +70,7 @@ const IN_BUCKET: Readonly<Record<Exclude<Operation, "ListBuckets" | "CreateBucke
 };
 
 /** Runs the operation and returns its answer. Throws `S3Error` and `StoreError`. */
-export async function runOperation(operation: Operation, call: Call): Promise<Answer> {
+export async function runOperation(operation: SignedInHead, call: Call): Promise<Answer> {
   if (operation === "ListBuckets") return listBuckets(call);
   if (operation === "CreateBucket") return createBucket(call);
   const isRead = call.head.method === "GET" || call.head.method === "HEAD";

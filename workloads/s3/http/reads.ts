@@ -11,6 +11,7 @@ import type { Bucket, OpenObject } from "../store/object-store.ts";
 import type { Answer, Call } from "./call.ts";
 import { accepted, S3Error } from "./call.ts";
 import { checksumHeaders } from "./digests.ts";
+import { expirationHeaders } from "./lifecycle.ts";
 import { readingBytes } from "./memory.ts";
 
 /** Opens the current version of the object. Throws NoSuchKey. */
@@ -42,6 +43,8 @@ export async function getObject(call: Call, bucket: Bucket): Promise<Answer> {
   headers["accept-ranges"] = "bytes";
   headers["content-type"] = "binary/octet-stream";
   for (const [name, value] of stored) headers[name] = value;
+  if (info.tags !== undefined) headers["x-amz-tagging-count"] = String(info.tags.length);
+  Object.assign(headers, expirationHeaders(bucket, info));
   const isPart = head.query.has("partNumber");
   const range = isPart
     ? rangeOfPart(call, object)

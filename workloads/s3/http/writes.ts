@@ -8,16 +8,24 @@ import {
   parseCopySource,
   parseDeleteDocument,
   parseStoredHeaders,
+  parseTagHeader,
   refuse,
   unquoted,
 } from "#workloads/core/s3/protocol/index.ts";
 
-import type { Body, Bucket, OpenObject, WriteConditions } from "../store/object-store.ts";
+import type {
+  Body,
+  Bucket,
+  ObjectInfo,
+  OpenObject,
+  WriteConditions,
+} from "../store/object-store.ts";
 import { grantedBucket } from "./access.ts";
 import { digestedBody, payloadOf, readDocument, requestBody, storedPayloadOf } from "./body.ts";
 import type { Answer, Call } from "./call.ts";
 import { accepted, documentAnswer, documentTime, S3Error } from "./call.ts";
 import { algorithmOf, checksumHeaders, digestFields } from "./digests.ts";
+import { expirationHeaders } from "./lifecycle.ts";
 import { copyingBytes, writingBytes } from "./memory.ts";
 import { openObject } from "./reads.ts";
 
@@ -35,12 +43,19 @@ export function writeConditionsOf({ head }: Call): WriteConditions {
 /** Handles the S3 operation PutObject. */
 export async function putObject(call: Call, bucket: Bucket): Promise<Answer> {
   const headers = accepted(parseStoredHeaders(call.head.headers));
-  const options = { headers, conditions: writeConditionsOf(call) };
+  const tags = accepted(parseTagHeader(call.head.headers));
+  const options = { headers, tags, conditions: writeConditionsOf(call) };
   const payload = storedPayloadOf(call);
   await call.reserve(writingBytes(payload.bytes));
   const body = requestBody(call, payload);
   const info = accepted(await call.store.put(bucket, call.address.key, body, options));
-  return { status: 200, headers: { etag: `"${info.etag}"`, ...checksumHeaders(info.checksum) } };
+  return { status: 200, headers: writtenHeaders(bucket, info) };
+}
+
+/** The response headers that describe an object that was just uploaded. */
+export function writtenHeaders(bucket: Bucket, info: ObjectInfo): Record<string, string> {
+  const etag = `"${info.etag}"`;
+  return { etag, ...checksumHeaders(info.checksum), ...expirationHeaders(bucket, info) };
 }
 
 /** The source of a copy, if the caller may read it and its conditions hold. */
@@ -75,19 +90,20 @@ export function copiedBody(
 /** CopyObject. A copy onto itself moves no bytes, unless it asks for another checksum. */
 export async function copyObject(call: Call, bucket: Bucket): Promise<Answer> {
   const { head, store, address } = call;
-  const directive = head.headers.get("x-amz-metadata-directive") ?? "COPY";
-  if (directive !== "COPY" && directive !== "REPLACE") {
-    throw new S3Error("InvalidArgument", "x-amz-metadata-directive must be COPY or REPLACE.");
-  }
+  const directive = directiveOf(call, "x-amz-metadata-directive");
+  const keepsTags = directiveOf(call, "x-amz-tagging-directive") === "COPY";
+  const newTags = keepsTags ? undefined : accepted(parseTagHeader(head.headers));
   const asked = accepted(parseAlgorithm(head.headers, "x-amz-checksum-algorithm"));
   const conditions = writeConditionsOf(call);
   const source = await openSource(call);
   const { object } = source;
   const headers =
     directive === "COPY" ? object.info.headers : accepted(parseStoredHeaders(head.headers));
+  const tags = newTags ?? object.info.tags;
   const kept = algorithmOf(object.info.checksum);
   const isOntoItself = source.bucket.id === bucket.id && object.info.key === address.key;
-  if (isOntoItself && directive === "COPY" && asked === undefined) {
+  const asksChange = asked !== undefined || head.headers.has("x-amz-server-side-encryption");
+  if (isOntoItself && directive === "COPY" && !asksChange) {
     throw new S3Error(
       "InvalidRequest",
       "A copy onto itself requires x-amz-metadata-directive: REPLACE.",
@@ -96,14 +112,21 @@ export async function copyObject(call: Call, bucket: Bucket): Promise<Answer> {
   const body = copiedBody(call, object, { start: 0, end: object.info.sizeBytes }, asked ?? kept);
   const info = accepted(
     isOntoItself && (asked ?? kept) === kept
-      ? await store.replaceHeaders(bucket, object, headers, conditions)
-      : await store.put(bucket, address.key, body, { headers, conditions }),
+      ? await store.replaceHeaders(bucket, object, headers, conditions, newTags)
+      : await store.put(bucket, address.key, body, { headers, tags, conditions }),
   );
-  return documentAnswer("CopyObjectResult", [
+  const answer = documentAnswer("CopyObjectResult", [
     field("LastModified", documentTime(info.modifiedMs)),
     ...digestFields(info),
     field("ChecksumType", info.checksum?.type),
   ]);
+  return { ...answer, headers: expirationHeaders(bucket, info) };
+}
+
+function directiveOf({ head }: Call, name: string): "COPY" | "REPLACE" {
+  const directive = head.headers.get(name) ?? "COPY";
+  if (directive === "COPY" || directive === "REPLACE") return directive;
+  throw new S3Error("InvalidArgument", `${name} must be COPY or REPLACE.`);
 }
 
 /** Handles the S3 operation DeleteObject. */

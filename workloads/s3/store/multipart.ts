@@ -52,9 +52,9 @@ export async function readUpload(
   const indexKey = uploadKey(bucket.id, key, uploadId);
   const equals = await index.get(indexKey);
   if (equals === undefined) return undefined;
-  const { createdMs, headers, checksum } = UPLOAD.decode(equals);
+  const { createdMs, headers, tags, checksum } = UPLOAD.decode(equals);
   return {
-    info: { key, uploadId, createdMs, headers, checksum },
+    info: { key, uploadId, createdMs, headers, tags, checksum },
     isOpen: { key: indexKey, equals },
   };
 }
@@ -64,7 +64,7 @@ export async function createUpload(
   writing: Writing,
   bucket: Bucket,
   key: string,
-  { headers, checksum }: UploadSettings,
+  { headers, tags, checksum }: UploadSettings,
 ): Promise<UploadInfo | Refusal> {
   const refusal = keyRefusal(key) ?? headersRefusal(headers);
   if (refusal !== undefined) return refusal;
@@ -72,9 +72,9 @@ export async function createUpload(
   const createdMs = context.clock.nowMs();
   const time = Math.floor(createdMs).toString(16).padStart(ID_TIME_LENGTH, "0");
   const uploadId = time + randomHex(context.rng, UPLOAD_ID_LENGTH - ID_TIME_LENGTH);
-  const value = UPLOAD.encode({ createdMs, headers, checksum });
+  const value = UPLOAD.encode({ createdMs, headers, tags, checksum });
   const set = [{ key: uploadKey(bucket.id, key, uploadId), value }, newToken(context, uploadId)];
-  const result = { key, uploadId, createdMs, headers, checksum };
+  const result = { key, uploadId, createdMs, headers, tags, checksum };
   const decision = { batch: { conditions: [], set, remove: [] }, result };
   return transact(writing, bucket, () => Promise.resolve(decision));
 }
@@ -196,6 +196,7 @@ async function decideCompletion(
     etag,
     checksum,
     headers: upload.info.headers,
+    tags: upload.info.tags,
     content: { kind: "parts", uploadId, multipart: true, runs: runsOf(parts) },
   };
   const batch = {

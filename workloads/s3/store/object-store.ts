@@ -6,6 +6,7 @@ import type {
   BucketSettings,
   ChecksumType,
   ObjectHeaders,
+  ObjectTags,
   StoredChecksum,
 } from "#workloads/core/s3/layout/entries.ts";
 
@@ -102,12 +103,20 @@ export interface WriteConditions {
   readonly ifNoneMatch?: string | undefined;
 }
 
+/** What a PUT stores besides its body, and its conditions. */
+export interface PutOptions {
+  readonly headers: ObjectHeaders;
+  readonly tags?: ObjectTags | undefined;
+  readonly conditions?: WriteConditions | undefined;
+}
+
 /** One version of an object. */
 export interface ObjectInfo extends Digests {
   readonly key: string;
   readonly sizeBytes: number;
   readonly modifiedMs: number;
   readonly headers: ObjectHeaders;
+  readonly tags?: ObjectTags | undefined;
 }
 
 /** A version that can be read. It holds no resources. */
@@ -151,6 +160,7 @@ export interface UploadRef {
 /** The settings that are fixed when an upload starts. */
 export interface UploadSettings {
   readonly headers: ObjectHeaders;
+  readonly tags?: ObjectTags | undefined;
   readonly checksum?: { readonly algorithm: string; readonly type: ChecksumType } | undefined;
 }
 
@@ -180,6 +190,8 @@ export interface CompleteRequest {
 
 /** The objects of a store. Every method may throw {@link StoreError}. */
 export interface ObjectStore {
+  /** Whether the bytes of objects are encrypted on the disks. */
+  isEncrypted(): boolean;
   /** Sees a revocation after at most `lookupTtlMs`, and a new key at once. */
   getKey(accessKeyId: string): Promise<AccessKeyEntry | undefined>;
   /**
@@ -189,24 +201,23 @@ export interface ObjectStore {
   getBucket(name: string): Promise<Bucket | undefined>;
 
   /** Resolves when the chunks are durable and the index has committed. */
-  put(
-    bucket: Bucket,
-    key: string,
-    body: Body,
-    options: { readonly headers: ObjectHeaders; readonly conditions?: WriteConditions | undefined },
-  ): Promise<ObjectInfo | Refusal>;
+  put(bucket: Bucket, key: string, body: Body, options: PutOptions): Promise<ObjectInfo | Refusal>;
   /** The current version, for GET, HEAD and the source of a copy. */
   open(bucket: Bucket, key: string): Promise<OpenObject | undefined>;
   /**
    * A copy onto itself: new headers and a new time, the same bytes. If `source` has been replaced
-   * or deleted meanwhile, the copy counts as having happened just before that.
+   * or deleted meanwhile, the copy counts as having happened just before that. Without `tags`, the
+   * object keeps its own.
    */
   replaceHeaders(
     bucket: Bucket,
     source: OpenObject,
     headers: ObjectHeaders,
     conditions?: WriteConditions,
+    tags?: ObjectTags,
   ): Promise<ObjectInfo | Refusal>;
+  /** Replaces the tags of the current version, and keeps its time. */
+  replaceTags(bucket: Bucket, key: string, tags: ObjectTags): Promise<Refusal | undefined>;
   /** Deleting an absent key succeeds, also with `ifMatch`. It works in a full store. */
   delete(bucket: Bucket, key: string, conditions?: WriteConditions): Promise<Refusal | undefined>;
   /** One result for each key, in order. The keys are not deleted at one instant. */

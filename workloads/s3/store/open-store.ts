@@ -23,7 +23,7 @@ import { Pool } from "./pool.ts";
 import { Quotas } from "./quotas.ts";
 import { createPartCache, openObject } from "./reads.ts";
 import type { Writing } from "./transaction.ts";
-import { deleteObject, deleteObjects, putObject, replaceHeaders } from "./writes.ts";
+import { deleteObject, deleteObjects, putObject, replaceHeaders, replaceTags } from "./writes.ts";
 
 /** The caller keeps ownership of the index and the segments, and closes them after the store. */
 export interface StoreOptions {
@@ -80,6 +80,7 @@ function objectStoreOf(writing: Writing, { keys, buckets }: StoreAdmin): ObjectS
   const { index } = context;
   const parts = createPartCache();
   return {
+    isEncrypted: () => context.segments.keyCheck !== undefined,
     getKey: (accessKeyId) => translated(keys.get(accessKeyId)),
     getBucket: async (name) => {
       const entry = await translated(buckets.get(name));
@@ -89,6 +90,7 @@ function objectStoreOf(writing: Writing, { keys, buckets }: StoreAdmin): ObjectS
     put: (...given) => translated(putObject(writing, ...given)),
     open: (...given) => translated(openObject(context, parts, ...given)),
     replaceHeaders: (...given) => translated(replaceHeaders(writing, ...given)),
+    replaceTags: (...given) => translated(replaceTags(writing, ...given)),
     delete: (...given) => translated(deleteObject(writing, ...given)),
     deleteMany: (...given) => translated(deleteObjects(writing, ...given)),
     list: (...given) => translated(listObjects(index, ...given)),

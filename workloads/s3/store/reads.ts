@@ -62,8 +62,8 @@ export function createPartCache(): PartCache {
 
 /** The metadata of an object for the HTTP front. */
 export function infoOf(key: string, object: ObjectEntry): ObjectInfo {
-  const { sizeBytes, modifiedMs, etag, checksum, headers } = object;
-  return { key, sizeBytes, modifiedMs, etag, checksum, headers };
+  const { sizeBytes, modifiedMs, etag, checksum, headers, tags } = object;
+  return { key, sizeBytes, modifiedMs, etag, checksum, headers, tags };
 }
 
 /** The current entry of a valid key. */

@@ -1,4 +1,4 @@
-// PUT, DELETE and the copy of an object onto itself. An unconditional one is a single commit and
+// PUT, DELETE, and changes of headers and tags. An unconditional PUT or DELETE is one commit and
 // reads nothing: the chunks and parts of the replaced object are left to the sweeper.
 import {
   type Content,
@@ -6,6 +6,7 @@ import {
   type ObjectEntry,
   type ObjectHeaders,
   objectKey,
+  type ObjectTags,
   PART,
   partKey,
   UPLOAD_ID_LENGTH,
@@ -19,6 +20,7 @@ import type {
   Bucket,
   ObjectInfo,
   OpenObject,
+  PutOptions,
   Refusal,
   WriteConditions,
 } from "./object-store.ts";
@@ -42,7 +44,7 @@ export async function putObject(
   bucket: Bucket,
   key: string,
   body: Body,
-  options: { readonly headers: ObjectHeaders; readonly conditions?: WriteConditions | undefined },
+  options: PutOptions,
 ): Promise<ObjectInfo | Refusal> {
   const { context } = writing;
   const { headers, conditions } = options;
@@ -57,7 +59,7 @@ export async function putObject(
       const guard =
         failed === undefined ? first : await guardObject(writing, bucket, key, conditions);
       if (isRefusal(guard)) return guard;
-      const { object, set } = entriesOf(context, bucket, key, headers, stored);
+      const { object, set } = entriesOf(context, bucket, key, options, stored);
       return { batch: { conditions: guard, set, remove: [] }, result: infoOf(key, object) };
     },
   });
@@ -67,7 +69,7 @@ function entriesOf(
   context: Context,
   bucket: Bucket,
   key: string,
-  headers: ObjectHeaders,
+  { headers, tags }: PutOptions,
   { chunks, sizeBytes, digests: { etag, checksum } }: StoredBody,
 ): { object: ObjectEntry; set: IndexEntry[] } {
   const [version, modifiedMs] = [newVersion(context), context.clock.nowMs()];
@@ -82,7 +84,7 @@ function entriesOf(
     }
     content = { kind: "parts", uploadId, multipart: false, runs: runsOf(parts) };
   }
-  const object = { version, sizeBytes, modifiedMs, etag, checksum, headers, content };
+  const object = { version, sizeBytes, modifiedMs, etag, checksum, headers, tags, content };
   set.push({ key: objectKey(bucket.id, key), value: OBJECT.encode(object) });
   return { object, set };
 }
@@ -94,6 +96,7 @@ export async function replaceHeaders(
   source: OpenObject,
   headers: ObjectHeaders,
   conditions: WriteConditions = {},
+  newTags?: ObjectTags,
 ): Promise<ObjectInfo | Refusal> {
   const { index, clock } = writing.context;
   const { key: name, sizeBytes, etag, checksum } = source.info;
@@ -104,19 +107,30 @@ export async function replaceHeaders(
     const equals = await index.get(key);
     const current = equals === undefined ? undefined : OBJECT.decode(equals);
     const modifiedMs = clock.nowMs();
-    const result = { key: name, sizeBytes, modifiedMs, etag, checksum, headers };
-    if (current?.version !== source.version) return { result };
-    const { version, content } = current;
-    const value = OBJECT.encode({
-      version,
-      sizeBytes,
-      modifiedMs,
-      etag,
-      checksum,
-      headers,
-      content,
-    });
+    const isCurrent = current?.version === source.version;
+    const tags = newTags ?? (isCurrent ? current : source.info).tags;
+    const result = { key: name, sizeBytes, modifiedMs, etag, checksum, headers, tags };
+    if (!isCurrent) return { result };
+    const value = OBJECT.encode({ ...current, modifiedMs, headers, tags });
     return { batch: { conditions: [{ key, equals }], set: [{ key, value }], remove: [] }, result };
+  });
+}
+
+/** See `ObjectStore.replaceTags`. */
+export async function replaceTags(
+  writing: Writing,
+  bucket: Bucket,
+  name: string,
+  tags: ObjectTags,
+): Promise<Refusal | undefined> {
+  const refusal = keyRefusal(name);
+  if (refusal !== undefined) return refusal;
+  const key = objectKey(bucket.id, name);
+  return transact<undefined>(writing, bucket, async () => {
+    const equals = await writing.context.index.get(key);
+    if (equals === undefined) return { refused: "NoSuchKey", message: "the key does not exist" };
+    const set = [{ key, value: OBJECT.encode({ ...OBJECT.decode(equals), tags }) }];
+    return { batch: { conditions: [{ key, equals }], set, remove: [] }, result: undefined };
   });
 }
 

@@ -2,7 +2,7 @@
 // stored as arrays without field names. Each entry names a segment only once, however many of its
 // chunks that segment holds.
 import { assert } from "#api/base/index.ts";
-import { type Codec, packedCodec, plainCodec } from "./codec.ts";
+import { type Codec, packedCodec } from "./codec.ts";
 
 /**
  * A piece of an object's body and its location. It serves as the `ChunkPlace` of the segments'
@@ -22,6 +22,9 @@ export interface Chunk {
 
 /** Headers that are stored with an object and returned with it, such as content-type. */
 export type ObjectHeaders = readonly (readonly [name: string, value: string])[];
+
+/** The tags of an object, with distinct keys. An entry without tags decodes to undefined. */
+export type ObjectTags = readonly (readonly [key: string, value: string])[];
 
 /** Whether a checksum covers an object's bytes or the checksums of its parts. */
 export type ChecksumType = "FULL_OBJECT" | "COMPOSITE";
@@ -64,6 +67,7 @@ export interface ObjectEntry {
   readonly etag: string;
   readonly checksum?: StoredChecksum | undefined;
   readonly headers: ObjectHeaders;
+  readonly tags?: ObjectTags | undefined;
   readonly content: Content;
 }
 
@@ -82,9 +86,17 @@ export interface PartEntry {
 export interface UploadEntry {
   readonly createdMs: number;
   readonly headers: ObjectHeaders;
+  readonly tags?: ObjectTags | undefined;
   readonly checksum?: { readonly algorithm: string; readonly type: ChecksumType } | undefined;
 }
 
+/**
+ * Tags are a third element of a last header, which states their number. A gateway of a release
+ * without tags would drop a field of their own. It keeps this one when it compacts or copies an
+ * object or completes an upload, and serves only the number.
+ */
+type PackedHeaders = readonly (readonly [name: string, value: string, tags?: ObjectTags])[];
+type PackedUpload = Omit<UploadEntry, "headers" | "tags"> & { readonly headers: PackedHeaders };
 type PackedChecksum = readonly [algorithm: string, type: ChecksumType, value: string] | null;
 type PackedChunks = readonly [
   segments: readonly (readonly [name: string, id: string])[],
@@ -108,7 +120,7 @@ type PackedObject = readonly [
   modifiedMs: number,
   etag: string,
   checksum: PackedChecksum,
-  headers: ObjectHeaders,
+  headers: PackedHeaders,
   content: PackedContent,
 ];
 type PackedPart = readonly [
@@ -124,13 +136,13 @@ type PackedPart = readonly [
 /** The codec of the value under `objectKey`. */
 export const OBJECT: Codec<ObjectEntry> = packedCodec<ObjectEntry, PackedObject>(
   "object",
-  ({ version, sizeBytes, modifiedMs, etag, checksum, headers, content }) => [
+  ({ version, sizeBytes, modifiedMs, etag, checksum, headers, tags, content }) => [
     version,
     sizeBytes,
     modifiedMs,
     etag,
     packChecksum(checksum),
-    headers,
+    packHeaders(headers, tags),
     content.kind === "chunks"
       ? ["c", packChunks(content.chunks)]
       : ["p", content.uploadId, content.multipart, content.runs],
@@ -141,7 +153,7 @@ export const OBJECT: Codec<ObjectEntry> = packedCodec<ObjectEntry, PackedObject>
     modifiedMs,
     etag,
     checksum: unpackChecksum(checksum),
-    headers,
+    ...unpackHeaders(headers),
     content:
       content[0] === "c"
         ? { kind: "chunks", chunks: unpackChunks(content[1]) }
@@ -173,13 +185,19 @@ export const PART: Codec<PartEntry> = packedCodec<PartEntry, PackedPart>(
 );
 
 /** The codec of the value under `uploadKey`. */
-export const UPLOAD: Codec<UploadEntry> = plainCodec("upload");
+export const UPLOAD: Codec<UploadEntry> = packedCodec<UploadEntry, PackedUpload>(
+  "upload",
+  ({ createdMs, headers, tags, checksum }) => ({
+    createdMs,
+    headers: packHeaders(headers, tags),
+    checksum,
+  }),
+  (packed) => ({ ...packed, ...unpackHeaders(packed.headers) }),
+);
 
 /** The same object with other chunks, for compaction. */
 export function objectWithChunks(object: ObjectEntry, chunks: readonly Chunk[]): ObjectEntry {
-  const { version, sizeBytes, modifiedMs, etag, checksum, headers } = object;
-  const content: Content = { kind: "chunks", chunks };
-  return { version, sizeBytes, modifiedMs, etag, checksum, headers, content };
+  return { ...object, content: { kind: "chunks", chunks } };
 }
 
 /** The same part with other chunks, for compaction. */
@@ -193,6 +211,16 @@ export function needsPart(object: ObjectEntry, uploadId: string, number: number)
   const { content } = object;
   if (content.kind !== "parts" || content.uploadId !== uploadId) return false;
   return content.runs.some(([first, count]) => number >= first && number < first + count);
+}
+
+function packHeaders(headers: ObjectHeaders, tags: ObjectTags = []): PackedHeaders {
+  if (tags.length === 0) return headers;
+  return [...headers, ["x-amz-tagging-count", String(tags.length), tags]];
+}
+
+function unpackHeaders(packed: PackedHeaders): Pick<ObjectEntry, "headers" | "tags"> {
+  const tags = packed.at(-1)?.[2];
+  return { headers: (tags === undefined ? packed : packed.slice(0, -1)) as ObjectHeaders, tags };
 }
 
 function packChecksum(checksum: StoredChecksum | undefined): PackedChecksum {

@@ -1,6 +1,8 @@
 // Verification of a signed request, in two steps, because the caller must look up the secret in
 // between. `parseClaim` reads the Authorization header or the presigned query and checks the time;
 // `verifyClaim` checks the signature. Any region is accepted, because a store has only one.
+import type { FormFields } from "./form-fields.ts";
+import { HEADER_NAME } from "./headers.ts";
 import type { Refusal } from "./refusal.ts";
 import { isRefusal, refuse } from "./refusal.ts";
 import type { SigningHashes } from "./signature.ts";
@@ -31,7 +33,7 @@ export interface Claim {
 }
 
 interface ClaimFields {
-  readonly presigned: boolean;
+  readonly place: keyof typeof MALFORMED;
   readonly credential: string | undefined;
   readonly timestamp: string | undefined;
   readonly signedHeaders: string | undefined;
@@ -41,7 +43,15 @@ interface ClaimFields {
 
 const CREDENTIAL = /^([\w.+=@-]{1,128})\/((\d{8})\/[\w.-]{0,64}\/s3\/aws4_request)$/;
 const TIMESTAMP = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
-const HEADER_NAME = /^[a-z0-9!#$%&'*+.^_`|~-]+$/;
+const MALFORMED = {
+  header: ["AuthorizationHeaderMalformed", "Authorization header"],
+  query: ["AuthorizationQueryParametersError", "presigned query"],
+  form: ["InvalidArgument", "form"],
+} as const;
+const MISMATCH = refuse(
+  "SignatureDoesNotMatch",
+  "The signature does not match. Check the secret key, and that no proxy changes the request.",
+);
 const ONLY_VERSION_4 = refuse(
   "NotImplemented",
   `Only Signature Version 4 (${SIGNATURE_ALGORITHM}) is implemented. ` +
@@ -71,7 +81,7 @@ function parseHeaderClaim(
   if (!authorization.startsWith(`${SIGNATURE_ALGORITHM} `)) return ONLY_VERSION_4;
   const parts = authorization.slice(SIGNATURE_ALGORITHM.length).split(",");
   if (parts.length !== 3) {
-    return malformed(false, "It must have a Credential, SignedHeaders and a Signature.");
+    return malformed("header", "It must have a Credential, SignedHeaders and a Signature.");
   }
   const field = (start: string): string | undefined =>
     parts
@@ -84,7 +94,7 @@ function parseHeaderClaim(
   }
   const dateMs = Date.parse(headers.get("date") ?? "");
   const claim = parseFields({
-    presigned: false,
+    place: "header",
     credential: field("Credential="),
     timestamp:
       headers.get("x-amz-date") ?? (Number.isNaN(dateMs) ? undefined : timestampOf(dateMs)),
@@ -103,7 +113,7 @@ function parseHeaderClaim(
 function parseQueryClaim({ query, headers }: RequestHead, nowMs: number): Claim | Refusal {
   if (query.get("X-Amz-Algorithm") !== SIGNATURE_ALGORITHM) return ONLY_VERSION_4;
   const claim = parseFields({
-    presigned: true,
+    place: "query",
     credential: query.get("X-Amz-Credential"),
     timestamp: query.get("X-Amz-Date"),
     signedHeaders: query.get("X-Amz-SignedHeaders"),
@@ -114,7 +124,7 @@ function parseQueryClaim({ query, headers }: RequestHead, nowMs: number): Claim 
   if (isRefusal(claim)) return claim;
   const expires = query.get("X-Amz-Expires") ?? "";
   if (!/^-?\d{1,10}$/.test(expires) || Number(expires) > PRESIGNED_SECONDS_MAX) {
-    return malformed(true, `X-Amz-Expires must be at most ${PRESIGNED_SECONDS_MAX} seconds.`);
+    return malformed("query", `X-Amz-Expires must be at most ${PRESIGNED_SECONDS_MAX} seconds.`);
   }
   const signedMs = timeOf(claim.timestamp);
   if (signedMs > nowMs + CLOCK_SKEW_MS_MAX) {
@@ -126,27 +136,49 @@ function parseQueryClaim({ query, headers }: RequestHead, nowMs: number): Claim 
   return claim;
 }
 
+/** Parses the signature that a POST form claims. Its policy says how long it is valid. */
+export function parseFormClaim(fields: FormFields): Claim | Refusal {
+  if (fields.has("awsaccesskeyid")) return ONLY_VERSION_4;
+  const policy = fields.get("policy");
+  if (policy === undefined) {
+    return refuse("AccessDenied", "The form needs a signed policy, in a field before its file.");
+  }
+  if (!/^[A-Za-z0-9+/=\r\n]+$/.test(policy)) return malformed("form", "The policy must be base64.");
+  if (fields.get("x-amz-algorithm") !== SIGNATURE_ALGORITHM) {
+    return malformed("form", `x-amz-algorithm must be ${SIGNATURE_ALGORITHM}.`);
+  }
+  return parseFields({
+    place: "form",
+    credential: fields.get("x-amz-credential"),
+    timestamp: fields.get("x-amz-date"),
+    signedHeaders: undefined,
+    signature: fields.get("x-amz-signature"),
+    payloadHash: UNSIGNED_PAYLOAD,
+  });
+}
+
 function parseFields(fields: ClaimFields): Claim | Refusal {
-  const { presigned, timestamp = "", signature = "", payloadHash } = fields;
+  const { place, timestamp = "", signature = "", payloadHash } = fields;
   const [, accessKeyId, scope, day] = CREDENTIAL.exec(fields.credential ?? "") ?? [];
   if (accessKeyId === undefined || scope === undefined) {
-    return malformed(presigned, "The credential must be KEY/YYYYMMDD/REGION/s3/aws4_request.");
+    return malformed(place, "The credential must be KEY/YYYYMMDD/REGION/s3/aws4_request.");
   }
   if (Number.isNaN(timeOf(timestamp))) {
-    return malformed(presigned, "X-Amz-Date must be a time of the form YYYYMMDDTHHMMSSZ.");
+    return malformed(place, "X-Amz-Date must be a time of the form YYYYMMDDTHHMMSSZ.");
   }
   if (timestamp.slice(0, 8) !== day) {
-    return malformed(presigned, "The credential's date must be the date of X-Amz-Date.");
+    return malformed(place, "The credential's date must be the date of X-Amz-Date.");
   }
-  const signedHeaders = (fields.signedHeaders ?? "").split(";");
+  const signedHeaders = fields.signedHeaders?.split(";") ?? [];
   const isListed = signedHeaders.every((name) => HEADER_NAME.test(name));
   const isDistinct = new Set(signedHeaders).size === signedHeaders.length;
-  if (!isListed || !isDistinct || !signedHeaders.includes("host")) {
-    return malformed(presigned, "SignedHeaders must be distinct lower-case names, including host.");
+  if (!isListed || !isDistinct || (place !== "form" && !signedHeaders.includes("host"))) {
+    return malformed(place, "SignedHeaders must be distinct lower-case names, including host.");
   }
   if (!/^[0-9a-f]{64}$/.test(signature)) {
-    return malformed(presigned, "The signature must be 64 lower-case hexadecimal digits.");
+    return malformed(place, "The signature must be 64 lower-case hexadecimal digits.");
   }
+  const presigned = place === "query";
   return { presigned, accessKeyId, scope, timestamp, signedHeaders, signature, payloadHash };
 }
 
@@ -156,10 +188,9 @@ function timeOf(timestamp: string): number {
   return Date.parse(timestamp.replace(TIMESTAMP, "$1-$2-$3T$4:$5:$6Z"));
 }
 
-function malformed(presigned: boolean, reason: string): Refusal {
-  return presigned
-    ? refuse("AuthorizationQueryParametersError", `The presigned query is malformed. ${reason}`)
-    : refuse("AuthorizationHeaderMalformed", `The Authorization header is malformed. ${reason}`);
+function malformed(place: ClaimFields["place"], reason: string): Refusal {
+  const [code, subject] = MALFORMED[place];
+  return refuse(code, `The ${subject} is malformed. ${reason}`);
 }
 
 /**
@@ -188,8 +219,16 @@ export function verifyClaim(
     const computed = computeSignature(parts, { key, timestamp, scope }, hashes);
     if (isSameSignature(claim.signature, computed)) return undefined;
   }
-  return refuse(
-    "SignatureDoesNotMatch",
-    "The signature does not match. Check the secret key, and that no proxy changes the request.",
-  );
+  return MISMATCH;
+}
+
+/** Undefined if the holder of `key` signed the form's policy. */
+export function verifyFormClaim(
+  fields: FormFields,
+  claim: Claim,
+  key: Uint8Array,
+  hashes: SigningHashes,
+): Refusal | undefined {
+  const computed = hashes.hmacHex(key, fields.get("policy") ?? "");
+  return isSameSignature(claim.signature, computed) ? undefined : MISMATCH;
 }

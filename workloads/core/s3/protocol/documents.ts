@@ -69,7 +69,10 @@ export function parseDeleteDocument(root: XmlNode): DeleteDocument | Refusal {
 export function parseCompleteDocument(root: XmlNode): ListedPart[] | Refusal {
   const nodes = root.children.filter(({ name }) => name === "Part");
   if (root.name !== "CompleteMultipartUpload" || nodes.length === 0) {
-    return refuse("MalformedXML", "The body must be a CompleteMultipartUpload with parts.");
+    return refuse(
+      "MalformedXML",
+      "The body must be a CompleteMultipartUpload with parts. For an empty object, use PutObject.",
+    );
   }
   const parts: ListedPart[] = [];
   for (const node of nodes) {

@@ -20,7 +20,12 @@ export const CONTENT_HEADERS_BYTES_MAX = 2048;
 /** Lower-case names with their values, in which each character is one byte. */
 export type StoredHeaders = readonly (readonly [string, string])[];
 
+/** The name of a header, in lower case. */
+export const HEADER_NAME = /^[a-z0-9!#$%&'*+.^_`|~-]+$/;
+
 const META = "x-amz-meta-";
+/** With this metadata, a client of MinIO expects an object for each file of a tar archive. */
+const SNOWBALL = `${META}snowball-auto-extract`;
 const COPIES: readonly Operation[] = ["CopyObject", "UploadPartCopy"];
 const READS: readonly Operation[] = ["GetObject", "HeadObject"];
 const COMMITS: readonly Operation[] = ["PutObject", "CopyObject", "CompleteMultipartUpload"];
@@ -41,6 +46,8 @@ const UNDERSTOOD: ReadonlySet<string> = new Set([
   "x-amz-optional-object-attributes",
   "x-amz-request-payer",
   "x-amz-sdk-checksum-algorithm",
+  "x-amz-server-side-encryption",
+  "x-amz-tagging",
   "x-amz-tagging-directive",
   "x-amz-te",
   "x-amz-trailer",
@@ -55,7 +62,6 @@ const ONLY_VALUES: ReadonlyMap<string, readonly string[]> = new Map([
   ["x-amz-object-ownership", ["BucketOwnerEnforced"]],
   ["x-amz-security-token", [""]],
   ["x-amz-storage-class", ["", "STANDARD"]],
-  ["x-amz-tagging", [""]],
 ]);
 
 /**
@@ -75,8 +81,8 @@ const ONLY_OPERATIONS: ReadonlyMap<string, readonly Operation[]> = new Map([
   ["x-amz-copy-source-range", ["UploadPartCopy"]],
 ]);
 
-/** The parameters of a presigned query that do not stand for headers. */
-const SIGNING = /^x-amz-(algorithm|credential|date|expires|signedheaders|signature)$/;
+/** The parameters of a presigned query or form that do not stand for headers. */
+export const SIGNING = /^x-amz-(algorithm|credential|date|expires|signedheaders|signature)$/;
 /** The checksums of an empty body, in base64. */
 const EMPTY_CHECKSUMS = [
   "AAAAAA==",
@@ -87,6 +93,9 @@ const EMPTY_CHECKSUMS = [
 
 /** Returns NotImplemented if a header requests a feature that the operation lacks. */
 export function checkHeaders(head: RequestHead, operation: Operation): Refusal | undefined {
+  if (head.headers.get(SNOWBALL)?.toLowerCase() === "true") {
+    return refuse("NotImplemented", `${SNOWBALL} is not implemented. Upload each file by itself.`);
+  }
   const isRead = head.method === "GET" || head.method === "HEAD";
   for (const [name, value] of head.headers) {
     const isAmazons = name.startsWith("x-amz-");
@@ -115,7 +124,7 @@ export function withQueryHeaders(head: RequestHead): RequestHead | Refusal {
     if (name.startsWith("x-amz-checksum-") && EMPTY_CHECKSUMS.includes(text)) continue;
     const value = parseHeaderValue(parameter, text);
     if (isRefusal(value)) return value;
-    if (!/^[a-z0-9!#$%&'*+.^_`|~-]+$/.test(name) || (headers.get(name) ?? value) !== value) {
+    if (!HEADER_NAME.test(name) || (headers.get(name) ?? value) !== value) {
       return refuse("InvalidArgument", `${parameter} must be a header's name, and have one value.`);
     }
     headers.set(name, value);
@@ -160,7 +169,7 @@ export function parseOverrides(query: RequestHead["query"]): StoredHeaders | Ref
 }
 
 /** The UTF-8 bytes of a parameter's text, as a header carries them. */
-function parseHeaderValue(parameter: string, text: string): string | Refusal {
+export function parseHeaderValue(parameter: string, text: string): string | Refusal {
   if (/[^\t\x20-\x7e\x80-\uffff]/.test(text)) {
     return refuse("InvalidArgument", `${parameter} must not contain control characters.`);
   }

@@ -13,13 +13,18 @@ export {
 } from "./checksum.ts";
 export type { ChecksumAlgorithm, StatedChecksum } from "./checksum.ts";
 export { ChunkedDecoder } from "./chunked.ts";
-export { parseClaim, verifyClaim } from "./claim.ts";
+export { parseClaim, parseFormClaim, verifyClaim, verifyFormClaim } from "./claim.ts";
 export type { Claim } from "./claim.ts";
 export { judgeConditions, parseCopyRange, parseRange, unquoted } from "./conditions.ts";
 export type { ByteRange } from "./conditions.ts";
 export { corsHeadersOf } from "./cors.ts";
 export { parseCompleteDocument, parseDeleteDocument, parsePartNumber } from "./documents.ts";
 export type { ListedPart } from "./documents.ts";
+export { checkEncryption, encryptionHeadersOf } from "./encryption.ts";
+export { parseFormFields, parseFormHeaders } from "./form-fields.ts";
+export type { FormFields } from "./form-fields.ts";
+export { checkFormPolicy, parseFormPolicy } from "./form-policy.ts";
+export type { SizeRange } from "./form-policy.ts";
 export { checkHeaders, parseOverrides, parseStoredHeaders, withQueryHeaders } from "./headers.ts";
 export { parsePayload } from "./payload.ts";
 export type { Payload } from "./payload.ts";
@@ -29,6 +34,7 @@ export { parseOperation } from "./routes.ts";
 export type { Operation } from "./routes.ts";
 export { presign, PRESIGNED_SECONDS_MAX, signingKeyOf } from "./signature.ts";
 export type { PresignRequest, Signer, SigningHashes } from "./signature.ts";
+export { parseTagDocument, parseTagHeader } from "./tags.ts";
 export { parseTarget, uriEncode, uriEncodePath } from "./target.ts";
 export type { HeaderMap, RequestHead } from "./target.ts";
 export {

@@ -1,5 +1,5 @@
 // The operation that a request asks for. Query parameters are matched against a list for each
-// operation, so that `PUT /bucket/key?tagging` can never overwrite the object with its tags.
+// operation, so that `PUT /bucket/key?acl` can never overwrite the object with its ACL.
 import type { Address } from "./address.ts";
 import type { Refusal } from "./refusal.ts";
 import { refuse } from "./refusal.ts";
@@ -38,11 +38,15 @@ const ROUTES = [
   ["GetBucketAcl", "GET bucket", ["acl"], []],
   ["GetBucketTagging", "GET bucket", ["tagging"], []],
   ["GetBucketCors", "GET bucket", ["cors"], []],
+  ["GetBucketLifecycleConfiguration", "GET bucket", ["lifecycle"], []],
+  ["PostObject", "POST bucket", [], []],
   ["DeleteObjects", "POST bucket", ["delete"], []],
   ["GetObject", "GET object", [], READING],
   ["HeadObject", "HEAD object", [], READING],
   ["GetObjectAcl", "GET object", ["acl"], ["versionId"]],
   ["GetObjectTagging", "GET object", ["tagging"], ["versionId"]],
+  ["PutObjectTagging", "PUT object", ["tagging"], ["versionId"]],
+  ["DeleteObjectTagging", "DELETE object", ["tagging"], ["versionId"]],
   ["PutObject", "PUT object", [], []],
   ["CopyObject", "PUT object from source", [], []],
   ["DeleteObject", "DELETE object", [], ["versionId"]],

@@ -1,0 +1,33 @@
+// Shows the `expiryDays` of an S3Bucket to clients, as one lifecycle rule for all objects.
+import { element, field } from "#workloads/core/s3/protocol/index.ts";
+
+import type { Bucket, ObjectInfo } from "../store/object-store.ts";
+import { DAY_MS } from "../sweeper/options.ts";
+import type { Answer } from "./call.ts";
+import { documentAnswer, S3Error } from "./call.ts";
+
+const RULE_ID = "expiryDays";
+
+/** GetBucketLifecycleConfiguration. Throws NoSuchLifecycleConfiguration if nothing expires. */
+export function lifecycleRules({ settings: { expiryDays } }: Bucket): Answer {
+  if (expiryDays === undefined) {
+    throw new S3Error("NoSuchLifecycleConfiguration", "The S3Bucket has no expiryDays.");
+  }
+  const rule = element("Rule", [
+    field("ID", RULE_ID),
+    element("Filter", [field("Prefix", "")]),
+    field("Status", "Enabled"),
+    element("Expiration", [field("Days", expiryDays)]),
+  ]);
+  return documentAnswer("LifecycleConfiguration", [rule]);
+}
+
+/** The time from which the sweeper deletes the object. Unlike S3, it does not wait for midnight. */
+export function expirationHeaders(
+  { settings: { expiryDays } }: Bucket,
+  { modifiedMs }: ObjectInfo,
+): Record<string, string> {
+  if (expiryDays === undefined) return {};
+  const date = new Date(modifiedMs + expiryDays * DAY_MS).toUTCString();
+  return { "x-amz-expiration": `expiry-date="${date}", rule-id="${RULE_ID}"` };
+}
