@@ -73,6 +73,18 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
     ],
     cluster: "own",
   },
+  {
+    name: "s3-recovery",
+    minutes: 10,
+    about: [
+      "workloads/s3/journal",
+      "workloads/mds/reconstruct",
+      "controllers/s3",
+      "docs/runbooks/lost-maps.md",
+      "docs/runbooks/lost-s3-index.md",
+    ],
+    cluster: "own",
+  },
   { name: "disaster", minutes: 3, isNamespaced: true, about: BACKUPS },
   { name: "restore", minutes: 1.5, about: BACKUPS, cluster: "own" },
   { name: "claim-database", minutes: 12, about: [...CLAIMS, "docs/runbooks/wrong-disk.md"] },

@@ -3,6 +3,7 @@
 // Secret.
 import { execFile } from "node:child_process";
 import { readdir, readFile, writeFile } from "node:fs/promises";
+import { Agent } from "node:https";
 import { setPriority } from "node:os";
 import { basename, join } from "node:path";
 import { promisify } from "node:util";
@@ -108,7 +109,7 @@ function boto3(program: Argv, access: Access): Client {
 }
 
 /** The JavaScript SDK's own client. The caller destroys it. */
-export function sdkOf(access: Access): S3Client {
+export function sdkOf(access: Access, httpsAgent = new Agent()): S3Client {
   return new S3Client({
     endpoint: entryOf(access, "endpoint"),
     region: entryOf(access, "region"),
@@ -119,6 +120,7 @@ export function sdkOf(access: Access): S3Client {
     forcePathStyle: true,
     maxAttempts: ATTEMPTS,
     requestHandler: {
+      httpsAgent,
       connectionTimeout: CONNECT_SECONDS * 1000,
       socketTimeout: SILENCE_SECONDS * 1000,
     },
