@@ -352,16 +352,26 @@ spec:
             summary: "the sweeper of S3Store {{ $labels.store }} completes no sweep"
             description: "Deleted space does not return, objects do not expire, and usage is out of date."
             runbook_url: docs/runbooks/s3-store.md
+        - alert: RawstorS3NotRecoverable
+          expr: |
+            max by (store) (label_replace(rawstor_condition{kind="S3Store",type="Recoverable",reason!="WaitingForData"}, "store", "$1", "name", "(.*)")) == 0
+          for: 30m
+          labels:
+            severity: warning
+          annotations:
+            summary: "the journal of S3Store {{ $labels.store }} is incomplete"
+            description: "Losing the index now would lose more than the last seconds."
+            runbook_url: docs/runbooks/s3-store.md
         - alert: RawstorS3IndexBackupMissing
           expr: |
-            max by (store) (label_replace(rawstor_condition{kind="S3Store",type="BackedUp"}, "store", "$1", "name", "(.*)")) == 0
+            max by (store) (label_replace(rawstor_condition{kind="S3Store",type="BackedUp",reason!="NoBackup"}, "store", "$1", "name", "(.*)")) == 0
             or time() - max by (store) (rawstor_s3_index_backup_timestamp_seconds) > 86400
           for: 2h
           labels:
             severity: warning
           annotations:
             summary: "the index of S3Store {{ $labels.store }} has no recent backup"
-            description: "It has none, its backups fail, or the last good one is older than a day. Losing the index loses every object written since."
+            description: "Its backups fail, or the last good one is older than a day. Deleted space does not return meanwhile."
             runbook_url: docs/runbooks/s3-store.md
         - alert: RawstorS3SegmentsMissing
           expr: |

@@ -42,6 +42,15 @@ spec:
       at: "2026-03-01T12:00:00Z"
       history: 3f2a9c41d07b
 ---
+# A store whose lost index is recovered from one of several journals on its disks.
+apiVersion: rawstor.io/v1alpha1
+kind: S3Store
+metadata:
+  name: sample-recovered
+spec:
+  index:
+    restore: { from: Journal, journal: 5c1d09ab }
+---
 apiVersion: rawstor.io/v1alpha1
 kind: S3Bucket
 metadata:

@@ -13,6 +13,7 @@ import { parseAllDocuments } from "yaml";
 import { LABELS } from "#api/meta/index.ts";
 import type { S3StoreStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_COMPONENT, S3_NAMESPACE, s3KeyEntries, s3Ports } from "#api/workload/s3/s3.ts";
+import { parseJournalVolumeName } from "#api/workload/s3/s3-journal.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { deploySystem } from "#hack/scripts/deploy/deploy.ts";
 import { archivesOf, buildImages } from "#hack/images/index.ts";
@@ -29,6 +30,7 @@ import type { Access, Client, Programs } from "./support/s3/clients.ts";
 import { awsCli, ensurePrograms, openClients, sdkOf } from "./support/s3/clients.ts";
 import type { Stored } from "./support/s3/rounds.ts";
 import { Rounds } from "./support/s3/rounds.ts";
+import { describeStores } from "./support/s3/state.ts";
 import { addTargets } from "./support/targets.ts";
 import type { World } from "./support/world.ts";
 import { hostAddress, openWorld } from "./support/world.ts";
@@ -111,7 +113,10 @@ function step(name: string, act: () => Promise<void>): void {
   const run = async (): Promise<void> => {
     if (failedStep !== undefined) throw new Error(`this step needs "${failedStep}"`);
     failedStep = name;
-    await orLogs(world.cluster, act);
+    await orLogs(world.cluster, act).catch(async (cause: unknown) => {
+      say(await describeStores(world.cluster));
+      throw cause;
+    });
     failedStep = undefined;
     say(`${name}\n${await s3.run("get", "s3stores")}`);
   };
@@ -137,6 +142,12 @@ async function storeHasReason(type: string, reason: string): Promise<void> {
   await watch("s3store", STORE, `jsonpath=${path}=${reason}`);
 }
 
+/** A store that lacks a gateway is Ready too, but with another reason. */
+async function storeIsWell(): Promise<AnyObject | undefined> {
+  await storeHasReason("Ready", "Available");
+  return await storeIs("Ready", "True");
+}
+
 async function isReady(kind: string, name: string): Promise<void> {
   await watch(kind, name, "condition=Ready");
 }
@@ -151,7 +162,8 @@ async function apply(kube: Kube, kind: string, name: string, content: object): P
 }
 
 async function segments(): Promise<readonly string[]> {
-  return (await s3.list("rawstorvolumes")).map(({ metadata }) => metadata.name);
+  const names = (await s3.list("rawstorvolumes")).map(({ metadata }) => metadata.name);
+  return names.filter((name) => parseJournalVolumeName(name) === undefined);
 }
 
 async function gateways(): Promise<readonly { pod: string; node: string }[]> {
@@ -205,8 +217,9 @@ step("one manifest gives a store, a bucket and a key", async () => {
   await storeIs("Ready", "False");
   await isReady("s3key", KEY);
   await isReady("s3bucket", BUCKET);
-  const store = await storeIs("Ready", "True");
+  const store = await storeIsWell();
   expect(condition(store, "BackedUp")).toMatchObject({ status: "False", reason: "NoBackup" });
+  await storeIs("Recoverable", "True");
   access = await readAccess();
 });
 
@@ -221,7 +234,7 @@ step("objects outlive the gateways that stored them", async () => {
   manifest = JSON.stringify(store);
   await s3.apply(manifest);
   await s3.run("wait", "--for=delete", "--timeout=180s", ...old.map(({ pod }) => `pod/${pod}`));
-  await storeIs("Ready", "True");
+  await storeIsWell();
   await rounds.verify(first);
 
   // A gateway that ends seals its used segments, and deletes its spares.
@@ -246,7 +259,7 @@ step("five clients work while a gateway is killed", async () => {
     await s3.run("wait", `pod/${gateway.pod}`, restarted, "--timeout=120s");
   };
   stored.push(...(await rounds.during(clients, kill)));
-  await storeIs("Ready", "True");
+  await storeIsWell();
   await storeIs("Redundant", "True");
 });
 
@@ -285,7 +298,7 @@ step(
     };
     stored.push(...(await rounds.during(clients, replace)));
     storedUntilMs = Date.now();
-    await storeIs("Ready", "True");
+    await storeIsWell();
   },
 );
 
@@ -336,11 +349,13 @@ step("the store serves again from the backup of its index", async () => {
   await runbook.run("kubectl delete pvc", { STORE });
   await s3.apply(manifest);
   await storeHasReason("Stalled", "IndexEmpty");
-  await runbook.run("kubectl patch s3store STORE --type=merge", { STORE });
+  const fromBackup = `--type=merge -p '{"spec":{"index":{"restore":{"from":"Backup"`;
+  await runbook.run(`kubectl patch s3store STORE ${fromBackup}`, { STORE });
   await runbook.run("kubectl patch s3store STORE --type=json", { STORE });
-  await storeIs("Ready", "True");
+  await storeIsWell();
   await isReady("s3key", KEY);
   expect(await readAccess()).toEqual(access);
+  await storeIs("Recoverable", "True");
   say("the index is restored");
 
   await Promise.all(

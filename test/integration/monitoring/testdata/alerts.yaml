@@ -308,7 +308,11 @@ tests:
         values: 0+1x300
       - series: rawstor_s3_sweeps_total{store="fine"}
         values: 0+1x300
-      - series: rawstor_condition{kind="S3Store",name="none",type="BackedUp"}
+      - series: rawstor_condition{kind="S3Store",name="none",type="BackedUp",reason="NoBackup"}
+        values: 0x300
+      - series: rawstor_condition{kind="S3Store",name="behind",type="Recoverable"}
+        values: 1x100 0x199
+      - series: rawstor_condition{kind="S3Store",name="refused",type="BackedUp",reason="RunFailed"}
         values: 0x300
       - series: rawstor_condition{kind="S3Store",name="fine",type="BackedUp"}
         values: 0x60 1x239
@@ -329,7 +333,9 @@ tests:
             value: 1
           - labels: '{alertname="RawstorS3SweeperStalled",store="failing"}'
             value: 1
-          - labels: '{alertname="RawstorS3IndexBackupMissing",store="none"}'
+          - labels: '{alertname="RawstorS3IndexBackupMissing",store="refused"}'
+            value: 1
+          - labels: '{alertname="RawstorS3NotRecoverable",store="behind"}'
             value: 1
           - labels: '{alertname="RawstorS3IndexBackupMissing",store="old"}'
             value: 1
