@@ -33,6 +33,8 @@ export const LABELS = {
   s3Store: "rawstor.io/s3-store",
   /** "true" on the RawstorVolume of an S3 segment whose writer the targets have fenced. */
   sealed: "rawstor.io/sealed",
+  /** "false" on the RawstorVolume of a new S3 segment, and "true" after the first append. */
+  written: "rawstor.io/written",
   /** "true" on the pod of a target that a degraded volume cannot do without. */
   lastCopy: "rawstor.io/last-copy",
   /** "true" on the pod of a target that is down and that no volume needs. */

@@ -3,6 +3,7 @@
 import { conditions } from "#api/meta/index.ts";
 import type { MapCopy, OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 import { copyBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
 import type { Live, Reader, Tally } from "#controllers/runtime/index.ts";
 
@@ -10,14 +11,17 @@ import { MAP, TARGET } from "./indexes.ts";
 import type { Place } from "./plan/placement.ts";
 import { NOT_READY } from "./plan/placement.ts";
 
-/** The sizes of the volumes that each target holds or will hold, without retired copies. */
+/**
+ * The sizes of the volumes that each target holds or will hold, without retired copies. A deleted
+ * map does not count: it stays while one of its targets is down, but the others free its room.
+ */
 const ALL_BYTES: Tally<RawstorMap> = {
   kind: MAP,
   name: "copy-bytes",
-  amounts: ({ spec }) =>
-    spec.copies
+  amounts: (map) =>
+    (isReleasing(map) ? [] : map.spec.copies)
       .filter(({ state, retiring }) => state !== "Out" || retiring !== true)
-      .map(({ target }) => [target, spec.sizeBytes]),
+      .map(({ target }) => [target, map.spec.sizeBytes]),
 };
 
 /** The bytes that planned copies have not allocated yet. */

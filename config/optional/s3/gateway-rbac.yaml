@@ -29,3 +29,26 @@ subjects:
   - kind: ServiceAccount
     name: s3-gateway
     namespace: rawstor-s3
+---
+# Gateways size their segments by the free space of the targets.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: rawstor-s3-gateway
+rules:
+  - apiGroups: [rawstor.io]
+    resources: [osttargets]
+    verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: rawstor-s3-gateway
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: rawstor-s3-gateway
+subjects:
+  - kind: ServiceAccount
+    name: s3-gateway
+    namespace: rawstor-s3

@@ -28,6 +28,7 @@ export const STORE_TUNING = {
   placementTimeoutMs: 4000,
   createRetryMs: 500,
   refillRetryMs: 4000,
+  roomWaitMs: 2000,
   heartbeatMs: 1500,
   lookupTtlMs: 500,
   lanes: 2,

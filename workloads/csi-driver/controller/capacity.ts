@@ -1,6 +1,6 @@
 // Computes the room for new volumes from the status that targets report.
 import type { FailureDomain, OstTarget, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { chunkSizeBytes, effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import { chunkSizeBytes } from "#api/rawstor/v1alpha1/index.ts";
 import type { StripePolicy } from "#api/workload/rawstor/volume/stripe-capacity.ts";
 import {
   finestStripesOf,
@@ -8,7 +8,8 @@ import {
   stripeShortageOf,
   totalSlotsOf,
 } from "#api/workload/rawstor/volume/stripe-capacity.ts";
-import { selectorAdviceOf, selects } from "#api/workload/rawstor/target-selector.ts";
+import { selectorAdviceOf } from "#api/workload/rawstor/target-selector.ts";
+import { freeByDomain } from "#api/workload/rawstor/target-space.ts";
 import { STRIPE_BYTES_MAX, stripeBytesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 
 import type { ClassPolicy } from "./parameters.ts";
@@ -142,36 +143,5 @@ function freeIn(
   { failureDomain = DOMAIN, selector }: ClassPolicy,
   targets: readonly OstTarget[],
 ): ReadonlyMap<string, readonly number[]> {
-  const domains = new Map<string, number[]>();
-  for (const target of targets.filter(({ metadata }) => selects(selector, metadata.labels))) {
-    const domain = domainOf(target, failureDomain);
-    if (domain === undefined || !takesVolumes(target)) continue;
-    const free = target.status?.capacity?.availableBytes ?? 0;
-    domains.set(domain, [...(domains.get(domain) ?? []), free]);
-  }
-  return domains;
-}
-
-function takesVolumes({ metadata, spec, status }: OstTarget): boolean {
-  const { maintenance, weight } = effectiveOstTarget(spec);
-  const isReady = status?.conditions?.some((one) => one.type === "Ready" && one.status === "True");
-  const isGoing = (metadata as { readonly deletionTimestamp?: unknown }).deletionTimestamp;
-  return isReady === true && isGoing === undefined && maintenance === "None" && weight > 0;
-}
-
-function domainOf(
-  { metadata, spec, status }: OstTarget,
-  domain: FailureDomain,
-): string | undefined {
-  const { rack, zone } = status?.topology ?? {};
-  switch (domain) {
-    case "Target":
-      return metadata.name;
-    case "Host":
-      return spec.nodeName;
-    case "Rack":
-      return rack === undefined ? undefined : `${zone ?? ""}/${rack}`;
-    case "Zone":
-      return zone;
-  }
+  return freeByDomain(failureDomain, selector, targets);
 }

@@ -6,6 +6,7 @@ import { PlatformError } from "#api/base/index.ts";
 import type { ChunkRange } from "#workloads/rawstor/immutable/slice-table.ts";
 
 export type { ChunkRange };
+import type { SegmentRoom } from "#workloads/core/s3/layout/entries.ts";
 
 /** The longest chunk, before compression. */
 export const MAX_CHUNK_BYTES = 2 ** 20;
@@ -105,6 +106,13 @@ export interface Segments {
   remove(name: string): Promise<void>;
   /** All segments that exist and are not being removed, ordered by name. */
   list(): Promise<readonly SegmentInfo[]>;
+  /** The free space as the disks last reported it; undefined if it is unknown. */
+  room?(): Promise<SegmentRoom | undefined>;
+  /**
+   * Whether the segment exists and has no record of an append. That record is kept outside the
+   * index, and may lag. Without this method, every segment counts as written.
+   */
+  isUnwritten?(name: string): Promise<boolean>;
   /** Closes the writers and connections of this process. */
   close(): Promise<void>;
 }

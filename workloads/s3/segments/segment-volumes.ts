@@ -4,12 +4,15 @@
 import { setTimeout as delay } from "node:timers/promises";
 
 import { conditions, LABELS, REASONS } from "#api/meta/index.ts";
-import type { RawstorVolume, StoragePolicy } from "#api/rawstor/v1alpha1/index.ts";
-import { RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
+import type { OstTarget, RawstorVolume, StoragePolicy } from "#api/rawstor/v1alpha1/index.ts";
+import { OST_TARGET, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
+import { parseJournalVolumeName } from "#api/workload/s3/s3-journal.ts";
+import type { SegmentRoom } from "#workloads/core/s3/layout/entries.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";
 
 import { SegmentError } from "./port.ts";
+import { computeRoom } from "./target-room.ts";
 import { assertName } from "./writers.ts";
 
 const PAGE_ITEMS = 250;
@@ -60,10 +63,12 @@ export class SegmentVolumes {
     const { kube, store, policy } = this.#options;
     assertName(name);
     const size = `${String(sizeBytes / 2 ** 20)}Mi`;
+    const labels: Record<string, string> = { [LABELS.s3Store]: store };
+    if (parseJournalVolumeName(name) === undefined) labels[LABELS.written] = "false";
     const body: RawstorVolume = {
       apiVersion: "rawstor.io/v1alpha1",
       kind: "RawstorVolume",
-      metadata: { name, labels: { [LABELS.s3Store]: store } },
+      metadata: { name, labels },
       spec: { size, mode: "Immutable", policy, deletionPolicy: "Retain" },
     };
     try {
@@ -105,6 +110,25 @@ export class SegmentVolumes {
   /** Marks the volume as sealed. Does nothing if the volume is gone. */
   async markSealed({ metadata: { name, uid } }: SegmentVolume): Promise<void> {
     await this.#send("PATCH", name, { metadata: { uid, labels: { [LABELS.sealed]: "true" } } });
+  }
+
+  /** Records that the volume has been appended to. Does nothing if the volume is gone. */
+  async markWritten(name: string): Promise<void> {
+    await this.#send("PATCH", name, { metadata: { labels: { [LABELS.written]: "true" } } });
+  }
+
+  /** Whether the volume awaits `markWritten`. A volume that has lost its labels does not. */
+  async isUnwritten(name: string): Promise<boolean> {
+    return (await this.get(name))?.metadata.labels?.[LABELS.written] === "false";
+  }
+
+  /** The room for new volumes, from the API server's cache. */
+  async room(): Promise<SegmentRoom> {
+    const { kube, policy } = this.#options;
+    const { group, version, plural } = OST_TARGET;
+    const path = `/apis/${group}/${version}/${plural}?resourceVersion=0`;
+    const list = (await kube({ method: "GET", path })) as { readonly items: readonly OstTarget[] };
+    return computeRoom(policy, list.items);
   }
 
   /**

@@ -4,11 +4,14 @@
 import { readFile } from "node:fs/promises";
 
 import type { Logger } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, errorMessage } from "#api/base/index.ts";
 import { effectivePolicy } from "#api/rawstor/v1alpha1/index.ts";
+import type { SegmentRoom } from "#workloads/core/s3/layout/entries.ts";
+import { KubeError } from "#workloads/platform/kube/index.ts";
 import type { Appender, ImmutableClientOptions } from "#workloads/rawstor/index.ts";
 import { ImmutableClient } from "#workloads/rawstor/index.ts";
 
+import { recordingFirstAppend } from "./first-append.ts";
 import type { ChunkPlace, SegmentInfo, SegmentRef, SegmentWriter } from "./port.ts";
 import { type ChunkRange, SegmentError } from "./port.ts";
 import type { RecordSegments, RecordWriter } from "./record-port.ts";
@@ -61,8 +64,9 @@ class VolumeSegments implements RecordSegments {
     return this.#client.adoptKey(keyCheck);
   }
 
-  create(name: string, sizeBytes: number): Promise<SegmentWriter> {
-    return this.#create(name, sizeBytes, (id) => this.#client.openAppender(id));
+  async create(name: string, sizeBytes: number): Promise<SegmentWriter> {
+    const writer = await this.#create(name, sizeBytes, (id) => this.#client.openAppender(id));
+    return recordingFirstAppend(writer, () => this.#volumes.markWritten(name), this.#log);
   }
 
   async createRecords(name: string, sizeBytes: number): Promise<RecordWriter> {
@@ -153,6 +157,21 @@ class VolumeSegments implements RecordSegments {
       for await (const page of this.#volumes.pages()) found.push(...page.map(infoOf));
       return found.sort((a, b) => (a.name < b.name ? -1 : 1));
     });
+  }
+
+  async room(): Promise<SegmentRoom | undefined> {
+    try {
+      return await this.#volumes.room();
+    } catch (cause: unknown) {
+      if (!(cause instanceof KubeError)) throw cause;
+      const message = "the OstTargets cannot be listed, so segments ignore the free space";
+      this.#log.warn(message, { error: errorMessage(cause) });
+      return undefined;
+    }
+  }
+
+  isUnwritten(name: string): Promise<boolean> {
+    return translated("list", name, () => this.#volumes.isUnwritten(name));
   }
 
   async close(): Promise<void> {

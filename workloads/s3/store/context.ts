@@ -20,10 +20,7 @@ export interface StoreTuning {
   /** The minimum size of every part of a completed upload except the last. */
   readonly partBytesMin: number;
   readonly segmentSizes: SegmentSizes;
-  /**
-   * The number of empty segments that a gateway keeps, at least 1. The last one is reserved for
-   * compaction.
-   */
+  /** The number of empty segments that a gateway keeps while the disks have room, at least 1. */
   readonly spares: number;
   /**
    * A segment is written for this long at most, so that an idle store also frees the space of its
@@ -36,6 +33,8 @@ export interface StoreTuning {
   readonly createRetryMs: number;
   /** After such a failure, spares are replenished again after this long. */
   readonly refillRetryMs: number;
+  /** How long the disks may take to offer the room of a released spare. */
+  readonly roomWaitMs: number;
   readonly heartbeatMs: number;
   /** How long a key, a bucket's settings and its usage are cached. */
   readonly lookupTtlMs: number;
@@ -60,6 +59,7 @@ export const STORE_TUNING: StoreTuning = {
   placementTimeoutMs: 3_600_000,
   createRetryMs: 5000,
   refillRetryMs: 60_000,
+  roomWaitMs: 60_000,
   heartbeatMs: 10_000,
   lookupTtlMs: 2000,
   lanes: 4,

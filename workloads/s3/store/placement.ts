@@ -2,6 +2,9 @@
 import type { Chunk } from "#workloads/core/s3/layout/entries.ts";
 import type { IndexCondition } from "../index/port.ts";
 
+/** What a segment is written for. */
+export type Purpose = "upload" | "compaction";
+
 /**
  * The chunks of one commit or of a few. The segments that hold them are not sealed by this gateway
  * until `end` is called or the placement times out.
@@ -27,7 +30,7 @@ export interface Placements {
   /** The id in this gateway's heartbeat; undefined until the first. It changes if that is lost. */
   readonly gatewayId: string | undefined;
   /** Compaction has segments of its own, and only it may take the last spare of a full store. */
-  begin(purpose: "upload" | "compaction"): Placement;
+  begin(purpose: Purpose): Placement;
   /** Stops using the segments that hold chunks, and seals those that no placement holds. */
   rotate(): Promise<void>;
 }

@@ -139,7 +139,7 @@ describe("a segment", () => {
     "leaves no unknown volume if the recording of its id is %s",
     async (fault) => {
       const { site, gateway, bucket } = await startSite();
-      site.index.failCommit(fault, ({ set }) => set[0]?.key.startsWith(PREFIX.segment) === true);
+      site.index.failCommit(fault, ({ set }) => set.some(({ key, value }) => key.startsWith(PREFIX.segment) && SEGMENT.decode(value).spare));
       await put(gateway, bucket, "a", "bytes");
       await site.pass(STORE_TUNING.refillRetryMs + heartbeatMs);
       site.index.landLate();

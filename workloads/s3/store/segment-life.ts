@@ -1,19 +1,23 @@
 import {
-  computeSegmentSizes,
+  JOURNAL_ROOM_KEY,
+  planSegment,
   PREFIX,
   RESERVE_WANTED_KEY,
   sealedSegment,
   SEGMENT,
   type SegmentEntry,
   segmentKey,
+  type SegmentPlan,
 } from "#workloads/core/s3/layout/entries.ts";
 
+import { type IndexCondition, IndexError } from "../index/port.ts";
 import { SegmentError, type SegmentWriter } from "../segments/port.ts";
-import { type Context, logged, randomHex } from "./context.ts";
+import { type Context, isSameValue, logged, randomHex } from "./context.ts";
 import { checkPassphrase } from "./key-check.ts";
 import { StoreError } from "./object-store.ts";
 import type { Presence } from "./presence.ts";
 import { scanAll } from "./scan.ts";
+import { bytesOf, readCreated, releaseNotice, sparesOf } from "./spares.ts";
 
 /** A segment that this gateway writes. */
 export interface OpenSegment {
@@ -21,10 +25,13 @@ export interface OpenSegment {
   readonly entry: SegmentEntry;
   /** The encoded `entry`, on which commits are conditional. */
   readonly value: Uint8Array;
+  /** The value of the entry until the segment is claimed. */
+  readonly spareValue: Uint8Array;
   readonly writer: SegmentWriter;
 }
 
 const NAME_LENGTH = 20;
+const CLAIM_ATTEMPTS = 4;
 
 /**
  * The steps that create and end one segment. The name is recorded before the volume exists and the
@@ -32,6 +39,10 @@ const NAME_LENGTH = 20;
  * by an interrupted step is missing from the gateway's heartbeat, so the sweeper finishes it.
  */
 export class SegmentLife {
+  /** The number of segments that uploads may fill at once, as the last creation has planned it. */
+  width = 1;
+  /** The writers of the segments that are open and have not ended. */
+  readonly #writers = new Set<SegmentWriter>();
   /** The gateway's id for each segment, from its recording until it has ended or is given up. */
   readonly #held = new Map<string, string>();
   readonly #context: Context;
@@ -48,23 +59,22 @@ export class SegmentLife {
   }
 
   /**
-   * Creates a segment, which is smaller than usual if space is short. Throws FULL if even that
-   * fails.
+   * Creates a spare, which is smaller than usual if space is short. Throws FULL if even that fails.
+   * Returns undefined while the journal asks for room.
    */
-  async create(isForCompaction: boolean): Promise<OpenSegment> {
-    const { index, tuning, rng, segmentPrefix } = this.#context;
+  async create(isForCompaction: boolean): Promise<OpenSegment | undefined> {
+    const { rng, segmentPrefix } = this.#context;
     await checkPassphrase(this.#context);
-    let storeBytes = 0;
-    for await (const { value } of scanAll(index, PREFIX.segment)) {
-      // Failed creations and garbage must not make the next segments larger.
-      const { id, unreferencedMs, sizeBytes } = SEGMENT.decode(value);
-      if (id !== undefined && unreferencedMs === undefined) storeBytes += sizeBytes;
-    }
+    const { tries, width } = await this.#plan();
+    this.width = width;
     let failure: SegmentError | undefined;
-    for (const sizeBytes of computeSegmentSizes(storeBytes, tuning.segmentSizes)) {
+    for (const sizeBytes of tries) {
       const name = `${segmentPrefix}-${randomHex(rng, NAME_LENGTH)}`;
       try {
-        return await this.#open(name, await this.#record(name, sizeBytes, isForCompaction));
+        const entry = await this.#record(name, sizeBytes, isForCompaction);
+        if (entry !== undefined) return await this.#open(name, entry);
+        this.#held.delete(name);
+        return undefined;
       } catch (cause: unknown) {
         this.#held.delete(name);
         if (!(cause instanceof SegmentError) || cause.code !== "NO_SPACE") throw cause;
@@ -76,12 +86,29 @@ export class SegmentLife {
     throw new StoreError("FULL", `${text} (${failure?.message ?? ""})`, failure);
   }
 
+  /** Ends a segment's time as a spare. False if it was released, or if one of `kept` fails. */
+  async claim(segment: OpenSegment, kept: readonly IndexCondition[]): Promise<boolean> {
+    const { index } = this.#context;
+    const [key, { value, spareValue }] = [segmentKey(segment.name), segment];
+    const conditions = [{ key, equals: spareValue }, ...kept];
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        const outcome = await index.commit({ conditions, set: [{ key, value }], remove: [] });
+        return outcome.committed || isSameValue(await index.get(key), value);
+      } catch (cause: unknown) {
+        const isLost = cause instanceof IndexError && cause.code === "OUTCOME_UNKNOWN";
+        if (!isLost || attempt === CLAIM_ATTEMPTS) throw cause;
+      }
+    }
+  }
+
   /** Seals a segment, or destroys it if nothing was ever appended. */
-  async end({ name, entry, value, writer }: OpenSegment): Promise<void> {
-    const { index, segments, clock } = this.#context;
+  async end({ name, entry, value, spareValue, writer }: OpenSegment): Promise<void> {
+    const { index, segments, clock, log } = this.#context;
     try {
       await writer.close();
       if (writer.usedBytes === 0) {
+        await logged(log, "a spare ends unannounced", this.#announceEnd(name, spareValue));
         await this.#discard(name);
         return;
       }
@@ -93,10 +120,39 @@ export class SegmentLife {
       await segments.seal(name);
     } finally {
       this.#held.delete(name);
+      this.#writers.delete(writer);
     }
   }
 
-  async #record(name: string, sizeBytes: number, isForCompaction: boolean): Promise<SegmentEntry> {
+  async #announceEnd(name: string, spareValue: Uint8Array): Promise<void> {
+    const conditions = [{ key: segmentKey(name), equals: spareValue }];
+    const set = [await releaseNotice(this.#context, name)];
+    await this.#context.index.commit({ conditions, set, remove: [] });
+  }
+
+  async #plan(): Promise<SegmentPlan> {
+    const { index, segments, tuning } = this.#context;
+    const [known, heartbeats, room] = await Promise.all([
+      readCreated(index),
+      Array.fromAsync(scanAll(index, PREFIX.gateway)),
+      segments.room?.(),
+    ]);
+    // Empty segments and garbage must not make the next segments larger.
+    const sealed = known.filter(
+      ({ segment }) => segment.state === "sealed" && segment.unreferencedMs === undefined,
+    );
+    const demand = {
+      storeBytes: [...this.#writers].reduce((sum, one) => sum + one.usedBytes, bytesOf(sealed)),
+      gateways: heartbeats.length,
+      largestSealedBytes: sealed.reduce((most, one) => Math.max(most, one.segment.sizeBytes), 0),
+      reserveBytes: sparesOf(known)[0]?.segment.sizeBytes ?? 0,
+      room,
+    };
+    return planSegment(demand, tuning.segmentSizes);
+  }
+
+  async #record(name: string, sizeBytes: number, isForCompaction: boolean): Promise<SegmentEntry | undefined> {
+    const absent = isForCompaction ? [JOURNAL_ROOM_KEY] : [RESERVE_WANTED_KEY, JOURNAL_ROOM_KEY];
     const key = segmentKey(name);
     const createdMs = this.#context.clock.nowMs();
     const entryOf = (gateway: string): SegmentEntry => {
@@ -105,12 +161,13 @@ export class SegmentLife {
     const outcome = await this.#presence.beat((gateway) => {
       this.#held.set(name, gateway);
       return {
-        conditions: isForCompaction ? [] : [{ key: RESERVE_WANTED_KEY, equals: undefined }],
+        conditions: absent.map((one) => ({ key: one, equals: undefined })),
         set: [{ key, value: SEGMENT.encode(entryOf(gateway)) }],
       };
     });
     const gateway = this.#held.get(name);
     if (outcome.committed && gateway !== undefined) return entryOf(gateway);
+    if (!outcome.committed && outcome.failed === JOURNAL_ROOM_KEY) return undefined;
     const text = "the remaining room is reserved for compaction; delete objects or add targets";
     throw new StoreError("FULL", text);
   }
@@ -127,8 +184,9 @@ export class SegmentLife {
       throw cause;
     });
     const entry: SegmentEntry = { state: "open", gateway, sizeBytes, createdMs, id: writer.id };
-    const [key, value] = [segmentKey(name), SEGMENT.encode(entry)];
-    const segment = { name, entry, value, writer };
+    const [key, value] = [segmentKey(name), SEGMENT.encode({ ...entry, spare: true })];
+    const segment = { name, entry, value: SEGMENT.encode(entry), spareValue: value, writer };
+    this.#writers.add(writer);
     try {
       const conditions = [{ key, equals: SEGMENT.encode(creating) }];
       const outcome = await index.commit({ conditions, set: [{ key, value }], remove: [] });

@@ -6,27 +6,20 @@ import {
   PREFIX,
   sealedSegment,
   SEGMENT,
-  type SegmentEntry,
 } from "#workloads/core/s3/layout/entries.ts";
 
-import type { IndexEntry } from "../index/port.ts";
 import { SegmentError } from "../segments/port.ts";
+import { type KnownSegment, knownSegmentOf, releaseSpare } from "../store/spares.ts";
 import { mapBounded } from "./bounded.ts";
 import type { Term } from "./election.ts";
 import type { SweeperContext } from "./options.ts";
 import { commitProposals, replacing } from "./proposals.ts";
 
-/** A segment's entry as it was read. */
-export interface KnownSegment extends IndexEntry {
-  readonly name: string;
-  readonly segment: SegmentEntry;
-}
+export type { KnownSegment };
 
 /** All segments that the index records. */
 export async function readSegments(term: Term): Promise<readonly KnownSegment[]> {
-  return (await term.all(PREFIX.segment)).map(({ key, value }) => {
-    return { key, value, name: key.slice(PREFIX.segment.length), segment: SEGMENT.decode(value) };
-  });
+  return (await term.all(PREFIX.segment)).map(knownSegmentOf);
 }
 
 /** Whether the index has sealed the segment, so that no commit can refer to it anew. */
@@ -34,7 +27,10 @@ export function isSealed({ segment }: KnownSegment): boolean {
   return segment.state === "sealed" || segment.state === "removing";
 }
 
-/** Seals first in the index and then in the map. The next sweep repeats a failed second step. */
+/**
+ * Seals first in the index and then in the map. The next sweep repeats a failed second step. Spares
+ * are destroyed at once.
+ */
 export async function sealSegments(
   context: SweeperContext,
   term: Term,
@@ -43,6 +39,13 @@ export async function sealSegments(
   const { clock, log } = context;
   // Several at once, because each volume with a copy on a lost node waits for the same timeouts.
   await mapBounded(known, async (entry) => {
+    if (entry.segment.spare === true) {
+      await releaseSpare(context, term, entry).catch((cause: unknown) => {
+        if (!(cause instanceof SegmentError)) throw cause;
+        log.warn("a spare is left to a later sweep", { segment: entry.name, error: cause.message });
+      });
+      return;
+    }
     const sealed = SEGMENT.encode(sealedSegment(entry.segment, clock.nowMs()));
     if (!(await term.commit(replacing(entry, sealed))).committed) return;
     log.info("sealed a segment", { segment: entry.name, gateway: entry.segment.gateway });

@@ -2,6 +2,7 @@
 import { afterEach, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
+import { journalVolumeNameOf } from "#api/workload/s3/s3-journal.ts";
 import { objectKey, PREFIX, RESERVE_WANTED_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
 
@@ -291,6 +292,14 @@ it("reports an unknown volume, ends its lease and keeps it", async () => {
   expect((await b.sweep()).report.unknownNames).toEqual(["stranger"]);
   expect(b.segments.disks.volumes.get("stranger")?.sealed).toBe(true);
   expect(b.written()).toBe(1);
+});
+
+it("neither seals nor reports the volumes of a journal", async () => {
+  const b = await bed();
+  const parts = { store: "s", role: "changes", journal: "0123abcd", term: 1, serial: 1 } as const;
+  await b.segments.create(journalVolumeNameOf(parts), SIZE);
+  expect((await b.sweep()).report.unknownNames).toEqual([]);
+  expect(b.segments.disks.volumes.get(journalVolumeNameOf(parts))?.sealed).toBe(false);
 });
 
 it("deletes nothing while an entry cannot be decoded", async () => {

@@ -1,4 +1,5 @@
 // One sweep: scan, reclaim, compare the index with the volumes, report, compact.
+import { parseJournalVolumeName } from "#api/workload/s3/s3-journal.ts";
 import { RESERVE_WANTED_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
 
 import { compact } from "./compaction.ts";
@@ -88,7 +89,7 @@ interface Volumes {
 /**
  * Finds unknown and missing volumes. It seals in the map the segments that the index has sealed,
  * and the unknown volumes, because the lease of a crashed gateway would keep them from being
- * repaired or drained.
+ * repaired or drained. The journal looks after its own volumes.
  */
 async function compareVolumes(
   context: SweeperContext,
@@ -98,7 +99,8 @@ async function compareVolumes(
 ): Promise<Volumes> {
   const { segments, log } = context;
   // A name is recorded before its volume is created, so the volumes are read first.
-  const listed = await segments.list();
+  const all = await segments.list();
+  const listed = all.filter(({ name }) => parseJournalVolumeName(name) === undefined);
   const known = await readSegments(term);
   const byName = new Map(known.map((one) => [one.name, one]));
   const recorded = new Set([...byName.keys(), ...before.map(({ name }) => name)]);

@@ -3,6 +3,7 @@
 import { crc32 } from "node:zlib";
 
 import { assert } from "#api/base/index.ts";
+import type { SegmentRoom } from "#workloads/core/s3/layout/entries.ts";
 
 import {
   CHUNK_ALIGNMENT_BYTES,
@@ -45,6 +46,8 @@ export class MemoryDisks {
   readonly volumes = new Map<string, MemoryVolume>();
   /** `create` throws NO_SPACE if all segments together would exceed it. */
   capacityBytes = Infinity;
+  /** See `SegmentRoom`. */
+  spread = 2;
   /** The number of segments that have ever been created, from which their ids are derived. */
   created = 0;
 
@@ -136,6 +139,16 @@ export class MemorySegments implements Segments {
         .map(([name, { id, sizeBytes, sealed }]) => ({ name, id, sizeBytes, sealed }))
         .sort((a, b) => (a.name < b.name ? -1 : 1)),
     );
+  }
+
+  room(): Promise<SegmentRoom | undefined> {
+    const { capacityBytes, usedBytes, spread } = this.disks;
+    const freeBytes = Math.max(0, capacityBytes - usedBytes);
+    return Promise.resolve({ freeBytes, largestBytes: freeBytes, spread });
+  }
+
+  isUnwritten(name: string): Promise<boolean> {
+    return this.gate({ kind: "read", name }, () => this.disks.volumes.get(name)?.chunks.size === 0);
   }
 
   close(): Promise<void> {

@@ -97,12 +97,27 @@ it("an object needs exactly the parts of its runs", () => {
 
 describe("segment sizes", () => {
   it.each([
-    [0, [256, 64, 16]],
-    [128 * GIB + 1, [1024, 256, 64, 16]],
-    [100 * 1024 * GIB, [32_768, 8192, 2048, 512, 128, 32, 16]],
+    [0, [8]],
+    [GIB / 2, [128, 32, 8]],
+    [128 * GIB + 1, [1024, 256, 64, 16, 8]],
+    [100 * 1024 * GIB, [32_768, 8192, 2048, 512, 128, 32, 8]],
   ])("for a store of %i bytes are %j MiB", (storeBytes, want) => {
     const sizes = layout.computeSegmentSizes(storeBytes, layout.SEGMENT_SIZES);
     expect(sizes.map((bytes) => bytes / MIB)).toEqual(want);
+  });
+
+  it.each([1, 10])("fill disks of %i TiB with less than 1,500 segments", (tebibytes) => {
+    const totalBytes = tebibytes * 1024 * GIB;
+    let [storeBytes, count] = [0, 0];
+    for (; storeBytes < totalBytes; count += 1) {
+      const freeBytes = totalBytes - storeBytes;
+      const room = { freeBytes, largestBytes: freeBytes, spread: 1 };
+      const demand = { storeBytes, gateways: 2, largestSealedBytes: 0, reserveBytes: 0, room };
+      const [sizeBytes = Infinity] = layout.planSegment(demand, layout.SEGMENT_SIZES).tries;
+      expect(sizeBytes).toBeLessThanOrEqual(Math.max(16 * MIB, freeBytes / 32));
+      storeBytes += sizeBytes;
+    }
+    expect(count).toBeLessThan(1500);
   });
 
   it("let ten TiB fit into about a thousand segments", () => {

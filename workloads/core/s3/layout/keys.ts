@@ -30,6 +30,8 @@ export const RESERVE_WANTED_KEY = "sweeper/reserve-wanted";
  * meanwhile, not even for compaction.
  */
 export const JOURNAL_ROOM_KEY = "journal/room-wanted";
+/** The latest release of a spare segment. Removing the entry is always safe. */
+export const RELEASE_KEY = "m/release";
 
 /** The number of hexadecimal digits in a bucket's id. */
 export const BUCKET_ID_LENGTH = 16;

@@ -68,9 +68,19 @@ export interface SegmentEntry {
   readonly createdMs: number;
   /** The id of the segment's volume; absent if the segment was never open. */
   readonly id?: string | undefined;
+  /** Set on an open segment until its gateway claims it, which precedes the first append. */
+  readonly spare?: true;
   readonly sealedMs?: number | undefined;
   /** The end time of the first complete scan that began after sealing and found no reference. */
   readonly unreferencedMs?: number | undefined;
+}
+
+/** The release of a spare. Its room is on its way until new segments have taken it. */
+export interface ReleaseEntry {
+  readonly atMs: number;
+  readonly segment: string;
+  /** The size of all segments before the release. */
+  readonly segmentBytes: number;
 }
 
 /** A gateway's heartbeat. A gateway that finds its heartbeat removed continues under a new id. */
@@ -106,6 +116,8 @@ export const BUCKET: Codec<BucketEntry> = plainCodec("bucket");
 export const ACCESS_KEY: Codec<AccessKeyEntry> = plainCodec("key");
 /** The codec of the value under `segmentKey`. */
 export const SEGMENT: Codec<SegmentEntry> = plainCodec("segment");
+/** The codec of the value under `RELEASE_KEY`. */
+export const RELEASE: Codec<ReleaseEntry> = plainCodec("release");
 /** The codec of the value under `gatewayKey`. */
 export const GATEWAY: Codec<GatewayEntry> = plainCodec("gateway");
 /** The codec of the value under `usageKey`. */
