@@ -23,20 +23,23 @@ import { BUCKET, KEY } from "./subject.ts";
 const NAME = "bench";
 const log = createLogger({ service: "s3", level: "warn", format: "plain" });
 
-class TargetProcess extends Target {
+/** A target that runs as a process, with further flags. */
+export class TargetProcess extends Target {
   readonly #home: string;
+  readonly #args: readonly string[];
   ost: OstProcess | undefined;
 
-  constructor(folder: string) {
+  constructor(folder: string, args: readonly string[] = []) {
     super(folder);
     this.#home = folder;
+    this.#args = args;
   }
 
   override async start(): Promise<void> {
     const [dataDir, keyFile] = [join(this.#home, "data"), join(this.#home, "key")];
     mkdirSync(dataDir, { recursive: true });
     writeFileSync(keyFile, CLUSTER_KEY);
-    this.ost = await startOst({ dataDir, args: ["--key-file", keyFile] });
+    this.ost = await startOst({ dataDir, args: ["--key-file", keyFile, ...this.#args] });
     this.port = this.ost.port;
   }
 
@@ -54,7 +57,13 @@ export async function startOurs(folder: string, defer: Defer): Promise<Subject> 
   defer(() => disks.stop());
   await disks.start();
   const place = { kube: disks.kube, namespace: "rawstor-s3", mds: { address: disks.mds } };
-  const segments = await openVolumeSegments({ ...place, policy: {}, node: "n", store: NAME, log });
+  const segments = await openVolumeSegments({
+    ...place,
+    policy: { redundancy: { copies: 3 } },
+    node: "n",
+    store: NAME,
+    log,
+  });
   const running = runStore({ name: NAME, index: await members.open(), segments, log });
   defer(() => running.close());
   const { admin, objects: store } = running.store;

@@ -1,4 +1,4 @@
-// A gateway on loopback over a given index, with segments in memory, and the JavaScript SDK for it.
+// A gateway on loopback over a given index and given segments, and the JavaScript SDK for it.
 import { createServer } from "node:http";
 
 import { S3Client } from "@aws-sdk/client-s3";
@@ -11,6 +11,7 @@ import { listen } from "#workloads/s3/listener.ts";
 import type { S3Metrics } from "#workloads/s3/metrics.ts";
 import { createMetrics } from "#workloads/s3/metrics.ts";
 import { runStore } from "#workloads/s3/running-store.ts";
+import type { RecordSegments } from "#workloads/s3/segments/record-port.ts";
 import { MemoryDisks, MemorySegments } from "#workloads/s3/testing/memory-segments.ts";
 
 /** The bucket that every gateway of the bed serves. */
@@ -30,9 +31,10 @@ export interface TestGateway {
 /** Initializes the store, its bucket and its key, unless another gateway has. */
 export async function startTestGateway(
   index: Index,
-  disks = new MemoryDisks(),
+  disks: MemoryDisks | RecordSegments = new MemoryDisks(),
 ): Promise<TestGateway> {
-  const running = runStore({ name: "test", index, segments: new MemorySegments(disks), log });
+  const segments = disks instanceof MemoryDisks ? new MemorySegments(disks) : disks;
+  const running = runStore({ name: "test", index, segments, log });
   const { admin, objects: store } = running.store;
   const owner = "test";
   await admin.initialize();
@@ -51,6 +53,8 @@ export async function startTestGateway(
     forcePathStyle: true,
     credentials: { ...CREDENTIALS },
     maxAttempts: 1,
+    // The SDK ignores backpressure while it adds a checksum to a stream.
+    ...(disks instanceof MemoryDisks ? {} : { requestChecksumCalculation: "WHEN_REQUIRED" }),
   });
   const close = async (): Promise<void> => {
     s3.destroy();

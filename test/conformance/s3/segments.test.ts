@@ -50,6 +50,15 @@ afterAll(async () => {
 
 segmentsContract(open);
 
+it("a segment is unwritten until its first append, and a missing one is not", async () => {
+  const [segments, other, name] = [await open(), await open(), newName()];
+  expect(await other.isUnwritten?.(name)).toBe(false);
+  const writer = await segments.create(name, MIB);
+  expect(await other.isUnwritten?.(name)).toBe(true);
+  await writer.append(new Uint8Array(1));
+  expect(await other.isUnwritten?.(name)).toBe(false);
+});
+
 it("a segment retains its data and has no owner until its own store removes it", async () => {
   const [segments, name] = [await open(), newName()];
   const { id } = await segments.create(name, MIB);

@@ -11,7 +11,7 @@ function on(nodeName: string, availableBytes: number, more = {}, use = "s3"): Os
 }
 
 const POLICY = {
-  redundancy: { replication: { copies: 3 } },
+  redundancy: { copies: 3 },
   selector: { matchLabels: { use: "s3" } },
 };
 const TWO = [on("a", 90), on("b", 60)];

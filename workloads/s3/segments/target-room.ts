@@ -12,7 +12,7 @@ export function computeRoom(policy: StoragePolicy, targets: readonly OstTarget[]
   const { failureDomain, redundancy } = effectivePolicy(policy);
   const usable = targets.filter(({ spec }) => (spec.overcommitPercent ?? 100) <= 100);
   const domains = [...freeByDomain(failureDomain, policy.selector, usable).values()];
-  const wanted = "copies" in redundancy ? redundancy.copies : 1;
+  const wanted = redundancy.kind === "copies" ? redundancy.copies : 1;
   const copies = Math.max(1, Math.min(wanted, domains.length));
   const totals = domains.map(sumOf).sort((a, b) => b - a);
   // A domain holds at most one copy, so the other copies must fit beside the largest domains.

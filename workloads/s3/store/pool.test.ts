@@ -45,6 +45,7 @@ describe("a segment", () => {
   it("stays open until its uploads end", async () => {
     const { site, gateway, bucket } = await startSite();
     const body = bodyOf(textOf(CHUNK), async () => {
+      await site.pass();
       await gateway.placements.rotate();
       await site.pass(10 * heartbeatMs);
       expect(usedStates(site)).toEqual(["open"]);
@@ -139,7 +140,9 @@ describe("a segment", () => {
     "leaves no unknown volume if the recording of its id is %s",
     async (fault) => {
       const { site, gateway, bucket } = await startSite();
-      site.index.failCommit(fault, ({ set }) => set.some(({ key, value }) => key.startsWith(PREFIX.segment) && SEGMENT.decode(value).spare));
+      site.index.failCommit(fault, ({ set }) =>
+        set.some(({ key, value }) => key.startsWith(PREFIX.segment) && SEGMENT.decode(value).spare),
+      );
       await put(gateway, bucket, "a", "bytes");
       await site.pass(STORE_TUNING.refillRetryMs + heartbeatMs);
       site.index.landLate();

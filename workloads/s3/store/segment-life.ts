@@ -151,7 +151,11 @@ export class SegmentLife {
     return planSegment(demand, tuning.segmentSizes);
   }
 
-  async #record(name: string, sizeBytes: number, isForCompaction: boolean): Promise<SegmentEntry | undefined> {
+  async #record(
+    name: string,
+    sizeBytes: number,
+    isForCompaction: boolean,
+  ): Promise<SegmentEntry | undefined> {
     const absent = isForCompaction ? [JOURNAL_ROOM_KEY] : [RESERVE_WANTED_KEY, JOURNAL_ROOM_KEY];
     const key = segmentKey(name);
     const createdMs = this.#context.clock.nowMs();

@@ -2,7 +2,12 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
-import { JOURNAL_ROOM_KEY, PREFIX, RELEASE_KEY, SEGMENT_SIZES } from "#workloads/core/s3/layout/entries.ts";
+import {
+  JOURNAL_ROOM_KEY,
+  PREFIX,
+  RELEASE_KEY,
+  SEGMENT_SIZES,
+} from "#workloads/core/s3/layout/entries.ts";
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
 
 import { Candidate } from "../sweeper/election.ts";
@@ -22,7 +27,7 @@ const segmentSizes = {
   shortBytes: scaled(SEGMENT_SIZES.shortBytes),
   unitBytes: CHUNK,
 };
-const TEXT = textOf(2 * CHUNK);
+const TEXT = textOf(4 * CHUNK);
 
 async function bed(capacityChunks: number) {
   const site = new Site();
@@ -74,9 +79,9 @@ it.each([400, 1e6])("an empty store on %i MiB takes 32, and both gateways write"
 it.each([
   [400, 2, 2],
   [400, 2, 1],
-  [4000, 2, 2],
-  [4000, 8, 8],
-  [4000, 8, 1],
+  [2000, 2, 2],
+  [2000, 8, 8],
+  [2000, 8, 1],
 ])("%i MiB fill to 90 percent with %i gateways, %i of them busy", async (size, all, busy) => {
   const b = await bed(size);
   const gateways = [b.first, ...Array.from({ length: all - 1 }, b.start)];
@@ -89,13 +94,13 @@ it.each([0, 1])("a full store recovers from even garbage if gateway %i sweeps", 
   const gateways = [b.first, b.start()];
   await b.fill(gateways);
   const keys = b.index.entries(PREFIX.object).map((_, key) => key);
-  for (const key of keys) if (key % 4 < 2) await b.first.objects.delete(b.bucket, String(key));
+  for (const key of keys) if (key % 2 === 0) await b.first.objects.delete(b.bucket, String(key));
   await recordBackups(b.index, { required: false });
   const sweeper = startSweeper({ ...b.sweeping(gateways[at] ?? b.first), reclaimDelayMs: 10_000 });
   await b.site.pass(60 * heartbeatMs);
   await b.settled(sweeper.close());
   expect(await b.fill(gateways)).toBeGreaterThan(0.3);
-  for (const key of keys.filter((one) => one % 4 >= 2)) {
+  for (const key of keys.filter((one) => one % 2 === 1)) {
     expect(await get(b.first, b.bucket, String(key))).toBe(TEXT);
   }
 });
@@ -120,7 +125,9 @@ describe("a new gateway on disks whose room another one holds", () => {
   it("leaves a spare alone that is claimed at the last moment", async () => {
     const b = await bed(16);
     b.index.intercept = async (call) => {
-      if (call.kind !== "commit" || call.batch.set.every(({ key }) => key !== RELEASE_KEY)) {return undefined;}
+      if (call.kind !== "commit" || call.batch.set.every(({ key }) => key !== RELEASE_KEY)) {
+        return undefined;
+      }
       delete b.index.intercept;
       await put(b.first, b.bucket, "late", TEXT);
       return undefined;
@@ -144,11 +151,14 @@ it("the sweeper destroys abandoned spares, but not one that a restored index mis
   expect([b.disks.volumes.size, b.written().length]).toEqual([1, 1]);
 });
 
-it.each(["applied", "lost", "late"] as const)("an upload survives a claim that is %s", async (fault) => {
-  const b = await bed(16);
-  b.index.failCommit(fault, ({ set }) => set[0]?.key.startsWith(PREFIX.segment) === true);
-  expect(await b.upload(b.first)).toBe("ok");
-});
+it.each(["applied", "lost", "late"] as const)(
+  "an upload survives a claim that is %s",
+  async (fault) => {
+    const b = await bed(16);
+    b.index.failCommit(fault, ({ set }) => set[0]?.key.startsWith(PREFIX.segment) === true);
+    expect(await b.upload(b.first)).toBe("ok");
+  },
+);
 
 it("uploads and compaction wait for a segment while the journal asks for room", async () => {
   const b = await bed(400);

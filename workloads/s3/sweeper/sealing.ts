@@ -1,12 +1,7 @@
 // Seals the segments that their gateways have left: mds repairs a segment only without a lease,
 // and only a sealed one can be compacted and reclaimed. Sealing is always safe; at worst it fails
 // the uploads that still use the segment.
-import {
-  GATEWAY,
-  PREFIX,
-  sealedSegment,
-  SEGMENT,
-} from "#workloads/core/s3/layout/entries.ts";
+import { GATEWAY, PREFIX, sealedSegment, SEGMENT } from "#workloads/core/s3/layout/entries.ts";
 
 import { SegmentError } from "../segments/port.ts";
 import { type KnownSegment, knownSegmentOf, releaseSpare } from "../store/spares.ts";
