@@ -506,6 +506,19 @@ it("with Delete a volume goes once nothing uses it and its map is gone", async (
   expect(world.server.readAll(VOLUMES)).toEqual([]);
 });
 
+it("the room that a target has freed is used while the deleted map still exists", async () => {
+  const policy = { redundancy: { copies: 1 } };
+  world.target("a", GIB);
+  world.volume({ policy, deletionPolicy: "Delete" });
+  await world.clock.advance(5_000);
+  await world.change({ kind: "made" });
+  world.server.userDelete(RAWSTOR_VOLUME, { namespace: "default", name: "v" });
+  await world.clock.advance(20_000);
+  world.volume({ policy }, "next");
+  await world.clock.advance(20_000);
+  expect(world.server.readAll(MAPS)).toHaveLength(2);
+});
+
 it("a volume whose map was deleted stays Lost and gets no empty replacement", async () => {
   await world.volumeOnTwo();
   await world.change({ kind: "made" });

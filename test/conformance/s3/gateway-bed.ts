@@ -53,8 +53,6 @@ export async function startTestGateway(
     forcePathStyle: true,
     credentials: { ...CREDENTIALS },
     maxAttempts: 1,
-    // The SDK ignores backpressure while it adds a checksum to a stream.
-    ...(disks instanceof MemoryDisks ? {} : { requestChecksumCalculation: "WHEN_REQUIRED" }),
   });
   const close = async (): Promise<void> => {
     s3.destroy();

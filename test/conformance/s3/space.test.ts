@@ -16,11 +16,5 @@ it("two gateways pass a large object, and store 85 % of the disks before a 507",
     const ends = samples.filter(({ bytes }) => bytes === OBJECT_BYTES);
     expect(ends.map(({ phase }) => phase)).toEqual(["upload", "download"]);
     const { share } = await fill(store);
-    console.log(
-      share + OBJECT_BYTES / CAPACITY_BYTES,
-      store.disks.volumes.size,
-      store.disks.destroyed.length,
-      JSON.stringify(samples),
-    ); // TMP
     expect(share + OBJECT_BYTES / CAPACITY_BYTES).toBeGreaterThanOrEqual(0.85);
   }));

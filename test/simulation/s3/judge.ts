@@ -129,7 +129,8 @@ export class Judge {
     this.#recorded.set(name, id ?? this.#recorded.get(name));
     const wasUnsealed = previous === "open" || previous === "creating";
     if (state === "sealed" && wasUnsealed) this.#usedMs.set(name, this.#world.wallMs);
-    if (state === "open" && previous !== "creating") {
+    const wasSpare = old !== undefined && SEGMENT.decode(old).spare === true;
+    if (state === "open" && previous !== "creating" && !wasSpare) {
       this.#world.violate("open", `${name} is opened in the state ${previous}`);
     }
     // The second scan would hide a wrong mark. Only a restore may make one wrong.
@@ -152,7 +153,8 @@ export class Judge {
     for (const { segment, offset } of chunksOf(key, value)) {
       if (had.some((one) => one.segment.name === segment.name && one.offset === offset)) continue;
       const entry = world.index.getNow(segmentKey(segment.name));
-      if (entry !== undefined && SEGMENT.decode(entry).state === "open") continue;
+      const known = entry === undefined ? undefined : SEGMENT.decode(entry);
+      if (known?.state === "open" && known.spare !== true) continue;
       world.violate("open", `${key} gets a reference to ${segment.name}, which is not open`);
     }
     if (sender === "store") {

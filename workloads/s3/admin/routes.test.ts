@@ -32,6 +32,8 @@ it("reports that another gateway cannot store, until it can", async () => {
     return JSON.parse(page.body);
   };
   site.disks.capacityBytes = site.disks.usedBytes;
+  // This leaves the store only its reserve.
+  await store.placements.begin("upload").append(new Uint8Array(1));
   site.start();
   expect(await report()).toMatchObject({ writeProblem: expect.stringContaining("no room") });
   expect(await store.admin.status()).toEqual({ index: "Ready" });

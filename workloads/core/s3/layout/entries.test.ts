@@ -60,7 +60,8 @@ describe("values", () => {
 
   it("keep the length of a slice table behind the fields that older releases read", () => {
     const [bare, sliced] = [CHUNK, { ...CHUNK, tableBytes: 2064 }];
-    const encode = (chunk: layout.Chunk) => layout.PART.encode(layout.partWithChunks(PART, [chunk]));
+    const encode = (chunk: layout.Chunk) =>
+      layout.PART.encode(layout.partWithChunks(PART, [chunk]));
     expect(layout.PART.decode(encode(sliced)).chunks).toEqual([sliced]);
     const older = Buffer.from(encode(bare)).toString();
     expect(Buffer.from(encode(sliced)).toString()).toBe(older.replace(/\]+$/u, ",2064$&"));
