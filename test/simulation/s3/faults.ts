@@ -1,5 +1,7 @@
 // The large faults and the operator's changes. The small faults per call are set by `Weather`.
+import { parseJournalVolumeName } from "#api/workload/s3/s3-journal.ts";
 import type { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
+import { WRITER, WRITER_KEY } from "#workloads/s3/journal/state.ts";
 import { StoreError } from "#workloads/s3/store/index.ts";
 import { DAY_MS } from "#workloads/s3/sweeper/options.ts";
 
@@ -33,8 +35,52 @@ function attempt(work: Promise<unknown>): true {
   return true;
 }
 
+/**
+ * The index is destroyed, also during a recovery, and comes back from the disks. Gateways die with
+ * it, as in the loss of a cluster, or go on with their requests and leases.
+ */
+export const DISASTER: Fault = {
+  name: "disaster",
+  weight: 1,
+  strike(world, _gateway, dice) {
+    const { hasPromise, isStarved } = world.chronicle;
+    if (!hasPromise || isStarved || world.isIndexLost !== world.isRecovering) return false;
+    const deadShare = dice.pick([0, 0.5, 1]);
+    for (const gateway of world.gateways.filter(() => dice.chance(deadShare))) {
+      gateway.isDead = true;
+      replace(world, gateway, dice);
+    }
+    void world.destroyIndex();
+    return true;
+  },
+};
+
+/** Damages the newer of two checkpoints on all copies, once, if the older one cannot be given up. */
+function damageCheckpoint({ index, disks, counts }: World, _gateway: Gateway, dice: Dice): boolean {
+  const value = index.getNow(WRITER_KEY);
+  const state = value === undefined ? undefined : WRITER.decode(value).state;
+  const newer = state?.position.history === index.head.history ? state.checkpoints[1] : undefined;
+  if (newer === undefined || "damage" in counts || disks.capacityBytes < Infinity) return false;
+  const [term, serial] = dice.pick([newer.first, newer.manifest]);
+  for (const [name, { records }] of disks.volumes) {
+    const parts = parseJournalVolumeName(name);
+    if (parts?.term === term && parts.serial === serial) records?.fill(undefined, -1);
+  }
+  return true;
+}
+
 /** All kinds of fault. */
 export const FAULTS: readonly Fault[] = [
+  DISASTER,
+  { name: "damage", weight: 2, strike: damageCheckpoint },
+  {
+    name: "feed-lost",
+    weight: 1,
+    strike({ index }) {
+      index.forgetChanges();
+      return true;
+    },
+  },
   {
     name: "crash",
     weight: 3,

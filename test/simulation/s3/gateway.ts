@@ -1,20 +1,23 @@
 import { type Clock, type Logger, PlatformError, type Scheduler } from "#api/base/index.ts";
 import type { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
 import { PREFIX } from "#workloads/core/s3/layout/entries.ts";
+import type { IndexFeed } from "#workloads/s3/index/feed.ts";
 import { type Index, type IndexBatch, IndexError } from "#workloads/s3/index/port.ts";
+import { Journal } from "#workloads/s3/journal/index.ts";
 import { SegmentError } from "#workloads/s3/segments/port.ts";
 import { openStore, type Store } from "#workloads/s3/store/index.ts";
 import { startSweeper, type Sweeper } from "#workloads/s3/sweeper/index.ts";
-import { MemorySegments } from "#workloads/s3/testing/memory-segments.ts";
+import { MemoryRecordSegments } from "#workloads/s3/testing/memory-records.ts";
 
 import type { Scene, Sender } from "./scene.ts";
-import { RECLAIM_DELAY_MS, SKEW_MS, STORE_TUNING, SWEEPER_TUNING } from "./tuning.ts";
+import { JOURNAL_TUNING, RECLAIM_DELAY_MS, SKEW_MS, STORE_TUNING, SWEEPER_TUNING } from "./tuning.ts";
 
-/** One gateway: the real store and sweeper, with a clock, timers and connections of their own. */
+/** One gateway: the real store, sweeper and journal, with their own clock and connections. */
 export class Gateway {
   readonly name: string;
   readonly store: Store;
   readonly sweeper: Sweeper;
+  readonly journal: Journal;
   /**
    * A dead gateway gets no answer and no timer again. Requests that it has already sent still
    * arrive.
@@ -54,10 +57,12 @@ export class Gateway {
       segmentPrefix: "s",
       tuning: STORE_TUNING,
     });
+    this.journal = new Journal({ store: "s", index: this.#index("journal"), ...shared, tuning: JOURNAL_TUNING });
     this.sweeper = startSweeper({
       index: this.#index("sweeper"),
       ...shared,
       placements: this.store.placements,
+      allowsReclaim: () => this.journal.allowsReclaim(),
       reclaimDelayMs: RECLAIM_DELAY_MS,
       tuning: { ...SWEEPER_TUNING, compactionKeyBytes: dice.pick([200, 1000, 1e6]) },
     });
@@ -65,7 +70,7 @@ export class Gateway {
 
   /** Stops the gateway in the way that the process does on SIGTERM. */
   async stop(): Promise<void> {
-    await this.sweeper.close();
+    await Promise.all([this.journal.close(), this.sweeper.close()]);
     await this.store.close();
   }
 
@@ -92,7 +97,7 @@ export class Gateway {
     }).then((answer) => answer());
   }
 
-  #index(sender: Sender): Index {
+  #index(sender: Sender): Index & IndexFeed {
     const world = this.#world;
     const call = <T>(effect: () => T): Promise<T> =>
       this.#call(() => {
@@ -113,6 +118,7 @@ export class Gateway {
         const isRacy = batch.remove.some((key) => key.startsWith(PREFIX.object));
         return stalled(isRacy, () => this.#commit(sender, batch));
       },
+      changes: (after) => call(() => world.index.changesNow(after, this.#dice.pick([5, 1000]))),
       close: () => Promise.resolve(),
     };
   }
@@ -126,17 +132,17 @@ export class Gateway {
     if (fate === "applied") outcomeOf(apply);
     if (fate === "late") {
       // A late batch waits in a socket or the log of the index's pods, so it is lost with them.
-      const { era } = world.history;
+      const { history } = world.index.head;
       world.time.after(this.#dice.int(1, 8000), () => {
-        if (world.history.era === era) outcomeOf(apply);
+        if (world.index.head.history === history) outcomeOf(apply);
       });
     }
     throw new IndexError("OUTCOME_UNKNOWN", "the answer was lost");
   }
 
-  #segments(): MemorySegments {
+  #segments(): MemoryRecordSegments {
     const world = this.#world;
-    const segments = new MemorySegments(world.disks);
+    const segments = new MemoryRecordSegments(world.disks);
     segments.gate = (call, effect) =>
       this.#call(() => {
         const fails = this.#dice.chance(world.weather.disk);

@@ -46,6 +46,8 @@ export class History {
   readonly #calls: Call[] = [];
   /** For each era, the first tick after its initial values. */
   readonly #starts = [0];
+  /** The eras in which a recovery fills the index step by step. Their calls are not checked. */
+  readonly #partial = new Set<number>();
   #ticks = 0;
 
   /** A call that is never finished may take effect at any time, or never. */
@@ -67,10 +69,15 @@ export class History {
     this.#starts.push(this.#tick());
   }
 
+  beginPartialEra(): void {
+    this.beginEra([]);
+    this.#partial.add(this.era);
+  }
+
   /** The violations. A write that spans eras may take effect in each of them. */
   check(): readonly string[] {
     const operations = this.#starts.flatMap((start, era) =>
-      this.#calls
+      (this.#partial.has(era) ? [] : this.#calls)
         .filter((call) => call.era <= era && era <= call.lastEra && !call.isVoid)
         .filter(({ input, told }) => told !== undefined || input.kind === "write")
         .map(({ client, key, input, callAt, told }, at) => {

@@ -1,3 +1,4 @@
+import { parseJournalVolumeName } from "#api/workload/s3/s3-journal.ts";
 import {
   BUCKET,
   type Chunk,
@@ -78,6 +79,7 @@ export class Judge {
 
   beforeSegmentCall({ kind, name }: SegmentCall): void {
     const world = this.#world;
+    if (parseJournalVolumeName(name) !== undefined) return;
     const volume = world.disks.volumes.get(name);
     if (kind === "create" && !this.#recorded.has(name)) {
       world.violate("recorded", `${name} is created before the index has its name`);
@@ -87,6 +89,15 @@ export class Judge {
       world.violate("recorded", `${name} is written before the index has its id`);
     }
     if (kind === "remove" && volume.chunks.size > 0) this.#removing(name);
+  }
+
+  /** Checks that a recovery has sealed every segment. */
+  recovered(): void {
+    for (const { key, value } of this.#world.index.entries(PREFIX.segment)) {
+      const name = key.slice(PREFIX.segment.length);
+      if (!this.#usedMs.has(name)) this.#usedMs.set(name, this.#world.wallMs);
+      if (SEGMENT.decode(value).state !== "sealed") this.#world.violate("open", `${key} is open`);
+    }
   }
 
   /** Checks the restored index, and returns the ETag of each object. */

@@ -1,5 +1,6 @@
 // The conditions that must hold once faults and requests have ended and the sweeper has had time to
 // run.
+import { parseJournalVolumeName } from "#api/workload/s3/s3-journal.ts";
 import {
   needsPart,
   OBJECT,
@@ -14,6 +15,7 @@ import {
   USAGE,
   usageKey,
 } from "#workloads/core/s3/layout/entries.ts";
+import { WRITER, WRITER_KEY } from "#workloads/s3/journal/state.ts";
 import { CHUNK_ALIGNMENT_BYTES } from "#workloads/s3/segments/port.ts";
 import { REPORT, REPORT_KEY } from "#workloads/s3/sweeper/records.ts";
 
@@ -21,9 +23,28 @@ import { chunksOf } from "./judge.ts";
 import { SEGMENT_BYTES } from "./tuning.ts";
 import type { World } from "./world.ts";
 
+/** Two checkpoints with their changes, and the reserve. */
+const JOURNAL_VOLUMES_MAX = 24;
+
 /** Lists the conditions that do not hold yet, as violations. */
 export function unrest(world: World): readonly string[] {
-  return [...garbage(world), ...usage(world), ...segments(world)];
+  return [...journal(world), ...garbage(world), ...usage(world), ...segments(world)];
+}
+
+function* journal({ index, disks }: World): Generator<string> {
+  const value = index.getNow(WRITER_KEY);
+  if (value === undefined) return yield "journal: the index is not recovered, or has no writer";
+  const { position, problem, brokenAt, claimedBytes } = WRITER.decode(value).state;
+  const trouble = problem ?? brokenAt ?? claimedBytes;
+  if (trouble !== undefined || position.history !== index.head.history) {
+    yield `journal: ${Buffer.from(value).toString()}`;
+  }
+  const names = [...disks.volumes.keys()].filter(isOfJournal);
+  if (names.length > JOURNAL_VOLUMES_MAX) yield `journal: ${names.join()} stay`;
+}
+
+function isOfJournal(name: string): boolean {
+  return parseJournalVolumeName(name) !== undefined;
 }
 
 function* garbage({ index, gateways }: World): Generator<string> {
@@ -60,7 +81,7 @@ function* usage({ index }: World): Generator<string> {
 function* segments({ index, disks, gateways }: World): Generator<string> {
   const chunks = index.entries().flatMap(({ key, value }) => chunksOf(key, value));
   const ids = gateways.map(({ store }) => store.placements.gatewayId);
-  const unknown = new Set(disks.volumes.keys());
+  const unknown = new Set([...disks.volumes.keys()].filter((name) => !isOfJournal(name)));
   let [sealedBytes, liveBytes] = [0, 0];
   for (const { key, value } of index.entries(PREFIX.segment)) {
     const name = key.slice(PREFIX.segment.length);

@@ -7,7 +7,7 @@ import type { SimTime } from "../volume/sim-time.ts";
 import type { History } from "./history.ts";
 
 /** Which part of a gateway sends a batch. */
-export type Sender = "store" | "sweeper";
+export type Sender = "store" | "sweeper" | "journal";
 
 /** The probability of each small fault, per call. */
 export interface Weather {

@@ -6,7 +6,7 @@ import { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
 
 import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
 import { BUCKETS, Clients } from "./clients.ts";
-import { FAULTS, settingsOf } from "./faults.ts";
+import { DISASTER, type Fault, FAULTS, settingsOf } from "./faults.ts";
 import { unrest } from "./rest.ts";
 import { SEGMENT_BYTES } from "./tuning.ts";
 import type { Weather } from "./scene.ts";
@@ -29,7 +29,10 @@ const WEATHERS: readonly Weather[] = [
   { ...CALM, stall: 0.6 },
 ];
 
-/** Runs one seed. In every fifth the disks stay nearly full to the end, and no gateway fails. */
+/**
+ * Runs one seed. In every fifth the disks stay nearly full to the end, no gateway fails, and the
+ * disaster follows when the store is at rest. In the others it strikes at a random time.
+ */
 export async function simulate(options: SeedOptions): Promise<SeedReport> {
   const { seed, steps = STEPS, traceAll: isTraced = false } = options;
   if (options.bug !== undefined) throw new Error("this simulation has no bugs; see hack/mutants");
@@ -44,16 +47,22 @@ export async function simulate(options: SeedOptions): Promise<SeedReport> {
   world.weather = staysFull ? { ...CALM, slow: 0.02 } : dice.pick(WEATHERS);
   const clients = new Clients(world, dice.fork());
   for (let one = 0; one < CLIENTS; one += 1) void clients.work(time.nowMs + steps * STEP_MS);
+  world.isHealthy = disks.capacityBytes === Infinity && world.weather.slow < 0.02;
+  if (!staysFull) void strikeDisaster(world, dice.fork(), dice.int(0, steps * STEP_MS + 3000));
   for (let step = 0; step < steps; step += 1) {
     const endMs = time.nowMs + STEP_MS;
     await time.run(time.nowMs + dice.int(0, STEP_MS));
-    if (!staysFull) strike(world, dice);
+    if (!staysFull) strike(world, dice, dice.weighted(FAULTS));
     await time.run(endMs);
   }
   world.weather = CALM;
   if (!staysFull) disks.capacityBytes = Infinity;
   await time.run(time.nowMs + DRAIN_MS);
   await comeToRest(world, clients);
+  if (staysFull && strike(world, dice, DISASTER)) {
+    await time.run(time.nowMs + REST_MS, () => !world.isRecovering);
+    if (world.isRecovering) world.violate("recovery", "a full store is not recovered");
+  }
   const { counts: faults, lines: trace } = world;
   const hash = createHash("sha256").update(JSON.stringify([time.nowMs, faults]));
   for (const { key, value } of world.index.entries()) hash.update(key).update(value);
@@ -73,16 +82,24 @@ async function install(world: World, dice: Dice): Promise<void> {
   await world.time.run(1500);
 }
 
-/** Half of the faults aim at the sweeper. */
-function strike(world: World, dice: Dice): void {
+async function strikeDisaster(world: World, dice: Dice, delayMs: number): Promise<void> {
+  await world.time.sleep(delayMs);
+  while (!strike(world, dice, DISASTER)) await world.time.sleep(dice.int(1, 1000));
+}
+
+/** Most faults aim at the sweeper or at the writer of the journal. */
+function strike(world: World, dice: Dice, fault: Fault): boolean {
   const { gateways } = world;
-  if (gateways.length === 0) return;
+  if (gateways.length === 0) return false;
   const elected = gateways.find(({ sweeper }) => sweeper.stats().isElected);
-  const gateway = (dice.chance(0.5) ? elected : undefined) ?? dice.pick(gateways);
-  const fault = dice.weighted(FAULTS);
-  if (!fault.strike(world, gateway, dice)) return;
+  const writer = gateways.find(({ journal }) => journal.isWriter);
+  const any = dice.pick(gateways);
+  const gateway = dice.pick([elected ?? any, elected ?? any, writer ?? any, any]);
+  if (!fault.strike(world, gateway, dice)) return false;
+  world.isHealthy = false;
   world.count(fault.name);
   world.note(() => `fault ${fault.name} at ${gateway.name}`);
+  return true;
 }
 
 async function comeToRest(world: World, clients: Clients): Promise<void> {
@@ -110,6 +127,11 @@ async function comeToRest(world: World, clients: Clients): Promise<void> {
 /** The {@link Suite} of the S3 simulation. */
 export const suite: Suite = {
   faultsPerThousand: {
+    disaster: 1000,
+    "disaster-while-healthy": 15,
+    recovered: 1000,
+    damage: 50,
+    "feed-lost": 120,
     crash: 500,
     stop: 150,
     pause: 700,

@@ -1,7 +1,9 @@
 // Sizes and times so small that one seed sees many segments, sweeps and reclaims.
+import type { JournalTuning } from "#workloads/s3/journal/index.ts";
 import { CHUNK_ALIGNMENT_BYTES } from "#workloads/s3/segments/port.ts";
 import type { StoreTuning } from "#workloads/s3/store/index.ts";
 import type { SweeperSettings } from "#workloads/s3/sweeper/index.ts";
+import { RECORD_BYTES } from "#workloads/s3/testing/memory-records.ts";
 
 /** Two clocks differ by at most this. */
 export const SKEW_MS = 400;
@@ -45,3 +47,16 @@ export const SWEEPER_TUNING = {
   uploadAgeMs: 15_000,
   pageEntries: 6,
 } satisfies Partial<SweeperSettings>;
+
+/** A volume holds a few records, so that one seed sees many volumes and checkpoints. */
+export const JOURNAL_TUNING = {
+  beatMs: 500,
+  idleMs: 1500,
+  resignMs: 6000,
+  upkeepMs: 1500,
+  verifyMs: 4000,
+  releaseMs: 2000,
+  starvedMs: 40_000,
+  unitBytes: 3 * RECORD_BYTES,
+  pageEntries: 10,
+} satisfies Partial<JournalTuning>;

@@ -6,6 +6,7 @@ import { MemoryIndex } from "#workloads/s3/testing/memory-index.ts";
 import { MemoryDisks, type SegmentCall } from "#workloads/s3/testing/memory-segments.ts";
 
 import { SimTime } from "../volume/sim-time.ts";
+import { Chronicle } from "./chronicle.ts";
 import { Gateway } from "./gateway.ts";
 import { History } from "./history.ts";
 import { Judge } from "./judge.ts";
@@ -23,6 +24,7 @@ export class World implements Scene {
   readonly disks = new MemoryDisks();
   readonly history = new History();
   readonly judge = new Judge(this);
+  readonly chronicle = new Chronicle(this);
   /** The gateways that accept requests. */
   readonly gateways: Gateway[] = [];
   /** The bytes that belong to each ETag, as text. Every write has an ETag of its own. */
@@ -36,6 +38,10 @@ export class World implements Scene {
   backup: { readonly startMs: number; readonly entries: readonly IndexEntry[] } | undefined;
   /** True from the loss of the index until its restore. */
   isIndexLost = false;
+  /** True from a disaster until a recovery has written the marker. */
+  isRecovering = false;
+  /** True until the first large fault, and only in a seed whose disks neither fail nor fill. */
+  isHealthy = false;
   readonly #dice: Dice;
   readonly #isTraced: boolean;
   #started = 0;
@@ -76,7 +82,13 @@ export class World implements Scene {
     const before = new Map([...keys].map((key) => [key, this.index.getNow(key)]));
     const outcome = this.index.commitNow(batch);
     this.note(() => `${gateway} ${sender}: ${tell(batch, outcome)}`);
-    if (outcome.committed) this.judge.committed(sender, batch, before);
+    if (!outcome.committed) return outcome;
+    if (this.isRecovering && sender === "journal") {
+      if (this.index.getNow(STORE_KEY) !== undefined) this.#recovered();
+      return outcome;
+    }
+    this.judge.committed(sender, batch, before);
+    if (!this.isIndexLost) this.chronicle.committed(before);
     return outcome;
   }
 
@@ -117,7 +129,31 @@ export class World implements Scene {
       this.isIndexLost = false;
       this.note(() => "the index is restored");
       this.history.beginEra(this.judge.restored());
+      this.chronicle.filled();
     });
+  }
+
+  /** Empties the index, and asks any gateway for a recovery, again and again as the operator does. */
+  async destroyIndex(): Promise<void> {
+    if (this.isHealthy) this.count("disaster-while-healthy");
+    this.chronicle.lost(this.isHealthy);
+    [this.isIndexLost, this.isRecovering] = [true, true];
+    this.index.restore([]);
+    this.history.beginPartialEra();
+    for (const { era } = this.history; ; ) {
+      await this.time.sleep(this.#dice.int(1, 1500));
+      if (era !== this.history.era) return;
+      if (this.gateways.length > 0) void this.#dice.pick(this.gateways).journal.recover({});
+    }
+  }
+
+  #recovered(): void {
+    [this.isIndexLost, this.isRecovering] = [false, false];
+    this.count("recovered");
+    this.chronicle.judgeRecovery();
+    this.chronicle.filled();
+    this.judge.recovered();
+    this.history.beginEra(this.judge.restored());
   }
 }
 
