@@ -138,8 +138,7 @@ export class Follower {
     const isBusy = this.#current !== undefined && atMs - this.#created.atMs < tuning.verifyMs;
     const byRate = Math.min(GROWTH_MAX * leastBytes, this.#created.bytes * (isBusy ? 2 : 0.5));
     const bySize = Math.max(leastBytes, (state.checkpoints.at(-1)?.bytes ?? 0) / 8);
-    const bytes = state.claimedBytes === undefined ? Math.max(bySize, byRate) : bySize;
-    const volume = await createWithRoom(this.#tenure, "changes", bytes);
+    const volume = await createWithRoom(this.#tenure, "changes", Math.max(bySize, byRate), bySize);
     this.#created = { bytes: volume.writer.sizeBytes, atMs };
     return volume;
   }

@@ -18,13 +18,17 @@ const SURPLUS = 4;
 /** The attempts to get the room of removed volumes, spread over `releaseMs`. */
 const RELEASE_ATTEMPTS = 10;
 
-/** Creates a volume, a smaller one if space is short, and from the reserve if need be. */
+/**
+ * Creates a volume, a smaller one if space is short, and from the reserve if need be. During a
+ * claim, it asks for `frugalBytes`.
+ */
 export async function createWithRoom(
   tenure: Tenure,
   role: JournalRole,
   bytes: number,
+  frugalBytes = bytes,
 ): Promise<OpenVolume> {
-  const create = (): Promise<OpenVolume> => createLargest(tenure, role, bytes);
+  const create = (): Promise<OpenVolume> => createLargest(tenure, role, tenure.state.claimedBytes === undefined ? bytes : frugalBytes);
   try {
     return await create();
   } catch (cause: unknown) {
