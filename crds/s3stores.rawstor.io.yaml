@@ -379,6 +379,14 @@ spec:
                         !has(self.backup))"
                       message: "journal needs from: Journal"
                       fieldPath: .restore.journal
+                passphraseChange:
+                  description: "Any label, such as a date. Each new value restarts the gateways one by one, and
+                    changes the passphrase of policy.encryption: from the entry key.previous to the
+                    entry key, or likewise for the entry that secretRef names. The condition
+                    PassphraseChanged reports it. Default: no change."
+                  type: string
+                  minLength: 1
+                  maxLength: 63
                 policy:
                   description: How new segments are stored. A change leaves existing segments as they are.
                   type: object
@@ -394,7 +402,7 @@ spec:
                       type: object
                       properties:
                         secretRef:
-                          description: Secret with the passphrase. Objects are unreadable without it, so it must never change.
+                          description: Secret with the passphrase. Objects are unreadable without it; see passphraseChange.
                           type: object
                           properties:
                             key:

@@ -97,7 +97,7 @@ export const REDUNDANT = "Redundant";
 export const MOUNT_FAILED = "MountFailed";
 /** RawstorVolume: its exports answer. */
 export const EXPORTED = "Exported";
-/** RawstorVolume, only with `spec.passphraseChange`: the previous passphrase can be discarded. */
+/** RawstorVolume and S3Store, with `spec.passphraseChange`: the old passphrase can be discarded. */
 export const PASSPHRASE_CHANGED = "PassphraseChanged";
 
 /** S3Store: the last backup of its index is good. */

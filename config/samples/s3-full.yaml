@@ -20,6 +20,7 @@ spec:
     compression: Zstd
     encryption:
       secretRef: { name: s3-passphrase, key: passphrase }
+  passphraseChange: "2030-01"
   reclaimDelaySeconds: 7200
   index:
     storageClassName: local-ssd

@@ -5,6 +5,7 @@ export const STORE_SERVED: readonly string[] = [
   "allowedNamespaces",
   "domains",
   "index",
+  "passphraseChange",
   "policy",
   "reclaimDelaySeconds",
   "replicas",

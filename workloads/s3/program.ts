@@ -72,6 +72,7 @@ export async function startGateway(
     index,
     store,
     journal,
+    passphrase: running.passphrase,
     secretOf,
     log,
   });

@@ -2,10 +2,10 @@
 import type { Logger } from "#api/base/index.ts";
 
 import type { Index } from "./index/port.ts";
-import type { Journal } from "./journal/index.ts";
+import { type Journal, journalKeyCheck } from "./journal/index.ts";
 import type { Segments } from "./segments/port.ts";
-import type { Store } from "./store/index.ts";
-import { openStore } from "./store/index.ts";
+import type { PassphraseChange, Store } from "./store/index.ts";
+import { loadKeysOnDemand, openStore, startPassphraseChange } from "./store/index.ts";
 import type { Sweeper } from "./sweeper/index.ts";
 import { startSweeper } from "./sweeper/index.ts";
 
@@ -26,6 +26,7 @@ export interface RunningStore {
   readonly store: Store;
   readonly sweeper: Sweeper;
   readonly journal?: Journal | undefined;
+  readonly passphrase?: PassphraseChange | undefined;
   /** Seals the open segments. Writes that still run fail. */
   close(): Promise<void>;
 }
@@ -33,13 +34,15 @@ export interface RunningStore {
 /** Starts the store and the sweeper. The index may still be empty or down. */
 export function runStore({ name, journal, ...options }: RunningStoreOptions): RunningStore {
   const { index, segments, log } = options;
+  loadKeysOnDemand({ index, segments });
+  const passphrase = startPassphraseChange({ index, segments, journalKeyCheck });
   const store = openStore({ index, segments, log, segmentPrefix: name });
   const allowsReclaim = async (): Promise<boolean> => (await journal?.allowsReclaim()) ?? true;
   const sweeper = startSweeper({ ...options, placements: store.placements, allowsReclaim });
   const close = async (): Promise<void> => {
-    await Promise.all([journal?.close(), sweeper.close()]);
+    await Promise.all([journal?.close(), sweeper.close(), passphrase.close()]);
     await store.close();
     await Promise.all([segments.close(), index.close()]);
   };
-  return { index, store, sweeper, journal, close };
+  return { index, store, sweeper, journal, passphrase, close };
 }

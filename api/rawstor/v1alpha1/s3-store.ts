@@ -108,6 +108,15 @@ export interface S3StoreSpec {
   /** How new segments are stored. A change leaves existing segments as they are. */
   readonly policy?: SegmentPolicy;
   /**
+   * Any label, such as a date. Each new value restarts the gateways one by one, and changes the
+   * passphrase of policy.encryption: from the entry key.previous to the entry key, or likewise for
+   * the entry that secretRef names. The condition PassphraseChanged reports it. Default: no change.
+   *
+   * @minLength 1
+   * @maxLength 63
+   */
+  readonly passphraseChange?: string;
+  /**
    * Least time for which an unused segment is kept. A download that takes longer can fail if its
    * object is deleted or moved. Default 3600.
    *
@@ -174,7 +183,7 @@ export interface SegmentRedundancy {
 
 /** Encryption by the gateways. */
 export interface SegmentEncryption {
-  /** Secret with the passphrase. Objects are unreadable without it, so it must never change. */
+  /** Secret with the passphrase. Objects are unreadable without it; see passphraseChange. */
   readonly secretRef: EncryptionSecretRef;
 }
 

@@ -49,6 +49,16 @@ export interface S3StoreReport {
   readonly journal?: S3JournalReport;
   /** Present only while the index is Empty. */
   readonly recovery?: S3RecoveryReport;
+  /** Present if the gateway was started with a request to change the passphrase. */
+  readonly passphraseChange?: S3PassphraseReport;
+}
+
+/** The state of a change of the passphrase. */
+export interface S3PassphraseReport {
+  /** The value of `spec.passphraseChange`. */
+  readonly id: string;
+  /** Why the previous passphrase must be kept; absent if it may be discarded. */
+  readonly pending?: string;
 }
 
 /** The result of a scan of the whole index. */

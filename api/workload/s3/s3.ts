@@ -71,6 +71,8 @@ export interface S3SegmentsConfig {
   readonly policy: StoragePolicy;
   /** File with the passphrase; present exactly if the policy has encryption. */
   readonly passphraseFile?: string;
+  /** Asks for a change from the passphrase beside that file, with the suffix ".previous". */
+  readonly passphraseChange?: string;
   /** host:port of mds, the token for it, and the clients' certificate. */
   readonly mds: {
     readonly address: string;

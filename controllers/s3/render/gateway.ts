@@ -11,6 +11,7 @@ import {
   mdsPorts,
   mdsTls,
 } from "#api/workload/rawstor/mds.ts";
+import { PREVIOUS_SUFFIX } from "#api/workload/rawstor/volume/volume-passphrase.ts";
 import { collectionNames, memberAddresses } from "#api/workload/oaas/programs/odgm-names.ts";
 import type { S3GatewayConfig } from "#api/workload/s3/s3.ts";
 import {
@@ -138,6 +139,7 @@ function configOf(store: string, spec: S3StoreSpec, defaults: StoreDefaults): S3
       namespace: S3_NAMESPACE,
       policy: { ...policy, redundancy: { ...policy.redundancy, copies } },
       passphraseFile: policy.encryption && `${FOLDERS.passphrase}/${PASSPHRASE_FILE}`,
+      passphraseChange: policy.encryption && spec.passphraseChange,
       mds: {
         address: `rawstor-mds.${defaults.namespace}.svc:${mdsPorts.grpc}`,
         tokenFile: MDS_TOKEN_FILE,
@@ -168,9 +170,13 @@ function volumesOf(store: string, { tls, policy }: S3StoreSpec): readonly Gatewa
   ];
   if (tls !== undefined) volumes.push(secret("tls", tls.secretRef.name));
   if (policy?.encryption !== undefined) {
-    const { name: secretName, key = S3_STORE_DEFAULTS.passphraseKey } = policy.encryption.secretRef;
-    const items = [{ key, path: PASSPHRASE_FILE }];
-    volumes.push({ name: "passphrase", secret: { secretName, defaultMode, items } });
+    const { name, key = S3_STORE_DEFAULTS.passphraseKey } = policy.encryption.secretRef;
+    const itemsOf = (suffix: string) => [{ key: key + suffix, path: PASSPHRASE_FILE + suffix }];
+    const sources = [
+      { secret: { name, items: itemsOf("") } },
+      { secret: { name, items: itemsOf(PREVIOUS_SUFFIX), optional: true } },
+    ];
+    volumes.push({ name: "passphrase", projected: { defaultMode, sources } });
   }
   return volumes;
 }

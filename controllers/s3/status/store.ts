@@ -10,6 +10,7 @@ import { counted, oneLine, podTrouble, present, refusedPods } from "#controllers
 import type { Trouble } from "../plan/model.ts";
 import { conditionOf, storeEndpoint, storeNames, timeOf } from "../plan/model.ts";
 import type { ObservedStore, StorePlan } from "../plan/store.ts";
+import { passphraseConditions } from "./passphrase.ts";
 import type { PassOutcome } from "./ready.ts";
 import { conditionFor, readyConditions, troubleOf } from "./ready.ts";
 import { foreignJournals, lostIndex, recoveredOf, recoveryConditions } from "./recovery.ts";
@@ -52,6 +53,7 @@ export function storeStatus(
       redundantCondition(observed),
       ...recoveryConditions(observed, data),
       backedUp,
+      ...passphraseConditions(observed),
     ],
   };
 }

@@ -51,6 +51,7 @@ export const STORED_FORMATS: readonly string[] = [
   "api/workload/rawstor/volume/immutable-volume.ts",
   "workloads/core/s3/layout",
   ...inFolder("workloads/rawstor/immutable", "record-frame", "root-keys"),
+  ...inFolder("workloads/rawstor/immutable", "chunk-cipher", "passphrase-forms", "wrapped-root"),
   ...inFolder("workloads", "rawstor/immutable/chunk-codec", "s3/segments/folder-segments"),
   "workloads/mds/reconstruct/stored-fields.ts",
   ...inFolder("workloads/rawstor", "encryption/encrypted-device", "encryption/wrapped-key"),

@@ -26,14 +26,17 @@ const derivations = new SerialQueue();
 
 /** Generates a data key, and returns it with its stored form. */
 export async function createDataKey(
-  passphrase: string,
+  passphrase: string | Uint8Array,
 ): Promise<{ readonly dataKey: Uint8Array; readonly wrappedKey: string }> {
   const dataKey = randomBytes(XTS_KEY_BYTES);
   return { dataKey, wrappedKey: await wrapDataKey(dataKey, passphrase) };
 }
 
 /** The stored form of a data key, with a new salt and nonce. */
-export async function wrapDataKey(dataKey: Uint8Array, passphrase: string): Promise<string> {
+export async function wrapDataKey(
+  dataKey: Uint8Array,
+  passphrase: string | Uint8Array,
+): Promise<string> {
   const salt = randomBytes(SALT_BYTES);
   const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv("aes-256-gcm", await derive(passphrase, salt), nonce);
@@ -45,7 +48,7 @@ export async function wrapDataKey(dataKey: Uint8Array, passphrase: string): Prom
 /** The data key, or undefined if the passphrase is wrong. Throws RAWSTOR_KEY on malformed text. */
 export async function unwrapDataKey(
   wrappedKey: string,
-  passphrase: string,
+  passphrase: string | Uint8Array,
 ): Promise<Uint8Array | undefined> {
   const { salt, nonce, sealed } = parseWrappedKey(wrappedKey);
   const decipher = createDecipheriv("aes-256-gcm", await derive(passphrase, salt), nonce);
@@ -81,7 +84,7 @@ function checkOf(dataKey: Uint8Array): Buffer {
   return digest.subarray(0, CHECK_BYTES);
 }
 
-function derive(passphrase: string, salt: Uint8Array): Promise<Buffer> {
+function derive(passphrase: string | Uint8Array, salt: Uint8Array): Promise<Buffer> {
   return derivations.run(
     () =>
       new Promise((resolve, reject) => {

@@ -31,3 +31,21 @@ it.each([
   },
   60_000,
 );
+
+it("a stored wrapped key opens chunks of its random key and of the first passphrase", async () => {
+  const codec = await ChunkCodec.open({ passphrase: Buffer.from("secret") });
+  const check =
+    "w1:1:v1.R45inFaqwBIB-8AtwYJKGg.prEBRlt0ywGwHKY3.52hlQLDCFy8SDgl2hQAV3JkP_GQQXzlbC4kLrUuBQ2" +
+    "DzD2cPwMVl0ZLr5T-1l-J5w5UbRhRqTvbY4KvQpwUZxjkjDchiV18xsSa4xypYaOY.ejOC5y90tRre01cRzd54aA:h" +
+    "mSUlIeH3_fRi0DJA7V6V95uxs-irgZjfPrhGNIV3hPvl-54OVArZsrr77wQjcfJyGg8bTLkZQlPPn9akLsjp9yva3b" +
+    "UyzNgCiC2L8OV9fEJcJJUNqBo4wch7CTJdMWH:4MoLiF9k7JAT_XjXsjDIfXv7rrnHyrWhD4U9lY1jxM8";
+  expect(await codec.adoptKey(check)).toBe(true);
+  const chunks = [
+    [6, "nTaK2dJrwWoe7i8CmkPXZL5dgPApW0DJaxHmwfdPG86Q6mRwjVZ60xC7lKxdYTgqTLlMkMk="],
+    [10, "8zsw9Btxcwu7Y9lGJcww2FpK3TvAqqoCeuu5JrKysYzyO+RusA=="],
+  ] as const;
+  for (const [encoding, base64] of chunks) {
+    const chunk = await codec.decode(Buffer.from(base64, "base64"), { bytes: 5, encoding });
+    expect(Buffer.from(chunk).toString()).toBe("hello");
+  }
+}, 60_000);

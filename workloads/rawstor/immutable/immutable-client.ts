@@ -20,6 +20,7 @@ import { Appender } from "./appender.ts";
 import type { ChunkCodecOptions, StoredChunk } from "./chunk-codec.ts";
 import { ChunkCodec } from "./chunk-codec.ts";
 import { ChunkReader } from "./chunk-reader.ts";
+import type { KeyRing } from "./key-ring.ts";
 import { RecordAppender } from "./record-appender.ts";
 import { readFrames } from "./record-reader.ts";
 import type { ChunkRange, ReadBytes } from "./slice-table.ts";
@@ -71,6 +72,11 @@ export class ImmutableClient {
     const codec = await ChunkCodec.open(options);
     const { address, tlsFolder } = options.mds;
     return new ImmutableClient(options, codec, await dialMds(address, tlsFolder));
+  }
+
+  /** Undefined without encryption. */
+  get keys(): KeyRing | undefined {
+    return this.#codec.keys;
   }
 
   /** See `ChunkCodec.keyCheck`. */

@@ -32,12 +32,12 @@ export function chunkKeyOf(rootKey: Uint8Array, salt: Uint8Array): Uint8Array {
 
 /** Derives each key once, in the thread pool. */
 export class RootKeys {
-  readonly #passphrase: Uint8Array;
+  readonly passphrase: Uint8Array;
   /** The derived keys, by salt in hexadecimal. A failed derivation is removed. */
   readonly #cached = new Map<string, Promise<RootKey>>();
 
   constructor(passphrase: Uint8Array) {
-    this.#passphrase = passphrase;
+    this.passphrase = passphrase;
   }
 
   /** Derives a key with a new salt. */
@@ -60,7 +60,7 @@ export class RootKeys {
     const cached = this.#cached.get(hex);
     if (cached !== undefined) return cached;
     const deriving = new Promise<RootKey>((resolve, reject) => {
-      scrypt(this.#passphrase, hex === "" ? FIXED_SALT : salt, 32, SCRYPT, (cause, key) => {
+      scrypt(this.passphrase, hex === "" ? FIXED_SALT : salt, 32, SCRYPT, (cause, key) => {
         if (cause !== null) {
           this.#cached.delete(hex);
           reject(cause);

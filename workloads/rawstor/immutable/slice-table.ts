@@ -93,7 +93,7 @@ export async function readSlices(
   const expected = digests.subarray(first * digestBytes, after * digestBytes);
   if (!digestsOf(slices, slicing).equals(expected)) throw damaged("does not match the bytes");
   const wanted = slices.subarray(headerBytes + start - from, headerBytes + end - from);
-  return headerBytes === 0 ? wanted : await codec.decryptAt(header, wanted, start);
+  return headerBytes === 0 ? wanted : await codec.decryptAt(place.encoding, header, wanted, start);
 }
 
 async function decodeTable(

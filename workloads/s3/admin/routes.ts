@@ -10,7 +10,10 @@ import { readBackups, readSweepReport, recordBackups } from "../sweeper/index.ts
 import { BadRequest, parseBody } from "./bodies.ts";
 
 /** The parts of the store that the routes use. */
-export interface Administered extends Pick<RunningStore, "index" | "store" | "journal"> {
+export interface Administered extends Pick<
+  RunningStore,
+  "index" | "store" | "journal" | "passphrase"
+> {
   readonly secretOf: (accessKeyId: string) => string;
 }
 
@@ -108,7 +111,12 @@ async function timelyReportOf(target: Administered): Promise<S3StoreReport> {
   return await Promise.race([reportOf(target), late]).finally(() => clearTimeout(timer));
 }
 
-async function reportOf({ index, journal, store }: Administered): Promise<S3StoreReport> {
+async function reportOf({
+  index,
+  journal,
+  passphrase,
+  store,
+}: Administered): Promise<S3StoreReport> {
   const status = await store.admin.status();
   const recovery = status.index === "Empty" ? await journal?.recoveryReport() : undefined;
   if (status.index !== "Ready") return { ...status, ...(recovery && { recovery }) };
@@ -117,9 +125,11 @@ async function reportOf({ index, journal, store }: Administered): Promise<S3Stor
     readSweepReport(index),
     store.admin.anyWriteProblem(),
   ]);
+  const passphraseChange = passphrase?.report();
   return {
     index: "Ready",
     ...(writeProblem !== undefined && { writeProblem }),
+    ...(passphraseChange && { passphraseChange }),
     ...(backups && { backups }),
     ...(scan && { scan }),
     ...(journal && { journal: await journal.report() }),

@@ -3,6 +3,8 @@
 // name and records it before the segment exists. The id distinguishes a segment from a later one of
 // the same name.
 import { PlatformError } from "#api/base/index.ts";
+
+import type { SegmentKeys } from "./key-port.ts";
 import type { ChunkRange } from "#workloads/rawstor/immutable/slice-table.ts";
 
 export type { ChunkRange };
@@ -79,6 +81,8 @@ export interface SegmentWriter {
 export interface Segments {
   /** Identifies the key of new chunks; undefined without encryption. It may be stored. */
   readonly keyCheck?: string | undefined;
+  /** Undefined without encryption, and where the passphrase cannot change. */
+  readonly keys?: SegmentKeys | undefined;
   /** Takes over the key of another gateway's `keyCheck`. False if the passphrases differ. */
   adoptKey(keyCheck: string): Promise<boolean>;
   /**

@@ -1,8 +1,6 @@
 // Segments as RawstorVolumes of mode Immutable, so that they heal, drain and are scrubbed like any
 // volume. Appends and reads need only the targets and, at times, mds; the other calls also need the
 // Kubernetes API.
-import { readFile } from "node:fs/promises";
-
 import type { Logger } from "#api/base/index.ts";
 import { assert, errorMessage } from "#api/base/index.ts";
 import { effectivePolicy } from "#api/rawstor/v1alpha1/index.ts";
@@ -12,11 +10,13 @@ import type { Appender, ImmutableClientOptions } from "#workloads/rawstor/index.
 import { ImmutableClient } from "#workloads/rawstor/index.ts";
 
 import { recordingFirstAppend } from "./first-append.ts";
+import { readPassphrases } from "./passphrase-files.ts";
 import type { ChunkPlace, SegmentInfo, SegmentRef, SegmentWriter } from "./port.ts";
 import { type ChunkRange, SegmentError } from "./port.ts";
 import type { RecordSegments, RecordWriter } from "./record-port.ts";
 import type { SegmentVolume, SegmentVolumesOptions } from "./segment-volumes.ts";
 import { idOf, isMarkedSealed, SegmentVolumes } from "./segment-volumes.ts";
+import { VolumeKeys } from "./volume-keys.ts";
 import { assertSize, segmentErrorOf, translated, Writers } from "./writers.ts";
 
 const ALLOCATION_MS = 60_000;
@@ -28,6 +28,7 @@ export interface VolumeSegmentsOptions
     Pick<ImmutableClientOptions, "mds" | "node" | "timeoutMs" | "connectionsMax"> {
   /** The file with the passphrase; present exactly if the policy has encryption. */
   readonly passphraseFile?: string;
+  readonly passphraseChange?: string;
   readonly log: Logger;
 }
 
@@ -36,13 +37,15 @@ export async function openVolumeSegments(options: VolumeSegmentsOptions): Promis
   const { passphraseFile, policy } = options;
   const { compression, encrypted } = effectivePolicy(policy);
   assert(encrypted === (passphraseFile !== undefined), "a passphrase comes with policy.encryption");
-  const passphrase = passphraseFile === undefined ? undefined : await readFile(passphraseFile);
+  const passphrase =
+    passphraseFile === undefined ? undefined : () => readPassphrases(passphraseFile);
   const compress = compression === "Zstd";
   const client = await ImmutableClient.open({ ...options, compress, passphrase });
-  return new VolumeSegments(new SegmentVolumes(options), client, options.log);
+  return new VolumeSegments(new SegmentVolumes(options), client, options);
 }
 
 class VolumeSegments implements RecordSegments {
+  readonly keys: VolumeKeys | undefined;
   readonly #volumes: SegmentVolumes;
   readonly #client: ImmutableClient;
   readonly #log: Logger;
@@ -50,10 +53,11 @@ class VolumeSegments implements RecordSegments {
   /** Aborted by `close`, which ends the creations that wait for the operator. */
   readonly #closing = new AbortController();
 
-  constructor(volumes: SegmentVolumes, client: ImmutableClient, log: Logger) {
+  constructor(volumes: SegmentVolumes, client: ImmutableClient, options: VolumeSegmentsOptions) {
     this.#volumes = volumes;
     this.#client = client;
-    this.#log = log;
+    this.#log = options.log;
+    this.keys = client.keys && new VolumeKeys(client.keys, options.passphraseChange, this);
   }
 
   get keyCheck(): string | undefined {
@@ -123,11 +127,15 @@ class VolumeSegments implements RecordSegments {
   }
 
   read({ name, id }: SegmentRef, place: ChunkPlace): Promise<Uint8Array> {
-    return translated("read", name, () => this.#client.read(id, place));
+    return this.#read(name, () => this.#client.read(id, place));
   }
 
   readRange({ name, id }: SegmentRef, place: ChunkPlace, range: ChunkRange): Promise<Uint8Array> {
-    return translated("read", name, () => this.#client.readRange(id, place, range));
+    return this.#read(name, () => this.#client.readRange(id, place, range));
+  }
+
+  #read(name: string, read: () => Promise<Uint8Array>): Promise<Uint8Array> {
+    return translated("read", name, () => this.keys?.withKey(read) ?? read());
   }
 
   seal(name: string): Promise<void> {

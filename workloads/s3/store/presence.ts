@@ -99,6 +99,7 @@ export class Presence {
         segments: this.#holder.held(id),
         short: this.#holder.isShort(),
         writeProblem: this.#holder.writeProblem(),
+        passphraseChange: this.#context.segments.keys?.changeId,
       };
       const own = [
         { key: STORE_KEY, equals: marker },

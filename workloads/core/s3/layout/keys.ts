@@ -18,7 +18,7 @@ export const PREFIX = {
 
 /** The marker of an initialized index. */
 export const STORE_KEY = "m/store";
-/** The check value of the passphrase, set before the first encrypted segment. It never changes. */
+/** With the passphrase, it gives the store's keys. Set before the first encrypted segment. */
 export const KEY_CHECK_KEY = "m/key-check";
 /**
  * This key is set while compaction finds no room for a segment. No other segment is created

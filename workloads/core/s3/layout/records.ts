@@ -96,6 +96,8 @@ export interface GatewayEntry {
   readonly short: boolean;
   /** Why the gateway can take no upload; absent if it can. */
   readonly writeProblem?: string | undefined;
+  /** The `spec.passphraseChange` with which the gateway was started. */
+  readonly passphraseChange?: string | undefined;
 }
 
 /** The usage of a bucket during the sweeper's last scan. */
