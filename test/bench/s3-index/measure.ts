@@ -10,7 +10,8 @@ const SAMPLE_MS = 500;
 
 const tenths = (value: number): number => Math.round(value * 10) / 10;
 
-function diskMiB(folder: string): number {
+/** The space that the files below a folder occupy. */
+export function diskMiB(folder: string): number {
   const blocks = readdirSync(folder, { recursive: true, encoding: "utf8" })
     .map((name) => statSync(join(folder, name), { throwIfNoEntry: false })?.blocks ?? 0)
     .reduce((sum, count) => sum + count, 0);
