@@ -91,7 +91,7 @@ export const DISK_FULL = "DiskFull";
 
 /** RawstorVolume: its chunks exist. */
 export const ALLOCATED = "Allocated";
-/** RawstorVolume: every chunk has all its copies. */
+/** RawstorVolume: every chunk has all its copies. S3Store, S3Bucket: no part lacks a replica. */
 export const REDUNDANT = "Redundant";
 /** RawstorVolume, only while true: its mount on the attached node returns I/O errors. */
 export const MOUNT_FAILED = "MountFailed";

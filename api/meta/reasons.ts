@@ -61,6 +61,7 @@ export const REASONS = {
   IndexEmpty: "IndexEmpty",
   NoBackup: "NoBackup",
   NotWritable: "NotWritable",
+  WrongPassphrase: "WrongPassphrase",
   ConversionBlocked: "ConversionBlocked",
   StorageFull: "StorageFull",
   StoreSuspect: "StoreSuspect",

@@ -11,6 +11,7 @@ spec:
     limits: { memory: 1Gi }
   tls:
     secretRef: { name: s3-server-tls }
+    only: true
   domains: [s3.example.com]
   policy:
     redundancy: { copies: 3, minCopies: 2 }
@@ -25,6 +26,7 @@ spec:
   index:
     storageClassName: local-ssd
     size: 20Gi
+    spread: Hard
     resources:
       requests: { cpu: 500m, memory: 2Gi }
       limits: { memory: 2Gi }
@@ -66,4 +68,5 @@ spec:
       maxAgeSeconds: 600
   quota: 100Gi
   expiryDays: 30
+  damagePage: 1
   deletionPolicy: Delete

@@ -21,6 +21,7 @@ import { fullTargets, leastDiskFree } from "./plan/full-disks.ts";
 import { sizeText } from "./plan/placement.ts";
 import type { Observed, ObservedMap, VolumePlan } from "./plan/plan.ts";
 import { DATA_DELETED, servedCopies, volumeIdOf, wasAllocated } from "./plan/plan.ts";
+import { suspectRangesOf } from "./plan/suspect-ranges.ts";
 
 /** The status fields, without those that the framework adds. */
 export type VolumeFields = Omit<RawstorVolumeStatus, "conditions" | "observedGeneration">;
@@ -89,6 +90,9 @@ function fieldsOf({ volume, map, places }: Observed): VolumeFields {
   const { totalBytes, doneBytes } = map.status?.work ?? {};
   const current = epoch === 0 ? 0 : servedCopies({ places }, map).length;
   const isWhole = current >= policy.copies;
+  const damage = servedCopies({ places }, map).map(
+    ({ target }) => places.find((one) => one.target === target)?.damage ?? [],
+  );
   return present({
     volumeId: volumeIdOf(volume),
     size: epoch === 0 ? undefined : canonicalQuantity(`${sizeBytes / KIB}Ki`),
@@ -102,6 +106,9 @@ function fieldsOf({ volume, map, places }: Observed): VolumeFields {
       lost: current === 0 && epoch > 0 ? 1 : 0,
     },
     sealed: isImmutable(map.spec) ? isSealed(map.spec) : undefined,
+    suspectRanges: isImmutable(map.spec)
+      ? suspectRangesOf({ id: volumeIdOf(volume), sizeBytes }, damage)
+      : undefined,
     node: attachmentOf(map.spec)?.node,
     diskFree: leastDiskFree(copies, places),
     rebuild:

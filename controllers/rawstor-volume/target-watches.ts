@@ -1,6 +1,7 @@
 // Decides which volumes are requeued when a target changes. Targets report their space every few
 // seconds while volumes heal, so each kind of change wakes only the affected volumes.
 import type { OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { OST_DAMAGE_LISTED_MAX } from "#api/workload/rawstor/ost.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { keyOf, watch } from "#controllers/runtime/index.ts";
@@ -38,6 +39,12 @@ export const targetWatches = [
     kind: TARGET,
     matters: differsIn(({ status }) => status?.damage),
     wakes: damagedVolumes,
+  }),
+  // A full list may leave out any volume of the target.
+  watch<OstTarget>({
+    kind: TARGET,
+    matters: differsIn(({ status }) => status?.damage?.length === OST_DAMAGE_LISTED_MAX),
+    wakes: volumesOn,
   }),
 ];
 

@@ -16,6 +16,7 @@ export const STORE_SERVED: readonly string[] = [
 /** Served fields of S3Bucket. */
 export const BUCKET_SERVED: readonly string[] = [
   "cors",
+  "damagePage",
   "deletionPolicy",
   "expiryDays",
   "quota",

@@ -7,9 +7,10 @@ import { ANNOTATIONS, conditions, LABELS, REASONS } from "#api/meta/index.ts";
 import type { OdgmBackup, OdgmCollection, OdgmRestore } from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_BACKUP, ODGM_COLLECTION, ODGM_RESTORE } from "#api/oaas/v1alpha1/index.ts";
 import type { RawstorVolume, S3Bucket, S3Key, S3Store } from "#api/rawstor/v1alpha1/index.ts";
-import { S3_BUCKET, S3_KEY, S3_STORE } from "#api/rawstor/v1alpha1/index.ts";
+import { isSegmentUnavailable, S3_BUCKET, S3_KEY, S3_STORE } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import type { S3BucketReport, S3StoreReport } from "#api/workload/s3/s3-admin.ts";
+import { parseJournalVolumeName } from "#api/workload/s3/s3-journal.ts";
 import { oneLine } from "#controllers/objects/index.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
@@ -48,6 +49,7 @@ export const INDEX_KINDS = {
 } as const;
 
 const DELETIONS_PER_PASS = 16;
+const PROBLEM_REASONS = { Index: REASONS.WaitingForData, Passphrase: REASONS.WrongPassphrase };
 
 /** The port, and the operator's own namespace. */
 export interface Surroundings {
@@ -67,6 +69,7 @@ export async function observeStore(
   const asked = await ask(pods.some(isReady) ? undefined : noPod, reader, () =>
     readStore(name, reader, around),
   );
+  const gatewayTroubles = await askUnready(pods, reader, around);
   // The caches are read after the gateway, so they have every S3Key whose key it has listed.
   const store = reader.get(STORES, { namespace: "", name });
   if (store === undefined) return undefined;
@@ -77,10 +80,9 @@ export async function observeStore(
   const index = { namespace, name: names.index };
   const record = { namespace: around.ownNamespace, name: names.record };
   const secrets = reader.list(KINDS.Secret, { namespace });
-  const claims = reader.list(KINDS.PersistentVolumeClaim, {
-    namespace,
-    labels: { [LABELS.component]: "odgm", [LABELS.instance]: names.index },
-  });
+  const labels = { [LABELS.component]: "odgm", [LABELS.instance]: names.index };
+  const claims = reader.list(KINDS.PersistentVolumeClaim, { namespace, labels });
+  const replicas = reader.list(KINDS.Pod, { namespace, labels });
   return {
     store,
     hasRecord: reader.get(KINDS.ConfigMap, record) !== undefined,
@@ -92,12 +94,36 @@ export async function observeStore(
     restore: reader.get(INDEX_KINDS.restores, index),
     deployment: reader.get(KINDS.Deployment, { namespace, name }),
     pods,
+    gatewayTroubles,
+    indexNodes: replicas.flatMap(({ spec }) => spec?.nodeName ?? []),
+    nodeCount: reader.list(KINDS.Node).length,
     ...observeSegments(name, reader),
     disks: observeDisks(name, reader),
     report,
     revokedKeys: asked.kind === "known" ? asked.value.ids.filter((id) => !wanted.has(id)) : [],
     deletions: asked.kind === "known" ? asked.value.deletions : [],
   };
+}
+
+/** The Service leads only to ready gateways, so the others are asked at their own addresses. */
+async function askUnready(
+  pods: readonly Live<Pod>[],
+  reader: Reader,
+  { port }: Surroundings,
+): Promise<readonly Trouble[]> {
+  const unready = pods.filter((pod) => isLiving(pod) && !isReady(pod));
+  const troubles = unready.map(async ({ metadata: { name }, status }): Promise<Trouble[]> => {
+    const address = status?.phase === "Running" ? status.podIP : undefined;
+    if (address === undefined) return [];
+    const asked = await ask(undefined, reader, () => port.admin.gateway(address, reader.signal));
+    const told = (reason: string, text: string): Trouble[] => [
+      { reason, message: `gateway ${name}: ${oneLine(text)}` },
+    ];
+    if (asked.kind === "unknown") return told(REASONS.WaitingForPods, asked.message);
+    const { problem } = asked.value;
+    return problem === undefined ? [] : told(PROBLEM_REASONS[problem.cause], problem.message);
+  });
+  return (await Promise.all(troubles)).flat();
 }
 
 async function readStore(
@@ -149,9 +175,9 @@ export async function observeBucket(
   // Read the deletion records first, because a record is removed only after its bucket.
   const deletions = deletionsOf(name, reader, around);
   const recorded = await ask(storeTrouble(name, store), reader, () =>
-    around.port.admin.bucket(name, key.name, reader.signal),
+    around.port.admin.bucket(name, key.name, reader.signal, bucket.spec.damagePage),
   );
-  return { bucket, forbidden: namespaceTrouble(store, key.namespace), deletions, recorded };
+  return { bucket, store, forbidden: namespaceTrouble(store, key.namespace), deletions, recorded };
 }
 
 /** Reads a key; undefined if the object is gone. */
@@ -186,13 +212,17 @@ export async function observeKey(
     secret: await kube.keySecret(objectKey, reader.signal),
     forbidden: namespaceTrouble(found, objectKey.namespace),
     hasStore: found !== undefined,
+    tls: found?.spec.tls,
   };
 }
 
 /** The state under which a segment is counted in its store's status. */
 export function segmentState(volume: RawstorVolume): "Whole" | "Degraded" | "Lost" {
   const redundant = conditionOf(volume, conditions.REDUNDANT);
-  if (conditionOf(volume, conditions.READY)?.reason === REASONS.Lost) return "Lost";
+  if (isSegmentUnavailable(volume)) {
+    // The volumes of the journal hold no objects.
+    return parseJournalVolumeName(volume.metadata.name ?? "") === undefined ? "Lost" : "Degraded";
+  }
   const isAllocated = conditionOf(volume, conditions.ALLOCATED)?.status === "True";
   return isAllocated && redundant?.status === "False" ? "Degraded" : "Whole";
 }

@@ -1,5 +1,10 @@
 // The ports for everything that the S3 controllers do besides writing children and status.
-import type { S3BucketReport, S3KeyReport, S3StoreReport } from "#api/workload/s3/s3-admin.ts";
+import type {
+  S3BucketReport,
+  S3GatewayReport,
+  S3KeyReport,
+  S3StoreReport,
+} from "#api/workload/s3/s3-admin.ts";
 import type { ObjectKey } from "#controllers/runtime/index.ts";
 
 import type { KeySecret } from "./plan/key.ts";
@@ -7,8 +12,15 @@ import type { AdminCall, KubeCall, S3Call } from "./plan/model.ts";
 
 /** The admin API of the stores. Every method rejects if no gateway gives the answer. */
 export interface AdminPort {
+  /** Asks the gateway with this IP address, which need not be ready. */
+  gateway(address: string, signal: AbortSignal): Promise<S3GatewayReport>;
   status(store: string, signal: AbortSignal): Promise<S3StoreReport>;
-  bucket(store: string, name: string, signal: AbortSignal): Promise<S3BucketReport | undefined>;
+  bucket(
+    store: string,
+    name: string,
+    signal: AbortSignal,
+    damagePage?: number,
+  ): Promise<S3BucketReport | undefined>;
   key(store: string, id: string, signal: AbortSignal): Promise<S3KeyReport | undefined>;
   keyIds(store: string, signal: AbortSignal): Promise<readonly string[]>;
   call(call: AdminCall, signal: AbortSignal): Promise<void>;

@@ -1,5 +1,11 @@
 // The watches of the three S3 controllers on other kinds, and the objects that each change wakes.
-import type { ConfigMap, PersistentVolumeClaim, Pod, Secret } from "kubernetes-types/core/v1.js";
+import type {
+  ConfigMap,
+  Node,
+  PersistentVolumeClaim,
+  Pod,
+  Secret,
+} from "kubernetes-types/core/v1.js";
 
 import { conditions, LABELS } from "#api/meta/index.ts";
 import type {
@@ -9,7 +15,7 @@ import type {
   S3Key,
   S3Store,
 } from "#api/rawstor/v1alpha1/index.ts";
-import { S3_COMPONENT, S3_NAMESPACE } from "#api/workload/s3/s3.ts";
+import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import type { Kind, Live, ObjectKey, WatchedKind } from "#controllers/runtime/index.ts";
 import { keyOf, KINDS, watch } from "#controllers/runtime/index.ts";
 
@@ -22,12 +28,8 @@ const namespaces = [S3_NAMESPACE];
 
 /** The watches of the S3Store controller. */
 export const STORE_WATCHES: readonly WatchedKind<never>[] = [
-  watch<Pod>({
-    kind: KINDS.Pod,
-    namespaces,
-    labelSelector: `${LABELS.component}=${S3_COMPONENT}`,
-    wakes: labelledStore,
-  }),
+  watch<Pod>({ kind: KINDS.Pod, namespaces, wakes: labelledStore }),
+  watch<Node>({ kind: KINDS.Node }),
   watch<Secret>({
     kind: KINDS.Secret,
     namespaces,
@@ -91,11 +93,10 @@ export function keyWatches(ownNamespace: string): readonly WatchedKind<never>[] 
 }
 
 function storeWatch<T extends S3Bucket | S3Key>(kind: Kind<T>): WatchedKind<never> {
-  const stateOf = (store: S3Store): string | undefined =>
-    conditionOf(store, conditions.DATA_READY)?.reason;
-  // A new master Secret changes every secret key, and the gateways roll for it.
-  const isReady = (store: S3Store): boolean =>
-    conditionOf(store, conditions.READY)?.status === "True";
+  // Ready also matters to keys: a new master Secret changes them all, and the gateways roll for it.
+  const types = [conditions.DATA_READY, conditions.READY, conditions.REDUNDANT];
+  const stateOf = (store: S3Store): string =>
+    [store.status?.damagedObjects, ...types.map((type) => conditionOf(store, type)?.reason)].join();
   return watch<S3Store>({
     kind: STORES,
     wakes: ({ metadata }, reader) =>
@@ -104,9 +105,7 @@ function storeWatch<T extends S3Bucket | S3Key>(kind: Kind<T>): WatchedKind<neve
         .filter(({ spec }) => spec.store === metadata.name)
         .map(keyOf),
     matters: (now, before) =>
-      now.metadata.generation !== before.metadata.generation ||
-      stateOf(now) !== stateOf(before) ||
-      isReady(now) !== isReady(before),
+      now.metadata.generation !== before.metadata.generation || stateOf(now) !== stateOf(before),
   });
 }
 

@@ -1,11 +1,14 @@
 // The operator's client of the gateways' admin API: JSON over mutual TLS.
 import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
+import { isIPv6 } from "node:net";
 import { text } from "node:stream/consumers";
 
 import { assertNever, errorMessage, PlatformError } from "#api/base/index.ts";
+import { s3Ports } from "#api/workload/s3/s3.ts";
 import type {
   S3BucketReport,
+  S3GatewayReport,
   S3KeyList,
   S3KeyReport,
   S3StoreReport,
@@ -18,6 +21,15 @@ import type { AdminPort } from "#controllers/s3/port.ts";
 
 /** The timeout of each request, which is longer than a leader election of the index. */
 const REQUEST_TIMEOUT_MS = 15_000;
+/**
+ * The Service leads to a gateway on a lost node until Kubernetes notices the loss. So a connection
+ * that is not established in this time is replaced, except for the last of the attempts.
+ */
+const CONNECT_TIMEOUT_MS = 1_500;
+const CONNECT_ATTEMPTS = 8;
+
+/** A connection was not established in time, so the request was not sent. */
+class ConnectTimeout extends Error {}
 
 /** A gateway did not answer, or refused. */
 class S3AdminError extends PlatformError {
@@ -40,12 +52,32 @@ interface AdminRequest {
   readonly body?: object;
 }
 
+interface Answer {
+  readonly status: number;
+  readonly body: string;
+}
+
 /** The admin port's implementation over HTTPS. Throws S3_ADMIN. */
 export class HttpsAdminPort implements AdminPort {
   readonly #parts: AdminParts;
 
   constructor(parts: AdminParts) {
     this.#parts = parts;
+  }
+
+  async gateway(address: string, signal: AbortSignal): Promise<S3GatewayReport> {
+    const origin = `https://${isIPv6(address) ? `[${address}]` : address}:${s3Ports.admin}`;
+    const sent = { method: "GET", path: s3AdminPaths.gateway } as const;
+    const { status, body } = await this.#attempt(
+      origin,
+      sent,
+      bounded(signal),
+      CONNECT_TIMEOUT_MS,
+    ).catch((cause: unknown) => {
+      throw new S3AdminError(`it does not answer: ${errorMessage(cause)}`, { cause });
+    });
+    if (status !== 200) throw new S3AdminError(`GET ${sent.path}: HTTP ${status}: ${body.trim()}`);
+    return JSON.parse(body) as S3GatewayReport;
   }
 
   async status(store: string, signal: AbortSignal): Promise<S3StoreReport> {
@@ -62,8 +94,10 @@ export class HttpsAdminPort implements AdminPort {
     store: string,
     name: string,
     signal: AbortSignal,
+    damagePage = 1,
   ): Promise<S3BucketReport | undefined> {
-    const body = await this.#send(store, { method: "GET", path: bucketPath(name) }, signal);
+    const path = `${bucketPath(name)}?damagePage=${damagePage}`;
+    const body = await this.#send(store, { method: "GET", path }, signal);
     return body === undefined ? undefined : (JSON.parse(body) as S3BucketReport);
   }
 
@@ -88,16 +122,29 @@ export class HttpsAdminPort implements AdminPort {
     throw new S3AdminError(`${what}: HTTP ${status}: ${body.trim()}`);
   }
 
-  async #exchange(
-    store: string,
+  async #exchange(store: string, sent: AdminRequest, signal: AbortSignal): Promise<Answer> {
+    const [origin, deadline] = [this.#parts.originOf(store), bounded(signal)];
+    for (let attempt = 1; attempt < CONNECT_ATTEMPTS; attempt += 1) {
+      try {
+        return await this.#attempt(origin, sent, deadline, CONNECT_TIMEOUT_MS);
+      } catch (cause: unknown) {
+        if (!(cause instanceof ConnectTimeout)) throw cause;
+      }
+    }
+    return await this.#attempt(origin, sent, deadline, REQUEST_TIMEOUT_MS);
+  }
+
+  async #attempt(
+    origin: string,
     { method, path, body }: AdminRequest,
     signal: AbortSignal,
-  ): Promise<{ readonly status: number; readonly body: string }> {
-    const { ownLeaf, gatewayIdentity, originOf } = this.#parts;
+    connectMs: number,
+  ): Promise<Answer> {
+    const { ownLeaf, gatewayIdentity } = this.#parts;
     const leaf = ownLeaf();
     if (leaf === undefined) throw new Error("the operator has no certificate yet");
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const sent = request(originOf(store) + path, {
+      const sent = request(origin + path, {
         method,
         // Use a new connection, so that the Service chooses a gateway that is ready now.
         agent: false,
@@ -109,13 +156,20 @@ export class HttpsAdminPort implements AdminPort {
           uriNames(subjectaltname).includes(gatewayIdentity)
             ? undefined
             : new Error(`the server is not ${gatewayIdentity} but ${subjectaltname}`),
-        signal: AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]),
+        signal,
       });
+      const timer = setTimeout(() => sent.destroy(new ConnectTimeout("no connection")), connectMs);
+      sent.on("socket", (socket) => socket.once("secureConnect", () => clearTimeout(timer)));
+      sent.on("close", () => clearTimeout(timer));
       sent.on("response", resolve).on("error", reject);
       sent.end(body === undefined ? undefined : JSON.stringify(body));
     });
     return { status: response.statusCode ?? 0, body: await text(response) };
   }
+}
+
+function bounded(signal: AbortSignal): AbortSignal {
+  return AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]);
 }
 
 function bucketPath(name: string): string {

@@ -9,7 +9,7 @@ import type { S3RequestReport } from "./http/index.ts";
 import { IndexError } from "./index/port.ts";
 import type { RunningStore } from "./running-store.ts";
 import type { Sweeper, SweeperStats, SweepReport } from "./sweeper/index.ts";
-import { readBackups, readSweepReport } from "./sweeper/index.ts";
+import { countDamagedObjects, readBackups, readSweepReport } from "./sweeper/index.ts";
 
 /** The registry, and the hook for the HTTP front. */
 export interface S3Metrics {
@@ -22,6 +22,7 @@ type Measured = Pick<RunningStore, "index" | "store" | "sweeper">;
 /** The values read from an initialized index. */
 interface Reading {
   readonly isWritable: boolean;
+  readonly damaged: number;
   readonly scan: SweepReport | undefined;
   readonly backups: S3BackupRecord | undefined;
 }
@@ -58,6 +59,7 @@ const SCAN_GAUGES: Table<keyof SweepReport> = [
 
 const INDEX_GAUGES: Table<(reading: Reading) => number | undefined> = [
   ["writable", "1 if this gateway can store data.", ({ isWritable }) => Number(isWritable)],
+  ["damaged_objects", "Objects that are known to be unreadable.", ({ damaged }) => damaged],
   [
     "last_scan_timestamp_seconds",
     "End of the last complete scan; 0 before the first.",
@@ -178,8 +180,12 @@ async function readIndex({ index, store }: Measured): Promise<Reading | undefine
   const status = await store.admin.status();
   if (status.index !== "Ready") return undefined;
   try {
-    const [scan, backups] = await Promise.all([readSweepReport(index), readBackups(index)]);
-    return { isWritable: status.writeProblem === undefined, scan, backups };
+    const [scan, backups, damaged] = await Promise.all([
+      readSweepReport(index),
+      readBackups(index),
+      countDamagedObjects(index),
+    ]);
+    return { isWritable: status.writeProblem === undefined, scan, backups, damaged };
   } catch (cause: unknown) {
     if (cause instanceof IndexError) return undefined;
     throw cause;

@@ -23,6 +23,7 @@ import { Journal } from "./journal/index.ts";
 import type { Endpoint, Listener } from "./listener.ts";
 import { listen } from "./listener.ts";
 import { createMetrics } from "./metrics.ts";
+import { Readiness } from "./readiness.ts";
 import { runStore } from "./running-store.ts";
 import { openVolumeSegments } from "./segments/volume-segments.ts";
 
@@ -57,18 +58,22 @@ export async function startGateway(
   const { store } = running;
   const { registry, onRequest } = createMetrics(name, running);
   collectDefaultMetrics({ register: registry });
-  const handler = await createS3Handler({
+  const s3 = await createS3Handler({
     store: store.objects,
     secretOf,
     log,
     domains,
     onRequest,
   });
-  const listeners = [await listen(createServer(), handler, endpointOf("s3"))];
+  const readiness = new Readiness(store.admin, log);
+  const handler = readiness.shedding(s3);
+  const listeners =
+    config.isTlsOnly === true ? [] : [await listen(createServer(), handler, endpointOf("s3"))];
   if (tlsFolder !== undefined) listeners.push(await listenWithTls(tlsFolder, handler, log));
   const admin = await startAdmin({
     listen: endpointOf("admin"),
     tlsFolder: config.adminTlsFolder,
+    readiness,
     index,
     store,
     journal,
@@ -76,8 +81,10 @@ export async function startGateway(
     secretOf,
     log,
   });
-  const health = await startHealthServer({ listen: endpointOf("health"), registry, log });
+  const ready = (): string | undefined => readiness.problem?.message;
+  const health = await startHealthServer({ listen: endpointOf("health"), registry, log, ready });
   const drain = async (): Promise<void> => {
+    readiness.close();
     await Promise.all([admin.close(), ...listeners.map((one) => one.close(GRACE_MS))]);
   };
   return [

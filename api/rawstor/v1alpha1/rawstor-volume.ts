@@ -11,6 +11,7 @@ import type {
   Time,
 } from "../../meta/index.ts";
 
+import type { DamagedRange } from "./ost-target.ts";
 import type { StoragePolicy } from "./policy.ts";
 import type { CopyState, SnapshotState } from "./rawstor-map.ts";
 
@@ -248,6 +249,14 @@ export interface RawstorVolumeStatus extends StatusBase {
   readonly sizeBytes?: Int64;
   /** With mode Immutable: whether it takes no more writes. */
   readonly sealed?: boolean;
+  /**
+   * With mode Immutable: the ranges that may be damaged in every available copy, ascending. If
+   * there are too many to list, the last one covers the rest.
+   *
+   * @maxItems 16
+   * @x-kubernetes-list-type atomic
+   */
+  readonly suspectRanges?: readonly DamagedRange[];
   /** Node that it is attached to. */
   readonly node?: DnsName;
   /** With policy.locality Preferred: whether that node has a copy. */

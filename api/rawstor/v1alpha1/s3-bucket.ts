@@ -3,6 +3,7 @@
 import type {
   DnsLabel,
   Int32,
+  Int64,
   KubeResource,
   Quantity,
   StatusBase,
@@ -83,6 +84,12 @@ export interface S3BucketSpec {
    * down or gone, once it is back. Default Retain.
    */
   readonly deletionPolicy?: "Retain" | "Delete";
+  /**
+   * The page of damaged objects that `status.damage` shows; beyond the end, the last. Default 1.
+   *
+   * @minimum 1
+   */
+  readonly damagePage?: Int32;
 }
 
 /** A rule of CORS, as in S3. */
@@ -141,7 +148,7 @@ export type S3CorsMethod = "GET" | "HEAD" | "PUT" | "POST" | "DELETE";
  */
 export type S3CorsText = string;
 
-/** Observed state. Conditions: Ready. */
+/** Observed state. Conditions: Ready, Redundant. */
 export interface S3BucketStatus extends StatusBase {
   /**
    * Address of the store inside the cluster.
@@ -159,4 +166,40 @@ export interface S3BucketStatus extends StatusBase {
   readonly usage?: S3UsageStatus;
   /** When that scan began. `usage` may lack all later changes. */
   readonly lastScanAt?: Time;
+  /** Its objects that cannot be read; absent if none is known. */
+  readonly damage?: S3BucketDamage;
+}
+
+/** The objects of a bucket that cannot be read, in the order of their keys. */
+export interface S3BucketDamage {
+  /** Their number. */
+  readonly objects: Int64;
+  /** When the search for them began. An object that was replaced since may be sound. */
+  readonly checkedAt?: Time;
+  /** The page in `items`, which `spec.damagePage` chooses. */
+  readonly page: Int32;
+  /** Number of pages. */
+  readonly pages: Int32;
+  /**
+   * The objects of that page.
+   *
+   * @maxItems 500
+   * @x-kubernetes-list-type atomic
+   */
+  readonly items: readonly S3DamagedObject[];
+}
+
+/** An object that cannot be read as a whole. */
+export interface S3DamagedObject {
+  /**
+   * Its key.
+   *
+   * @maxLength 1024
+   */
+  readonly key: string;
+  /**
+   * Corrupt: some bytes are damaged in every current copy. Missing: a segment does not exist.
+   * Unavailable: targets are down, and the object returns with them.
+   */
+  readonly cause: "Corrupt" | "Missing" | "Unavailable";
 }

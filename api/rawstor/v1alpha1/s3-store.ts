@@ -217,6 +217,12 @@ export interface S3Index {
   readonly storageClassName?: DnsName;
   /** Size of each claim: three times the index, at least 16Mi. It can only grow. Default 10Gi. */
   readonly size?: Quantity;
+  /**
+   * Hard: a replica waits rather than share a node while another node has none. Soft: replicas may
+   * share a node, and Redundant accepts that. Default: Hard, unless the cluster has fewer than
+   * three nodes or replicas already share one.
+   */
+  readonly spread?: "Hard" | "Soft";
   /** CPU and memory of each replica. Default: requests of 100m and 512Mi, and a limit of 2Gi. */
   readonly resources?: ResourceRequirements;
   /** Backups of the index, in addition to its journal on the targets. Default: none. */
@@ -290,6 +296,8 @@ export interface S3StoreStatus extends StatusBase {
   readonly segments?: SegmentCounts;
   /** Objects of all buckets at the last scan. */
   readonly usage?: S3UsageStatus;
+  /** Objects that cannot be read; absent if none is known. Their S3Buckets name them. */
+  readonly damagedObjects?: Int64;
   /** When the last complete scan of the index ended. */
   readonly lastScanAt?: Time;
   /** When the last good backup of the index began. */
@@ -322,7 +330,7 @@ export interface SegmentCounts {
   readonly openBytes?: Int64;
   /** Segments that lack a copy. */
   readonly degraded?: Int32;
-  /** Segments without a current copy. */
+  /** Segments of which no current copy is available. */
   readonly lost?: Int32;
   /** Segments that the index did not record at the last scan. They are never deleted. */
   readonly unknown?: Int32;

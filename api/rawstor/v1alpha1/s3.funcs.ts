@@ -1,7 +1,9 @@
 // The identities of the kinds S3Store, S3Bucket and S3Key, and the defaults of their fields.
 
 import type { KindId } from "../../meta/index.ts";
-import { RAWSTOR_GROUP } from "../../meta/index.ts";
+import { conditions, RAWSTOR_GROUP, REASONS } from "../../meta/index.ts";
+
+import type { RawstorVolume } from "./rawstor-volume.ts";
 
 /** Group, version and names of the kind S3Store. */
 export const S3_STORE = {
@@ -41,3 +43,9 @@ export const S3_STORE_DEFAULTS = {
   indexResources: { limits: { memory: "2Gi" }, requests: { cpu: "100m", memory: "512Mi" } },
   backupSchedule: "@hourly",
 } as const;
+
+/** Whether the volume of a segment has had copies, and no current one is available now. */
+export function isSegmentUnavailable({ status }: RawstorVolume): boolean {
+  const ready = status?.conditions?.find(({ type }) => type === conditions.READY);
+  return (status?.redundancy?.lost ?? 0) > 0 || ready?.reason === REASONS.Lost;
+}

@@ -1,12 +1,13 @@
 // The admin API of an S3 gateway: JSON over HTTPS with mutual TLS. Any gateway of a store answers
 // for all of them, and every call is idempotent.
 //
+//   GET    /v1/gateway                 200 S3GatewayReport at once, about this gateway alone
 //   GET    /v1/status                  200 S3StoreReport, also while the index is empty or down
 //   POST   /v1/initialize              204; 409 if the index is empty although segments exist
 //   POST   /v1/recover                 S3RecoveryRequest -> 204 at once. Begins to fill an empty
 //                                      index from its journal, unless a gateway is doing that
 //   PUT    /v1/backups                 S3BackupRecord -> 204
-//   GET    /v1/buckets/NAME            200 S3BucketReport, 404
+//   GET    /v1/buckets/NAME            200 S3BucketReport, 404. ?damagePage=N chooses that page
 //   PUT    /v1/buckets/NAME            S3BucketSettings -> 204; 409 if it has another owner
 //   DELETE /v1/buckets/NAME?owner=NS   204, also if it is absent; 409 if it has another owner
 //   GET    /v1/keys                    200 S3KeyList
@@ -16,10 +17,13 @@
 //
 // An error has the body S3AdminError. Calls that need the index answer 503 while it is empty or
 // down, never 404. Deleting a bucket deletes its objects.
+import type { S3DamagedObject } from "../../rawstor/v1alpha1/index.ts";
+
 import type { S3JournalReport, S3RecoveryReport } from "./s3-journal.ts";
 
 /** The paths. A bucket's name or an access key id follows `buckets` or `keys` after a slash. */
 export const s3AdminPaths = {
+  gateway: "/v1/gateway",
   status: "/v1/status",
   initialize: "/v1/initialize",
   recover: "/v1/recover",
@@ -30,6 +34,18 @@ export const s3AdminPaths = {
 
 /** Body of every answer with a status of 400 or above. */
 export interface S3AdminError {
+  readonly message: string;
+}
+
+/** The state of one gateway. */
+export interface S3GatewayReport {
+  /** Why it is not ready; absent if it is. */
+  readonly problem?: S3GatewayProblem;
+}
+
+/** Index: the index does not answer this gateway. Passphrase: it lacks the store's passphrase. */
+export interface S3GatewayProblem {
+  readonly cause: "Index" | "Passphrase";
   readonly message: string;
 }
 
@@ -45,6 +61,8 @@ export interface S3StoreReport {
   readonly backups?: S3BackupRecord;
   /** The sweeper's last complete scan; absent before the first. */
   readonly scan?: S3ScanReport;
+  /** Objects of all buckets that cannot be read; absent if none is known. */
+  readonly damagedObjects?: number;
   /** Present while the index is Ready, unless the gateway is of a release without a journal. */
   readonly journal?: S3JournalReport;
   /** Present only while the index is Empty. */
@@ -115,6 +133,17 @@ export interface S3BucketReport {
   readonly usage?: S3Usage;
   /** When the scan that counted `usage` began. */
   readonly scannedMs?: number;
+  /** Absent if no object is known to be unreadable. */
+  readonly damage?: S3DamageReport;
+}
+
+/** One page of a bucket's unreadable objects. Pages count from 1. */
+export interface S3DamageReport {
+  readonly objects: number;
+  readonly checkedMs: number;
+  readonly page: number;
+  readonly pages: number;
+  readonly items: readonly S3DamagedObject[];
 }
 
 /** A key's access to one bucket. It does not apply to a later bucket of the same name. */

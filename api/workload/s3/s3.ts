@@ -13,8 +13,7 @@ export const S3_REGION = "rawstor";
 
 /**
  * Ports of a gateway: S3 in plain text and with TLS, the admin API with mutual TLS, and health and
- * metrics. /readyz judges only the process: the operator must reach a gateway whose index is empty
- * or down.
+ * metrics. /readyz fails while the gateway has a problem (`S3GatewayReport`).
  */
 export const s3Ports = { s3: 8080, tls: 8443, admin: 8082, health: 9090 } as const;
 
@@ -45,6 +44,8 @@ export interface S3GatewayConfig {
   readonly adminTlsFolder: string;
   /** tls.crt and tls.key for the port `tls`; absent: that port stays closed. */
   readonly tlsFolder?: string;
+  /** If true, the port `s3` stays closed. */
+  readonly isTlsOnly?: boolean;
   /** A request to BUCKET.DOMAIN is virtual-hosted. */
   readonly domains: readonly string[];
   readonly index: S3IndexConfig;
@@ -89,6 +90,8 @@ export const s3KeyEntries = {
   /** The name that boto3 and aws-cli 1 read. */
   defaultRegion: "AWS_DEFAULT_REGION",
   endpoint: "AWS_ENDPOINT_URL",
+  /** Only with TLS. No SDK reads it, so clients that do not trust the certificate keep working. */
+  httpsEndpoint: "S3_HTTPS_ENDPOINT_URL",
 } as const;
 
 /**

@@ -1,7 +1,7 @@
 // Plans the next step for a bucket. Pure. The index, not Kubernetes, records who owns a name, so
 // ownership outlasts a retained S3Bucket and its namespace.
 import { REASONS } from "#api/meta/index.ts";
-import type { S3Bucket } from "#api/rawstor/v1alpha1/index.ts";
+import type { S3Bucket, S3Store } from "#api/rawstor/v1alpha1/index.ts";
 import type { S3BucketReport, S3BucketSettings } from "#api/workload/s3/s3-admin.ts";
 import type { Halt } from "#controllers/objects/index.ts";
 import { haltAt, present } from "#controllers/objects/index.ts";
@@ -18,6 +18,7 @@ const ORIGIN = /^([^/]+:\/\/[^/]+|(https?)?\*[^/]*|null)$/;
 /** The state of a bucket that one reconcile pass has observed. */
 export interface ObservedBucket {
   readonly bucket: Stored<S3Bucket>;
+  readonly store: S3Store | undefined;
   /** Why its namespace may not use the store. */
   readonly forbidden: Trouble | undefined;
   readonly deletions: readonly BucketDeletion[];

@@ -5,7 +5,8 @@
 // away never waits. The store's controller revokes every key that no S3Key of an allowed namespace
 // asks for, also after a restore of the index.
 import { REASONS } from "#api/meta/index.ts";
-import type { S3Key } from "#api/rawstor/v1alpha1/index.ts";
+import type { S3Key, S3Tls } from "#api/rawstor/v1alpha1/index.ts";
+import { s3KeyEntries } from "#api/workload/s3/s3.ts";
 import type { S3BucketReport, S3Grant, S3KeyReport } from "#api/workload/s3/s3-admin.ts";
 
 import { renderKeySecret } from "../render/key-secret.ts";
@@ -39,6 +40,7 @@ export interface ObservedKey {
   readonly forbidden: Trouble | undefined;
   /** Whether its S3Store exists. */
   readonly hasStore: boolean;
+  readonly tls: S3Tls | undefined;
 }
 
 /** The decisions of one pass. */
@@ -63,9 +65,11 @@ export function planKey(observed: ObservedKey): KeyPlan {
   }
   const conflict = secretConflict(observed);
   if (report !== undefined && conflict === undefined) {
-    const wanted = renderKeySecret(key, report.secretAccessKey);
+    const wanted = renderKeySecret(key, report.secretAccessKey, observed.tls);
     if (secret.kind !== "owned") calls.push({ kind: "write-secret", secret: wanted });
-    else if (!isSameJson({ ...secret.entries, ...wanted.stringData }, secret.entries)) {
+    else if (
+      Object.values(s3KeyEntries).some((one) => secret.entries[one] !== wanted.stringData?.[one])
+    ) {
       calls.push({ kind: "write-secret", secret: wanted, uid: secret.uid });
     }
   }

@@ -4,7 +4,7 @@ import type { Secret } from "kubernetes-types/core/v1.js";
 import { utf8Encode } from "#api/base/index.ts";
 import type { Condition, StatusBase } from "#api/meta/index.ts";
 import { conditions, parseQuantity, REASONS, sha256Hex } from "#api/meta/index.ts";
-import type { S3Store } from "#api/rawstor/v1alpha1/index.ts";
+import type { S3Store, S3Tls } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_NAMESPACE, s3Ports } from "#api/workload/s3/s3.ts";
 import type { S3BackupRecord, S3BucketSettings, S3KeySettings } from "#api/workload/s3/s3-admin.ts";
 import type { S3RecoveryRequest } from "#api/workload/s3/s3-journal.ts";
@@ -98,9 +98,14 @@ export function storeHost(store: string): string {
   return `${store}.${S3_NAMESPACE}.svc`;
 }
 
-/** The address of a store inside the cluster. */
-export function storeEndpoint(store: string): string {
-  return `http://${storeHost(store)}:${s3Ports.s3}`;
+/** The default address of a store inside the cluster: the plain one, unless that is closed. */
+export function storeEndpoint(store: string, tls?: S3Tls): string {
+  return tls?.only === true ? httpsEndpoint(store) : `http://${storeHost(store)}:${s3Ports.s3}`;
+}
+
+/** The address of a store with TLS inside the cluster. */
+export function httpsEndpoint(store: string): string {
+  return `https://${storeHost(store)}:${s3Ports.tls}`;
 }
 
 /** The access key id of an S3Key: 20 characters, as in AWS. A recreated S3Key gets another. */

@@ -16,7 +16,7 @@ import { haltAt, present } from "#controllers/objects/index.ts";
 
 import type { ObservedDisks } from "./disks.ts";
 import { RUNBOOK, unknownData } from "./disks.ts";
-import type { Asked, BucketDeletion, S3Call, Stored } from "./model.ts";
+import type { Asked, BucketDeletion, S3Call, Stored, Trouble } from "./model.ts";
 import { bytesOf, conditionOf, isSameJson, storeHost, storeNames } from "./model.ts";
 import type { Recovery } from "./recovery.ts";
 import { planRecovery, restoreOriginOf } from "./recovery.ts";
@@ -50,6 +50,12 @@ export interface ObservedStore {
   readonly restore: Stored<OdgmRestore> | undefined;
   readonly deployment: Deployment | undefined;
   readonly pods: readonly Pod[];
+  /** What the gateways that run but are not ready say about themselves. */
+  readonly gatewayTroubles: readonly Trouble[];
+  /** The node of each replica of the index that has one. */
+  readonly indexNodes: readonly string[];
+  /** The number of nodes in the cluster. */
+  readonly nodeCount: number;
   /** The segment counts, which include the segments in `retained`. */
   readonly segments: Required<Omit<SegmentCounts, "unknown" | "missing">>;
   readonly retained: readonly RetainedSegment[];

@@ -61,6 +61,7 @@ export interface GatewayInput {
 export function gatewayPorts(spec: S3StoreSpec): readonly { name: string; port: number }[] {
   return Object.entries(s3Ports)
     .filter(([name]) => name !== "tls" || spec.tls !== undefined)
+    .filter(([name]) => name !== "s3" || spec.tls?.only !== true)
     .map(([name, port]) => ({ name, port }));
 }
 
@@ -126,6 +127,7 @@ function configOf(store: string, spec: S3StoreSpec, defaults: StoreDefaults): S3
     masterKeyFile: `${FOLDERS.master}/${s3Master.entry}`,
     adminTlsFolder: FOLDERS["admin-tls"],
     tlsFolder: spec.tls && FOLDERS.tls,
+    isTlsOnly: spec.tls?.only,
     domains: spec.domains ?? [],
     index: {
       collection: indexWireName(store),

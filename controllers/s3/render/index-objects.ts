@@ -47,7 +47,20 @@ export function renderIndex(
   );
 }
 
-function collectionSpec({ store: { metadata, spec } }: ObservedStore): OdgmCollectionSpec {
+/**
+ * Claims can tie replicas to their nodes. Under a hard constraint, replicas that share a node would
+ * not start again once another node is free, so an existing index gets it only when they are apart.
+ */
+function defaultSpreadOf(observed: ObservedStore): "Hard" | "Soft" {
+  const { index, indexNodes, hasIndexClaims, nodeCount } = observed;
+  if (new Set(indexNodes).size < indexNodes.length) return "Soft";
+  if (indexNodes.length >= INDEX_REPLICAS) return "Hard";
+  if (index !== undefined) return index.spec.placement?.spread ?? "Soft";
+  return hasIndexClaims || nodeCount < INDEX_REPLICAS ? "Soft" : "Hard";
+}
+
+function collectionSpec(observed: ObservedStore): OdgmCollectionSpec {
+  const { metadata, spec } = observed.store;
   const { size = S3_STORE_DEFAULTS.indexSize, storageClassName, resources } = spec.index ?? {};
   return {
     collection: indexWireName(metadata.name),
@@ -57,6 +70,7 @@ function collectionSpec({ store: { metadata, spec } }: ObservedStore): OdgmColle
     partitions: 1,
     replicas: INDEX_REPLICAS,
     nodes: INDEX_REPLICAS,
+    placement: { spread: spec.index?.spread ?? defaultSpreadOf(observed) },
     options: LOG_OPTIONS,
     storage: present({ size, class: storageClassName }),
     resources: resources ?? S3_STORE_DEFAULTS.indexResources,

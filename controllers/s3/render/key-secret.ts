@@ -2,15 +2,20 @@
 import type { Secret } from "kubernetes-types/core/v1.js";
 
 import { LABELS, MANAGED_BY } from "#api/meta/index.ts";
-import type { S3Key } from "#api/rawstor/v1alpha1/index.ts";
+import type { S3Key, S3Tls } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_REGION, s3KeyEntries } from "#api/workload/s3/s3.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
+import { present } from "#controllers/objects/index.ts";
 
 import type { Stored } from "../plan/model.ts";
-import { accessKeyIdOf, storeEndpoint } from "../plan/model.ts";
+import { accessKeyIdOf, httpsEndpoint, storeEndpoint } from "../plan/model.ts";
 
 /** The Secret. config/optional/s3/secret-policy.yaml admits it by its owner. */
-export function renderKeySecret(key: Stored<S3Key>, secretAccessKey: string): Rendered<Secret> {
+export function renderKeySecret(
+  key: Stored<S3Key>,
+  secretAccessKey: string,
+  tls?: S3Tls,
+): Rendered<Secret> {
   const { name, namespace = "", uid } = key.metadata;
   return {
     apiVersion: "v1",
@@ -23,12 +28,13 @@ export function renderKeySecret(key: Stored<S3Key>, secretAccessKey: string): Re
         { apiVersion: key.apiVersion, kind: key.kind, name, uid, controller: true },
       ],
     },
-    stringData: {
+    stringData: present({
       [s3KeyEntries.accessKeyId]: accessKeyIdOf(uid),
       [s3KeyEntries.secretAccessKey]: secretAccessKey,
-      [s3KeyEntries.endpoint]: storeEndpoint(key.spec.store),
+      [s3KeyEntries.endpoint]: storeEndpoint(key.spec.store, tls),
+      [s3KeyEntries.httpsEndpoint]: tls && httpsEndpoint(key.spec.store),
       [s3KeyEntries.region]: S3_REGION,
       [s3KeyEntries.defaultRegion]: S3_REGION,
-    },
+    }),
   };
 }

@@ -19,6 +19,7 @@ const STALLING: ReadonlySet<string> = new Set([
   REASONS.NameConflict,
   REASONS.OperatorMissing,
   REASONS.RetainedData,
+  REASONS.WrongPassphrase,
 ]);
 
 /** The problem that kept a pass from being applied; undefined if it was applied. */
@@ -44,4 +45,9 @@ export function readyConditions(trouble: Trouble | undefined, well: string): Con
   if (trouble === undefined) return [ready];
   const type = STALLING.has(trouble.reason) ? conditions.STALLED : conditions.RECONCILING;
   return [ready, { ...ready, type, status: "True" }];
+}
+
+/** Ready for an object that serves in spite of a fault. */
+export function degradedReady(message: string): ConditionDraft {
+  return { type: conditions.READY, status: "True", reason: REASONS.Degraded, message };
 }

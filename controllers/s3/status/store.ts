@@ -1,19 +1,21 @@
 // The status of a store. DataReady: a gateway answers from an initialized index. Ready adds that
-// writes work, no segment is lost, and the gateways are as the spec says.
+// writes work, all data can be read, and no rollout is under way. A store that serves with fewer
+// gateways than it should have is Ready with the reason Degraded.
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { S3StoreStatus } from "#api/rawstor/v1alpha1/index.ts";
-import { S3_STORE_DEFAULTS } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
-import { counted, oneLine, podTrouble, present, refusedPods } from "#controllers/objects/index.ts";
+import { counted, oneLine, present } from "#controllers/objects/index.ts";
 
 import type { Trouble } from "../plan/model.ts";
 import { conditionOf, storeEndpoint, storeNames, timeOf } from "../plan/model.ts";
 import type { ObservedStore, StorePlan } from "../plan/store.ts";
+import { gatewayShortage, passphraseTrouble, podsTrouble, rolloutTrouble } from "./gateways.ts";
 import { passphraseConditions } from "./passphrase.ts";
 import type { PassOutcome } from "./ready.ts";
-import { conditionFor, readyConditions, troubleOf } from "./ready.ts";
+import { conditionFor, degradedReady, readyConditions, troubleOf } from "./ready.ts";
 import { foreignJournals, lostIndex, recoveredOf, recoveryConditions } from "./recovery.ts";
+import { lostData, redundantCondition } from "./redundancy.ts";
 import type { Draft } from "./tenant.ts";
 
 const CHILD_MESSAGE_MAX = 2_000;
@@ -33,9 +35,10 @@ export function storeStatus(
   const served = `${counted(deployment?.status?.readyReplicas ?? 0, "gateway")} ready`;
   const isQuiet = backedUp.status === "True" || backedUp.reason === REASONS.NoBackup;
   const well = isQuiet ? served : `${served}; ${backedUp.message}`;
+  const shortage = trouble === undefined ? gatewayShortage(observed) : undefined;
   return {
     fields: present({
-      endpoint: storeEndpoint(store.metadata.name),
+      endpoint: storeEndpoint(store.metadata.name, store.spec.tls),
       readyReplicas: deployment?.status?.readyReplicas ?? 0,
       segments: present({
         ...segments,
@@ -43,12 +46,13 @@ export function storeStatus(
         missing: scan?.missingSegments,
       }),
       usage: scan && { objects: scan.objects, bytes: scan.bytes },
+      damagedObjects: report.kind === "known" ? report.value.damagedObjects : undefined,
       lastScanAt: timeOf(scan?.finishedMs),
       lastBackupAt: lastBackupAtOf(observed),
       recovered: recoveredOf(observed),
     }),
     conditions: [
-      ...readyConditions(trouble, well),
+      ...(shortage === undefined ? readyConditions(trouble, well) : [degradedReady(shortage)]),
       conditionFor(conditions.DATA_READY, data, "a gateway answers from the index"),
       redundantCondition(observed),
       ...recoveryConditions(observed, data),
@@ -100,16 +104,10 @@ function indexTrouble({ store, index }: ObservedStore): Trouble | undefined {
   };
 }
 
-function podsTrouble({ deployment, pods }: ObservedStore): Trouble | undefined {
-  const refusal = deployment?.status?.conditions?.find(({ type }) => type === "ReplicaFailure");
-  if (refusal?.status === "True") return refusedPods(refusal.message ?? "");
-  return pods.map((pod) => podTrouble(pod)).find((one) => one !== undefined);
-}
-
 function serviceTrouble(observed: ObservedStore): Trouble | undefined {
-  const { store, deployment, report, retained } = observed;
-  const lost = lostSegments(observed);
-  if (lost !== undefined) return lost;
+  const { report, retained } = observed;
+  const unreadable = passphraseTrouble(observed) ?? lostData(observed);
+  if (unreadable !== undefined) return unreadable;
   if (retained.length > 0) {
     const message = `restoring the RawstorVolumes of ${counted(retained.length, "segment")}`;
     return { reason: REASONS.Restoring, message };
@@ -121,41 +119,7 @@ function serviceTrouble(observed: ObservedStore): Trouble | undefined {
       message: `uploads fail on at least one gateway: ${oneLine(problem)}`,
     };
   }
-  const wanted = store.spec.replicas ?? S3_STORE_DEFAULTS.replicas;
-  const { readyReplicas = 0, updatedReplicas = 0, replicas = 0 } = deployment?.status ?? {};
-  const isSeen = deployment?.status?.observedGeneration === deployment?.metadata?.generation;
-  const ready = isSeen ? Math.max(0, readyReplicas - (replicas - updatedReplicas)) : 0;
-  if (ready >= wanted) return undefined;
-  const message = `${ready} of ${counted(wanted, "gateway")} ready and up to date`;
-  return podsTrouble(observed) ?? { reason: REASONS.WaitingForPods, message };
-}
-
-function lostSegments({ segments, report }: ObservedStore): Trouble | undefined {
-  const reason = REASONS.Lost;
-  if (segments.lost > 0) {
-    const message = `${counted(segments.lost, "segment")} without a current copy: ${LIST_SEGMENTS}`;
-    return { reason, message };
-  }
-  const missing = report.kind === "known" ? (report.value.scan?.missingSegments ?? 0) : 0;
-  if (missing === 0) return undefined;
-  const message =
-    `at the last scan, objects referred to ${counted(missing, "missing segment")}, which the ` +
-    "gateways' log names; delete the objects that cannot be read, or upload them again";
-  return { reason, message };
-}
-
-const LIST_SEGMENTS = `kubectl get rvol -n ${S3_NAMESPACE}`;
-
-function redundantCondition(observed: ObservedStore): ConditionDraft {
-  const { total, degraded } = observed.segments;
-  const type = conditions.REDUNDANT;
-  const lost = lostSegments(observed);
-  if (total === 0 && lost === undefined) {
-    return { type, status: "Unknown", reason: REASONS.NoData, message: "it has no segments" };
-  }
-  const message = `${counted(degraded, "segment")} without all copies: ${LIST_SEGMENTS}`;
-  const some = degraded === 0 ? undefined : { reason: REASONS.Degraded, message };
-  return conditionFor(type, lost ?? some, "no segment lacks a copy");
+  return rolloutTrouble(observed);
 }
 
 /** Backups outlast their OdgmBackup, which goes with its namespace. */

@@ -1,15 +1,15 @@
 // The status of buckets and keys, from the observed content of the index and the Secret.
 import type { ConditionDraft } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
-import type { S3BucketStatus, S3KeyStatus } from "#api/rawstor/v1alpha1/index.ts";
-import { present } from "#controllers/objects/index.ts";
+import { conditions, REASONS } from "#api/meta/index.ts";
+import type { S3BucketStatus, S3KeyStatus, S3Store } from "#api/rawstor/v1alpha1/index.ts";
+import { counted, present } from "#controllers/objects/index.ts";
 
 import type { BucketPlan, ObservedBucket } from "../plan/bucket.ts";
 import type { KeyPlan, ObservedKey } from "../plan/key.ts";
 import type { S3Call, Trouble } from "../plan/model.ts";
-import { accessKeyIdOf, storeEndpoint, timeOf } from "../plan/model.ts";
+import { accessKeyIdOf, conditionOf, storeEndpoint, timeOf } from "../plan/model.ts";
 import type { PassOutcome } from "./ready.ts";
-import { readyConditions, troubleOf } from "./ready.ts";
+import { degradedReady, readyConditions, troubleOf } from "./ready.ts";
 
 /** The status fields, without those that the framework adds. */
 export type Fields<Status> = Omit<Status, "conditions" | "observedGeneration">;
@@ -23,26 +23,69 @@ export interface Draft<Status> {
 
 /** Computes the status of an S3Bucket. */
 export function bucketStatus(
-  { bucket, recorded }: ObservedBucket,
+  { bucket, store, recorded }: ObservedBucket,
   { own, calls }: BucketPlan,
   outcome: PassOutcome,
 ): Draft<S3BucketStatus> {
-  const trouble = troubleOf(outcome) ?? underWay(calls, "the bucket is being recorded");
+  const damage = own?.damage;
+  const unreadable = damage && {
+    reason: REASONS.Lost,
+    message: `${counted(damage.objects, "object")} cannot be read: see status.damage`,
+  };
+  const trouble =
+    troubleOf(outcome) ?? unreadable ?? underWay(calls, "the bucket is being recorded");
   const lastId = bucket.status?.id;
   const isLost = recorded.kind === "known" && lastId !== undefined && lastId !== own?.id;
   const message = "the index has lost this bucket with its objects, as after a restore";
   const isReported = isLost && outcome.kind !== "finalizing";
   return {
     fields: present({
-      endpoint: own && storeEndpoint(bucket.spec.store),
+      endpoint: own && storeEndpoint(bucket.spec.store, store?.spec.tls),
       // The id is kept while the store is unavailable, because a deletion needs it.
       id: recorded.kind === "known" ? own?.id : lastId,
       usage: own?.usage && { objects: own.usage.objects, bytes: own.usage.bytes },
       lastScanAt: timeOf(own?.scannedMs),
+      damage:
+        damage &&
+        present({
+          objects: damage.objects,
+          checkedAt: timeOf(damage.checkedMs),
+          page: damage.page,
+          pages: damage.pages,
+          items: damage.items,
+        }),
     }),
-    conditions: readyConditions(trouble, `S3Store ${bucket.spec.store} serves the bucket`),
+    conditions: bucketConditions(bucket.spec.store, own && store, trouble),
     events: isReported ? [{ type: "Warning", reason: REASONS.Lost, message }] : [],
   };
+}
+
+/** The faults of a store that still answers, by the reason of its condition Ready. */
+const STORE_FAULTS: ReadonlyMap<string, string> = new Map([
+  [REASONS.Degraded, "it lacks a gateway"],
+  [REASONS.Lost, "some of the store's data cannot be read; none is known to be in this bucket"],
+  [REASONS.NotWritable, "uploads fail"],
+  [REASONS.WrongPassphrase, "some gateways are out of service with a wrong passphrase"],
+]);
+
+/** The store's messages name nodes and count the objects of others, so tenants get only reasons. */
+function bucketConditions(
+  name: string,
+  store: S3Store | undefined,
+  trouble: Trouble | undefined,
+): readonly ConditionDraft[] {
+  const well = `S3Store ${name} serves the bucket`;
+  const fault = STORE_FAULTS.get(conditionOf(store, conditions.READY)?.reason ?? "");
+  const ready =
+    trouble === undefined && fault !== undefined
+      ? [degradedReady(`${well}, but ${fault}`)]
+      : readyConditions(trouble, well);
+  const redundant = conditionOf(store, conditions.REDUNDANT);
+  if (redundant === undefined || redundant.status === "Unknown") return ready;
+  const { type, status, reason } = redundant;
+  const state =
+    status === "True" ? "has all its replicas" : "lacks redundancy; its status says where";
+  return [...ready, { type, status, reason, message: `S3Store ${name} ${state}` }];
 }
 
 /** Computes the status of an S3Key. */

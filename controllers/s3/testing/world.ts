@@ -8,6 +8,7 @@ import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import type {
   S3BackupRecord,
   S3BucketReport,
+  S3GatewayReport,
   S3KeyReport,
   S3KeySettings,
   S3ScanReport,
@@ -45,6 +46,10 @@ export class PlayedIndex implements AdminPort {
   readonly buckets = new Map<string, S3BucketReport>();
   readonly keys = new Map<string, S3KeySettings>();
   readonly calls: AdminCall[] = [];
+
+  gateway(): Promise<S3GatewayReport> {
+    return Promise.resolve({});
+  }
 
   status(): Promise<S3StoreReport> {
     if (this.isCutOff) return Promise.reject(new Error("timeout"));
@@ -94,6 +99,8 @@ export class PlayedIndex implements AdminPort {
 /** A cluster whose only store is called main. */
 export class S3World {
   readonly index = new PlayedIndex();
+  /** While a test sets this, it writes the status of pods, Deployment and index itself. */
+  isManual = false;
   readonly #clock = new FakeClock({ settleTurns: 2 });
   readonly server: FakeApiServer;
   readonly #lines: LogLine[] = [];
@@ -154,7 +161,7 @@ export class S3World {
   async settle(): Promise<void> {
     for (let round = 0; round < ROUNDS; round += 1) {
       await this.#clock.advance(ROUND_MS);
-      this.#runPods();
+      if (!this.isManual) this.#runPods();
     }
   }
 
@@ -180,7 +187,10 @@ export class S3World {
     if (this.server.read(INDEX_KINDS.collections, index) !== undefined) {
       const labels = { [LABELS.component]: "odgm", [LABELS.instance]: index.name };
       this.put(KINDS.PersistentVolumeClaim, CLAIM, { labels });
-      const conditions = [{ type: "DataReady", status: this.index.isDown ? "False" : "True" }];
+      const conditions = [
+        { type: "DataReady", status: this.index.isDown ? "False" : "True" },
+        { type: "FullyReplicated", status: "True" },
+      ];
       this.report(INDEX_KINDS.collections, index, { conditions });
     }
     const status = { replicas, readyReplicas: replicas, updatedReplicas: replicas };

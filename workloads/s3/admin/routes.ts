@@ -4,9 +4,16 @@ import { s3AdminPaths } from "#api/workload/s3/s3-admin.ts";
 import type { Page } from "#workloads/platform/http/index.ts";
 
 import { IndexError } from "../index/port.ts";
+import type { Readiness } from "../readiness.ts";
 import type { RunningStore } from "../running-store.ts";
 import { StoreError } from "../store/index.ts";
-import { readBackups, readSweepReport, recordBackups } from "../sweeper/index.ts";
+import {
+  countDamagedObjects,
+  readBackups,
+  readDamage,
+  readSweepReport,
+  recordBackups,
+} from "../sweeper/index.ts";
 import { BadRequest, parseBody } from "./bodies.ts";
 
 /** The parts of the store that the routes use. */
@@ -15,6 +22,8 @@ export interface Administered extends Pick<
   "index" | "store" | "journal" | "passphrase"
 > {
   readonly secretOf: (accessKeyId: string) => string;
+  /** Without it, the gateway always counts as ready. */
+  readonly readiness?: Pick<Readiness, "problem">;
 }
 
 /** A request with its whole body. */
@@ -56,6 +65,8 @@ async function route(target: Administered, { method, url, body }: AdminRequest):
   const [path = "", query = ""] = url.split("?", 2);
   const [, base = "", name = ""] = NAMED.exec(path) ?? [];
   switch (`${method} ${base}${name === "" ? "" : "/"}`) {
+    case `GET ${s3AdminPaths.gateway}`:
+      return json({ problem: target.readiness?.problem });
     case `GET ${s3AdminPaths.status}`:
       return json(await timelyReportOf(target));
     case `POST ${s3AdminPaths.initialize}`:
@@ -68,10 +79,8 @@ async function route(target: Administered, { method, url, body }: AdminRequest):
     case `PUT ${s3AdminPaths.backups}`:
       await recordBackups(target.index, parseBody("backups", body));
       return DONE;
-    case `GET ${s3AdminPaths.buckets}/`: {
-      const bucket = await admin.getBucket(name);
-      return bucket === undefined ? adminError(404, "no such bucket") : json(bucket);
-    }
+    case `GET ${s3AdminPaths.buckets}/`:
+      return await bucketPage(target, name, query);
     case `PUT ${s3AdminPaths.buckets}/`:
       return bucketChange(await admin.putBucket(name, parseBody("bucket", body)));
     case `DELETE ${s3AdminPaths.buckets}/`: {
@@ -98,6 +107,14 @@ async function route(target: Administered, { method, url, body }: AdminRequest):
   }
 }
 
+async function bucketPage(target: Administered, name: string, query: string): Promise<Page> {
+  const page = Number(new URLSearchParams(query).get("damagePage") ?? 1);
+  if (!Number.isSafeInteger(page) || page < 1) throw new BadRequest("damagePage counts from 1");
+  const bucket = await target.store.admin.getBucket(name);
+  if (bucket === undefined) return adminError(404, "no such bucket");
+  return json({ ...bucket, damage: await readDamage(target.index, bucket.id, page) });
+}
+
 function bucketChange(outcome: "done" | "other-owner"): Page {
   return outcome === "done" ? DONE : adminError(409, "another namespace owns the bucket's name");
 }
@@ -120,9 +137,10 @@ async function reportOf({
   const status = await store.admin.status();
   const recovery = status.index === "Empty" ? await journal?.recoveryReport() : undefined;
   if (status.index !== "Ready") return { ...status, ...(recovery && { recovery }) };
-  const [backups, scan, writeProblem] = await Promise.all([
+  const [backups, scan, damagedObjects, writeProblem] = await Promise.all([
     readBackups(index),
     readSweepReport(index),
+    countDamagedObjects(index),
     store.admin.anyWriteProblem(),
   ]);
   const passphraseChange = passphrase?.report();
@@ -133,5 +151,6 @@ async function reportOf({
     ...(backups && { backups }),
     ...(scan && { scan }),
     ...(journal && { journal: await journal.report() }),
+    ...(damagedObjects > 0 && { damagedObjects }),
   };
 }

@@ -49,7 +49,13 @@ export interface SegmentInfo {
   readonly id?: string;
   readonly sizeBytes: number;
   readonly sealed: boolean;
+  /** Absent if all of it can be read, as far as the disks know. */
+  readonly fault?: SegmentFault;
 }
+
+/** No current copy is available, or these ranges may be damaged in all that are. */
+export type SegmentFault =
+  "Unavailable" | readonly { readonly offset: number; readonly lengthBytes: number }[];
 
 /** The only writer of a segment. Appends may run concurrently. */
 export interface SegmentWriter {

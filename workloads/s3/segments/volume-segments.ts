@@ -3,7 +3,7 @@
 // Kubernetes API.
 import type { Logger } from "#api/base/index.ts";
 import { assert, errorMessage } from "#api/base/index.ts";
-import { effectivePolicy } from "#api/rawstor/v1alpha1/index.ts";
+import { effectivePolicy, isSegmentUnavailable } from "#api/rawstor/v1alpha1/index.ts";
 import type { SegmentRoom } from "#workloads/core/s3/layout/entries.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";
 import type { Appender, ImmutableClientOptions } from "#workloads/rawstor/index.ts";
@@ -193,6 +193,8 @@ function infoOf(volume: SegmentVolume): SegmentInfo {
   const { name } = volume.metadata;
   const { sizeBytes } = volume.status ?? {};
   const sealed = isMarkedSealed(volume);
-  if (sizeBytes !== undefined) return { name, id: idOf(volume), sizeBytes, sealed };
-  return { name, sizeBytes: 0, sealed };
+  if (sizeBytes === undefined) return { name, sizeBytes: 0, sealed };
+  const info = { name, id: idOf(volume), sizeBytes, sealed };
+  const fault = isSegmentUnavailable(volume) ? "Unavailable" : volume.status?.suspectRanges;
+  return fault === undefined ? info : { ...info, fault };
 }

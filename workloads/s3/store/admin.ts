@@ -30,6 +30,7 @@ import {
   readMarker,
   translated,
 } from "./context.ts";
+import { checkPassphrase } from "./key-check.ts";
 import { isName, Lookup } from "./lookup.ts";
 import { StoreError } from "./object-store.ts";
 import type { Pool } from "./pool.ts";
@@ -72,6 +73,17 @@ export class StoreAdmin {
     }
     const { writeProblem } = this.#pool;
     return writeProblem === undefined ? { index: "Ready" } : { index: "Ready", writeProblem };
+  }
+
+  /** Why this gateway cannot use the key of an initialized store; undefined if it can. */
+  async passphraseProblem(): Promise<string | undefined> {
+    try {
+      await checkPassphrase(this.#context);
+      return undefined;
+    } catch (cause: unknown) {
+      if (cause instanceof StoreError && cause.code === "UNAVAILABLE") return cause.message;
+      throw failureOf(cause);
+    }
   }
 
   /**

@@ -1,4 +1,5 @@
 // The public exports of the sweeper, which frees the space of deleted objects.
+export { countDamagedObjects, readDamage } from "./damage-list.ts";
 export type { SweeperOptions, SweeperSettings } from "./options.ts";
 export { readBackups, readSweepReport, recordBackups } from "./records.ts";
 export type { SweepReport } from "./records.ts";

@@ -1,9 +1,10 @@
-// Every gateway runs a sweeper, and the elected one works. Three loops run side by side, so that a
+// Every gateway runs a sweeper, and the elected one works. Four loops run side by side, so that a
 // long sweep delays neither the renewal of the election nor the sealing of abandoned segments.
 import { backoffMs, errorMessage } from "#api/base/index.ts";
 
 import { Candidate, type Term, TermEndedError } from "./election.ts";
 import { contextOf, type SweeperContext, type SweeperOptions } from "./options.ts";
+import { Scrubber } from "./scrub.ts";
 import { GatewayWatch } from "./sealing.ts";
 import { sweep, type Swept } from "./sweep.ts";
 
@@ -44,7 +45,8 @@ class Loops implements Sweeper {
   readonly #sleepers = new Set<() => void>();
   readonly #stats = { sweeps: 0, failedSweeps: 0, movedChunks: 0 };
   /** The last term that `#elect` won. It may have ended. */
-  #elected: { readonly term: Term; readonly watch: GatewayWatch } | undefined;
+  #elected:
+    { readonly term: Term; readonly watch: GatewayWatch; readonly scrubber: Scrubber } | undefined;
   #last: LastSweep = { nextMs: -Infinity, earliestMs: -Infinity };
   /** Failed sweeps since the last good one. */
   #failures = 0;
@@ -59,6 +61,9 @@ class Loops implements Sweeper {
         if (this.#elected?.term.hasEnded === false) await this.#elected.watch.look();
       }),
       this.#loop("a sweep", () => this.#sweepIfDue()),
+      this.#loop("a scrub", async () => {
+        if (this.#elected?.term.hasEnded === false) await this.#elected.scrubber.look();
+      }),
     ];
   }
 
@@ -89,7 +94,8 @@ class Loops implements Sweeper {
     const term = await this.#candidate.campaign();
     if (term === undefined) return;
     if (this.#isClosed) term.end();
-    this.#elected = { term, watch: new GatewayWatch(this.#context, term) };
+    const scrubber = new Scrubber(this.#context, term);
+    this.#elected = { term, scrubber, watch: new GatewayWatch(this.#context, term) };
     this.#context.log.info("this gateway is the sweeper");
   }
 

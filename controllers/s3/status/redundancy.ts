@@ -1,0 +1,64 @@
+// Whether a store has lost data, and whether its segments, index and gateways have all replicas.
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions, REASONS } from "#api/meta/index.ts";
+import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
+import { counted, oneLine } from "#controllers/objects/index.ts";
+
+import type { Trouble } from "../plan/model.ts";
+import { conditionOf } from "../plan/model.ts";
+import type { ObservedStore } from "../plan/store.ts";
+import { gatewayShortage } from "./gateways.ts";
+import { conditionFor } from "./ready.ts";
+
+const LIST_SEGMENTS = `kubectl get rvol -n ${S3_NAMESPACE}`;
+
+/** Set while segments or objects cannot be read. */
+export function lostData({ segments: { lost }, report }: ObservedStore): Trouble | undefined {
+  const known = report.kind === "known" ? report.value : undefined;
+  const [missing, damaged] = [known?.scan?.missingSegments ?? 0, known?.damagedObjects ?? 0];
+  return joined(REASONS.Lost, [
+    damaged > 0 &&
+      `${counted(damaged, "object")} cannot be read: see status.damage of the S3Buckets`,
+    missing > 0 && `at the last scan, objects referred to ${counted(missing, "missing segment")}`,
+    lost > 0 && `${counted(lost, "segment")} without an available current copy: ${LIST_SEGMENTS}`,
+  ]);
+}
+
+/** The condition Redundant of a store. Its message names every part that lacks a replica. */
+export function redundantCondition(observed: ObservedStore): ConditionDraft {
+  const { total, degraded } = observed.segments;
+  const type = conditions.REDUNDANT;
+  const lost = lostData(observed);
+  const trouble = joined(lost?.reason ?? REASONS.Degraded, [
+    indexShortage(observed),
+    sharedNode(observed),
+    gatewayShortage(observed),
+    degraded > 0 && `${counted(degraded, "segment")} without all copies: ${LIST_SEGMENTS}`,
+    lost?.message,
+  ]);
+  if (total === 0 && (trouble === undefined || !observed.hasRecord)) {
+    return { type, status: "Unknown", reason: REASONS.NoData, message: "it has no segments" };
+  }
+  return conditionFor(type, trouble, "segments, index and gateways have all their replicas");
+}
+
+function indexShortage({ index }: ObservedStore): string | undefined {
+  const replicated = conditionOf(index, conditions.FULLY_REPLICATED);
+  if (replicated?.status === "True") return undefined;
+  return `the index lacks a replica: ${oneLine(replicated?.message ?? "none has reported yet")}`;
+}
+
+function sharedNode({ store, indexNodes }: ObservedStore): string | undefined {
+  const node = indexNodes.find((one, at) => indexNodes.indexOf(one) < at);
+  if (node === undefined || store.spec.index?.spread === "Soft") return undefined;
+  const mend = "move one (docs/runbooks/s3-store.md), or accept that with spec.index.spread: Soft";
+  return `replicas of the index share the node ${node}: ${mend}`;
+}
+
+function joined(
+  reason: string,
+  parts: readonly (string | false | undefined)[],
+): Trouble | undefined {
+  const message = parts.filter((part) => typeof part === "string").join("; ");
+  return message === "" ? undefined : { reason, message };
+}
