@@ -9,6 +9,7 @@ import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
 import { openVolume } from "#workloads/rawstor/index.ts";
+import { VolumeConnection } from "#workloads/rawstor/volume-connection.ts";
 import type { Segments } from "#workloads/s3/segments/port.ts";
 import { openVolumeSegments } from "#workloads/s3/segments/volume-segments.ts";
 import { isSame, newName, segmentsContract } from "#workloads/s3/testing/segments-contract.ts";
@@ -22,7 +23,7 @@ const bed = new SegmentBed(folder);
 const opened: Segments[] = [];
 jest.setTimeout(120_000);
 
-async function open(secret?: string, store = "main"): Promise<Segments> {
+async function open(secret?: string, store = "main", connectionsMax = 2): Promise<Segments> {
   const passphraseFile = join(folder, randomUUID());
   writeFileSync(passphraseFile, secret ?? "");
   const policy = { compression: "Zstd", encryption: { secretRef: { name: "key" } } } as const;
@@ -32,7 +33,7 @@ async function open(secret?: string, store = "main"): Promise<Segments> {
     namespace: "rawstor-s3",
     mds: { address: bed.mds },
     node: "n",
-    connectionsMax: 2,
+    connectionsMax,
     store,
     log,
   });
@@ -83,6 +84,33 @@ it("sealing makes the copies equal and clears their marks, however many there ar
   expect(await marksOf(first, id, bed.specOf(id).epoch)).toEqual([]);
 });
 
+it.each([
+  [undefined, 12],
+  ["secret", 20],
+])("ranges are read from every copy, a few blocks each (%s)", async (secret, costKiB) => {
+  const [segments, name, chunk] = [await open(secret, "main", 3), newName(), randomBytes(MIB)];
+  const writer = await segments.create(name, 2 * MIB);
+  const [segment, place] = [{ name, id: writer.id }, await writer.append(chunk)];
+  const expectRange = async (start: number, from = place): Promise<void> => {
+    const bytes = await segments.readRange(segment, from, { start, end: start + 4096 });
+    expect(isSame(bytes, chunk.subarray(start, start + 4096))).toBe(true);
+  };
+  const spy = jest.spyOn(VolumeConnection.prototype, "call");
+  await Promise.all(Array.from({ length: 30 }, (_, at) => expectRange(at * 33_333)));
+  const reads = spy.mock.calls.flatMap(([{ command, lengthBytes = 0 }], at) =>
+    command === "read" ? [{ lengthBytes, connection: spy.mock.contexts[at] }] : [],
+  );
+  spy.mockRestore();
+  const perCopy = [...Map.groupBy(reads, ({ connection }) => connection).values()];
+  expect(perCopy.map(({ length }) => length)).toEqual([20, 20, 20]);
+  const readBytes = reads.reduce((sum, { lengthBytes }) => sum + lengthBytes, 0);
+  expect(readBytes).toBeLessThanOrEqual(30 * costKiB * 1024);
+  // Without a usable table, the whole chunk serves.
+  for (const tableBytes of [undefined, 100]) await expectRange(5, { ...place, tableBytes });
+  const foreign = expectRange(5, { ...place, hash: place.hash ^ 1n });
+  await expect(foreign).rejects.toMatchObject({ code: "DAMAGED" });
+});
+
 it("work goes on without a target, and its stale copy is never returned", async () => {
   await Promise.all(opened.splice(0).map((segments) => segments.close()));
   const [mine, other, name] = [await open(), await open(), newName()];
@@ -99,5 +127,11 @@ it("work goes on without a target, and its stale copy is never returned", async 
   await expect(writer.append(late)).rejects.toMatchObject({ code: "SEALED" });
   await bed.targets[0]?.start();
   expect(copiesIn(bed.specOf(writer.id), "Current")).toHaveLength(2);
-  expect(isSame(await stale.read(segment, latePlace), late)).toBe(true);
+  // So many concurrent reads reach every copy of the outdated map.
+  const reads = Array.from({ length: 40 }, async (_, at) => {
+    const end = at < 20 ? 4096 : MIB;
+    const bytes = await stale.readRange(segment, latePlace, { start: 0, end });
+    return isSame(bytes, late.subarray(0, end));
+  });
+  expect(await Promise.all(reads)).not.toContain(false);
 });
