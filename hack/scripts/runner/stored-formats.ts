@@ -50,6 +50,7 @@ export const STORED_FORMATS: readonly string[] = [
   "workloads/rawstor/volume/stored-snapshots.ts",
   "api/workload/rawstor/volume/immutable-volume.ts",
   "workloads/core/s3/layout",
+  "workloads/rawstor/immutable/slice-table.ts",
   ...inFolder("workloads/rawstor/immutable", "record-frame", "root-keys"),
   ...inFolder("workloads/rawstor/immutable", "chunk-cipher", "passphrase-forms", "wrapped-root"),
   ...inFolder("workloads", "rawstor/immutable/chunk-codec", "s3/segments/folder-segments"),

@@ -5,7 +5,7 @@
 // Node 20 runs the command line and lacks zstd, so a named import would fail there.
 import zlib from "node:zlib";
 
-import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 
 import { RawstorError } from "../errors.ts";
 import { CIPHER_BYTES_MAX, decrypt, decryptRange, encrypt } from "./chunk-cipher.ts";
@@ -53,7 +53,7 @@ export function alignedBytes(bytes: number): number {
 
 /** Whether these are the bytes that were stored at a place. */
 export function isIntact(stored: Uint8Array, place: StoredChunk): boolean {
-  return stored.byteLength === place.storedBytes && xxh3(stored) === place.hash;
+  return stored.byteLength === place.storedBytes && xxh3Direct(stored) === place.hash;
 }
 
 /**

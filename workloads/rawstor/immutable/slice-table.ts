@@ -10,7 +10,7 @@
 // because a zstd frame can be decoded only from its start.
 import { hash as hashOf } from "node:crypto";
 
-import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 
 import { RawstorError } from "../errors.ts";
 import type { ChunkCodec, StoredChunk } from "./chunk-codec.ts";
@@ -40,7 +40,7 @@ interface Slicing {
 const PLAIN: Slicing = {
   sliceBytes: 4096,
   digestBytes: HASH_BYTES,
-  writeDigest: (slice, into, at) => into.writeBigUInt64BE(xxh3(slice), at),
+  writeDigest: (slice, into, at) => into.writeBigUInt64BE(xxh3Direct(slice), at),
 };
 const ENCRYPTED: Slicing = {
   sliceBytes: 8192,
@@ -60,7 +60,7 @@ export async function encodeSliceTable(
   const digests = digestsOf(stored, slicingOf(headerBytes));
   const content = Buffer.concat([encodeHash(hash), stored.subarray(0, headerBytes), digests]);
   const { stored: encoded } = await codec.encode(content);
-  return Buffer.concat([encoded, encodeHash(xxh3(encoded))]);
+  return Buffer.concat([encoded, encodeHash(xxh3Direct(encoded))]);
 }
 
 /** Whether {@link readSlices} can serve the range, and for less than the whole chunk costs. */
@@ -103,7 +103,8 @@ async function decodeTable(
   headerBytes: number,
 ): Promise<{ header: Uint8Array; digests: Uint8Array }> {
   const encoded = table.subarray(0, -HASH_BYTES);
-  if (!encodeHash(xxh3(encoded)).equals(table.subarray(-HASH_BYTES))) throw damaged("is damaged");
+  if (!encodeHash(xxh3Direct(encoded)).equals(table.subarray(-HASH_BYTES)))
+    throw damaged("is damaged");
   const { sliceBytes, digestBytes } = slicingOf(headerBytes);
   const digestsAt = HASH_BYTES + headerBytes;
   const bytes = digestsAt + Math.ceil(storedBytes / sliceBytes) * digestBytes;
