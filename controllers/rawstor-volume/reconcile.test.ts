@@ -696,3 +696,23 @@ it("a volume is not redundant while a target refuses its snapshots", async () =>
   expect(world.seen().conditions).toContain("Redundant=False Degraded");
   expect(world.message("Redundant")).toBe("damaged snapshots: 2 on a");
 });
+
+it("an immutable volume lists the ranges that are damaged in every copy", async () => {
+  world.target("a", 10 * GIB);
+  world.target("bb", 10 * GIB);
+  world.volume(IMMUTABLE);
+  await world.clock.advance(5_000);
+  await world.change({ kind: "made" });
+  const ranges = [{ offset: 4096, lengthBytes: 4096 }];
+  const status = {
+    damage: [{ id: world.map().metadata.name, blocks: 1, since: "2030-01-01T00:00:00Z", ranges }],
+  };
+  for (const [name, expected] of [
+    ["a", undefined],
+    ["bb", ranges],
+  ] as const) {
+    world.server.userPatch(OST_TARGET, { namespace: "", name }, { status }, "status", "ost");
+    await world.clock.advance(5_000);
+    expect(world.server.readAll(VOLUMES)[0]?.status?.suspectRanges).toEqual(expected);
+  }
+});

@@ -65,8 +65,12 @@ export class HttpsAdminPort implements AdminPort {
     this.#parts = parts;
   }
 
-  async gateway(address: string, signal: AbortSignal): Promise<S3GatewayReport> {
-    const origin = `https://${isIPv6(address) ? `[${address}]` : address}:${s3Ports.admin}`;
+  async gateway(
+    address: string,
+    signal: AbortSignal,
+    port: number = s3Ports.admin,
+  ): Promise<S3GatewayReport> {
+    const origin = `https://${isIPv6(address) ? `[${address}]` : address}:${port}`;
     const sent = { method: "GET", path: s3AdminPaths.gateway } as const;
     const { status, body } = await this.#attempt(
       origin,
