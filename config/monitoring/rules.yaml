@@ -140,11 +140,11 @@ spec:
             summary: "{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} is not Ready"
             description: "Its condition Ready has not been True for 15 minutes; its message says why."
             runbook_url: docs/runbooks/not-ready.md
-        # An S3Store stands for its segments, of which it can have thousands.
+        # An S3Store stands for its buckets and its segments, of which it can have thousands.
         # Packages and runtimes only repeat the condition of their collections.
         - alert: OaasRedundancyDegraded
           expr: |
-            max by (kind, namespace, name) (oaas_condition{type="FullyReplicated",kind!~"OPackage|ClassRuntime"} or rawstor_condition{type="Redundant",namespace!="rawstor-s3"}) == 0
+            max by (kind, namespace, name) (oaas_condition{type="FullyReplicated",kind!~"OPackage|ClassRuntime"} or rawstor_condition{type="Redundant",kind!="S3Bucket",namespace!="rawstor-s3"}) == 0
           for: 15m
           labels:
             severity: warning
@@ -304,7 +304,7 @@ spec:
             severity: critical
           annotations:
             summary: "S3Store {{ $labels.store }} serves no requests"
-            description: "It has no gateway, or its index is empty or does not answer."
+            description: "It has no ready gateway, or its index is empty or does not answer."
             runbook_url: docs/runbooks/s3-store.md
         - alert: RawstorS3RequestsFail
           expr: |
@@ -372,6 +372,16 @@ spec:
           annotations:
             summary: "the index of S3Store {{ $labels.store }} has no recent backup"
             description: "Its backups fail, or the last good one is older than a day. Deleted space does not return meanwhile."
+            runbook_url: docs/runbooks/s3-store.md
+        - alert: RawstorS3ObjectsDamaged
+          expr: |
+            max by (store) (rawstor_s3_damaged_objects) > 0
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: "{{ $value }} objects of S3Store {{ $labels.store }} cannot be read"
+            description: "Their S3Buckets name them in status.damage."
             runbook_url: docs/runbooks/s3-store.md
         - alert: RawstorS3SegmentsMissing
           expr: |

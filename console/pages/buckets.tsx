@@ -25,6 +25,7 @@ export function BucketsPage(): ReactNode {
           ["Store", ({ spec }) => spec.store],
           ["Objects", ({ status }) => status?.usage?.objects.toLocaleString("en")],
           ["Size", ({ status }) => formatBytes(status?.usage?.bytes)],
+          ["Damaged objects", ({ status }) => status?.damage?.objects.toLocaleString("en")],
           ["Quota", ({ spec }) => spec.quota],
         ]}
       />

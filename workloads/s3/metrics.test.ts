@@ -54,6 +54,7 @@ it("shows the last scan and the last backup", async () => {
     object_bytes: 5000,
     live_bytes: 8192,
     missing_segments: 0,
+    damaged_objects: 0,
     index_backup_timestamp_seconds: 7,
   });
   expect(site.nowMs() / 1000 - (found["last_scan_timestamp_seconds"] ?? 0)).toBeLessThan(31);

@@ -266,6 +266,8 @@ tests:
         values: 1x60
       - series: rawstor_s3_writable{store="full",pod="b"}
         values: 0x30 1x30
+      - series: rawstor_s3_damaged_objects{store="old"}
+        values: 7x30 0x30
       - series: rawstor_s3_missing_segments{store="old"}
         values: 2x30 0x30
     promql_expr_test:
@@ -284,6 +286,8 @@ tests:
           - labels: '{alertname="RawstorS3SpaceShort",store="full"}'
             value: 1
           - labels: '{alertname="RawstorS3NotWritable",store="full"}'
+            value: 1
+          - labels: '{alertname="RawstorS3ObjectsDamaged",store="old"}'
             value: 1
           - labels: '{alertname="RawstorS3SegmentsMissing",store="old"}'
             value: 1
