@@ -1,4 +1,4 @@
-// An encrypted store with TLS loses its whole cluster under load, except for the targets' disks. The
+// An encrypted store with TLS loses its whole cluster under load, except for its disks. The
 // commands of the runbooks bring it back in a new cluster, and again after the loss of its index.
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { Agent } from "node:https";
@@ -119,7 +119,7 @@ async function applySample(): Promise<void> {
 
 /** Connects with the key's Secret, but at a node port, because only pods resolve its endpoint. */
 async function connect(): Promise<void> {
-  await waitFor(`s3store/${STORE}`, "condition=Ready");
+  await waitFor(`s3store/${STORE}`, reason("Available"));
   await waitFor(`s3store/${STORE}`, "condition=Recoverable");
   await waitFor(`s3key/${KEY}`, "condition=Ready");
   const entries = Object.entries((await kube.get("secret", KEY))?.data ?? {});

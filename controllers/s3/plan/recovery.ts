@@ -57,8 +57,8 @@ function journalTrouble({ store, disks: { journals } }: Observed): Trouble | und
   const wanted = store.spec.index?.restore?.journal;
   if (journals.length === 0) {
     const message =
-      `the store has no journal volumes: reconstruct their maps or restore a backup (${RUNBOOK}), ` +
-      "or remove this field if the store is new";
+      "the store has no journal volumes: reconstruct their maps or restore a backup " +
+      `(${RUNBOOK}), or remove this field if the store is new`;
     return { reason: REASONS.IndexEmpty, message };
   }
   if (wanted === undefined ? journals.length === 1 : journals.includes(wanted)) return undefined;

@@ -24,13 +24,13 @@ export function lostIndex(observed: ObservedStore, { restore, recovery }: StoreP
   }
   const has = counted(observed.segments.total, "segment");
   const mend = restore === "Ended" ? afterRestore(observed) : "set spec.index.restore";
-  const message = `the index is empty, but the store is not new and has ${has}: ${mend} (${RUNBOOK})`;
-  return { reason: REASONS.IndexEmpty, message };
+  const message = `the index is empty, but the store is not new and has ${has}: ${mend}`;
+  return { reason: REASONS.IndexEmpty, message: `${message} (${RUNBOOK})` };
 }
 
 function afterRestore({ restore }: ObservedStore): string {
   if (conditionOf(restore, conditions.READY)?.reason !== REASONS.NotEmpty) {
-    return "the last restore has ended; to restore again, remove spec.index.restore and set it again";
+    return "the last restore has ended; to repeat it, remove spec.index.restore and set it again";
   }
   return (
     "no backup is restored over the entries of an interrupted recovery; set " +
