@@ -193,7 +193,7 @@ describe.each(["random", "derived"])("a store with %s keys", (keys) => {
   });
 });
 
-it("nothing changes without both passphrases, or beside a gateway without the request", async () => {
+it("nothing changes without both passphrases, or beside an earlier gateway", async () => {
   const site = await Site.start("derived");
   expect(await site.step(await site.gateway("old"))).toContain("the Secret needs");
   expect(await site.step(await site.gateway("old", "old\n"))).toContain("the Secret needs");
