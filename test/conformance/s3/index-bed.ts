@@ -45,7 +45,7 @@ export class IndexBed {
     program: MemberProgram = {},
     members = 3,
   ): Promise<IndexBed> {
-    const grid = await Grid.make({ ...program, env: { ODGM_PRIVATE: "true" } });
+    const grid = await Grid.make({ ...program, env: { ...program.env, ODGM_PRIVATE: "true" } });
     await Promise.all(Array.from({ length: members }, (_, ordinal) => grid.start(ordinal)));
     const bed = new IndexBed(grid, collectionOptions);
     bed.#incarnations = [...(await grid.format())];

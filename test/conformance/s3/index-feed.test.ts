@@ -136,3 +136,17 @@ test("two empty indexes have different histories", async () => {
   }
   expect(histories.size).toBe(2);
 });
+
+test("a full index reports its removals", async () => {
+  await bed.close();
+  bed = await IndexBed.start({}, { env: { ODGM_STORAGE_CAPACITY_BYTES: "8000000" } }, 1);
+  index = await bed.open();
+  const fill = async (): Promise<void> => {
+    for (let key = 0; key < 100; key += 1) await put(String(key), "v".repeat(500_000));
+  };
+  await put("a", "1");
+  await expect(fill()).rejects.toMatchObject({ code: "FULL" });
+  position = await gapAfter(undefined);
+  await index.commit(batch({ remove: ["a"] }));
+  expect(await follow()).toEqual([{ set: [], remove: ["a"] }]);
+});

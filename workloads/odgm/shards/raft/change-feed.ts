@@ -2,11 +2,11 @@
 // kept only in memory. A position in the feed is derived from the stored state, so all replicas
 // agree on it, also after a restart. Its digest tells apart two states of the same version, which
 // arise when members are started from older copies of their volumes.
+import type { Hasher } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type { Entry, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { compareBytes, firstObject } from "#workloads/core/grid/store/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
-import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { GroupReader } from "../../raft/group.ts";
 import { stateRanges } from "../../raft/keys.ts";
@@ -42,6 +42,7 @@ interface KeptBatch {
 /** The feed of one replica. It follows the object that was written last, which never expires. */
 export class ChangeFeed {
   readonly #bytesMax: number;
+  readonly #hasher: Hasher;
   readonly #writer = new WireWriter();
   /** An unbroken chain that ends at the applied state, by the version before each batch. */
   readonly #batches = new Map<number, KeptBatch>();
@@ -51,7 +52,9 @@ export class ChangeFeed {
   /** The followed object and its position. Set by `record`, and unset by `reset`. */
   #followed: { readonly id: string; readonly head: FeedPosition } | undefined;
 
-  constructor(bytesMax: number) {
+  /** `hasher` is that of the state's digest. */
+  constructor(bytesMax: number, hasher: Hasher) {
+    this.#hasher = hasher;
     this.#bytesMax = bytesMax;
   }
 
@@ -72,11 +75,7 @@ export class ChangeFeed {
     store();
     const record = objectReader(state).record(id);
     const after = { version: record?.version ?? 0, digest: digestOf(state) ^ bookkeeping };
-    if (
-      write.kind === "delete" ||
-     
-      after.version <= before.version
-    ) {
+    if (write.kind === "delete" || after.version <= before.version) {
       this.reset();
       return;
     }
@@ -93,7 +92,7 @@ export class ChangeFeed {
   head(id: string, state: GroupReader): FeedPosition {
     if (id === this.#followed?.id) return this.#followed.head;
     const version = objectReader(state).record(id)?.version ?? 0;
-    return { version, digest: objectsDigestOf(state) };
+    return { version, digest: objectsDigestOf(state, this.#hasher) };
   }
 
   /**
@@ -142,8 +141,8 @@ function digestOf({ digest }: GroupReader): bigint {
 }
 
 /** Leaves out the bookkeeping records, because sessions also change when no object does. */
-function objectsDigestOf(state: GroupReader): bigint {
-  const sum = new StateDigest(xxh3, { bytes: 0, digest: digestOf(state) });
+function objectsDigestOf(state: GroupReader, hasher: Hasher): bigint {
+  const sum = new StateDigest(hasher, { bytes: 0, digest: digestOf(state) });
   const [beforeLog, afterLog] = stateRanges(state.number);
   const rest = { start: afterLog.start, end: firstObject(state.number, "") };
   for (const { key, value } of [...state.scan(beforeLog), ...state.scan(rest)]) {

@@ -84,7 +84,7 @@ export function openRaftShard(
     number,
     settings,
     onChange,
-    feed: parts.feedBytes === undefined ? undefined : new ChangeFeed(parts.feedBytes),
+    feed: parts.feedBytes === undefined ? undefined : new ChangeFeed(parts.feedBytes, hasher),
     self: host.self,
     history: historyOf(origins, hasher),
     ...(origins.length === 1 ? { basicHistory: origins[0] } : {}),

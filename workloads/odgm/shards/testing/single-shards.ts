@@ -5,6 +5,7 @@ import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import { TestGrid } from "../../raft/testing/grid.ts";
 import { BasicShard } from "../basic/basic-shard.ts";
+import { ChangeFeed } from "../raft/change-feed.ts";
 import { RaftShard } from "../raft/raft-shard.ts";
 import { countedStore } from "./row-beds.ts";
 
@@ -27,7 +28,7 @@ export async function basicShard(hasCallFormat = true): Promise<SingleShard> {
 }
 
 /** The leader of a new Raft group. */
-export async function raftShard(hasCallFormat = true): Promise<SingleShard> {
+export async function raftShard(hasCallFormat = true, feedBytes?: number): Promise<SingleShard> {
   const grid = new TestGrid(seededRng(1));
   const replicas = ABC.map((self) => {
     const { host } = grid.start(self);
@@ -36,6 +37,7 @@ export async function raftShard(hasCallFormat = true): Promise<SingleShard> {
       number: 1,
       self,
       history: "h",
+      feed: feedBytes === undefined ? undefined : new ChangeFeed(feedBytes, host.world.hasher),
       settings: { wanted: { generation: 1n, members: ABC }, leaseReads: false, hasCallFormat },
       timers: host.world.timers,
       open: (parts) => host.open({ ...parts, group: 1 as GroupId, name: "p0", founders: ABC }),
