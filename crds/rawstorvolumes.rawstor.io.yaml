@@ -712,6 +712,31 @@ spec:
                   format: int32
                   minimum: 0
                   maximum: 2147483647
+                suspectRanges:
+                  description: "With mode Immutable: the ranges that may be damaged in every available copy,
+                    ascending. If there are too many to list, the last one covers the rest."
+                  type: array
+                  items:
+                    description: Consecutive damaged blocks.
+                    type: object
+                    properties:
+                      lengthBytes:
+                        description: Length of the range.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      offset:
+                        description: Bytes from the start of the object.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                    required:
+                      - lengthBytes
+                      - offset
+                  maxItems: 16
+                  x-kubernetes-list-type: atomic
                 targets:
                   description: Targets that hold some of them, or that are planned to while the volume is allocated.
                   type: integer

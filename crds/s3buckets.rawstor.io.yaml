@@ -107,6 +107,13 @@ spec:
                       - allowedOrigins
                   maxItems: 16
                   x-kubernetes-list-type: atomic
+                damagePage:
+                  description: The page of damaged objects that `status.damage` shows; beyond the end, the last.
+                    Default 1.
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 2147483647
                 deletionPolicy:
                   description: "Retain: when this object is deleted, the bucket stays with its objects and settings,
                     for a later S3Bucket of this name and namespace. Delete: all objects are
@@ -144,7 +151,7 @@ spec:
                   message: "store is immutable: copy the objects into a bucket of the other store"
                   fieldPath: .store
             status:
-              description: "Observed state. Conditions: Ready."
+              description: "Observed state. Conditions: Ready, Redundant."
               type: object
               properties:
                 acceptedGeneration:
@@ -203,6 +210,63 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+                damage:
+                  description: Its objects that cannot be read; absent if none is known.
+                  type: object
+                  properties:
+                    checkedAt:
+                      description: When the search for them began. An object that was replaced since may be sound.
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                    items:
+                      description: The objects of that page.
+                      type: array
+                      items:
+                        description: An object that cannot be read as a whole.
+                        type: object
+                        properties:
+                          cause:
+                            description: "Corrupt: some bytes are damaged in every current copy. Missing: a segment does not
+                              exist. Unavailable: targets are down, and the object returns with
+                              them."
+                            type: string
+                            enum:
+                              - Corrupt
+                              - Missing
+                              - Unavailable
+                          key:
+                            description: Its key.
+                            type: string
+                            maxLength: 1024
+                        required:
+                          - cause
+                          - key
+                      maxItems: 500
+                      x-kubernetes-list-type: atomic
+                    objects:
+                      description: Their number.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    page:
+                      description: The page in `items`, which `spec.damagePage` chooses.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    pages:
+                      description: Number of pages.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                  required:
+                    - items
+                    - objects
+                    - page
+                    - pages
                 endpoint:
                   description: Address of the store inside the cluster.
                   type: string

@@ -26,8 +26,9 @@ spec:
           type: object
           description: An access key. The operator writes it to a Secret with the name of this object, as
             AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_ENDPOINT_URL, AWS_REGION and
-            AWS_DEFAULT_REGION. Deleting this object revokes the key, and waits for that unless its
-            S3Store is gone. Creating it again gives a new key.
+            AWS_DEFAULT_REGION. If the store has TLS, S3_HTTPS_ENDPOINT_URL is its HTTPS endpoint.
+            Deleting this object revokes the key, and waits for that unless its S3Store is gone.
+            Creating it again gives a new key.
           required:
             - spec
           properties:

@@ -357,6 +357,14 @@ spec:
                       x-kubernetes-int-or-string: true
                       pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                       maxLength: 32
+                    spread:
+                      description: "Hard: a replica waits rather than share a node while another node has none. Soft:
+                        replicas may share a node, and Redundant accepts that. Default: Hard, unless
+                        the cluster has fewer than three nodes or replicas already share one."
+                      type: string
+                      enum:
+                        - Hard
+                        - Soft
                     storageClassName:
                       description: "StorageClass of its claims. Immutable. Default: that of other OdgmCollections."
                       type: string
@@ -650,6 +658,12 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+                damagedObjects:
+                  description: Objects that cannot be read; absent if none is known. Their S3Buckets name them.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
                 endpoint:
                   description: Address of the gateways inside the cluster.
                   type: string
@@ -715,7 +729,7 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                     lost:
-                      description: Segments without a current copy.
+                      description: Segments of which no current copy is available.
                       type: integer
                       format: int32
                       minimum: 0
