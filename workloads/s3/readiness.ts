@@ -17,7 +17,7 @@ export const SILENCE_MS = 10_000;
 
 /** Checks in the background, one call at a time, so that probes never wait for the index. */
 export class Readiness {
-  /** Undefined while the gateway is ready. Each answer of the index sets it, and so does silence. */
+  /** Undefined while the gateway is ready. Each answer of the index sets it, as does silence. */
   problem: S3GatewayProblem | undefined = { cause: "Index", message: "it waits for the index" };
   readonly #admin: StoreAdmin;
   readonly #log: Logger;

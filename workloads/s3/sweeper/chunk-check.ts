@@ -1,4 +1,4 @@
-// Decides for one scrub whether chunks can be read. It reads only those that the disks put in doubt.
+// Decides for one scrub whether chunks can be read. It reads only those that are in doubt.
 import type { S3DamagedObject } from "#api/rawstor/v1alpha1/index.ts";
 import type { Chunk } from "#workloads/core/s3/layout/entries.ts";
 

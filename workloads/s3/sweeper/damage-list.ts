@@ -1,4 +1,4 @@
-// The list of each bucket's unreadable objects in the index: a summary, and pages that each fit into
+// The list of each bucket's unreadable objects in the index: a summary, and pages that fit into
 // the status of an S3Bucket. Pages are replaced one by one, so they are no snapshot during a scrub.
 import type { S3DamagedObject } from "#api/rawstor/v1alpha1/index.ts";
 import type { S3DamageReport } from "#api/workload/s3/s3-admin.ts";

@@ -1,6 +1,6 @@
-// Names the objects that cannot be read. Targets check every block, and the volumes of segments show
-// what no copy can serve; the scrub finds the keys that need those places. It changes no object, and
-// reads neither objects nor chunks while the disks report no fault.
+// Names the objects that cannot be read. Targets check every block, and a segment's volume shows
+// what no copy can serve; the scrub finds the keys that need those places. It changes no object,
+// and reads neither objects nor chunks while the disks report no fault.
 import type { S3DamagedObject } from "#api/rawstor/v1alpha1/index.ts";
 import { parseJournalVolumeName } from "#api/workload/s3/s3-journal.ts";
 import {
