@@ -55,12 +55,12 @@ export const DISASTER: Fault = {
   },
 };
 
-/** Damages the newer of two checkpoints on all copies, once, if the older one cannot be given up. */
+/** Damages the newer of two checkpoints on all copies, once in a seed. */
 function damageCheckpoint({ index, disks, counts }: World, _gateway: Gateway, dice: Dice): boolean {
   const value = index.getNow(WRITER_KEY);
   const state = value === undefined ? undefined : WRITER.decode(value).state;
   const newer = state?.position.history === index.head.history ? state.checkpoints[1] : undefined;
-  if (newer === undefined || "damage" in counts || disks.capacityBytes < Infinity) return false;
+  if (newer === undefined || "damage" in counts) return false;
   const [term, serial] = dice.pick([newer.first, newer.manifest]);
   for (const [name, { records }] of disks.volumes) {
     const parts = parseJournalVolumeName(name);

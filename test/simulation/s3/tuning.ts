@@ -56,6 +56,7 @@ export const JOURNAL_TUNING = {
   upkeepMs: 1500,
   verifyMs: 4000,
   releaseMs: 2000,
+  volumeMs: 4000,
   starvedMs: 40_000,
   unitBytes: 3 * RECORD_BYTES,
   pageEntries: 10,

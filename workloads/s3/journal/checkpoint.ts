@@ -8,7 +8,7 @@ import { NetEffect } from "./net-effect.ts";
 import { compareRanks, encodeRecord, type Manifest, type Rank } from "./records.ts";
 import { manifestOf, readVolume, replay } from "./replay.ts";
 import { createWithRoom } from "./room.ts";
-import { type Checkpoint, isJournaled } from "./state.ts";
+import { type Checkpoint, isJournaled, needsCheckpoint } from "./state.ts";
 import type { OpenVolume, Tenure } from "./tenure.ts";
 
 const SCAN_ATTEMPTS = 3;
@@ -18,16 +18,21 @@ export async function writeCheckpoint(tenure: Tenure, follower: Follower): Promi
   const { state, context } = tenure;
   const { keyCheck } = context.segments;
   const start = await follower.mark();
-  const { breaks } = tenure;
+  const checkChain = (): void => {
+    if (state.chain !== start.chain) throw new JournalError("INCOMPLETE", "the changes have a gap");
+  };
   const parts = new Parts(tenure);
   try {
     await parts.copyIndex();
   } finally {
     await parts.close();
   }
+  // Until the sweeper sees this, it deletes segments without asking, so the end must lie later.
+  state.isBinding = true;
+  await tenure.confirm();
   const manifest: Manifest = {
     kind: "manifest",
-    history: state.position.history,
+    chain: start.chain,
     start: start.sequence,
     end: (await follower.mark()).sequence,
     parts: parts.volumes.map(({ name }) => name),
@@ -36,9 +41,10 @@ export async function writeCheckpoint(tenure: Tenure, follower: Follower): Promi
   };
   // A recovery takes the newest manifest, so a successor's changes must follow on from this one.
   await tenure.confirm();
+  checkChain();
   const rank = await writeManifest(tenure, manifest);
   await verifyCheckpoint(tenure, rank);
-  if (tenure.breaks !== breaks) throw new JournalError("INCOMPLETE", "the changes have a gap");
+  checkChain();
   const checkpoint: Checkpoint = {
     first: parts.volumes[0]?.rank ?? rank,
     manifest: rank,
@@ -47,10 +53,11 @@ export async function writeCheckpoint(tenure: Tenure, follower: Follower): Promi
     finishedMs: context.clock.nowMs(),
     keyCheck,
   };
-  // The previous one is no fallback across a gap, and must not keep an old passphrase usable.
-  const previous = state.brokenAt === undefined ? state.checkpoints.slice(-1) : [];
+  // The previous one goes if it is no fallback, if room is short, or if it has an old passphrase.
+  const isAlone = needsCheckpoint(state) || state.claimedBytes !== undefined;
+  const previous = isAlone ? [] : state.checkpoints.slice(-1);
   state.checkpoints = [...previous.filter((one) => one.keyCheck === keyCheck), checkpoint];
-  state.brokenAt = undefined;
+  [state.brokenAt, state.isSuspect] = [undefined, false];
   context.log.info("wrote a checkpoint of the index", { entries: parts.entries });
 }
 
@@ -65,7 +72,7 @@ export async function verifyCheckpoint(tenure: Tenure, rank: Rank): Promise<void
     throw new JournalError("INCOMPLETE", "the manifest of the checkpoint is missing");
   }
   const apply = (): void => lease.signal.throwIfAborted();
-  await replay({ manifest, volumes, read: (one) => readVolume(context, one), apply, until });
+  await replay(context, { manifest, volumes, apply, until });
 }
 
 async function writeManifest(tenure: Tenure, header: Manifest): Promise<Rank> {

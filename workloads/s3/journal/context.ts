@@ -24,8 +24,10 @@ export interface JournalTuning {
   readonly verifyMs: number;
   /** How long the disks may need to return the room of a removed volume. */
   readonly releaseMs: number;
-  /** After this long without room, the journal no longer delays the deletion of segments. */
+  /** After this long without room, the journal no longer holds up the store. */
   readonly starvedMs: number;
+  /** A volume of changes is sized to last this long. */
+  readonly volumeMs: number;
   /** The size of each volume is a multiple of this, which holds the largest record. */
   readonly unitBytes: number;
   readonly volumeBytesMax: number;
@@ -42,7 +44,8 @@ export const JOURNAL_TUNING: JournalTuning = {
   upkeepMs: 10_000,
   verifyMs: 60_000,
   releaseMs: 30_000,
-  starvedMs: 600_000,
+  starvedMs: 300_000,
+  volumeMs: 120_000,
   unitBytes: 2 ** 20,
   volumeBytesMax: 2 ** 30,
   pageEntries: 1024,

@@ -8,11 +8,12 @@ import type { OpenVolume, Tenure } from "./tenure.ts";
 
 /** A position that the journal durably has. Later changes lie in volumes from `rank` on. */
 export interface Mark {
+  readonly chain: string;
   readonly sequence: number;
   readonly rank: Rank;
 }
 
-/** Under a high rate of changes, volumes double up to this many times the smallest size. */
+/** Under a high rate of changes, volumes grow up to this many times the smallest size. */
 const GROWTH_MAX = 16;
 
 /**
@@ -27,11 +28,13 @@ export class Follower {
   #cursor: IndexPosition;
   /** The volume in use. It is reset when it is full, has failed or has an outdated key. */
   #current: OpenVolume | undefined;
-  /** The next volume, whose creation begins when the current one is half full. */
+  /** The next volume, which is created ahead, to bridge an outage of the API server. */
   #next: Promise<OpenVolume> | undefined;
   /** The volume of the last record, and the monotonic time of that record. */
   #written: { readonly rank: Rank; readonly atMs: number };
-  #created = { bytes: 0, atMs: -Infinity };
+  /** When the current volume was first used, and the room that the rate of changes asks for. */
+  #usedSinceMs = 0;
+  #rateBytes = 0;
   #queue: Promise<unknown> = Promise.resolve();
   readonly #closing = new Set<Promise<void>>();
 
@@ -64,7 +67,8 @@ export class Follower {
   #inTurn(isForced: boolean): Promise<Mark> {
     const copy = async (): Promise<Mark> => {
       for (let more = true; more;) more = await this.#copyPage(isForced);
-      return { sequence: this.#tenure.state.position.sequence, rank: this.#written.rank };
+      const { chain, position } = this.#tenure.state;
+      return { chain, sequence: position.sequence, rank: this.#written.rank };
     };
     const result = this.#queue.then(copy, copy);
     this.#queue = result;
@@ -79,8 +83,8 @@ export class Follower {
     const changes = await index.changes(this.#cursor);
     this.#tenure.checkHistory(changes.kind === "gap" ? changes.head : changes.through);
     if (changes.kind === "gap") {
-      this.#tenure.markBroken("the index no longer has the changes since the last record");
-      state.position = this.#cursor = changes.head;
+      this.#cursor = changes.head;
+      this.#tenure.skipTo(changes.head);
       return true;
     }
     const { effects, through, more } = changes;
@@ -89,7 +93,7 @@ export class Follower {
     if (isForced || net.values.size > 0 || askedMs - this.#written.atMs >= tuning.idleMs) {
       const header: ChangesHeader = {
         kind: "changes",
-        history: through.history,
+        chain: state.chain,
         after: state.position.sequence,
         through: through.sequence,
         reachedMs: more ? 0 : wallMs,
@@ -106,15 +110,18 @@ export class Follower {
   async #append(record: Uint8Array): Promise<Rank> {
     const { writer, rank } = await this.#volumeFor(record.length);
     await writer.append(record);
-    if (2 * writer.usedBytes >= writer.sizeBytes) this.#next ??= awaitedLater(this.#create());
+    this.#next ??= awaitedLater(this.#create());
     return rank;
   }
 
   async #volumeFor(bytes: number): Promise<OpenVolume> {
-    const { segments } = this.#tenure.context;
+    const { segments, clock, tuning } = this.#tenure.context;
     const fits = ({ writer, keyCheck }: OpenVolume): boolean =>
       writer.roomFor(bytes) && keyCheck === segments.keyCheck;
     if (this.#current !== undefined && fits(this.#current)) return this.#current;
+    const usedMs = Math.max(tuning.beatMs, clock.monotonicMs() - this.#usedSinceMs);
+    this.#rateBytes = ((this.#current?.writer.usedBytes ?? 0) * tuning.volumeMs) / usedMs;
+    this.#usedSinceMs = clock.monotonicMs();
     this.#retire();
     const next = this.#next;
     this.#next = undefined;
@@ -130,16 +137,12 @@ export class Follower {
     this.#current = undefined;
   }
 
-  /** Sizes follow the index and the rate of changes, so that volumes are few and last a minute. */
-  async #create(): Promise<OpenVolume> {
+  /** Sizes follow the index and the rate of changes, so that volumes are few. */
+  #create(): Promise<OpenVolume> {
     const { state, context } = this.#tenure;
-    const { clock, tuning } = context;
-    const [leastBytes, atMs] = [CHANGES_UNITS * tuning.unitBytes, clock.monotonicMs()];
-    const isBusy = this.#current !== undefined && atMs - this.#created.atMs < tuning.verifyMs;
-    const byRate = Math.min(GROWTH_MAX * leastBytes, this.#created.bytes * (isBusy ? 2 : 0.5));
+    const leastBytes = CHANGES_UNITS * context.tuning.unitBytes;
+    const byRate = Math.min(GROWTH_MAX * leastBytes, this.#rateBytes);
     const bySize = Math.max(leastBytes, (state.checkpoints.at(-1)?.bytes ?? 0) / 8);
-    const volume = await createWithRoom(this.#tenure, "changes", Math.max(bySize, byRate), bySize);
-    this.#created = { bytes: volume.writer.sizeBytes, atMs };
-    return volume;
+    return createWithRoom(this.#tenure, "changes", Math.max(bySize, byRate), bySize);
   }
 }

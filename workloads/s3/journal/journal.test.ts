@@ -46,6 +46,20 @@ const objects = ({ index }: Site) => index.entries("o/").map(({ key }) => key);
 const volumes = ({ disks }: Site, prefix: string) =>
   [...disks.volumes].filter(([name]) => name.startsWith(`main-${prefix}`));
 
+async function churn(site: Site, seconds: number) {
+  for (let second = 0; second < seconds; second += 1) {
+    put(site, "o/2", Buffer.from(String(site.nowMs())));
+    await site.pass(1000);
+  }
+}
+
+async function expectRecoverable(site: Site) {
+  const before = site.index.entries("o/");
+  site.index.restore([]);
+  await start(site).journal.recover({});
+  expect(site.index.entries("o/")).toEqual(before);
+}
+
 async function allowsReclaim(site: Site, journal: Journal) {
   const answer = journal.allowsReclaim();
   await site.pass(16_000);
@@ -111,17 +125,20 @@ it("a volume that does not answer fails the attempt, and the next one loses noth
   expect(objects(site)).toEqual(["o/1", "o/2"]);
 });
 
-it.each(["j", "k"])("replaces the volumes %s if they are lost while the index lives", async (role) => {
-  const { site, journal } = await journaled();
-  for (const [name, volume] of volumes(site, role)) {
-    volume.sealed = true;
-    site.disks.volumes.delete(name);
-  }
-  await site.pass(90_000);
-  site.index.restore([]);
-  await journal.recover({});
-  expect(objects(site)).toEqual(["o/1", "o/2"]);
-});
+it.each(["j", "k"])(
+  "replaces the volumes %s if they are lost while the index lives",
+  async (role) => {
+    const { site, journal } = await journaled();
+    for (const [name, volume] of volumes(site, role)) {
+      volume.sealed = true;
+      site.disks.volumes.delete(name);
+    }
+    await site.pass(90_000);
+    site.index.restore([]);
+    await journal.recover({});
+    expect(objects(site)).toEqual(["o/1", "o/2"]);
+  },
+);
 
 it("keeps the journal of another store of its name, and a recovery asks which to take", async () => {
   const { site, journal } = await journaled();
@@ -176,13 +193,73 @@ it("keeps up for an hour on disks whose free room is taken at once", async () =>
 it("a starved journal lets segments be deleted, and recovers with their room", async () => {
   const { site, journal } = await journaled();
   site.disks.capacityBytes = 0;
-  await site.pass(500_000);
+  await churn(site, 120);
   expect((await journal.report()).problem).toMatch(/the disks have no room/);
   expect(await allowsReclaim(site, journal)).toBe(false);
   await site.pass(600_000);
+  expect(site.index.getNow(JOURNAL_ROOM_KEY)).toBeUndefined();
   expect(await allowsReclaim(site, journal)).toBe(true);
   site.disks.capacityBytes = Infinity;
   await site.pass(60_000);
   expect((await journal.report()).problem).toBeUndefined();
   expect(site.index.getNow(JOURNAL_ROOM_KEY)).toBeUndefined();
+});
+
+it.each([0, 3])("follows an index that is set back by %d terms in its history", async (terms) => {
+  const { site, journal: first } = await journaled();
+  const [entries, { head }] = [site.index.entries(), site.index];
+  await churn(site, 60);
+  for (let [journal, left] = [first, terms]; left > 0; left -= 1) {
+    await journal.close();
+    ({ journal } = start(site));
+    await churn(site, 60);
+  }
+  site.index.rollBack(entries, head);
+  put(site, "o/new");
+  await churn(site, 30);
+  await expectRecoverable(site);
+});
+
+it("a first checkpoint that does not fit delays no deletion", async () => {
+  const site = new Site();
+  initialize(site, "a");
+  for (let at = 0; at < 300; at += 1) put(site, `o/${at}`);
+  [site.index.pageEntries, site.disks.capacityBytes] = [1, 160 * RECORD_BYTES];
+  const { journal } = start(site);
+  await site.pass(5000);
+  expect(volumes(site, "k")).not.toEqual([]);
+  expect(await allowsReclaim(site, journal)).toBe(true);
+});
+
+it("keeps its changes while it can neither verify nor replace its checkpoint", async () => {
+  const { site, journal, segments } = await journaled();
+  const { gate } = segments;
+  const silence = new SegmentError("UNAVAILABLE", "no copy answers");
+  segments.gate = (call, effect) =>
+    call.name.startsWith("main-k") && call.kind !== "remove"
+      ? Promise.reject(silence)
+      : gate(call, effect);
+  await site.pass(120_000);
+  expect((await journal.report()).problem).toMatch(/waits for a checkpoint/);
+  await churn(site, 300);
+  await expectRecoverable(site);
+});
+
+it("keeps the older checkpoint if the newer is damaged and no other fits", async () => {
+  const { site } = await journaled();
+  await churn(site, 50);
+  volumes(site, "k").at(-1)?.[1].records?.fill(undefined);
+  site.disks.capacityBytes = 0;
+  await site.pass(200_000);
+  await expectRecoverable(site);
+});
+
+it("a shutdown does not wait for the creation of a volume", async () => {
+  const { site, journal, segments } = await journaled();
+  const { gate } = segments;
+  segments.gate = (call, effect) =>
+    call.kind === "create" ? new Promise(() => undefined) : gate(call, effect);
+  await churn(site, 70);
+  const closing = journal.close().then(() => "closed");
+  expect(await Promise.race([closing, site.pass(11_000)])).toBe("closed");
 });

@@ -22,6 +22,7 @@ import { LeaseWatch } from "./lease.ts";
 import { recover } from "./recovery.ts";
 import {
   journalIdOf,
+  needsCheckpoint,
   readWriterState,
   RECOVERED,
   RECOVERED_KEY,
@@ -106,8 +107,8 @@ export class Journal {
     while (clock.monotonicMs() < untilMs && !this.#closing.signal.aborted) {
       const state = await readWriterState(index);
       if (state?.position.history !== head.history) return false;
-      if (state.isStarved === true) return true;
-      if (state.brokenAt !== undefined) return false;
+      if (!state.isBinding || state.isStarved === true) return true;
+      if (needsCheckpoint(state)) return false;
       if (state.position.sequence >= head.sequence) return true;
       await sleep(context, tuning.beatMs, this.#closing.signal);
     }

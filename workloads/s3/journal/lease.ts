@@ -43,7 +43,9 @@ export class Lease<State> {
   readonly #ending = new AbortController();
   /** The entry as this holder has last written or read it. */
   #value: Uint8Array | undefined;
+  /** The numbers of the last renewal that was sent, and of the last that is known to have landed. */
   #beat = 0;
+  #landed = 0;
   /** Renewals run one at a time, because each changes the condition of the next. */
   #queue: Promise<unknown> = Promise.resolve();
 
@@ -103,11 +105,13 @@ export class Lease<State> {
       ];
       const outcome = await index.commit({ conditions, set: [{ key, value }, ...set], remove });
       if (outcome.committed) {
-        this.#value = value;
+        [this.#value, this.#landed] = [value, this.#beat];
         return true;
       }
       const found = outcome.failed === key ? await index.get(key) : undefined;
-      if (found === undefined || codec.decode(found).holder !== this.#holder) return false;
+      const entry = found && codec.decode(found);
+      // An older renewal returns if the index is started from older copies of its volumes.
+      if (entry?.holder !== this.#holder || entry.beat < this.#landed) return false;
       this.#value = found;
     }
   }

@@ -14,7 +14,8 @@ export type Rank = readonly [term: number, serial: number];
 /** The header of a record with the combined effect of the batches in a range of sequences. */
 export interface ChangesHeader {
   readonly kind: "changes";
-  readonly history: string;
+  /** See `WriterState.chain`. Sequences are comparable only within one chain. */
+  readonly chain: string;
   readonly after: number;
   readonly through: number;
   /** Every batch that was acknowledged before this time lies at or before `through`. */
@@ -27,7 +28,7 @@ export interface ChangesHeader {
  */
 export interface Manifest {
   readonly kind: "manifest";
-  readonly history: string;
+  readonly chain: string;
   readonly start: number;
   readonly end: number;
   /** The volumes with the pages. */

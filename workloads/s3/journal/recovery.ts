@@ -68,10 +68,9 @@ async function load(
   for await (const manifest of sources.manifests()) {
     const loader = new Loader(context, lease);
     await loader.clear();
-    const replaying = replay({
+    const replaying = replay(context, {
       manifest,
       volumes: sources.volumes,
-      read: (volume) => sources.read(volume),
       apply: (effect) => loader.apply(effect),
     });
     const replayed = await sources.unlessLost(replaying);

@@ -10,14 +10,10 @@ import { isLoss, JournalError } from "./errors.ts";
 import { decodeRecord, type JournalRecord, type Manifest } from "./records.ts";
 import { changesFrom, type JournalVolume } from "./volumes.ts";
 
-/** Yields the records of a volume. */
-export type RecordSource = (volume: JournalVolume) => AsyncIterable<JournalRecord>;
-
 /** What to read, and who receives it. */
 export interface ReplayOptions {
   readonly manifest: Manifest;
   readonly volumes: readonly JournalVolume[];
-  readonly read: RecordSource;
   /** Receives the pages and then the changes. The next call waits for the previous one. */
   readonly apply: (effect: IndexEffect) => Promise<void> | void;
   /** The sequence that must be reached, and after which nothing is read. Default: all is read. */
@@ -53,14 +49,14 @@ export async function manifestOf(
  * Replays up to the first gap. Throws an error for which `isLoss` holds if no consistent state can
  * be reached, and passes other failures on.
  */
-export async function replay(options: ReplayOptions): Promise<Replayed> {
+export async function replay(context: JournalContext, options: ReplayOptions): Promise<Replayed> {
   const { manifest, volumes, until = Infinity } = options;
-  await replayPages(options);
+  await replayPages(context, options);
   const replayed: Replayed = { sequence: manifest.start, reachedMs: 0, warning: undefined };
   for (const volume of changesFrom(volumes, manifest.changesFrom)) {
     if (replayed.sequence >= until) break;
     try {
-      await replayChanges(options, volume, replayed);
+      await replayChanges(context, options, volume, replayed);
     } catch (cause: unknown) {
       if (!isLoss(cause)) throw cause;
       replayed.warning ??= cause.message;
@@ -70,7 +66,10 @@ export async function replay(options: ReplayOptions): Promise<Replayed> {
   throw new JournalError("INCOMPLETE", replayed.warning ?? "a volume of changes is missing");
 }
 
-async function replayPages({ manifest, volumes, read, apply }: ReplayOptions): Promise<void> {
+async function replayPages(
+  context: JournalContext,
+  { manifest, volumes, apply }: ReplayOptions,
+): Promise<void> {
   const parts = manifest.parts.map((name) => {
     const volume = volumes.find((one) => one.name === name);
     if (volume !== undefined) return volume;
@@ -78,7 +77,7 @@ async function replayPages({ manifest, volumes, read, apply }: ReplayOptions): P
   });
   let entries = 0;
   for (const part of parts) {
-    for await (const page of read(part)) {
+    for await (const page of readVolume(context, part)) {
       entries += page.set.length;
       await apply(page);
     }
@@ -89,14 +88,15 @@ async function replayPages({ manifest, volumes, read, apply }: ReplayOptions): P
 }
 
 async function replayChanges(
-  { manifest, read, apply, until = Infinity }: ReplayOptions,
+  context: JournalContext,
+  { manifest, apply, until = Infinity }: ReplayOptions,
   volume: JournalVolume,
   replayed: Replayed,
 ): Promise<void> {
-  for await (const record of read(volume)) {
+  for await (const record of readVolume(context, volume)) {
     const { header } = record;
     if (header.kind !== "changes") throw new JournalError("INCOMPLETE", "a record is misplaced");
-    if (header.history !== manifest.history || header.after > replayed.sequence) {
+    if (header.chain !== manifest.chain || header.after > replayed.sequence) {
       replayed.warning ??= `the changes in ${volume.name} follow a gap, and have no checkpoint`;
       return;
     }

@@ -28,7 +28,8 @@ export async function createWithRoom(
   bytes: number,
   frugalBytes = bytes,
 ): Promise<OpenVolume> {
-  const create = (): Promise<OpenVolume> => createLargest(tenure, role, tenure.state.claimedBytes === undefined ? bytes : frugalBytes);
+  const create = (): Promise<OpenVolume> =>
+    createLargest(tenure, role, tenure.state.claimedBytes === undefined ? bytes : frugalBytes);
   try {
     return await create();
   } catch (cause: unknown) {
@@ -73,12 +74,12 @@ export async function adjustReserve(
 
 /**
  * The next checkpoint is at most as large as the last one plus the changes since, and a third of
- * its volumes may stay unused. It also needs its manifest, and two volumes of changes meanwhile.
+ * its volumes may stay unused. It also needs its manifest, and a volume of changes meanwhile.
  */
 function wantedBytes({ state, context }: Tenure, volumes: readonly JournalVolume[]): number {
   const newest = state.checkpoints.at(-1);
   const changedBytes = bytesOf(changesFrom(volumes, newest?.changesFrom ?? [state.term, 0]));
-  const fixedBytes = (2 * CHANGES_UNITS + 2) * context.tuning.unitBytes;
+  const fixedBytes = (CHANGES_UNITS + 2) * context.tuning.unitBytes;
   return 2 * (newest?.bytes ?? 0) + 1.5 * changedBytes + fixedBytes;
 }
 
@@ -89,9 +90,8 @@ function reserveOf(volumes: readonly JournalVolume[]): JournalVolume[] {
 /** False for a journal that has never had a checkpoint, which delays no deletion and can wait. */
 async function claimRoom(tenure: Tenure): Promise<boolean> {
   const { state, context } = tenure;
+  if (!state.isBinding) return false;
   const volumes = await tenure.list();
-  const isInherited = volumes.some(({ role, rank }) => role !== "changes" && rank[0] < state.term);
-  if (state.checkpoints.length === 0 && !isInherited) return false;
   state.claimedBytes ??= bytesOf(volumes);
   await tenure.confirm();
   for (const { name } of reserveOf(volumes)) await context.segments.remove(name);

@@ -2,7 +2,7 @@
 import { SegmentError } from "../segments/port.ts";
 import type { JournalContext } from "./context.ts";
 import { isLoss, JournalError } from "./errors.ts";
-import type { JournalRecord, Manifest } from "./records.ts";
+import type { Manifest } from "./records.ts";
 import { manifestOf, readVolume } from "./replay.ts";
 import { type JournalVolume, listVolumes } from "./volumes.ts";
 
@@ -36,16 +36,10 @@ export class Sources {
     return sources;
   }
 
-  /** Seals the volume first, which fences its writer and makes its copies equal. */
-  async *read(volume: JournalVolume): AsyncGenerator<JournalRecord> {
-    if (!volume.sealed) await this.#context.segments.seal(volume.name);
-    yield* readVolume(this.#context, volume);
-  }
-
   /** Yields the manifests, the newest first. Throws NO_JOURNAL after the last. */
   async *manifests(): AsyncGenerator<Manifest, never> {
     for (const volume of this.volumes.filter(({ role }) => role === "checkpoint").reverse()) {
-      const manifest = await this.unlessLost(manifestOf(this.read(volume)));
+      const manifest = await this.unlessLost(manifestOf(readVolume(this.#context, volume)));
       if (manifest !== undefined) yield manifest;
     }
     const why = this.losses.length === 0 ? "" : ` (${this.losses[0]})`;

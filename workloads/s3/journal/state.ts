@@ -39,20 +39,25 @@ export interface WriterState {
   readonly term: number;
   /** The end of the last durable record of changes, or the end of a gap. */
   position: IndexPosition;
+  /** A random id that all records share until the next gap or history. */
+  chain: string;
+  /** Whether the disks may hold a manifest. Until then, the journal delays no deletion. */
+  isBinding: boolean;
   /** The checkpoints of this history that are kept, the newest last. */
   checkpoints: readonly Checkpoint[];
   /**
-   * Set while no checkpoint leads to `position`: in a new history, after a gap, and after a failed
-   * verification. The volumes up to this rank are then the best that a recovery has, and are kept.
-   * The next checkpoint resets it.
+   * Set while no checkpoint leads to `position`: in a new history, and after a gap. The volumes up
+   * to this rank are then the best that a recovery has, and are kept. The next checkpoint resets it.
    */
   brokenAt?: Rank | undefined;
+  /** Set when a verification has failed, and reset by the next checkpoint. */
+  isSuspect?: boolean;
   /**
    * Set when the disks refuse a volume, to the room that the journal then had. No segment is
    * created until it is reset, which happens when the reserve is back.
    */
   claimedBytes?: number | undefined;
-  /** Whether the journal has been behind for `starvedMs`, for lack of room. */
+  /** Set while a claim has brought no room for `starvedMs`. The store then ignores the journal. */
   isStarved?: boolean;
   /** See `S3JournalReport.problem`. */
   problem?: string | undefined;
@@ -75,6 +80,11 @@ const TRANSIENT = [PREFIX.gateway, PREFIX.receipt, "journal/", ELECTION_KEY, RES
 /** False for the entries that describe running processes, which must not return in a recovery. */
 export function isJournaled(key: string): boolean {
   return !TRANSIENT.some((prefix) => key.startsWith(prefix));
+}
+
+/** Whether only a new checkpoint can make the current position recoverable. */
+export function needsCheckpoint({ brokenAt, isSuspect }: WriterState): boolean {
+  return brokenAt !== undefined || isSuspect === true;
 }
 
 /** The id in the names of the journal's volumes. Refuses the marker of a newer release. */

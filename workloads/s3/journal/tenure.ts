@@ -3,8 +3,9 @@ import { journalVolumeNameOf } from "#api/workload/s3/s3-journal.ts";
 import { JOURNAL_ROOM_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
 
 import type { IndexPosition } from "../index/feed.ts";
+import { SegmentError } from "../segments/port.ts";
 import type { RecordWriter } from "../segments/record-port.ts";
-import { logged } from "../store/context.ts";
+import { logged, randomHex } from "../store/context.ts";
 import type { JournalContext } from "./context.ts";
 import type { Lease } from "./lease.ts";
 import type { Rank } from "./records.ts";
@@ -25,6 +26,11 @@ export async function readHead({ index }: JournalContext): Promise<IndexPosition
   return changes.kind === "gap" ? changes.head : changes.through;
 }
 
+/** A value for `WriterState.chain`. */
+export function newChain({ rng }: JournalContext): string {
+  return randomHex(rng, 16);
+}
+
 /** The time during which this gateway writes the journal: its lease and its open volumes. */
 export class Tenure {
   readonly context: JournalContext;
@@ -32,8 +38,6 @@ export class Tenure {
   readonly state: WriterState;
   /** The names of volumes from the start of `create` to the end of `close`. */
   readonly open = new Set<string>();
-  /** Counts the calls of `markBroken`, each of which spoils a running checkpoint. */
-  breaks = 0;
   readonly #journal: string;
   #serial = 0;
 
@@ -52,7 +56,7 @@ export class Tenure {
   /** Renews the lease, and with it the key that keeps gateways from creating segments. */
   publish(): Promise<void> {
     return this.lease.renew(() =>
-      this.state.claimedBytes === undefined
+      this.state.claimedBytes === undefined || this.state.isStarved === true
         ? { set: [], remove: [JOURNAL_ROOM_KEY] }
         : { set: [{ key: JOURNAL_ROOM_KEY, value: TOKEN.encode("wanted") }], remove: [] },
     );
@@ -73,11 +77,12 @@ export class Tenure {
     this.lease.signal.throwIfAborted();
   }
 
-  /** Records that no checkpoint leads to the current position any more. */
-  markBroken(why: string): void {
-    this.breaks += 1;
+  /** Continues after a gap in the change feed. */
+  skipTo(head: IndexPosition): void {
+    this.state.position = head;
+    this.state.chain = newChain(this.context);
     this.state.brokenAt ??= this.lastRank;
-    this.context.log.warn("the journal needs a new checkpoint", { error: why });
+    this.context.log.warn("the change feed has a gap, so the journal needs a new checkpoint");
   }
 
   /** The volumes of this tenure and of earlier ones. */
@@ -99,7 +104,10 @@ export class Tenure {
     try {
       return { name, rank, keyCheck, writer: await segments.createRecords(name, sizeBytes) };
     } catch (cause: unknown) {
-      await logged(log, "an unfinished volume of the journal stays for now", segments.remove(name));
+      const message = "an unfinished volume of the journal stays for now";
+      const isTaken = cause instanceof SegmentError && cause.code === "EXISTS";
+      if (isTaken) this.lease.end("another writer has used this term");
+      else await logged(log, message, segments.remove(name));
       this.open.delete(name);
       throw cause;
     }

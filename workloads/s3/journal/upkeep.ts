@@ -7,6 +7,7 @@ import { verifyCheckpoint, writeCheckpoint } from "./checkpoint.ts";
 import { isLoss, isNoSpace } from "./errors.ts";
 import type { Follower } from "./follower.ts";
 import { adjustReserve, endClaim } from "./room.ts";
+import { needsCheckpoint } from "./state.ts";
 import type { Tenure } from "./tenure.ts";
 import { bytesOf, changesFrom, isObsolete, type JournalVolume } from "./volumes.ts";
 
@@ -14,8 +15,6 @@ import { bytesOf, changesFrom, isObsolete, type JournalVolume } from "./volumes.
 const VERIFY_PAUSE_FACTOR = 50;
 /** Verifications that may fail in a row because a disk or the API server does not answer. */
 const VERIFY_FAILURES_MAX = 2;
-/** Each writer begins a new volume, so a checkpoint also limits their number. */
-const CHANGES_VOLUMES_MAX = 16;
 
 /** The writer's slow work: checkpoints, their verification, old volumes and the reserve. */
 export class Upkeep {
@@ -65,7 +64,6 @@ export class Upkeep {
   async #trim(): Promise<JournalVolume[]> {
     const { state, context, open } = this.#tenure;
     const { segments, log } = context;
-    if (state.claimedBytes !== undefined) state.checkpoints = state.checkpoints.slice(-1);
     const volumes = await this.#tenure.list();
     const closed = volumes.filter(({ name }) => !open.has(name));
     const obsolete = new Set(closed.filter((volume) => isObsolete(volume, state)));
@@ -81,16 +79,18 @@ export class Upkeep {
   #isCheckpointDue(volumes: readonly JournalVolume[]): boolean {
     const { state, context, open } = this.#tenure;
     const newest = state.checkpoints.at(-1);
-    if (newest === undefined || state.brokenAt !== undefined) return true;
+    if (newest === undefined || needsCheckpoint(state)) return true;
+    // The index may have been set back under the former writer, whose last records are then void.
+    if (newest.manifest[0] !== state.term) return true;
     if (state.claimedBytes !== undefined) return true;
     if (newest.keyCheck !== context.segments.keyCheck) return true;
     const closed = changesFrom(volumes, newest.changesFrom).filter(({ name }) => !open.has(name));
-    return closed.length > CHANGES_VOLUMES_MAX || bytesOf(closed) > newest.bytes;
+    return bytesOf(closed) > newest.bytes;
   }
 
   /** Finds a volume that was lost, damaged or deleted while the index can still replace it. */
   async #verify(): Promise<void> {
-    const { clock, tuning } = this.#tenure.context;
+    const { clock, tuning, log } = this.#tenure.context;
     const [newest, startedMs] = [this.#tenure.state.checkpoints.at(-1), clock.monotonicMs()];
     if (newest === undefined || startedMs < this.#verifyAtMs) return;
     try {
@@ -98,7 +98,8 @@ export class Upkeep {
     } catch (cause: unknown) {
       if (cause instanceof SegmentError) this.#verifyFailures += 1;
       if (!isLoss(cause) && this.#verifyFailures <= VERIFY_FAILURES_MAX) throw cause;
-      this.#tenure.markBroken(errorMessage(cause));
+      this.#tenure.state.isSuspect = true;
+      log.warn("the journal cannot be read back", { error: errorMessage(cause) });
     }
     const tookMs = clock.monotonicMs() - startedMs;
     this.#verifyAtMs = startedMs + Math.max(tuning.verifyMs, VERIFY_PAUSE_FACTOR * tookMs);

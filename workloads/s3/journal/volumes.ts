@@ -42,7 +42,7 @@ export function bytesOf(volumes: readonly JournalVolume[]): number {
 export function isObsolete({ role, rank }: JournalVolume, state: WriterState): boolean {
   const { checkpoints, brokenAt } = state;
   if (role === "reserve") return false;
-  if (brokenAt !== undefined && compareRanks(rank, brokenAt) > 0) return true;
+  if (brokenAt !== undefined) return compareRanks(rank, brokenAt) > 0;
   const [oldest] = checkpoints;
   if (oldest === undefined) return false;
   if (role === "changes") return compareRanks(rank, oldest.changesFrom) < 0;

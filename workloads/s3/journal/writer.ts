@@ -9,13 +9,14 @@ import { type JournalContext, repeat, sleep } from "./context.ts";
 import { isNoSpace } from "./errors.ts";
 import { Follower } from "./follower.ts";
 import { Lease } from "./lease.ts";
-import { journalIdOf, WRITER, WRITER_KEY, type WriterState } from "./state.ts";
-import { readHead, Tenure } from "./tenure.ts";
+import { journalIdOf, needsCheckpoint, WRITER, WRITER_KEY, type WriterState } from "./state.ts";
+import { newChain, readHead, Tenure } from "./tenure.ts";
 import { Upkeep } from "./upkeep.ts";
 import { listVolumes } from "./volumes.ts";
 
 /** The first term of a history exceeds all known ones by this plus a random number below it. */
 const NEW_HISTORY_TERMS = 2 ** 16;
+const NO_ROOM = "the disks have no room; add targets or delete objects";
 const NO_CHECKPOINT = "the journal waits for a checkpoint of the index";
 
 /** Replaces `previous` as the value of the lease. Throws LEASE_ENDED if another was quicker. */
@@ -27,17 +28,27 @@ export async function takeOver(
   await checkPassphrase(context);
   const journal = journalIdOf(marker);
   const position = await readHead(context);
-  const stored = previous === undefined ? undefined : WRITER.decode(previous).state;
+  const volumes = await listVolumes(context, journal);
+  const listed = volumes.at(-1)?.rank[0] ?? 0;
+  const stored = previous && WRITER.decode(previous);
   let state: WriterState;
-  if (stored?.position.history === position.history) {
-    state = { ...stored, term: stored.term + 1 };
+  // A higher term on the disks shows that the index was started from older copies of its volumes.
+  if (stored?.state.position.history === position.history && listed <= stored.state.term) {
+    state = { ...stored.state, term: stored.state.term + 1 };
+    if (!stored.isReleased) state.problem ??= "the writer of the journal has stopped";
   } else {
     // A writer of the lost history may have a term of which no volume tells yet. The jump keeps
     // the names of its volumes apart from ours.
-    const listed = (await listVolumes(context, journal)).at(-1)?.rank[0] ?? 0;
-    const jump = NEW_HISTORY_TERMS + Buffer.from(context.rng.bytes(2)).readUInt16BE();
-    const term = listed + jump;
-    state = { term, position, checkpoints: [], brokenAt: [term, 0], problem: NO_CHECKPOINT };
+    const term = listed + NEW_HISTORY_TERMS + Buffer.from(context.rng.bytes(2)).readUInt16BE();
+    state = {
+      term,
+      position,
+      chain: newChain(context),
+      isBinding: volumes.some(({ role }) => role === "checkpoint"),
+      checkpoints: [],
+      brokenAt: [term, 0],
+      problem: NO_CHECKPOINT,
+    };
   }
   const lease = new Lease(context, { key: WRITER_KEY, codec: WRITER, previous, marker, state });
   const tenure = new Tenure(context, lease, journal);
@@ -78,7 +89,10 @@ export class Writer {
       await Promise.race([copying, sleep(context, context.tuning.lagMs, lease.signal)]);
       await logged(context.log, "the lease of the journal is left to expire", lease.release());
     }
-    await this.ended;
+    // A volume that is still being created or sealed is left to the next writer.
+    const waiting = new AbortController();
+    await Promise.race([this.ended, sleep(context, context.tuning.lagMs, waiting.signal)]);
+    waiting.abort();
   }
 
   async #run(): Promise<void> {
@@ -122,21 +136,23 @@ export class Writer {
     const isLate = lagMs > tuning.lagMs;
     // A new writer keeps its predecessor's problem until it has caught up or has its own.
     if (isLate || this.#follower.caughtUpMs > -Infinity) state.problem = this.#problemOf(isLate);
-    if (state.claimedBytes === undefined || state.problem === undefined) this.#hadRoomMs = nowMs;
+    const { copy, upkeep } = this.#failures;
+    if (state.claimedBytes === undefined || ![copy, upkeep].some(isNoSpace))
+      this.#hadRoomMs = nowMs;
     state.isStarved = nowMs - this.#hadRoomMs >= tuning.starvedMs;
-    const { copy } = this.#failures;
+    if (state.isStarved) state.problem = `the journal is not kept: ${NO_ROOM}`;
     const isStuck = lagMs > tuning.resignMs && copy instanceof SegmentError && !isNoSpace(copy);
     await (isStuck ? lease.release() : this.#tenure.publish());
   }
 
   #problemOf(isLate: boolean): string | undefined {
     const { state, context } = this.#tenure;
-    if (!isLate && state.brokenAt === undefined) return undefined;
+    if (!isLate && !needsCheckpoint(state)) return undefined;
     const late = `the journal is more than ${context.tuning.lagMs / 1000} s behind the index`;
     const [what, cause] = isLate
       ? [late, this.#failures.copy]
       : [NO_CHECKPOINT, this.#failures.upkeep];
-    if (isNoSpace(cause)) return `${what}: the disks have no room; add targets or delete objects`;
+    if (isNoSpace(cause)) return `${what}: ${NO_ROOM}`;
     return cause === undefined ? what : `${what}: ${errorMessage(cause)}`;
   }
 }

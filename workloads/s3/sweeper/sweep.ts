@@ -1,6 +1,6 @@
 // One sweep: scan, reclaim, compare the index with the volumes, report, compact.
 import { parseJournalVolumeName } from "#api/workload/s3/s3-journal.ts";
-import { JOURNAL_ROOM_KEY, RESERVE_WANTED_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
+import { RESERVE_WANTED_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
 
 import { compact } from "./compaction.ts";
 import type { Term } from "./election.ts";
@@ -38,10 +38,6 @@ export async function sweep(context: SweeperContext, term: Term, isShort: boolea
   await term.commit({ set: [{ key: REPORT_KEY, value: REPORT.encode(report) }] });
   const { dueMs } = waiting;
   if (term.isIndexFull) return { report, movedChunks: 0, wantsReserve: false, dueMs };
-  // A starved journal allows deletions, so a chunk that moved now could be lost to a recovery.
-  if ((await index.get(JOURNAL_ROOM_KEY)) !== undefined) {
-    return { report, movedChunks: 0, wantsReserve: false, dueMs: finishedMs };
-  }
 
   const wanted = (await index.get(RESERVE_WANTED_KEY)) !== undefined;
   const occupied = sealed.flatMap(({ name, segment: { sizeBytes } }) => {

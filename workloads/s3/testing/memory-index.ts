@@ -65,7 +65,7 @@ export class MemoryIndex implements Index, IndexFeed {
   changesNow(after: IndexPosition | undefined, batchesMax = Infinity): IndexChanges {
     const { head } = this;
     const behind = after?.history === head.history ? head.sequence - after.sequence : Infinity;
-    if (behind > this.#effects.length) return { kind: "gap", head };
+    if (behind < 0 || behind > this.#effects.length) return { kind: "gap", head };
     const effects: IndexEffect[] = [];
     let bytes = 0;
     for (const effect of this.#effects.slice(this.#effects.length - behind)) {
@@ -175,6 +175,12 @@ export class MemoryIndex implements Index, IndexFeed {
     this.#values = new Map(entries.map(({ key, value }) => [key, value]));
     this.#keys = entries.map(({ key }) => key);
     [this.#restores, this.#sequence, this.#effects] = [this.#restores + 1, 0, []];
+  }
+
+  /** Returns to an earlier state of the same history, as older copies of the volumes do. */
+  rollBack(entries: readonly IndexEntry[], { sequence }: IndexPosition): void {
+    this.restore(entries);
+    [this.#restores, this.#sequence] = [this.#restores - 1, sequence];
   }
 
   /** The position of the first key that is not below `key`. */
