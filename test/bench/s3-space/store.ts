@@ -1,4 +1,4 @@
-// A store of limited size: three ost and three odgm processes, and mds and two gateways in this one.
+// A store of limited size: three ost and three odgm processes, with mds and two gateways here.
 import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -37,7 +37,7 @@ export async function withStore<T>(
   const steps: (() => Promise<unknown>)[] = [() => disks.stop()];
   try {
     await disks.start();
-    const members = await IndexBed.start();
+    const members = await IndexBed.start({});
     steps.unshift(() => members.close());
     const passphraseFile = join(folder, "passphrase");
     writeFileSync(passphraseFile, randomUUID());

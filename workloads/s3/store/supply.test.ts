@@ -138,7 +138,7 @@ describe("a new gateway on disks whose room another one holds", () => {
   });
 });
 
-it("the sweeper destroys abandoned spares, but not one that a restored index mistakes", async () => {
+it("the sweeper destroys abandoned spares, but none that has been written", async () => {
   const b = await bed(16);
   const backup = b.index.entries();
   await b.upload(b.first);
