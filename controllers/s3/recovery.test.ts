@@ -154,6 +154,13 @@ describe("a recovery", () => {
     expect([condition("Restored"), callsOf("initialize")]).toEqual([undefined, []]);
   });
 
+  it("is the default even with backups, which are older and would replace the journal", async () => {
+    for (const step of [reconstruct, allocate]) await step(OLD);
+    await applyStore({ backup: { target: { claim: { name: "backups" } } }, restore: {} });
+    expect(condition()?.message).toContain("recovering the index from its journal");
+    expect(world.server.read(INDEX_KINDS.restores, INDEX)).toBeUndefined();
+  });
+
   it("needs the id if there are two journals, and then ignores the backups", async () => {
     for (const step of [reconstruct, allocate]) for (const id of [OLD, NEW]) await step(id);
     expect(condition("Stalled")?.message).toContain(`${OLD}, ${NEW}`);

@@ -40,8 +40,8 @@ export function runStore({ name, journal, ...options }: RunningStoreOptions): Ru
   const allowsReclaim = async (): Promise<boolean> => (await journal?.allowsReclaim()) ?? true;
   const sweeper = startSweeper({ ...options, placements: store.placements, allowsReclaim });
   const close = async (): Promise<void> => {
-    await Promise.all([journal?.close(), sweeper.close(), passphrase.close()]);
-    await store.close();
+    const sealing = sweeper.close().then(() => store.close());
+    await Promise.all([sealing, journal?.close(), passphrase.close()]);
     await Promise.all([segments.close(), index.close()]);
   };
   return { index, store, sweeper, journal, passphrase, close };

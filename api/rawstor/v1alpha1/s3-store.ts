@@ -261,7 +261,8 @@ export type S3RestoreOrigin = "Journal" | "Backup";
 export interface S3IndexRestore {
   /**
    * Journal loses the last seconds. Backup loses all changes since the backup, and stops the
-   * gateways meanwhile. Default: Backup if `source` or `index.backup` is set, else Journal.
+   * gateways meanwhile. Default: Journal, but Backup if `source`, `at` or `history` is set, or if
+   * the store has `index.backup` and no journal.
    */
   readonly from?: S3RestoreOrigin;
   /**

@@ -25,16 +25,21 @@ interface Observed {
 }
 
 /** `spec.index.restore.from` with its default; undefined if no restore is requested. */
-export function restoreOriginOf({ spec }: S3Store): S3RestoreOrigin | undefined {
-  const { restore, backup } = spec.index ?? {};
+export function restoreOriginOf(observed: Observed): S3RestoreOrigin | undefined {
+  const { restore, backup } = observed.store.spec.index ?? {};
   if (restore === undefined) return undefined;
-  return restore.from ?? ((restore.source ?? backup) === undefined ? "Journal" : "Backup");
+  if (restore.from !== undefined) return restore.from;
+  if ((restore.source ?? backup) === undefined) return "Journal";
+  // A backup is older than the journal and replaces it, so it is never chosen over one unasked.
+  const isChosen =
+    (restore.source ?? restore.at ?? restore.history ?? observed.restore) !== undefined;
+  return isChosen || observed.disks.journals.length === 0 ? "Backup" : "Journal";
 }
 
 /** The state of the recovery of an empty index; undefined if the spec asks for none. */
 export function planRecovery(observed: Observed, nowMs: number): Recovery | undefined {
   const { store, disks } = observed;
-  if (restoreOriginOf(store) !== "Journal") return undefined;
+  if (restoreOriginOf(observed) !== "Journal") return undefined;
   const work = unfinishedWork(observed);
   if (work !== undefined) return { kind: "Waiting", reason: REASONS.Restoring, message: work };
   const trouble = unknownData(store, disks, nowMs) ?? journalTrouble(observed);

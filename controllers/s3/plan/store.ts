@@ -161,8 +161,8 @@ export function isIndexReady({ report }: ObservedStore): boolean {
 }
 
 function restorePhase(observed: ObservedStore): RestorePhase {
-  const { store, restore, deployment, pods } = observed;
-  if (restoreOriginOf(store) !== "Backup") return "Idle";
+  const { restore, deployment, pods } = observed;
+  if (restoreOriginOf(observed) !== "Backup") return "Idle";
   if (restore !== undefined) return hasEnded(restore) ? "Ended" : "Running";
   // Stopped gateways report nothing, so a replica count of 0 records that the index was empty.
   if (deployment?.spec?.replicas === 0) return pods.length === 0 ? "Running" : "Stopping";

@@ -74,7 +74,7 @@ export function recoveryConditions(
   observed: ObservedStore,
   data: Trouble | undefined,
 ): readonly ConditionDraft[] {
-  const isAsked = restoreOriginOf(observed.store) !== undefined;
+  const isAsked = restoreOriginOf(observed) !== undefined;
   return [recoverable(observed), ...(isAsked ? [restored(observed, data)] : [])];
 }
 
@@ -111,7 +111,7 @@ function restored(observed: ObservedStore, data: Trouble | undefined): Condition
 /** Describes the requested restore if it has filled the index. */
 function resultOf(observed: ObservedStore): string | undefined {
   const { store, restore } = observed;
-  if (restoreOriginOf(store) === "Backup") {
+  if (restoreOriginOf(observed) === "Backup") {
     const isDone = conditionOf(restore, conditions.READY)?.status === "True";
     return isDone ? "the index was restored from a backup" : undefined;
   }
