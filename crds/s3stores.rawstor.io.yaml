@@ -599,7 +599,7 @@ spec:
                   fieldPath: .index.size
             status:
               description: "Observed state. Conditions: Ready, DataReady, Redundant, Recoverable, BackedUp,
-                Restored."
+                Restored, PassphraseChanged."
               type: object
               properties:
                 acceptedGeneration:

@@ -283,7 +283,10 @@ export interface S3IndexRestore {
   readonly history?: BackupHistoryName;
 }
 
-/** Observed state. Conditions: Ready, DataReady, Redundant, Recoverable, BackedUp, Restored. */
+/**
+ * Observed state. Conditions: Ready, DataReady, Redundant, Recoverable, BackedUp, Restored,
+ * PassphraseChanged.
+ */
 export interface S3StoreStatus extends StatusBase {
   /**
    * Address of the gateways inside the cluster.
