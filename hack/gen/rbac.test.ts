@@ -120,6 +120,8 @@ it("--s3 adds workloads in the namespace of the stores only, and no reading of o
   const kinds = new Set(cluster.flatMap(({ resources }) => resources[0]?.split("/")[0]));
   expect([...kinds].sort()).toEqual([
     "namespaces",
+    "nodes",
+    "osttargets",
     "rawstormaps",
     "s3buckets",
     "s3keys",

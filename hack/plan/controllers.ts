@@ -128,7 +128,14 @@ function runPort(): RunPort {
 function s3Port(): S3Port {
   const refuse = (): Promise<never> => Promise.reject(new Error("a dry-run asks no S3 gateway"));
   return {
-    admin: { status: refuse, bucket: refuse, key: refuse, keyIds: refuse, call: refuse },
+    admin: {
+      gateway: refuse,
+      status: refuse,
+      bucket: refuse,
+      key: refuse,
+      keyIds: refuse,
+      call: refuse,
+    },
     kube: { keySecret: () => Promise.resolve({ kind: "absent" }), call: refuse },
   };
 }
