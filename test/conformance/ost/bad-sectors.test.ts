@@ -80,6 +80,7 @@ it("a bad sector damages one block, unless the disk fails everywhere", async () 
   });
   const ranges = [{ offset: BLOCK, lengthBytes: BLOCK }];
   expect((await statusOf(ost)).damage).toMatchObject([{ id: ID, blocks: 1, ranges }]);
+  expect((await statusOf(ost)).volumeCopies).toBe(1);
   await object.write(BLOCK, blocksOf("x"));
   expect(await lettersOf(object, 4)).toBe("axcd");
 

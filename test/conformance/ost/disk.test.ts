@@ -163,7 +163,7 @@ describe("a disk that is closed", () => {
     await first.ended;
     const second = await startOst({ dataDir, args });
     const peer = await RawPeer.connect(second.port);
-    const left = { objects: 1, closedFor: "uid@then", state: "Serving" };
+    const left = { objects: 1, volumeCopies: 0, closedFor: "uid@then", state: "Serving" };
     expect(await statusOf(second.healthPort)).toMatchObject(left);
     expect(await peer.result({ command: "allocate", id: other, sizeBytes: 4096 })).toBe(EROFS);
     await peer.result({ command: "set-object", id });
