@@ -12,6 +12,7 @@ import { startTestGateway } from "#test/conformance/s3/gateway-bed.ts";
 import { IndexBed } from "#test/conformance/s3/index-bed.ts";
 import { SegmentBed } from "#test/conformance/s3/segment-bed.ts";
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
+import { Journal } from "#workloads/s3/journal/index.ts";
 import { openVolumeSegments } from "#workloads/s3/segments/volume-segments.ts";
 
 /** Every target has a copy of all data, so its capacity is the usable space. */
@@ -47,7 +48,9 @@ export async function withStore<T>(
     const place = { kube: disks.kube, namespace: S3_NAMESPACE, mds: { address: disks.mds } };
     const start = async (node: string): Promise<S3Client> => {
       const segments = await openVolumeSegments({ ...place, ...keys, node, store: "test", log });
-      const gateway = await startTestGateway(await members.open(), segments);
+      const index = await members.open();
+      const journal = new Journal({ store: "test", index, segments, log });
+      const gateway = await startTestGateway(index, segments, journal);
       steps.unshift(() => gateway.close());
       return gateway.s3;
     };

@@ -7,6 +7,7 @@ import { assert } from "#api/base/index.ts";
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
 import { createS3Handler } from "#workloads/s3/http/index.ts";
 import type { Index } from "#workloads/s3/index/port.ts";
+import type { Journal } from "#workloads/s3/journal/index.ts";
 import { listen } from "#workloads/s3/listener.ts";
 import type { S3Metrics } from "#workloads/s3/metrics.ts";
 import { createMetrics } from "#workloads/s3/metrics.ts";
@@ -32,9 +33,10 @@ export interface TestGateway {
 export async function startTestGateway(
   index: Index,
   disks: MemoryDisks | RecordSegments = new MemoryDisks(),
+  journal?: Journal,
 ): Promise<TestGateway> {
   const segments = disks instanceof MemoryDisks ? new MemorySegments(disks) : disks;
-  const running = runStore({ name: "test", index, segments, log });
+  const running = runStore({ name: "test", index, segments, log, ...(journal && { journal }) });
   const { admin, objects: store } = running.store;
   const owner = "test";
   await admin.initialize();
