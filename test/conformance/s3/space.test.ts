@@ -5,7 +5,7 @@ import { fill } from "#test/bench/s3-space/fill.ts";
 import { type MemorySample, transfer } from "#test/bench/s3-space/large-object.ts";
 import { withStore } from "#test/bench/s3-space/store.ts";
 
-const CAPACITY_BYTES = 768 * 2 ** 20;
+const CAPACITY_BYTES = 2 ** 30;
 const OBJECT_BYTES = 40e6;
 jest.setTimeout(300_000);
 
