@@ -13,6 +13,8 @@ const UNANSWERED_READS_MAX = 8;
 
 /** The state of the segments during one scrub. */
 export class ChunkCheck {
+  /** False once a read was not answered, which may be over without any change of the faults. */
+  isConclusive = true;
   readonly #segments: Segments;
   /** By name. A segment that was not listed is new or missing, and its first read adds it. */
   readonly #faults: Map<string, SegmentFault | "Missing">;
@@ -51,6 +53,7 @@ export class ChunkCheck {
         this.#faults.set(name, "Missing");
         return "Missing";
       }
+      this.isConclusive = false;
       this.#unanswered.set(name, (this.#unanswered.get(name) ?? 0) + 1);
       return "Unavailable";
     }

@@ -11,6 +11,12 @@ import type { Term } from "./election.ts";
 /** The limits of a page. `bytes` counts the keys as JSON. */
 export const DAMAGE_PAGE = { items: 500, bytes: 32 * 1024 } as const;
 
+/**
+ * An outage of targets can make every object unreadable, and a second copy of all keys could fill
+ * the index. Objects beyond these pages are only counted, but each bucket gets its first page.
+ */
+const PAGES_MAX = { bucket: 200, store: 1000 } as const;
+
 const PREFIX = "sweeper/damage/";
 /** Summaries sort before pages, so they are also removed first. */
 const SUMMARIES = `${PREFIX}bucket/`;
@@ -33,7 +39,7 @@ export async function readDamage(
   return { ...summary, page, items: items === undefined ? [] : PAGE.decode(items) };
 }
 
-/** The number of listed objects in the buckets that still exist. */
+/** The number of unreadable objects in the buckets that still exist. */
 export async function countDamagedObjects(index: Index): Promise<number> {
   let objects = 0;
   for await (const { key, value } of scanAll(index, SUMMARIES)) {
@@ -50,6 +56,8 @@ export class DamageWriter {
   readonly #checkedMs: number;
   /** The entries that this scrub has written or confirmed. `finish` removes the others. */
   readonly #kept = new Set<string>();
+  /** The pages of the buckets that `write` has finished. */
+  #pages = 0;
 
   constructor(index: Index, term: Term, checkedMs: number) {
     this.#index = index;
@@ -57,14 +65,17 @@ export class DamageWriter {
     this.#checkedMs = checkedMs;
   }
 
-  /** Writes the list of one bucket, and returns its length. */
+  /** Writes the list of one bucket, and returns the number of its unreadable objects. */
   async write(bucketId: string, found: AsyncIterable<S3DamagedObject>): Promise<number> {
     const summary = { objects: 0, pages: 0, checkedMs: this.#checkedMs };
+    const pagesMax = Math.max(1, Math.min(PAGES_MAX.bucket, PAGES_MAX.store - this.#pages));
     for await (const page of pagesOf(found)) {
       summary.objects += page.length;
+      if (summary.pages === pagesMax) continue;
       summary.pages += 1;
       await this.#set(pageKey(bucketId, summary.pages), PAGE.encode(page));
     }
+    this.#pages += summary.pages;
     if (summary.objects > 0) await this.#set(SUMMARIES + bucketId, SUMMARY.encode(summary));
     return summary.objects;
   }

@@ -13,7 +13,7 @@ import { startSweeper } from "./sweeper.ts";
 const LOOK_MS = 80_000;
 const BAD = "!".repeat(CHUNK);
 
-async function start() {
+async function start(intervalMs = 3 * LOOK_MS) {
   const { site, gateway: store, bucket } = await startSite();
   const [{ index }, { segments, placements }] = [site, store];
   const faults = new Map<string, SegmentFault>();
@@ -23,7 +23,7 @@ async function start() {
       const fault = faults.get(one.name);
       return fault === undefined ? one : { ...one, fault };
     });
-  const tuning = { intervalMs: 3 * LOOK_MS };
+  const tuning = { intervalMs };
   startSweeper({ index, segments, placements, log, clock: site, scheduler: site, tuning });
   const ask = async (url: string): Promise<unknown> => {
     const request = { method: "GET", url: `/v1/${url}`, body: "" };
@@ -122,4 +122,18 @@ it("refuses a page that is no positive number", async () => {
   expect(await ask("buckets/pictures?damagePage=0")).toEqual({
     message: "damagePage counts from 1",
   });
+});
+
+it("repeats a read that was not answered without waiting for a sweep", async () => {
+  const bed = await start(100 * LOOK_MS);
+  await put(bed.store, bed.bucket, "a", "text");
+  await bed.site.pass(2 * LOOK_MS);
+  const read = jest.spyOn(bed.store.segments, "read");
+  read.mockRejectedValue(new SegmentError("UNAVAILABLE", "no"));
+  bed.report([{ offset: 0, lengthBytes: CHUNK }]);
+  await bed.site.pass(LOOK_MS);
+  expect(await bed.total()).toBe(1);
+  read.mockRestore();
+  await bed.site.pass(LOOK_MS);
+  expect(await bed.total()).toBeUndefined();
 });

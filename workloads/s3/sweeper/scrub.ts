@@ -30,7 +30,7 @@ export class Scrubber {
   readonly #term: Term;
   /** The monotonic time before which `look` does nothing. Each look sets it. */
   #nextMs = -Infinity;
-  /** The faults and the sweep that the lists reflect. Undefined until a scrub has completed. */
+  /** The faults and the sweep that the lists reflect. Undefined until a scrub was conclusive. */
   #scrubbed: string | undefined;
 
   constructor(context: SweeperContext, term: Term) {
@@ -71,7 +71,7 @@ export class Scrubber {
       if (objects > 0) log.warn("objects cannot be read", { bucket, objects });
     }
     await writer.finish();
-    this.#scrubbed = state;
+    if (check.isConclusive) this.#scrubbed = state;
   }
 
   async *#damagedIn(bucketId: string, check: ChunkCheck): AsyncGenerator<S3DamagedObject> {
