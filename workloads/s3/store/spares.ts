@@ -61,12 +61,11 @@ export function reserveConditions(
 
 /** The entry which tells all gateways that the room of a spare is about to return. */
 export async function releaseNotice(
-  context: Pick<Context, "index" | "clock">,
+  context: Pick<Context, "index">,
   segment: string,
 ): Promise<IndexEntry> {
   const segmentBytes = bytesOf(await readCreated(context.index));
-  const atMs = context.clock.nowMs();
-  return { key: RELEASE_KEY, value: RELEASE.encode({ atMs, segment, segmentBytes }) };
+  return { key: RELEASE_KEY, value: RELEASE.encode({ segment, segmentBytes }) };
 }
 
 /**
@@ -102,31 +101,40 @@ export type HeldRoom =
   /** This spare may be used up under these conditions. */
   | { readonly kind: "spare"; readonly spare: KnownSegment; readonly conditions: IndexCondition[] };
 
-/** Finds room for this purpose; undefined if the store is full. */
-export async function findHeldRoom(
-  context: Context,
-  purpose: Purpose,
-): Promise<HeldRoom | undefined> {
-  const { index } = context;
-  if (purpose === "upload" && (await index.get(RESERVE_WANTED_KEY)) !== undefined) return undefined;
-  const known = await readCreated(index);
-  if (await isReturning(context, known)) return { kind: "returning" };
-  const spares = sparesOf(known);
-  for (const spare of spares) {
-    const conditions = reserveConditions(purpose, spare, spares);
-    if (conditions !== undefined) return { kind: "spare", spare, conditions };
-  }
-  return undefined;
-}
+/** One gateway's search for held room. It compares no clocks of different machines. */
+export class RoomSearch {
+  readonly #context: Context;
+  /** The last release that `find` has read, and the monotonic time at which it first did. */
+  #seen: { readonly segment: string; readonly sinceMs: number } | undefined;
 
-async function isReturning(
-  { index, clock, tuning }: Context,
-  known: readonly KnownSegment[],
-): Promise<boolean> {
-  const value = await index.get(RELEASE_KEY);
-  if (value === undefined) return false;
-  const { atMs, segment, segmentBytes } = RELEASE.decode(value);
-  if (Math.abs(clock.nowMs() - atMs) >= tuning.roomWaitMs) return false;
-  const takenBytes = bytesOf(known.filter(({ name }) => name !== segment));
-  return takenBytes + tuning.segmentSizes.shortBytes <= segmentBytes;
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  /** Finds room for this purpose; undefined if the store is full. */
+  async find(purpose: Purpose): Promise<HeldRoom | undefined> {
+    const { index } = this.#context;
+    if (purpose === "upload" && (await index.get(RESERVE_WANTED_KEY)) !== undefined) {
+      return undefined;
+    }
+    const known = await readCreated(index);
+    if (await this.#isReturning(known)) return { kind: "returning" };
+    const spares = sparesOf(known);
+    for (const spare of spares) {
+      const conditions = reserveConditions(purpose, spare, spares);
+      if (conditions !== undefined) return { kind: "spare", spare, conditions };
+    }
+    return undefined;
+  }
+
+  async #isReturning(known: readonly KnownSegment[]): Promise<boolean> {
+    const { index, clock, tuning } = this.#context;
+    const value = await index.get(RELEASE_KEY);
+    if (value === undefined) return false;
+    const { segment, segmentBytes } = RELEASE.decode(value);
+    if (this.#seen?.segment !== segment) this.#seen = { segment, sinceMs: clock.monotonicMs() };
+    if (clock.monotonicMs() - this.#seen.sinceMs >= tuning.roomWaitMs) return false;
+    const takenBytes = bytesOf(known.filter(({ name }) => name !== segment));
+    return takenBytes + tuning.segmentSizes.shortBytes <= segmentBytes;
+  }
 }

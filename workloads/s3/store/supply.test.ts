@@ -122,6 +122,17 @@ describe("a new gateway on disks whose room another one holds", () => {
     expect(await b.settled(b.upload(b.start()))).toBe("ok");
   });
 
+  it.each([-5, 5])("also waits if the releaser's clock is %i minutes off", async (minutes) => {
+    const b = await bed(16);
+    b.disks.capacityBytes = 0;
+    const releasing = b.upload(b.start());
+    await b.site.pass();
+    const { nowMs } = b.site;
+    b.site.nowMs = () => nowMs() + minutes * 60_000;
+    b.site.schedule(roomWaitMs / 2, () => (b.disks.capacityBytes = 64 * CHUNK));
+    expect(await b.settled(Promise.all([releasing, b.upload(b.start())]))).toEqual(["ok", "ok"]);
+  });
+
   it("leaves a spare alone that is claimed at the last moment", async () => {
     const b = await bed(16);
     b.index.intercept = async (call) => {
@@ -172,6 +183,18 @@ it("uploads and compaction wait for a segment while the journal asks for room", 
   expect(b.disks.created).toBe(created);
   b.index.commitNow({ conditions: [], set: [], remove: [JOURNAL_ROOM_KEY] });
   expect(await b.settled(both)).toMatchObject(["ok", { bytes: 1 }]);
+});
+
+it("an upload that has waited in vain for the journal shows in the status", async () => {
+  const b = await bed(400);
+  const set = [{ key: JOURNAL_ROOM_KEY, value: new Uint8Array() }];
+  b.index.commitNow({ conditions: [], set, remove: [] });
+  await b.settled(b.upload(b.start()));
+  await b.site.pass(2 * heartbeatMs);
+  expect(await b.first.admin.anyWriteProblem()).toContain("not free yet");
+  b.index.commitNow({ conditions: [], set: [], remove: [JOURNAL_ROOM_KEY] });
+  await b.site.pass(2 * heartbeatMs);
+  expect(await b.first.admin.anyWriteProblem()).toBeUndefined();
 });
 
 it.each([

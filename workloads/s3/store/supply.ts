@@ -5,7 +5,7 @@ import { type Context, failureOf, isSameValue, logged } from "./context.ts";
 import { StoreError } from "./object-store.ts";
 import type { Purpose } from "./placement.ts";
 import type { OpenSegment, SegmentLife } from "./segment-life.ts";
-import { findHeldRoom, readCreated, releaseSpare, reserveConditions, sparesOf } from "./spares.ts";
+import { readCreated, releaseSpare, reserveConditions, RoomSearch, sparesOf } from "./spares.ts";
 
 /** The receiver of the segments that leave a supply. */
 export interface Consumer {
@@ -27,6 +27,7 @@ interface Problem {
 const ROOM_POLLS = 40;
 /** Bounds the creations and pauses of one `provide`. */
 const ROUNDS_MAX = 4 * ROOM_POLLS;
+const NOT_FREE = "the room for a segment is not free yet";
 
 /**
  * The spares of one gateway. It creates them ahead of need, and claims one when a segment is
@@ -36,17 +37,21 @@ export class Supply {
   readonly #context: Context;
   readonly #life: SegmentLife;
   readonly #consumer: Consumer;
+  readonly #room: RoomSearch;
   /** Oldest first, so that large ones are used up early when sizes shrink. */
   readonly #spares = new Set<OpenSegment>();
   readonly #creating = new Map<Purpose, Promise<Problem | "created" | "deferred">>();
   /** Why the last creation failed. The next success resets it. */
   #problem: Problem | undefined;
+  /** Set when an upload has waited in vain. A creation that is not deferred resets it. */
+  #hasTimedOut = false;
   #isClosed = false;
 
   constructor(context: Context, life: SegmentLife, consumer: Consumer) {
     this.#context = context;
     this.#life = life;
     this.#consumer = consumer;
+    this.#room = new RoomSearch(context);
   }
 
   /** Whether the last creation found no room. */
@@ -61,6 +66,10 @@ export class Supply {
 
   /** Why no segment could be provided for an upload now. */
   get writeProblem(): string | undefined {
+    return this.#creationProblem ?? (this.#hasTimedOut ? NOT_FREE : undefined);
+  }
+
+  get #creationProblem(): string | undefined {
     const canWrite = this.#problem?.hasRoom === true || this.#spares.size > (this.isShort ? 1 : 0);
     return canWrite ? undefined : this.#problem?.error.message;
   }
@@ -74,7 +83,7 @@ export class Supply {
     const untilMs = clock.monotonicMs() + 2 * tuning.roomWaitMs;
     for (let round = 0; round < ROUNDS_MAX && clock.monotonicMs() < untilMs; round += 1) {
       const known = purpose === "upload" ? this.#recentProblem(tuning.createRetryMs) : undefined;
-      if (known !== undefined && this.writeProblem !== undefined) throw known.error;
+      if (known !== undefined && this.#creationProblem !== undefined) throw known.error;
       if (await this.claim(purpose)) return;
       if (this.#isClosed) throw new StoreError("UNAVAILABLE", "the gateway is shutting down");
       const outcome = await this.#create(purpose);
@@ -83,7 +92,8 @@ export class Supply {
       if (outcome !== "deferred" && (await this.#makeRoom(purpose, outcome.error))) continue;
       await new Promise<void>((wake) => scheduler.schedule(tuning.roomWaitMs / ROOM_POLLS, wake));
     }
-    throw new StoreError("UNAVAILABLE", "the room for a segment is not free yet; try again");
+    if (purpose === "upload") this.#hasTimedOut = true;
+    throw new StoreError("UNAVAILABLE", `${NOT_FREE}; try again`);
   }
 
   /** Passes a spare to the consumer, if there is one that this purpose may use. */
@@ -148,7 +158,7 @@ export class Supply {
   /** True after a release, and false if room is on its way. Throws `error` if there is none. */
   async #makeRoom(purpose: Purpose, error: StoreError): Promise<boolean> {
     const context = this.#context;
-    const room = error.code === "FULL" ? await findHeldRoom(context, purpose) : undefined;
+    const room = error.code === "FULL" ? await this.#room.find(purpose) : undefined;
     if (room === undefined) throw error;
     if (room.kind === "returning") return false;
     await releaseSpare(context, context.index, room.spare, room.conditions);
@@ -169,6 +179,7 @@ export class Supply {
         this.#creating.delete(purpose);
         if (segment === undefined) return "deferred" as const;
         this.#problem = undefined;
+        this.#hasTimedOut = false;
         this.#spares.add(segment);
         this.refill();
         return "created" as const;
@@ -183,7 +194,8 @@ export class Supply {
     const error = supplyFailure(cause);
     if (error.code === "UNINITIALIZED") throw error;
     const lacksDisks = error.code === "FULL" && !(cause instanceof IndexError);
-    const hasRoom = lacksDisks && (await findHeldRoom(this.#context, "upload")) !== undefined;
+    const hasRoom = lacksDisks && (await this.#room.find("upload")) !== undefined;
+    this.#hasTimedOut = false;
     return (this.#problem = { error, hasRoom, atMs: this.#context.clock.monotonicMs() });
   }
 }

@@ -77,7 +77,6 @@ export interface SegmentEntry {
 
 /** The release of a spare. Its room is on its way until new segments have taken it. */
 export interface ReleaseEntry {
-  readonly atMs: number;
   readonly segment: string;
   /** The size of all segments before the release. */
   readonly segmentBytes: number;
