@@ -42,3 +42,18 @@ it("gateways get the request and both entries, and only its own report ends it",
   expect(world.condition(STORES, STORE, "PassphraseChanged")).toBeUndefined();
   expect(await world.end()).toEqual([]);
 });
+
+it("a Secret that no longer opens the store shows before any gateway restarts", async () => {
+  const world = new S3World();
+  world.put(KINDS.Secret, { namespace: GATEWAYS.namespace, name: "keys" }, {});
+  world.put(STORES, STORE, { spec: { policy } });
+  await world.settle();
+  const report = await world.index.status();
+  world.index.status = () => Promise.resolve({ ...report, isSecretWrong: true });
+  await world.settle();
+  const wrong = { status: "False", reason: "WrongPassphrase" };
+  expect(
+    ["Ready", "Recoverable", "DataReady"].map((type) => world.condition(STORES, STORE, type)),
+  ).toMatchObject([wrong, wrong, { status: "True" }]);
+  expect(await world.end()).toEqual([]);
+});

@@ -14,7 +14,7 @@ export type { Appender } from "./immutable/appender.ts";
 export type { StoredChunk } from "./immutable/chunk-codec.ts";
 export { ImmutableClient } from "./immutable/immutable-client.ts";
 export type { ImmutableClientOptions } from "./immutable/immutable-client.ts";
-export type { KeyRing } from "./immutable/key-ring.ts";
+export { KeyRing } from "./immutable/key-ring.ts";
 export type { StorePassphrases } from "./immutable/passphrase-forms.ts";
 export type { RemoteObject } from "./object.ts";
 export { payloads } from "./payloads.ts";

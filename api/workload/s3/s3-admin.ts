@@ -69,6 +69,8 @@ export interface S3StoreReport {
   readonly recovery?: S3RecoveryReport;
   /** Present if the gateway was started with a request to change the passphrase. */
   readonly passphraseChange?: S3PassphraseReport;
+  /** Present if the gateway serves with keys that the passphrase's Secret no longer gives. */
+  readonly isSecretWrong?: true;
 }
 
 /** The state of a change of the passphrase. */

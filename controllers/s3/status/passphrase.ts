@@ -1,15 +1,26 @@
-// The condition PassphraseChanged of a store, from what a gateway reports.
+// The state of a store's passphrase, from what a gateway reports.
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
 import { S3_STORE_DEFAULTS } from "#api/rawstor/v1alpha1/index.ts";
 import { PREVIOUS_SUFFIX } from "#api/workload/rawstor/volume/volume-passphrase.ts";
 import { oneLine } from "#controllers/objects/index.ts";
 
+import type { Trouble } from "../plan/model.ts";
 import type { ObservedStore } from "../plan/store.ts";
 
 const UNSEEN = "waiting for the answer of a gateway that has restarted with this request";
 
-/** The condition, or none if the spec asks for no change. */
+/** Set while only the memory of running gateways has the store's keys. */
+export function secretTrouble({ report }: Pick<ObservedStore, "report">): Trouble | undefined {
+  if (report.kind !== "known" || report.value.isSecretWrong !== true) return undefined;
+  const message =
+    "spec.policy.encryption: the Secret no longer opens the store, so gateways serve only until " +
+    "they restart; restore it or, for a change, put the old passphrase into the entry with the " +
+    `suffix "${PREVIOUS_SUFFIX}"`;
+  return { reason: REASONS.WrongPassphrase, message };
+}
+
+/** The condition PassphraseChanged, or none if the spec asks for no change. */
 export function passphraseConditions({
   store,
   report,

@@ -12,6 +12,7 @@ import { conditionOf, timeOf } from "../plan/model.ts";
 import { restoreOriginOf } from "../plan/recovery.ts";
 import type { ObservedStore, StorePlan } from "../plan/store.ts";
 import { isIndexReady } from "../plan/store.ts";
+import { secretTrouble } from "./passphrase.ts";
 import { conditionFor } from "./ready.ts";
 
 const MESSAGE_MAX = 1_000;
@@ -80,6 +81,8 @@ export function recoveryConditions(
 
 function recoverable(observed: ObservedStore): ConditionDraft {
   const type = conditions.RECOVERABLE;
+  const secret = secretTrouble(observed);
+  if (secret !== undefined) return conditionFor(type, secret, "");
   const journal = journalOf(observed);
   if (journal === undefined) {
     const message = "no gateway reports on the journal of the index";

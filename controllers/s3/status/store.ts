@@ -11,7 +11,7 @@ import type { Trouble } from "../plan/model.ts";
 import { conditionOf, storeEndpoint, storeNames, timeOf } from "../plan/model.ts";
 import type { ObservedStore, StorePlan } from "../plan/store.ts";
 import { gatewayShortage, passphraseTrouble, podsTrouble, rolloutTrouble } from "./gateways.ts";
-import { passphraseConditions } from "./passphrase.ts";
+import { passphraseConditions, secretTrouble } from "./passphrase.ts";
 import type { PassOutcome } from "./ready.ts";
 import { conditionFor, degradedReady, readyConditions, troubleOf } from "./ready.ts";
 import { foreignJournals, lostIndex, recoveredOf, recoveryConditions } from "./recovery.ts";
@@ -106,7 +106,7 @@ function indexTrouble({ store, index }: ObservedStore): Trouble | undefined {
 
 function serviceTrouble(observed: ObservedStore): Trouble | undefined {
   const { report, retained } = observed;
-  const unreadable = passphraseTrouble(observed) ?? lostData(observed);
+  const unreadable = passphraseTrouble(observed) ?? secretTrouble(observed) ?? lostData(observed);
   if (unreadable !== undefined) return unreadable;
   if (retained.length > 0) {
     const message = `restoring the RawstorVolumes of ${counted(retained.length, "segment")}`;

@@ -65,7 +65,7 @@ const STORE_FAULTS: ReadonlyMap<string, string> = new Map([
   [REASONS.Degraded, "it lacks a gateway"],
   [REASONS.Lost, "some of the store's data cannot be read; none is known to be in this bucket"],
   [REASONS.NotWritable, "uploads fail"],
-  [REASONS.WrongPassphrase, "some gateways are out of service with a wrong passphrase"],
+  [REASONS.WrongPassphrase, "some gateways have a wrong passphrase"],
 ]);
 
 /** The store's messages name nodes and count the objects of others, so tenants get only reasons. */

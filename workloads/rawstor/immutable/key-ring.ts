@@ -102,6 +102,14 @@ export class KeyRing {
     return newCheck(nonEmpty((await this.#read()).present), undefined);
   }
 
+  /** Whether a new ring would get these keys from the passphrases as they are now. */
+  async canReopen(): Promise<boolean> {
+    const given = await this.#read();
+    return (
+      given.present.byteLength > 0 && (await this.#openWithAny(this.check, given)) !== undefined
+    );
+  }
+
   async stage(): Promise<ChangeStage> {
     return this.#stageOf(this.#held, await this.#read());
   }
@@ -135,7 +143,11 @@ export class KeyRing {
   async #open(check: string): Promise<Opened | undefined> {
     const known = this.#held.root && decodeWrappedRoot(check, this.#held.root.key);
     if (known !== undefined) return keysOf(check, known);
-    const { present, previous } = await this.#read();
+    return this.#openWithAny(check, await this.#read());
+  }
+
+  async #openWithAny(check: string, given: StorePassphrases): Promise<Opened | undefined> {
+    const { present, previous } = given;
     return (await this.#openWith(check, present)) ?? (previous && this.#openWith(check, previous));
   }
 

@@ -137,16 +137,18 @@ async function reportOf({
   const status = await store.admin.status();
   const recovery = status.index === "Empty" ? await journal?.recoveryReport() : undefined;
   if (status.index !== "Ready") return { ...status, ...(recovery && { recovery }) };
-  const [backups, scan, damagedObjects, writeProblem] = await Promise.all([
+  const [backups, scan, damagedObjects, writeProblem, isSecretWrong] = await Promise.all([
     readBackups(index),
     readSweepReport(index),
     countDamagedObjects(index),
     store.admin.anyWriteProblem(),
+    store.admin.isSecretWrong(),
   ]);
   const passphraseChange = passphrase?.report();
   return {
     index: "Ready",
     ...(writeProblem !== undefined && { writeProblem }),
+    ...(isSecretWrong && { isSecretWrong }),
     ...(passphraseChange && { passphraseChange }),
     ...(backups && { backups }),
     ...(scan && { scan }),

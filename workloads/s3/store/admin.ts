@@ -86,6 +86,12 @@ export class StoreAdmin {
     }
   }
 
+  /** Whether this gateway holds keys that the passphrase's Secret no longer gives. */
+  async isSecretWrong(): Promise<boolean> {
+    const { keys } = this.#context.segments;
+    return keys !== undefined && !(await translated(keys.ring.canReopen()));
+  }
+
   /**
    * Why some gateway cannot accept uploads, according to the other gateways' heartbeats. All
    * gateways report the same problem. The problem of a killed gateway counts until the sweeper
