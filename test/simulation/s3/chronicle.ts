@@ -20,7 +20,7 @@ const COMPARED = [
 
 /** A content that the index has had. */
 interface State {
-  readonly digest: number;
+  readonly sum: number;
   readonly history: string;
   readonly sequence: number;
   /** When the next state has replaced it. */
@@ -54,7 +54,7 @@ export class Chronicle {
       change += digestOf(key, this.#world.index.getNow(key)) - digestOf(key, old);
     }
     if (change !== 0 || this.#states.length === 0) {
-      this.#add((this.#states.at(-1)?.digest ?? 0) + change);
+      this.#add((this.#states.at(-1)?.sum ?? 0) + change);
     }
     const value = before.has(WRITER_KEY) ? this.#world.index.getNow(WRITER_KEY) : undefined;
     if (value !== undefined) this.#published(value);
@@ -74,7 +74,7 @@ export class Chronicle {
   judgeRecovery(): void {
     const world = this.#world;
     const digest = this.#digest();
-    const at = this.#states.findLastIndex((state) => state.digest === digest);
+    const at = this.#states.findLastIndex((state) => state.sum === digest);
     const { reachedMs } = RECOVERED.decode(world.index.getNow(RECOVERED_KEY) ?? new Uint8Array());
     const { untilMs = Infinity } = this.#states[at] ?? {};
     if (at < 0) world.violate("recovery", "the recovered index has never existed");
@@ -101,7 +101,7 @@ export class Chronicle {
   #add(digest: number): void {
     const last = this.#states.at(-1);
     if (last !== undefined) last.untilMs = this.#world.wallMs;
-    this.#states.push({ digest, ...this.#world.index.head, untilMs: Infinity });
+    this.#states.push({ sum: digest, ...this.#world.index.head, untilMs: Infinity });
   }
 
   #digest(): number {
