@@ -12,6 +12,7 @@ import { IndexBed } from "#test/conformance/s3/index-bed.ts";
 import { SegmentBed } from "#test/conformance/s3/segment-bed.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { createS3Handler } from "#workloads/s3/http/index.ts";
+import { Journal } from "#workloads/s3/journal/index.ts";
 import { listen } from "#workloads/s3/listener.ts";
 import { createMetrics } from "#workloads/s3/metrics.ts";
 import { runStore } from "#workloads/s3/running-store.ts";
@@ -64,7 +65,9 @@ export async function startOurs(folder: string, defer: Defer): Promise<Subject> 
     store: NAME,
     log,
   });
-  const running = runStore({ name: NAME, index: await members.open(), segments, log });
+  const index = await members.open();
+  const journal = new Journal({ store: NAME, index, segments, log });
+  const running = runStore({ name: NAME, index, segments, journal, log });
   defer(() => running.close());
   const { admin, objects: store } = running.store;
   await admin.initialize();

@@ -1,5 +1,5 @@
 // Writes and verifies checkpoints. A checkpoint is an ordinary scan of the index, beside which the
-// follower goes on, so it needs no snapshot and delays no request. replay.ts says why that is enough.
+// follower goes on, so it needs no snapshot and delays no request. See replay.ts for the reason.
 import { type IndexPage, IndexError } from "../index/port.ts";
 import { sleep } from "./context.ts";
 import { JournalError } from "./errors.ts";

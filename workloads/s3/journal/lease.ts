@@ -43,7 +43,7 @@ export class Lease<State> {
   readonly #ending = new AbortController();
   /** The entry as this holder has last written or read it. */
   #value: Uint8Array | undefined;
-  /** The numbers of the last renewal that was sent, and of the last that is known to have landed. */
+  /** The numbers of the last renewal that was sent, and of the last known to have landed. */
   #beat = 0;
   #landed = 0;
   /** Renewals run one at a time, because each changes the condition of the next. */

@@ -68,7 +68,9 @@ export async function adjustReserve(
   if ((had >= wanted && !isSurplus) || (await isSpaceShort(tenure.context))) return;
   // Growing by at least a half keeps the number of volumes small.
   const bytes = isSurplus ? wanted : Math.max(wanted - had, had / 2);
-  await tenure.close(await tenure.create("reserve", bytes));
+  await tenure.close(
+    await tenure.create("reserve", Math.min(bytes, tenure.context.tuning.volumeBytesMax)),
+  );
   if (isSurplus) for (const { name } of reserve) await tenure.context.segments.remove(name);
 }
 

@@ -47,7 +47,7 @@ export interface WriterState {
   checkpoints: readonly Checkpoint[];
   /**
    * Set while no checkpoint leads to `position`: in a new history, and after a gap. The volumes up
-   * to this rank are then the best that a recovery has, and are kept. The next checkpoint resets it.
+   * to this rank are then the best that a recovery has, and are kept. A checkpoint resets it.
    */
   brokenAt?: Rank | undefined;
   /** Set when a verification has failed, and reset by the next checkpoint. */

@@ -1,3 +1,5 @@
+// The time during which one gateway writes the journal. Its loops share the lease, the state and
+// the numbering of volumes through it.
 import type { JournalRole } from "#api/workload/s3/s3-journal.ts";
 import { journalVolumeNameOf } from "#api/workload/s3/s3-journal.ts";
 import { JOURNAL_ROOM_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
@@ -31,7 +33,7 @@ export function newChain({ rng }: JournalContext): string {
   return randomHex(rng, 16);
 }
 
-/** The time during which this gateway writes the journal: its lease and its open volumes. */
+/** The lease and the open volumes of a writer. */
 export class Tenure {
   readonly context: JournalContext;
   readonly lease: Lease<WriterState>;

@@ -44,6 +44,7 @@ export class Upkeep {
     if (!this.#isCheckpointDue(volumes)) await this.#verify();
     if (this.#isCheckpointDue(volumes)) {
       await writeCheckpoint(tenure, this.#follower);
+      this.#verifyAtMs = context.clock.monotonicMs() + context.tuning.verifyMs;
       volumes = await this.#trim();
       if (state.claimedBytes !== undefined) return await endClaim(tenure);
     }

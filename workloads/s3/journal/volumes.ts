@@ -50,3 +50,10 @@ export function isObsolete({ role, rank }: JournalVolume, state: WriterState): b
     ({ first, manifest }) => compareRanks(rank, first) < 0 || compareRanks(rank, manifest) > 0,
   );
 }
+
+/** False if the disks have moved on, as when the index starts from older copies of its volumes. */
+export function describes(state: WriterState, volumes: readonly JournalVolume[]): boolean {
+  const newest = state.checkpoints.at(-1)?.manifest;
+  if (volumes.some(({ rank: [term] }) => term > state.term)) return false;
+  return newest === undefined || volumes.some(({ rank }) => compareRanks(rank, newest) === 0);
+}

@@ -12,7 +12,7 @@ import { Lease } from "./lease.ts";
 import { journalIdOf, needsCheckpoint, WRITER, WRITER_KEY, type WriterState } from "./state.ts";
 import { newChain, readHead, Tenure } from "./tenure.ts";
 import { Upkeep } from "./upkeep.ts";
-import { listVolumes } from "./volumes.ts";
+import { describes, listVolumes } from "./volumes.ts";
 
 /** The first term of a history exceeds all known ones by this plus a random number below it. */
 const NEW_HISTORY_TERMS = 2 ** 16;
@@ -32,8 +32,7 @@ export async function takeOver(
   const listed = volumes.at(-1)?.rank[0] ?? 0;
   const stored = previous && WRITER.decode(previous);
   let state: WriterState;
-  // A higher term on the disks shows that the index was started from older copies of its volumes.
-  if (stored?.state.position.history === position.history && listed <= stored.state.term) {
+  if (stored?.state.position.history === position.history && describes(stored.state, volumes)) {
     state = { ...stored.state, term: stored.state.term + 1 };
     if (!stored.isReleased) state.problem ??= "the writer of the journal has stopped";
   } else {

@@ -1,8 +1,8 @@
 // Deletes unreferenced segments. A scan that began after a segment was sealed marks it. A later
-// scan deletes it if it finds no reference either, `reclaimDelay` has passed, the journal has caught
-// up, and a good backup of the index began after the mark. The delay protects running reads, the
-// journal and the backup a lost index, and the second scan corrects a first one during which the
-// index was restored.
+// scan deletes it if it finds no reference either, `reclaimDelay` has passed, the journal has
+// caught up, and a good backup of the index began after the mark. The delay protects running reads,
+// the journal and the backup a lost index, and the second scan corrects a first one during which
+// the index was restored.
 import { SEGMENT, type SegmentEntry } from "#workloads/core/s3/layout/entries.ts";
 
 import type { IndexCondition } from "../index/port.ts";
