@@ -229,8 +229,8 @@ spec:
                           maxLength: 64
                         from:
                           description: "Journal loses the last seconds. Backup loses all changes since the backup, and stops
-                            the gateways meanwhile. Default: Backup if `source` or `index.backup` is
-                            set, else Journal."
+                            the gateways meanwhile. Default: Journal, but Backup if `source`, `at`
+                            or `history` is set, or if the store has `index.backup` and no journal."
                           type: string
                           enum:
                             - Journal

@@ -184,3 +184,14 @@ it("keys and ports follow spec.tls", async () => {
   }
   expect(JSON.stringify(world.server.read(KINDS.Deployment, GATEWAYS))).toMatch(/isTlsOnly\W+true/);
 });
+
+it("a store whose namespace is deleted says so, and where the steps are", async () => {
+  await start();
+  const message = `User "operator" cannot patch resource "deployments" in API group "apps" in the namespace "${namespace}"`;
+  const body = { kind: "Status", code: 403, reason: "Forbidden", message };
+  world.server.intercept = ({ path }) =>
+    path.includes("/deployments") ? { kind: "answer", status: 403, body } : undefined;
+  world.server.userDelete(KINDS.Deployment, GATEWAYS);
+  await world.settle();
+  expect(world.condition(STORES, STORE)?.message).toMatch(/^the namespace .* is missing: apply/);
+});
