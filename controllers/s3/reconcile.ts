@@ -28,6 +28,7 @@ import { planStore, upkeepCalls } from "./plan/store.ts";
 import type { S3Port } from "./port.ts";
 import { act } from "./port.ts";
 import { renderStore } from "./render/store.ts";
+import { explainRefusal } from "./status/refusal.ts";
 import { storeStatus } from "./status/store.ts";
 import { bucketStatus, keyStatus } from "./status/tenant.ts";
 import { BUCKET_WATCHES, keyWatches, STORE_WATCHES } from "./watches.ts";
@@ -71,6 +72,7 @@ function storeController(defaults: StoreDefaults, around: Surroundings): AnyCont
     calls: callsOf,
     urgentCalls: upkeepCalls,
     act,
+    explain: (_observed, _plan, refusal) => explainRefusal(refusal),
     computeStatus: storeStatus,
     requeueAfterMs: ({ report }: ObservedStore, { calls }: StorePlan) => {
       if (calls.some(({ kind }) => kind !== "recover")) return READ_BACK_MS;

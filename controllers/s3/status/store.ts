@@ -19,7 +19,6 @@ import { lostData, redundantCondition } from "./redundancy.ts";
 import type { Draft } from "./tenant.ts";
 
 const CHILD_MESSAGE_MAX = 2_000;
-const NO_RIGHTS = new RegExp(`cannot \\w+ resource .* in the namespace "${S3_NAMESPACE}"`, "u");
 
 /** Computes the status of the S3Store. */
 export function storeStatus(
@@ -31,7 +30,7 @@ export function storeStatus(
   const scan = report.kind === "known" ? report.value.scan : undefined;
   const data = dataTrouble(observed, plan);
   const trouble =
-    passTrouble(outcome) ?? data ?? foreignJournals(observed) ?? serviceTrouble(observed);
+    troubleOf(outcome) ?? data ?? foreignJournals(observed) ?? serviceTrouble(observed);
   const backedUp = backupCondition(observed);
   const served = `${counted(deployment?.status?.readyReplicas ?? 0, "gateway")} ready`;
   const isQuiet = backedUp.status === "True" || backedUp.reason === REASONS.NoBackup;
@@ -61,16 +60,6 @@ export function storeStatus(
       ...passphraseConditions(observed),
     ],
   };
-}
-
-/** The operator's Role lies in the namespace, so its deletion shows as a refusal by RBAC. */
-function passTrouble(outcome: PassOutcome): Trouble | undefined {
-  const trouble = troubleOf(outcome);
-  if (trouble === undefined || !NO_RIGHTS.test(trouble.message)) return trouble;
-  const message =
-    `the namespace ${S3_NAMESPACE} or the operator's Role in it is missing: apply the chart or ` +
-    `config/optional/s3 again (docs/guides/s3.md, "Delete and rebuild"). ${trouble.message}`;
-  return { reason: trouble.reason, message };
 }
 
 function dataTrouble(observed: ObservedStore, plan: StorePlan): Trouble | undefined {
