@@ -74,6 +74,17 @@ export const FAULTS: readonly Fault[] = [
   DISASTER,
   { name: "damage", weight: 2, strike: damageCheckpoint },
   {
+    // The journal falls behind for longer than the reclaim delay, and then the index is lost.
+    name: "feed-down",
+    weight: 1,
+    strike(world, gateway, dice) {
+      const forMs = dice.int(8000, 19_000);
+      world.feedDownUntilMs = world.time.nowMs + forMs;
+      world.time.after(forMs, () => DISASTER.strike(world, gateway, dice));
+      return true;
+    },
+  },
+  {
     name: "feed-lost",
     weight: 1,
     strike({ index }) {

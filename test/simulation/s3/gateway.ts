@@ -10,7 +10,13 @@ import { startSweeper, type Sweeper } from "#workloads/s3/sweeper/index.ts";
 import { MemoryRecordSegments } from "#workloads/s3/testing/memory-records.ts";
 
 import type { Scene, Sender } from "./scene.ts";
-import { JOURNAL_TUNING, RECLAIM_DELAY_MS, SKEW_MS, STORE_TUNING, SWEEPER_TUNING } from "./tuning.ts";
+import {
+  JOURNAL_TUNING,
+  RECLAIM_DELAY_MS,
+  SKEW_MS,
+  STORE_TUNING,
+  SWEEPER_TUNING,
+} from "./tuning.ts";
 
 /** One gateway: the real store, sweeper and journal, with their own clock and connections. */
 export class Gateway {
@@ -57,7 +63,12 @@ export class Gateway {
       segmentPrefix: "s",
       tuning: STORE_TUNING,
     });
-    this.journal = new Journal({ store: "s", index: this.#index("journal"), ...shared, tuning: JOURNAL_TUNING });
+    this.journal = new Journal({
+      store: "s",
+      index: this.#index("journal"),
+      ...shared,
+      tuning: JOURNAL_TUNING,
+    });
     this.sweeper = startSweeper({
       index: this.#index("sweeper"),
       ...shared,
@@ -118,7 +129,12 @@ export class Gateway {
         const isRacy = batch.remove.some((key) => key.startsWith(PREFIX.object));
         return stalled(isRacy, () => this.#commit(sender, batch));
       },
-      changes: (after) => call(() => world.index.changesNow(after, this.#dice.pick([5, 1000]))),
+      changes: (after) =>
+        call(() => {
+          const isDown = after !== undefined && world.time.nowMs < world.feedDownUntilMs;
+          if (isDown) throw new IndexError("UNAVAILABLE", "the feed does not answer");
+          return world.index.changesNow(after, this.#dice.pick([5, 1000]));
+        }),
       close: () => Promise.resolve(),
     };
   }

@@ -28,6 +28,7 @@ export interface Scene {
   readonly history: History;
   readonly contents: ReadonlyMap<string, string>;
   readonly weather: Weather;
+  readonly feedDownUntilMs: number;
   readonly hasBackups: boolean;
   readonly backup:
     { readonly startMs: number; readonly entries: readonly IndexEntry[] } | undefined;

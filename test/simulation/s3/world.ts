@@ -34,6 +34,8 @@ export class World implements Scene {
   readonly counts: Record<string, number> = {};
   readonly hasBackups: boolean;
   weather = CALM;
+  /** The index serves no changes until this time, so the journal falls behind. */
+  feedDownUntilMs = 0;
   /** The last good backup. */
   backup: { readonly startMs: number; readonly entries: readonly IndexEntry[] } | undefined;
   /** True from the loss of the index until its restore. */
@@ -140,7 +142,7 @@ export class World implements Scene {
     [this.isIndexLost, this.isRecovering] = [true, true];
     this.index.restore([]);
     this.history.beginPartialEra();
-    for (const { era } = this.history; ; ) {
+    for (const { era } = this.history; ;) {
       await this.time.sleep(this.#dice.int(1, 1500));
       if (era !== this.history.era) return;
       if (this.gateways.length > 0) void this.#dice.pick(this.gateways).journal.recover({});
