@@ -338,3 +338,13 @@ it("seals the segments of a gateway once it has been silent for two minutes", as
   await watch.look();
   expect(await sealed()).toEqual([true]);
 });
+
+it("deletes no segment while the journal is behind", async () => {
+  const b = await withGarbage();
+  await b.sweep();
+  b.time.wallMs += HOUR_MS;
+  await sweep({ ...b.context, allowsReclaim: () => Promise.resolve(false) }, b.term, false);
+  expect(b.written()).toBe(1);
+  await b.sweep();
+  expect(b.written()).toBe(0);
+});
