@@ -7,6 +7,7 @@ import type { S3StoreStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import { counted, oneLine, present } from "#controllers/objects/index.ts";
 
+import { RUNBOOK } from "../plan/disks.ts";
 import type { Trouble } from "../plan/model.ts";
 import { conditionOf, storeEndpoint, storeNames, timeOf } from "../plan/model.ts";
 import type { ObservedStore, StorePlan } from "../plan/store.ts";
@@ -98,9 +99,11 @@ function indexTrouble({ store, index }: ObservedStore): Trouble | undefined {
   const told = conditionOf(index, conditions.READY)?.message ?? "waiting for the oaas operator";
   const isStalled = conditionOf(index, conditions.STALLED) !== undefined;
   const name = `${S3_NAMESPACE}/${storeNames(store.metadata.name).index}`;
+  const remedy = `. If two or all members have lost their data, recover it instead (${RUNBOOK})`;
+  const cause = `spec.index: OdgmCollection ${name}: ${oneLine(told, CHILD_MESSAGE_MAX)}`;
   return {
     reason: isStalled ? REASONS.ChildStalled : REASONS.WaitingForData,
-    message: `spec.index: OdgmCollection ${name}: ${oneLine(told, CHILD_MESSAGE_MAX)}`,
+    message: isStalled ? cause + remedy : cause,
   };
 }
 

@@ -75,7 +75,7 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
   },
   {
     name: "s3-recovery",
-    minutes: 10,
+    minutes: 6,
     about: [
       "workloads/s3/journal",
       "workloads/mds/reconstruct",

@@ -7,7 +7,7 @@ import { withStore } from "#test/bench/s3-space/store.ts";
 
 const CAPACITY_BYTES = 2 ** 30;
 const OBJECT_BYTES = 40e6;
-jest.setTimeout(300_000);
+jest.setTimeout(600_000);
 
 it("two gateways pass a large object, and store 85 % of the disks before a 507", () =>
   withStore({ capacityBytes: CAPACITY_BYTES, isEncrypted: true }, async (store) => {

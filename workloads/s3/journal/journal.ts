@@ -83,7 +83,10 @@ export class Journal {
     ]);
     const why = this.#takeOverProblem === undefined ? "" : `: ${this.#takeOverProblem}`;
     const isSilent = state === undefined || this.#watch.silentBeats > tuning.silentBeats;
-    const problem = isSilent ? `no gateway renews the lease of the journal${why}` : state.problem;
+    const silence = state
+      ? "no gateway renews the lease of the journal"
+      : "the journal is starting";
+    const problem = isSilent ? silence + why : state.problem;
     const checkpointMs = state?.checkpoints.at(-1)?.finishedMs;
     return {
       id: journalIdOf(marker),

@@ -172,7 +172,8 @@ export class SegmentLife {
     const gateway = this.#held.get(name);
     if (outcome.committed && gateway !== undefined) return entryOf(gateway);
     if (!outcome.committed && outcome.failed === JOURNAL_ROOM_KEY) return undefined;
-    const text = "the remaining room is reserved for compaction; delete objects or add targets";
+    const text =
+      "the remaining room is reserved for compaction, which is freeing more; wait or add targets";
     throw new StoreError("FULL", text);
   }
 

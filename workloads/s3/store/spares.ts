@@ -59,7 +59,7 @@ export function reserveConditions(
   return [{ key: reserve.key, equals: reserve.value }];
 }
 
-/** The entry which tells all gateways that the room of a spare is about to return. */
+/** The entry which tells all gateways that the room of a segment is about to return. */
 export async function releaseNotice(
   context: Pick<Context, "index">,
   segment: string,
@@ -96,7 +96,7 @@ export async function releaseSpare(
 
 /** Room that a store has although its disks have refused a segment. */
 export type HeldRoom =
-  /** A spare was released, and the disks do not offer its room yet. */
+  /** A segment was destroyed, and the disks do not offer its room yet. */
   | { readonly kind: "returning" }
   /** This spare may be used up under these conditions. */
   | { readonly kind: "spare"; readonly spare: KnownSegment; readonly conditions: IndexCondition[] };

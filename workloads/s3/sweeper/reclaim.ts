@@ -6,6 +6,7 @@
 import { SEGMENT, type SegmentEntry } from "#workloads/core/s3/layout/entries.ts";
 
 import type { IndexCondition } from "../index/port.ts";
+import { releaseNotice } from "../store/spares.ts";
 import type { Term } from "./election.ts";
 import type { SweeperContext } from "./options.ts";
 import { commitProposals, replacing } from "./proposals.ts";
@@ -50,7 +51,7 @@ export async function reclaim(
       waiting.dueMs = Math.min(waiting.dueMs, dueMs);
     } else if (required && lastGoodStartMs <= unreferencedMs + settings.clockSkewMs) {
       waiting.awaitingBackupBytes += sizeBytes;
-    } else if (!(isAllowed ??= await context.allowsReclaim())) {
+    } else if (!(isAllowed ??= await beginRemovals(context, term, known))) {
       waiting.dueMs = Math.min(waiting.dueMs, dueMs);
     } else if (await remove(context, term, known, { key: BACKUPS_KEY, equals: record })) {
       continue;
@@ -58,6 +59,20 @@ export async function reclaim(
     waiting.reclaimableBytes += sizeBytes;
   }
   return waiting;
+}
+
+/**
+ * False while the journal is behind. The disks offer freed room only after some seconds, so the
+ * notice makes uploads and this sweep's compaction wait for it.
+ */
+async function beginRemovals(
+  context: SweeperContext,
+  term: Term,
+  first: KnownSegment,
+): Promise<boolean> {
+  if (!(await context.allowsReclaim())) return false;
+  await term.commit({ set: [await releaseNotice(context, first.name)] });
+  return true;
 }
 
 /** The entry outlives the volume, so a crash leaves no volume that the index does not know. */

@@ -7,7 +7,8 @@ import { objectKey, PREFIX, RESERVE_WANTED_KEY, TOKEN } from "#workloads/core/s3
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
 
 import { SegmentError } from "../segments/port.ts";
-import { isRefusal, openStore, type Store } from "../store/index.ts";
+import { isRefusal, openStore, type Store, STORE_TUNING } from "../store/index.ts";
+import { RoomSearch } from "../store/spares.ts";
 import { type IndexCall, MemoryIndex } from "../testing/memory-index.ts";
 import { MemorySegments } from "../testing/memory-segments.ts";
 import { Candidate } from "./election.ts";
@@ -347,4 +348,16 @@ it("deletes no segment while the journal is behind", async () => {
   expect(b.written()).toBe(1);
   await b.sweep();
   expect(b.written()).toBe(0);
+});
+
+it("compaction waits for the room of the segments that the sweep has just deleted", async () => {
+  const b = await withGarbage();
+  const segmentSizes = { ...STORE_TUNING.segmentSizes, shortBytes: SIZE };
+  const tuning = { ...STORE_TUNING, segmentSizes };
+  const room = new RoomSearch({ ...b.context, segmentPrefix: "s", tuning });
+  await b.sweep();
+  expect(await room.find("compaction")).not.toEqual({ kind: "returning" });
+  b.time.wallMs += HOUR_MS;
+  await b.sweep();
+  expect(await room.find("compaction")).toEqual({ kind: "returning" });
 });
