@@ -139,6 +139,8 @@ export const FAULTS: readonly Fault[] = [
     weight: 2,
     strike(world, _gateway, dice) {
       if (world.backup === undefined || world.isIndexLost) return false;
+      // The operator stops all gateways before a restore. Only a recovery depends on that.
+      if (world.asked.size > 0) return false;
       // From the start of a backup to the end of its restore, more than a lease passes.
       const leastMs = world.backup.startMs + SWEEPER_TUNING.leaseMs - world.wallMs;
       world.loseIndex(Math.max(leastMs, dice.int(1, dice.pick([200, 6000]))));

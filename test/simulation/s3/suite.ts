@@ -137,7 +137,7 @@ export const suite: Suite = {
     pause: 700,
     cut: 150,
     "index-full": 150,
-    restore: 150,
+    restore: 120,
     "bucket-replaced": 120,
     "unknown-late": 1000,
     "told-full": 5000,

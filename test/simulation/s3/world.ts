@@ -27,6 +27,8 @@ export class World implements Scene {
   readonly chronicle = new Chronicle(this);
   /** The gateways that accept requests. */
   readonly gateways: Gateway[] = [];
+  /** The gateways that are working on a request for a recovery. */
+  readonly asked = new Set<Gateway>();
   /** The bytes that belong to each ETag, as text. Every write has an ETag of its own. */
   readonly contents = new Map<string, string>();
   readonly violations: string[] = [];
@@ -145,7 +147,10 @@ export class World implements Scene {
     for (const { era } = this.history; ;) {
       await this.time.sleep(this.#dice.int(1, 1500));
       if (era !== this.history.era) return;
-      if (this.gateways.length > 0) void this.#dice.pick(this.gateways).journal.recover({});
+      if (this.gateways.length === 0) continue;
+      const gateway = this.#dice.pick(this.gateways);
+      this.asked.add(gateway);
+      void gateway.journal.recover({}).then(() => this.asked.delete(gateway));
     }
   }
 

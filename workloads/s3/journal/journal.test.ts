@@ -263,3 +263,16 @@ it("a shutdown does not wait for the creation of a volume", async () => {
   const closing = journal.close().then(() => "closed");
   expect(await Promise.race([closing, site.pass(11_000)])).toBe("closed");
 });
+
+it("a delayed request for a recovery leaves a later index empty", async () => {
+  const { site, journal, segments } = await journaled();
+  site.index.restore([]);
+  const { gate } = segments;
+  segments.gate = (call, effect) => {
+    segments.gate = gate;
+    site.index.restore([]);
+    return gate(call, effect);
+  };
+  await journal.recover({});
+  expect(site.index.entries()).toEqual([]);
+});

@@ -10,6 +10,7 @@ import { Loader } from "./loader.ts";
 import { replay } from "./replay.ts";
 import { Sources } from "./sources.ts";
 import { RECOVERY, RECOVERY_KEY, type RecoveryState } from "./state.ts";
+import { readHead } from "./tenure.ts";
 
 /** A takeover starts from the beginning, so it waits this many times as long as a writer's. */
 const PATIENCE = 10;
@@ -21,12 +22,14 @@ export async function recover(
   closing: AbortSignal,
 ): Promise<void> {
   const { index, tuning, log } = context;
+  const { history } = await readHead(context);
   if ((await index.get(STORE_KEY)) !== undefined) return;
   const previous = await index.get(RECOVERY_KEY);
   if (!(await isVacant(context, previous, closing))) return;
   // Without a checkpoint nothing is written, because the restore of a backup needs an empty index.
   await (await Sources.open(context, journal)).manifests().next();
-  if (closing.aborted) return;
+  // The request does not apply to a later index, which may be waiting for a backup.
+  if ((await readHead(context)).history !== history || closing.aborted) return;
   const place = { key: RECOVERY_KEY, codec: RECOVERY, previous, marker: undefined };
   const lease = new Lease(context, { ...place, state: { entries: 0 } });
   const end = (): void => lease.end("the gateway is shutting down");
