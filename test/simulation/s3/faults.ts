@@ -4,6 +4,7 @@ import type { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
 import { WRITER, WRITER_KEY } from "#workloads/s3/journal/state.ts";
 import { StoreError } from "#workloads/s3/store/index.ts";
 import { DAY_MS } from "#workloads/s3/sweeper/options.ts";
+import { ELECTION_KEY } from "#workloads/s3/sweeper/records.ts";
 
 import { BUCKETS } from "./clients.ts";
 import type { Gateway } from "./gateway.ts";
@@ -139,8 +140,11 @@ export const FAULTS: readonly Fault[] = [
     weight: 2,
     strike(world, _gateway, dice) {
       if (world.backup === undefined || world.isIndexLost) return false;
-      // The operator stops all gateways before a restore. Only a recovery depends on that.
-      if (world.asked.size > 0) return false;
+      // The operator stops all gateways before a restore. Only a running recovery depends on that,
+      // and a sweeper whose token a full index has kept unchanged since the backup.
+      const saved = world.backup.entries.find(({ key }) => key === ELECTION_KEY)?.value;
+      const keepsTerm = "index-full" in world.counts && saved === world.index.getNow(ELECTION_KEY);
+      if (world.asked.size > 0 || keepsTerm) return false;
       // From the start of a backup to the end of its restore, more than a lease passes.
       const leastMs = world.backup.startMs + SWEEPER_TUNING.leaseMs - world.wallMs;
       world.loseIndex(Math.max(leastMs, dice.int(1, dice.pick([200, 6000]))));

@@ -1,6 +1,6 @@
 // The spare segments of all gateways are the common room of a store. A gateway claims its spare in
-// the index before the first append. Until then anybody may release it, which needs no answer from
-// its gateway: both steps are conditional on the same entry, so only one of them succeeds. Uploads
+// the index before the first append. Until then any gateway may release it, without an answer from
+// its owner: both steps are conditional on the same entry, so only one of them succeeds. Uploads
 // always leave the store a spare of the largest size, which is the reserve of compaction.
 import {
   PREFIX,

@@ -132,7 +132,7 @@ export class Supply {
     void logged(log, "a spare segment cannot be created", creating);
   }
 
-  /** Drops the spares that have lost their writer, or that somebody has released. */
+  /** Drops the spares that have lost their writer, or that another gateway has released. */
   async prune(): Promise<void> {
     for (const segment of [...this.#spares]) {
       const value = await this.#context.index.get(segmentKey(segment.name));
