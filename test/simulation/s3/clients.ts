@@ -264,7 +264,8 @@ export class Clients {
     } finally {
       world.judge.watchers.delete(watcher);
     }
-    if (era !== world.history.era) return;
+    // The watchers see neither a restore nor the batches of a recovery.
+    if (era !== world.history.era || world.isRecovering) return;
     const possible = new Set([...ever].map(nameOf));
     const want = inOrder([
       ...[...always].map(nameOf),
