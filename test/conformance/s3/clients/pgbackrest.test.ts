@@ -16,7 +16,7 @@ import type { ClientBed } from "./client-bed.ts";
 import { KEY, startClientBed } from "./client-bed.ts";
 
 const DEADLINE_MS = 300_000;
-/** PostgreSQL refuses to run as root, so it then runs as nobody. */
+/** PostgreSQL refuses to run as root, so a test run by root uses an unprivileged account. */
 const USER = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
 let bed: ClientBed;
 let programs: string;
