@@ -10,6 +10,12 @@ import { checkSource } from "#workloads/runner/check.ts";
 import { bundle, nodeArgs } from "../odgm/subject.ts";
 import { CLASS_SOURCE } from "./objects.ts";
 
+/**
+ * The old generation that Node chooses under the default memory limit of 512 MiB. Without it, V8
+ * would size the heap for the whole machine, and collect garbage later than in a pod.
+ */
+const POD_HEAP = "--max-old-space-size=256";
+
 /** How one program is started. */
 export interface Program {
   readonly main: string;
@@ -46,7 +52,7 @@ export async function buildPrograms(): Promise<Programs> {
   const preload = ["--import", outfile];
   const bundled = async (workload: "odgm" | "gateway"): Promise<Program> => ({
     main: await bundle(workload),
-    nodeArgs: [...nodeArgs(workload), ...preload],
+    nodeArgs: [...nodeArgs(workload), POD_HEAP, ...preload],
   });
   const [odgm, gateway] = [await bundled("odgm"), await bundled("gateway")];
   const compiled = await compile(CLASS_SOURCE);

@@ -79,13 +79,13 @@ export class Session {
     audit.finish();
   }
 
-  /** Reads every record from the leaders, in the form that it has in a backup. */
+  /** Reads every record in the form that it has in a backup, from all leaders at once. */
   async readRecords(take: (record: SeedRecord) => void): Promise<void> {
     const { collection, grid } = this.cluster;
     const members = new Members(collection, await grid.tls(MEMBER), silentLogger);
     try {
       const spec = await members.settled();
-      for (const { partition } of spec.partitions) {
+      const exports = spec.partitions.map(async ({ partition }) => {
         const request = { collection: COLLECTION, partition, withCalls: true };
         let hasBegun = false;
         await members.lead(spec, partition, async (client) => {
@@ -96,7 +96,8 @@ export class Session {
             records.forEach(take);
           }
         });
-      }
+      });
+      await Promise.all(exports);
     } finally {
       members.close();
     }
