@@ -38,12 +38,13 @@ export function convertClassRuntime(fields: Fields): ClassRuntime | undefined {
   const grid = inner.get("odgm_config")?.fields();
   const addons = inner.get("addons")?.texts();
   const called = calledOf(grid?.get("invocations"));
+  const templateHint = inner.get("selected_template")?.word(TEMPLATES);
   const spec = present<Omit<ClassRuntimeSpec, "class">>({
-    templateHint: inner.get("selected_template")?.word(TEMPLATES),
+    templateHint,
     addons: addons === undefined || addons.includes("odgm") ? undefined : [],
     functions: nonEmpty(
       (inner.get("functions")?.items() ?? []).flatMap(
-        (item) => convertFunction(item, undefined) ?? [],
+        (item) => convertFunction(item, undefined, () => templateHint === "Knative") ?? [],
       ),
     ),
     ...called,

@@ -81,7 +81,7 @@ describe("values are taken as they are written", () => {
   const [object] = fixture("oaas-rs-package.yaml").objects;
   const spec = object?.spec as {
     readonly version: string;
-    readonly functions: readonly { readonly provision: { readonly deployment: object } }[];
+    readonly functions: readonly { readonly provision: { readonly knative: object } }[];
     readonly deployments: readonly object[];
   };
 
@@ -90,7 +90,7 @@ describe("values are taken as they are written", () => {
   });
 
   it("environment values keep their digits, also where YAML would see a number or a boolean", () => {
-    expect(spec.functions[0]?.provision.deployment).toMatchObject({
+    expect(spec.functions[0]?.provision.knative).toMatchObject({
       port: 80,
       env: [
         { name: "HTTP_PORT", value: "80" },

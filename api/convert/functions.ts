@@ -26,20 +26,25 @@ import type { Field, Fields } from "./reader.ts";
 import { entryOf } from "./source.ts";
 import { FUNCTION_STATES, FUNCTION_TYPES, PULL_POLICIES } from "./words.ts";
 
-/** The default port of an upstream function, as in upstream's Deployment template. */
-const UPSTREAM_PORT = 80;
+/** The default ports of a function in upstream's templates. */
+const DEPLOYMENT_PORT = 80;
+const KNATIVE_PORT = 8080;
 
-/** Converts one function. If it names its package, that must be `packageName`. */
+/**
+ * Converts one function. If it names its package, that must be `packageName`. In oaas-rs, the
+ * template of a deployment decides whether its functions run on Knative; `isKnative` gives that.
+ */
 export function convertFunction(
   field: Field,
   packageName: string | undefined,
+  isKnative: (name: string) => boolean,
 ): FunctionSpec | undefined {
   const fields = field.fields();
   if (fields === undefined) return undefined;
   const name = functionName(fields, packageName);
   const kind = fields.get("function_type", "type")?.word(FUNCTION_TYPES) ?? "Task";
   const config = configOf(fields);
-  const provisioned = provisionOf(fields, config.env);
+  const provisioned = provisionOf(fields, config.env, name !== undefined && isKnative(name));
   const qos = fields.get("requirements", "qos", "qos_requirement", "nfr_requirements");
   const spec = present<Omit<FunctionSpec, "name">>({
     type: kind === "Wasm" ? undefined : kind,
@@ -124,13 +129,17 @@ interface Provisioned {
   readonly scale: Scale | undefined;
 }
 
-function provisionOf(fields: Fields, env: readonly EnvVar[]): Provisioned | undefined {
+function provisionOf(
+  fields: Fields,
+  env: readonly EnvVar[],
+  isKnative: boolean,
+): Provisioned | undefined {
   const flat = fields.get("provision_config");
   const nested = fields.get("provision");
   if (flat !== undefined && nested !== undefined) {
     nested.refuse("provision and provision_config say the same thing in two ways");
   }
-  if (flat !== undefined) return flatProvision(flat, env);
+  if (flat !== undefined) return flatProvision(flat, env, isKnative);
   const inner = nested?.fields();
   if (inner === undefined) return undefined;
   const knative = inner.get("knative")?.fields();
@@ -148,7 +157,11 @@ function provisionOf(fields: Fields, env: readonly EnvVar[]): Provisioned | unde
 }
 
 /** Converts the provision format of oaas-rs, which is one flat block. */
-function flatProvision(field: Field, env: readonly EnvVar[]): Provisioned | undefined {
+function flatProvision(
+  field: Field,
+  env: readonly EnvVar[],
+  isKnative: boolean,
+): Provisioned | undefined {
   const fields = field.fields();
   if (fields === undefined) return undefined;
   const image = fields.get("container_image")?.text();
@@ -163,7 +176,7 @@ function flatProvision(field: Field, env: readonly EnvVar[]): Provisioned | unde
     concurrency: concurrency === 0 ? undefined : concurrency,
   });
   const parts = present<Omit<ContainerParts, "image">>({
-    port: portOf(fields.get("port"), env),
+    port: portOf(fields.get("port"), env, isKnative ? KNATIVE_PORT : DEPLOYMENT_PORT),
     protocol: http2 === true ? "Grpc" : undefined,
     env: nonEmpty(env),
     resources: resources({
@@ -175,6 +188,12 @@ function flatProvision(field: Field, env: readonly EnvVar[]): Provisioned | unde
   });
   fields.done();
   if (image === undefined || image === "") return undefined;
+  if (isKnative) {
+    // Upstream keeps one pod by default.
+    const limits = { minScale: scale.min ?? 1, maxScale: max, concurrency: scale.concurrency };
+    const knative = { image, ...parts, ...present<Omit<KnativeProvision, "image">>(limits) };
+    return { provision: { knative }, scale: undefined };
+  }
   return {
     provision: { deployment: { image, ...parts } },
     scale: Object.keys(scale).length === 0 ? undefined : scale,
@@ -228,7 +247,7 @@ function dockerProvision(fields: Fields, config: readonly EnvVar[]): Provisioned
   const image = fields.get("image")?.text();
   const env = mergedEnv(envOf(fields.get("env")), config, fields.field);
   const parts = present<Omit<ContainerParts, "image">>({
-    port: portOf(fields.get("port"), env),
+    port: portOf(fields.get("port"), env, DEPLOYMENT_PORT),
     env: nonEmpty(env),
     imagePullPolicy: fields.get("pullPolicy", "pull_policy")?.word(PULL_POLICIES),
     resources: javaResources(fields),
@@ -249,12 +268,16 @@ function javaResources(fields: Fields): ContainerParts["resources"] | undefined 
   });
 }
 
-/** The function's port: the explicit one, else the value of HTTP_PORT, else upstream's default. */
-function portOf(field: Field | undefined, env: readonly EnvVar[]): number | undefined {
+/** The function's port: the explicit one, else the value of HTTP_PORT, else `fallback`. */
+function portOf(
+  field: Field | undefined,
+  env: readonly EnvVar[],
+  fallback: number,
+): number | undefined {
   if (field !== undefined) return field.integer(PORT);
   const told = env.find((variable) => variable.name === "HTTP_PORT")?.value ?? "";
-  const port = /^[0-9]{1,5}$/.test(told) ? Number(told) : UPSTREAM_PORT;
-  return port >= PORT.min && port <= PORT.max ? port : UPSTREAM_PORT;
+  const port = /^[0-9]{1,5}$/.test(told) ? Number(told) : fallback;
+  return port >= PORT.min && port <= PORT.max ? port : fallback;
 }
 
 function mergedEnv(

@@ -1,6 +1,11 @@
 // Upstream's package: OPackage of Java (camelCase, UPPER_CASE) and of oaas-rs (snake_case).
 
-import type { OPackage, OPackageClass, OPackageSpec } from "../oaas/v1alpha1/index.ts";
+import type {
+  OPackage,
+  OPackageClass,
+  OPackageDeployment,
+  OPackageSpec,
+} from "../oaas/v1alpha1/index.ts";
 
 import { withClassOptions } from "./class-options.ts";
 import { convertClass } from "./classes.ts";
@@ -22,7 +27,6 @@ export function convertPackage(fields: Fields): OPackage | undefined {
   const required = fields.get("required", "dependencies")?.items() ?? [];
   const dependencies = required.flatMap((item) => dnsLabel(item, "the name of a package") ?? []);
   const functionFields = fields.get("functions")?.items() ?? [];
-  const functions = functionFields.flatMap((item) => convertFunction(item, name) ?? []);
   unique(functionFields, ["key", "name", "_key"]);
   const context: PackageContext = {
     packageName: name,
@@ -36,6 +40,10 @@ export function convertPackage(fields: Fields): OPackage | undefined {
   const deploymentFields = fields.get("deployments")?.items() ?? [];
   const declared = deploymentFields.flatMap((item) => convertDeployment(item, context) ?? []);
   const deployments = converted.reduce(withClassOptions, declared);
+  const onKnative = knativeFunctions(classes, deployments);
+  const functions = functionFields.flatMap(
+    (item) => convertFunction(item, name, (key) => onKnative.has(key)) ?? [],
+  );
   if (usesBuiltin(classes) && !dependencies.includes(BUILTIN)) {
     dependencies.push(BUILTIN);
     fields.field.warn(
@@ -63,6 +71,21 @@ export function convertPackage(fields: Fields): OPackage | undefined {
   });
   fields.done();
   return { apiVersion: "oaas.io/v1alpha1", kind: "OPackage", metadata: { name }, spec };
+}
+
+/** The functions of the classes that have the template Knative in some environment. */
+function knativeFunctions(
+  classes: readonly OPackageClass[],
+  deployments: readonly OPackageDeployment[],
+): ReadonlySet<string> {
+  const onKnative = deployments.filter(({ members = [] }) =>
+    members.some(({ template }) => template === "Knative"),
+  );
+  const names = new Set(onKnative.map((deployment) => deployment.class));
+  const bindings = classes.flatMap(({ name, functions = [] }) =>
+    names.has(name) ? functions : [],
+  );
+  return new Set(bindings.map((binding) => binding.function ?? binding.name));
 }
 
 /** True if a class refers to the Java platform's `builtin` package. */
