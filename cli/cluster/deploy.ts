@@ -10,7 +10,6 @@ import {
   KubernetesObjectApi,
   PatchStrategy,
 } from "@kubernetes/client-node";
-import { stringify } from "yaml";
 
 import { ANNOTATIONS, conditions, LABELS, labelValue } from "#api/meta/index.ts";
 import { durableCallsWarning } from "#api/oaas/v1alpha1/index.ts";
@@ -22,6 +21,7 @@ import { codeFunctionName } from "#controllers/opackage/plan/code.ts";
 import type { PackedBundle } from "../bundle/parts.ts";
 import { command } from "../command.ts";
 import { refuseRenaming, renameWarnings } from "../generated-names.ts";
+import { kubectlYaml } from "../kubectl-yaml.ts";
 import { Problem } from "../problem.ts";
 import { entryProblems, entryWarnings } from "../rules/entries.ts";
 import { RULES_FILE, RULES_GUIDE, rulesOf } from "../rules/file.ts";
@@ -115,9 +115,7 @@ export function packageText(
   document: PackageObject,
   classes: readonly PackagedClass[] = [],
 ): string {
-  return [...placedParts(partsOf(classes), document), document]
-    .map((one) => stringify(one, { lineWidth: 0, compat: "yaml-1.1" }))
-    .join("---\n");
+  return [...placedParts(partsOf(classes), document), document].map(kubectlYaml).join("---\n");
 }
 
 function partsOf(classes: readonly PackagedClass[]): readonly BundlePartConfigMap[] {

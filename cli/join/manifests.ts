@@ -2,8 +2,6 @@
 // Secret at the site, and the administrator stores that token at the hub.
 import { createHash } from "node:crypto";
 
-import { stringify } from "yaml";
-
 import { apiVersionOf, LABELS, OAAS_GROUP, OAAS_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
 import type { EnvironmentSpec } from "#api/oaas/v1alpha1/index.ts";
 import {
@@ -14,6 +12,8 @@ import {
   ODGM_COLLECTION,
   SITE_CONFIG_MAPS,
 } from "#api/oaas/v1alpha1/index.ts";
+
+import { kubectlYaml } from "../kubectl-yaml.ts";
 
 /** One cluster that joins a hub. */
 export interface Join {
@@ -116,9 +116,7 @@ export function manifestText(join: Join, part: "site" | "hub"): string {
     ],
   }[part];
   const objects = part === "site" ? siteObjects(join) : hubObjects(join);
-  const documents = objects.map((one) =>
-    stringify(one, { aliasDuplicateObjects: false, version: "1.1" }),
-  );
+  const documents = objects.map(kubectlYaml);
   return notes.map((line) => `# ${line}\n`).join("") + documents.join("---\n");
 }
 

@@ -3,10 +3,9 @@
 // With `--etcd URL`, the packages come from the store of upstream's Package Manager.
 import { parseArgs } from "node:util";
 
-import { stringify } from "yaml";
-
 import { convert } from "#api/convert/index.ts";
 import type { Conversion, Note } from "#api/convert/index.ts";
+import { kubectlYaml } from "#cli/kubectl-yaml.ts";
 import { loadSpecSchema } from "#cli/settings/schema.ts";
 
 import { readEtcd } from "./etcd.ts";
@@ -75,7 +74,7 @@ async function convertFiles(files: readonly string[]): Promise<number> {
       tellOfObject(object, "refused", invalid);
       failed ||= invalid.length > 0;
     }
-    documents.push(...objects.map((object) => stringify(object, { version: "1.1" })));
+    documents.push(...objects.map(kubectlYaml));
   }
   if (failed) return 1;
   process.stdout.write(documents.join("---\n"));

@@ -7,6 +7,7 @@ import { convert, joinRecords } from "#api/convert/index.ts";
 import { parseSource } from "#api/convert/source.ts";
 import type { Environment, OPackage } from "#api/oaas/v1alpha1/index.ts";
 import { DEFAULT_ENVIRONMENT } from "#api/oaas/v1alpha1/index.ts";
+import { kubectlYaml } from "#cli/kubectl-yaml.ts";
 import type { Schema } from "#cli/settings/schema.ts";
 import { parseValue } from "#cli/settings/schema.ts";
 import { plan } from "#controllers/opackage/plan.ts";
@@ -51,7 +52,7 @@ export function convertedReportOf(records: readonly StoredRecord[], schema: Sche
   }
   const notes = linesOf(warnings, refusals);
   if (refusals.length > 0) return { documents: [], notes: [...notes, RAW_HINT], isRefused: true };
-  const documents = objects.map((object) => stringify(object, { version: "1.1" }));
+  const documents = objects.map(kubectlYaml);
   return { documents, notes, isRefused: false };
 }
 
