@@ -10,7 +10,8 @@ export const STORED_FOLDERS: readonly string[] = ["packages/", "deployments/"];
 /** An entry of etcd. Its key is relative to the prefix, such as `packages/shop`. */
 export interface StoredRecord {
   readonly key: string;
-  readonly text: string;
+  /** Undefined if the value is not text. */
+  readonly text: string | undefined;
 }
 
 /** A message about the record with this key. */
@@ -73,6 +74,7 @@ export function joinRecords(records: readonly StoredRecord[]): JoinedRecords {
 }
 
 function parseRecord({ key, text }: StoredRecord): Parsed | RecordNote {
+  if (text === undefined) return { key, message: "is not text in UTF-8" };
   let value: unknown;
   try {
     value = JSON.parse(text, (_name, item: unknown) => (isObject(item) ? canonical(item) : item));

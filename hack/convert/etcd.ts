@@ -8,7 +8,7 @@ import type { StoredRecord } from "#api/convert/index.ts";
 import { STORED_FOLDERS } from "#api/convert/index.ts";
 
 import type { EtcdSettings } from "./etcd-settings.ts";
-import { decodeText } from "./text.ts";
+import { textOf } from "./text.ts";
 
 const PAGE_KEYS = 100;
 const TOTAL_MIB_MAX = 256;
@@ -25,7 +25,10 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/ECONNREFUSED|Name resolution failed/, "it cannot be reached: check the host and the port"],
   [/altnames/, "its certificate is for another host: use a name that the certificate lists"],
   [/self.signed|unable to (verify|get)/, "its certificate is not trusted: give its CA as --cacert"],
-  [/UNAVAILABLE: (?!etcdserver)/, "the connection failed: check http or https, --cert and --key"],
+  [
+    /UNAVAILABLE: (?!etcdserver)/,
+    "the connection failed: check http or https, --cacert, --cert and --key",
+  ],
 ];
 
 /** The records of one revision. Those of a folder are in the order of their keys. */
@@ -73,7 +76,7 @@ export async function readRecords(
       if (revision === "0") revision = page.header.revision;
       for (const { key, value } of page.kvs) {
         const name = key.toString();
-        records.push({ key: name.slice(prefix.length + 1), text: decodeText(value, name) });
+        records.push({ key: name.slice(prefix.length + 1), text: textOf(value) });
         totalBytes += key.length + value.length;
         from = Buffer.concat([key, Buffer.of(0)]);
       }

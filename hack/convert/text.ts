@@ -17,11 +17,20 @@ export async function readText(file: string): Promise<string> {
 
 /** Decodes the bytes and drops a byte order mark. Throws like {@link readText}. */
 export function decodeText(bytes: Uint8Array, file: string): string {
-  const encoding = encodingOf(bytes);
+  const text = textOf(bytes);
+  if (text === undefined)
+    throw new Error(`${file}: is not text in UTF-8: save it with this encoding`);
+  return text;
+}
+
+/** Like {@link decodeText}, but returns undefined if the bytes are not text. */
+export function textOf(bytes: Uint8Array): string | undefined {
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
   } catch (cause: unknown) {
-    throw new Error(`${file}: is not text in UTF-8: save it with this encoding`, { cause });
+    if ((cause as NodeJS.ErrnoException).code === "ERR_ENCODING_INVALID_ENCODED_DATA")
+      return undefined;
+    throw cause;
   }
 }
 

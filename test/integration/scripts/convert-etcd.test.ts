@@ -89,7 +89,7 @@ function login(username: string): Etcd3 {
 
 async function store(prefix: string, records: readonly StoredRecord[]): Promise<void> {
   await Promise.all(
-    records.map(({ key, text }) => admin.put(`${prefix}/${key}`).value(text).exec()),
+    records.map(({ key, text = "" }) => admin.put(`${prefix}/${key}`).value(text).exec()),
   );
 }
 
@@ -133,6 +133,16 @@ it("--raw prints the readable records of another prefix, and fails for the rest"
     status: 1,
     stdout: expect.stringContaining("class_key: Parcel"),
     stderr: expect.stringContaining("packages/broken: refused: is not JSON"),
+  });
+});
+
+it("--raw prints the other records beside one that is not text", async () => {
+  await store("/oaas/binary", RECORDS);
+  await admin.put("/oaas/binary/packages/a").value(Buffer.of(0xc3, 0x28));
+  expect(command({ prefix: "/oaas/binary" }, "--raw")).toMatchObject({
+    status: 1,
+    stdout: expect.stringContaining("class_key: Parcel"),
+    stderr: expect.stringContaining("packages/a: refused: is not text in UTF-8"),
   });
 });
 
