@@ -197,7 +197,7 @@ async function startMember(options: OdgmOptions) {
     events: config.events,
     feedBytes: config.isPrivate === true ? feedBytes() : undefined,
     onStoreFailure: (cause) => {
-      dataDir.markSuspect(String(cause));
+      dataDir.noteFailure(cause);
       options.onStoreFailure(cause);
     },
   });

@@ -28,6 +28,7 @@ import {
   CHECKPOINT_FILE,
   clearCompaction,
   ENGINE_LIMITS,
+  isAllocationFault,
   LOG_FOLDER,
   openLogStore,
 } from "#workloads/platform/kv/index.ts";
@@ -217,10 +218,11 @@ export class DataDir {
     return state.kind === "foreign" || state.kind === "refused" ? state.message : undefined;
   }
 
-  /** Writes a marker that blocks all later starts. Used when a commit or sync has failed. */
-  markSuspect(why: string): void {
+  /** Writes a marker that blocks all later starts, unless the failure has left the disk sound. */
+  noteFailure(failure: unknown): void {
+    if (isAllocationFault(failure)) return;
     try {
-      writeFileSync(this.#file(SUSPECT_FILE), `${why}\n`, { flush: true });
+      writeFileSync(this.#file(SUSPECT_FILE), `${String(failure)}\n`, { flush: true });
     } catch (cause: unknown) {
       this.#log.error("cannot mark the store suspect", { error: errorReasons(cause) });
     }

@@ -2,6 +2,7 @@
 export { storeCrc32 } from "./crc32.ts";
 export type { EngineBackend, EngineLimits } from "./engine-parts.ts";
 export { ENGINE_LIMITS } from "./engine-parts.ts";
+export { isAllocationFault } from "./lmdb.ts";
 export type { LogStoreOptions } from "./log-store.ts";
 export { CHECKPOINT_FILE, LOG_FOLDER, openLogStore } from "./log-store.ts";
 export type { OpenOutcome } from "./open.ts";

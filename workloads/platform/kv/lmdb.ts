@@ -200,6 +200,20 @@ export function roomFor(writes: readonly SealedWrite[], pageBytes: number): numb
   return needed;
 }
 
+/** MDB_NOTFOUND and MDB_BAD_VALSIZE. */
+const ALLOCATION_CODES: readonly unknown[] = [-30_798, -30_781];
+
+/**
+ * True if a store has failed because lmdb read an emptied leaf of its tree of free pages, a rare
+ * fault of its page allocator. No write or sync has failed then, and the log
+ * has every commit, so the store may be opened again as after a crash.
+ */
+export function isAllocationFault(failure: unknown): boolean {
+  const cause = failure instanceof StoreError ? failure.cause : undefined;
+  if (typeof cause !== "object" || cause === null || !("code" in cause)) return false;
+  return ALLOCATION_CODES.includes(cause.code);
+}
+
 /** The root cause of a failed commit, which lmdb delivers later through a separate promise. */
 async function rootOf(cause: unknown): Promise<unknown> {
   if (typeof cause !== "object" || cause === null || !("commitError" in cause)) return cause;
