@@ -20,3 +20,7 @@ it.each(["007f", "0085", "2028", "feff", "ffff"])("escapes U+%s", (hex) => {
 it("leaves numbers and ordinary texts plain", () => {
   expect(kubectlYaml({ a: 7, b: "512Mi", c: "1.2.3" })).toBe("a: 7\nb: 512Mi\nc: 1.2.3\n");
 });
+
+it("writes no block that begins with a tab", () => {
+  expect(kubectlYaml({ a: "\tb\nc" })).toBe('a: "\\tb\\nc"\n');
+});

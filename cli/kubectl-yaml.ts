@@ -20,6 +20,8 @@ export function kubectlYaml(manifest: object): string {
 }
 
 function needsQuotes(text: string): boolean {
+  // kubectl takes a tab at the start of a block for indentation.
+  if (/^\s/.test(text)) return true;
   return NUMBER.test(text.replaceAll("_", "")) || text.search(UNSAFE) >= 0;
 }
 
