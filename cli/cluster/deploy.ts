@@ -11,6 +11,7 @@ import {
   PatchStrategy,
 } from "@kubernetes/client-node";
 
+import { kubectlYaml } from "#api/convert/kubectl-yaml.ts";
 import { ANNOTATIONS, conditions, LABELS, labelValue } from "#api/meta/index.ts";
 import { durableCallsWarning } from "#api/oaas/v1alpha1/index.ts";
 import type { BundlePartConfigMap } from "#api/workload/oaas/classes/bundle.ts";
@@ -21,7 +22,6 @@ import { codeFunctionName } from "#controllers/opackage/plan/code.ts";
 import type { PackedBundle } from "../bundle/parts.ts";
 import { command } from "../command.ts";
 import { refuseRenaming, renameWarnings } from "../generated-names.ts";
-import { kubectlYaml } from "../kubectl-yaml.ts";
 import { Problem } from "../problem.ts";
 import { entryProblems, entryWarnings } from "../rules/entries.ts";
 import { RULES_FILE, RULES_GUIDE, rulesOf } from "../rules/file.ts";

@@ -2,6 +2,7 @@
 // Secret at the site, and the administrator stores that token at the hub.
 import { createHash } from "node:crypto";
 
+import { kubectlYaml } from "#api/convert/kubectl-yaml.ts";
 import { apiVersionOf, LABELS, OAAS_GROUP, OAAS_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
 import type { EnvironmentSpec } from "#api/oaas/v1alpha1/index.ts";
 import {
@@ -12,8 +13,6 @@ import {
   ODGM_COLLECTION,
   SITE_CONFIG_MAPS,
 } from "#api/oaas/v1alpha1/index.ts";
-
-import { kubectlYaml } from "../kubectl-yaml.ts";
 
 /** One cluster that joins a hub. */
 export interface Join {

@@ -1,8 +1,7 @@
 // `oaas key create`: a new API key. Only its hash is written anywhere.
 import { createHash, randomBytes } from "node:crypto";
 
-import { stringify } from "yaml";
-
+import { kubectlYaml } from "#api/convert/kubectl-yaml.ts";
 import {
   API_KEY_PREFIX,
   BUILT_IN_ISSUERS,
@@ -41,7 +40,7 @@ export async function createKey(folder: string, name: string): Promise<CreatedKe
     key,
     notes: [
       rules === undefined
-        ? `add this to the spec of a package with rules:\n${stringify({ apiKeys: [entry] })}`
+        ? `add this to the spec of a package with rules:\n${kubectlYaml({ apiKeys: [entry] })}`
         : `added the key's hash to ${RULES_FILE}; apply it to a cluster: ${command("deploy")}`,
       `admit the key in a rule: caller.id == "${id}"`,
       "the key is not stored and cannot be shown again",

@@ -10,15 +10,15 @@ import {
   TextInput,
 } from "@mantine/core";
 import { useState, type ReactNode } from "react";
-import { stringify } from "yaml";
+
+import { kubectlYaml } from "#api/convert/kubectl-yaml.ts";
 
 import type { Setting } from "../model/settings.ts";
 import { Note } from "./layout.tsx";
 
 /** A document with a button that copies it. */
 export function Yaml({ value }: { readonly value: object }): ReactNode {
-  // Kubernetes reads YAML 1.1, in which a name such as "no" needs quotes.
-  const text = stringify(value, { version: "1.1", aliasDuplicateObjects: false });
+  const text = kubectlYaml(value);
   return (
     <Stack gap="xs">
       <Code block mah="50vh" tabIndex={0}>

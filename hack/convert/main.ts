@@ -5,7 +5,7 @@ import { parseArgs } from "node:util";
 
 import { convert } from "#api/convert/index.ts";
 import type { Conversion, Note } from "#api/convert/index.ts";
-import { kubectlYaml } from "#cli/kubectl-yaml.ts";
+import { kubectlYaml } from "#api/convert/kubectl-yaml.ts";
 import { loadSpecSchema } from "#cli/settings/schema.ts";
 
 import { readEtcd } from "./etcd.ts";

@@ -4,10 +4,10 @@ import { stringify } from "yaml";
 
 import type { Note, RecordNote, StoredPackage, StoredRecord } from "#api/convert/index.ts";
 import { convert, joinRecords } from "#api/convert/index.ts";
+import { kubectlYaml } from "#api/convert/kubectl-yaml.ts";
 import { parseSource } from "#api/convert/source.ts";
 import type { Environment, OPackage } from "#api/oaas/v1alpha1/index.ts";
 import { DEFAULT_ENVIRONMENT } from "#api/oaas/v1alpha1/index.ts";
-import { kubectlYaml } from "#cli/kubectl-yaml.ts";
 import type { Schema } from "#cli/settings/schema.ts";
 import { parseValue } from "#cli/settings/schema.ts";
 import { plan } from "#controllers/opackage/plan.ts";
