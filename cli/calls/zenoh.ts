@@ -33,6 +33,7 @@ export async function invokeOverZenoh(
 ): Promise<string> {
   // The library logs each connection, partly to the standard output, where the answer goes.
   globalThis.console = new Console(new Writable({ write: (_chunk, _encoding, done) => done() }));
+  hideWebAssemblyWarning();
   const open = await loadLibrary();
   const { cls, id } = name;
   let transport: ZenohTransport | undefined;
@@ -49,6 +50,15 @@ export async function invokeOverZenoh(
   } finally {
     transport?.router.close();
   }
+}
+
+/** Node calls the library's import of WebAssembly experimental, which no user can act on. */
+function hideWebAssemblyWarning(): void {
+  const printers = process.listeners("warning");
+  process.removeAllListeners("warning").on("warning", (warning: Error) => {
+    if (warning.name === "ExperimentalWarning" && warning.message.includes("WebAssembly")) return;
+    for (const print of printers) print(warning);
+  });
 }
 
 async function loadLibrary(): Promise<OpenLink> {
