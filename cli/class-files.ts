@@ -5,6 +5,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { join, posix } from "node:path";
 
 import { importGraphOf } from "./import-graph.ts";
+import { plainTextOf } from "./plain-text.ts";
 import type { ClassFile } from "./project.ts";
 
 const SOURCE_FOLDER = "src";
@@ -106,5 +107,5 @@ async function list(root: string, path: string): Promise<Listing> {
 
 /** Returns empty text for a folder, or for a file that an editor is just replacing. */
 async function readSource(path: string): Promise<string> {
-  return await readFile(path, "utf8").catch(() => "");
+  return plainTextOf(await readFile(path, "utf8").catch(() => ""));
 }

@@ -4,6 +4,7 @@ import { dirname, resolve } from "node:path";
 
 import type { OnResolveArgs, OnResolveResult, Plugin } from "esbuild";
 
+import { plainTextOf } from "../plain-text.ts";
 import { candidatesOf } from "./endings.ts";
 import type { Inputs } from "./inputs.ts";
 import { isInstalled } from "./inputs.ts";
@@ -13,6 +14,7 @@ import { findOwner, findPackage, isNative, packageNameIn, worksWithout } from ".
 export const SDK_MODULE = "oaas";
 /** The advice for a package that cannot be bundled. */
 export const IMAGE_ADVICE = "move this work to a function with its own image";
+const CODE_FILE = /\.([cm]?[jt]sx?|json)$/;
 
 /** The plugin for one build. `entry` is the absolute path of the class and `source` its text. */
 export function importsPlugin(entry: string, source: string, inputs: Inputs): Plugin {
@@ -28,15 +30,19 @@ export function importsPlugin(entry: string, source: string, inputs: Inputs): Pl
       builder.onLoad({ filter: /.*/, namespace: SDK_MODULE }, () => ({
         contents: `export * from "${SDK_MODULE}";`,
       }));
-      builder.onLoad({ filter: /.*/, namespace: "file" }, async ({ path }) => {
+      builder.onLoad({ filter: /.*/, namespace: "file" }, async ({ path, with: { type } }) => {
         if (path === entry) return { contents: source, loader: "ts" };
         if (path.endsWith(".node")) {
           const owner = await findOwner(dirname(path), inputs);
           return nativeRefusal(owner?.manifest.name ?? path);
         }
+        if (isInstalled(path)) return undefined;
         // Read before esbuild does, so that a save in between counts as a change.
-        if (!isInstalled(path)) await inputs.read(path);
-        return undefined;
+        const text = await inputs.read(path);
+        const isData = !CODE_FILE.test(path) || type === "text" || type === "bytes";
+        if (text === undefined || isData) return undefined;
+        // A byte order mark would shift the columns of the source map, and so change the digest.
+        return { contents: plainTextOf(text), loader: type === "json" ? "json" : "default" };
       });
     },
   };

@@ -7,6 +7,7 @@ import { entryOf, parseSource } from "#api/convert/source.ts";
 import type { Source, SyntaxProblem } from "#api/convert/source.ts";
 import type { ApiKey, CallerSettings, ClassRules, RateLimit } from "#api/oaas/v1alpha1/index.ts";
 
+import { plainTextOf } from "../plain-text.ts";
 import { misreadRules, withQuotingAdvice } from "./quoting.ts";
 
 /** The rules of one class, and of those methods that have their own. */
@@ -34,7 +35,7 @@ const RATE = { min: 1, max: 1_000_000 };
 
 /** Checks the shape only; the operator's validation checks the rules themselves. */
 export function parseRules(written: string): RulesResult {
-  const text = written.replaceAll(/\r\n?/g, "\n");
+  const text = plainTextOf(written);
   const parsed = parseSource(text);
   if ("problems" in parsed) return invalid(withQuotingAdvice(text, parsed.problems));
   const [document, second] = parsed.documents;

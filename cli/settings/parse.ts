@@ -5,6 +5,7 @@ import type { Source } from "#api/convert/source.ts";
 import { parseSource } from "#api/convert/source.ts";
 import type { OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 
+import { plainTextOf } from "../plain-text.ts";
 import { RULES_FILE } from "../rules/file.ts";
 import type { Refuse, Schema } from "./schema.ts";
 import { parseValue } from "./schema.ts";
@@ -42,7 +43,7 @@ export function parseSettings(
   spec: Schema,
   context: SettingsContext,
 ): SettingsResult {
-  const text = written.replace(/^\uFEFF/, "").replaceAll(/\r\n?/g, "\n");
+  const text = plainTextOf(written);
   if (text.includes("\0")) return invalid(["1: the file is not UTF-8 text"]);
   const parsed = parseSource(text);
   if ("problems" in parsed) {
