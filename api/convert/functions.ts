@@ -60,7 +60,8 @@ export function convertFunction(
     constraints: constraints(fields.get("constraints")),
     state: fields.get("state")?.word(FUNCTION_STATES),
   });
-  fields.leave("this is status, which the operator writes", "status", "available_location", "_rev");
+  fields.leave("this is status, which the operator writes", "status", "_rev");
+  fields.leave("functions run in the environments of their class", "available_location");
   fields.done();
   if (kind === "Wasm") {
     return field.refuse("a WASM module runs inside upstream's data grid; make an image of it");

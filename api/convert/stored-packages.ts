@@ -48,6 +48,8 @@ const RUNTIME_KEY = /^deployments\/.+\/clusters\/[^/]+$/;
 const TIMES = ["created_at", "updated_at"];
 /** The fields of a function that a deployment copies, and from which its pods are made. */
 const DEPLOYED_FIELDS = ["provision_config", "config", "qos_requirement"];
+/** The fields of such a copy that the function of the package has too. */
+const COPIED_FIELDS = ["function_key", "description", ...DEPLOYED_FIELDS];
 
 /** Puts each deployment into its package. Mistyped fields are kept for `convert` to refuse. */
 export function joinRecords(records: readonly StoredRecord[]): JoinedRecords {
@@ -164,6 +166,12 @@ function writtenDeploymentOf(
   );
   for (const name of unused) warn(key, `env_templates[${name}]: left out: it does not run there`);
   const isMerged = (one: unknown): boolean => isObject(one) && merged.has(one["function_key"]);
+  const dropped = objectsOf(functions).filter(isMerged).flatMap(droppedFieldsOf);
+  for (const field of new Set(dropped)) warn(key, `${field}: left out: it has no meaning here`);
+  // The stored condition is the one that a client has sent. A deletion removes the whole record.
+  if (value["condition"] === "DELETED") {
+    warn(key, "condition: DELETED is ignored, as upstream does: remove the deployment to stop it");
+  }
   return {
     ...without(value, ["condition", "status", ...TIMES]),
     env_templates: isObject(templates) ? without(templates, unused) : templates,
@@ -171,6 +179,11 @@ function writtenDeploymentOf(
     // Upstream overwrites replica_count with the number of environments, whatever the class needs.
     odgm: isObject(odgm) ? without(odgm, ["env_node_ids", "replica_count"]) : odgm,
   };
+}
+
+function droppedFieldsOf(copy: JsonObject): readonly string[] {
+  const names = Object.keys(without(copy, COPIED_FIELDS));
+  return names.map((name) => `function ${String(copy["function_key"])}: ${name}`);
 }
 
 function settingsOf(fn: JsonObject): JsonObject {

@@ -50,6 +50,18 @@ it("takes the image that is deployed", () => {
 });
 
 it.each([
+  ["condition: DELETED is ignored", { condition: "DELETED" }],
+  ...["available_location", "extra"].map((field): [string, object] => {
+    const copy = { ...deployedFunction("1"), [field]: "eu" };
+    return [`function track: ${field}: left out`, { functions: [copy, copy] }];
+  }),
+])("warns once that %p, and keeps the deployment", (note, changes) => {
+  const { notes, objects } = run(van(changes));
+  expect(notes.filter((one) => one.includes(`p-van: warning: ${note}`))).toHaveLength(1);
+  expect(objects).toEqual(run(van()).objects);
+});
+
+it.each([
   ["deployments/q-van: warning: left out: there is no package q", deploymentRecords("q", "Van")],
   ["env_templates[far]: left out", van({ env_templates: { edge: "dev", far: "knative" } })],
   ["binding find is not deployed upstream", van({ functions: [] })],
