@@ -93,6 +93,7 @@ function markService(text: TemplateText, manifest: Manifest, spec: Spec): Manife
       ...Object.fromEntries(texts),
       ...text.optional("ipFamilies", `${at}.ipFamilies`),
       ...text.optional("loadBalancerSourceRanges", `${at}.loadBalancerSourceRanges`),
+      ...loadBalancerGuard(text, "gateway.service", `${at}.type`),
     },
   };
 }
@@ -100,6 +101,7 @@ function markService(text: TemplateText, manifest: Manifest, spec: Spec): Manife
 /** The values of an older chart lack `relay.service`. */
 function markRelayService(text: TemplateText, manifest: Manifest, spec: Spec): Manifest {
   const at = "($.Values.relay.service)";
+  const type = `${at}.type | default "LoadBalancer"`;
   const nodePort = text.unlessNull("nodePort", `${at}.nodePort`);
   const texts = ["externalTrafficPolicy", "ipFamilyPolicy", "loadBalancerClass"].flatMap((key) =>
     Object.entries(text.optionalText(key, `${at}.${key}`)),
@@ -109,12 +111,27 @@ function markRelayService(text: TemplateText, manifest: Manifest, spec: Spec): M
     metadata: { ...manifest.metadata, ...text.optional("annotations", `${at}.annotations`) },
     spec: {
       ...spec,
-      type: text.value(`${at}.type | default "LoadBalancer"`),
+      type: text.value(type),
       ports: (spec["ports"] as readonly object[]).map((port) => ({ ...port, ...nodePort })),
       ...Object.fromEntries(texts),
       ...text.optional("loadBalancerSourceRanges", `${at}.loadBalancerSourceRanges`),
+      ...loadBalancerGuard(text, "relay.service", type),
     },
   };
+}
+
+/**
+ * Refuses the values that Kubernetes allows only for a LoadBalancer. Dropping them instead would
+ * open a Service that its owner believes to be restricted.
+ */
+function loadBalancerGuard(text: TemplateText, path: string, type: string): Spec {
+  const guards = ["loadBalancerSourceRanges", "loadBalancerClass"].map((key) => {
+    const isMisplaced = `and ($.Values.${path}).${key} (ne (${type}) "LoadBalancer")`;
+    const fix = `set ${path}.type to that, or remove the value and limit access with a firewall`;
+    const message = `${path}.${key} works only with the type LoadBalancer: ${fix}`;
+    return `{{- if ${isMisplaced} }}{{ fail "${message}" }}{{ end }}`;
+  });
+  return text.block(() => guards.join("\n"));
 }
 
 function markIngress(text: TemplateText, spec: Spec): Spec {

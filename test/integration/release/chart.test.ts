@@ -332,6 +332,17 @@ describe("settings of pods and clusters", () => {
     expect(older.text).toEqual((await withRelay({})).text);
   });
 
+  it.each([
+    ["relay", "NodePort", "loadBalancerSourceRanges", ["192.0.2.0/24"]],
+    ["gateway", "ClusterIP", "loadBalancerSourceRanges", ["192.0.2.0/24"]],
+    ["relay", "ClusterIP", "loadBalancerClass", "example.com/nlb"],
+  ])("refuse a %s Service of type %s with %s", async (name, type, key, value) => {
+    const values = { sites: { enabled: true }, [name]: { service: { type, [key]: value } } };
+    await expect(render(values, "--set", "relay.enabled=true")).rejects.toThrow(
+      `${name}.service.${key} works only with the type LoadBalancer`,
+    );
+  });
+
   it("move every path of the driver to the kubelet's folder", async () => {
     const { pod } = await render({ csi: { enabled: true, kubeletDir: "/var/lib/k0s/kubelet/" } });
     for (const name of ["csi-node", "csi-keeper"]) {
