@@ -25,7 +25,7 @@ import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
-import { preferredLeadersOf } from "./elections.ts";
+import { hasPreferredLeaders } from "./elections.ts";
 import { GatewayClient } from "./gateway-client.ts";
 import type { Kept, KeptState } from "./kept.ts";
 import type { Role } from "./probes.ts";
@@ -140,17 +140,11 @@ export class Cluster {
     await this.until("every replica to catch up", isSettled).finally(() => expander.stop());
   }
 
-  /** Waits until the first replica of each partition leads it, so that no transfer is pending. */
+  /** Waits until no transfer of leadership is pending. */
   async awaitPreferredLeaders(): Promise<void> {
-    await this.until("the preferred leaders", async () => {
-      const statuses = await this.statuses();
-      const preferred = [...preferredLeadersOf(statuses)];
-      const leads = ([partition, ordinal]: (typeof preferred)[number]): boolean => {
-        const shards = statuses.find((status) => status.ordinal === ordinal)?.shards ?? [];
-        return shards.some((shard) => shard.partition === partition && shard.leader);
-      };
-      return preferred.length > 0 && preferred.every(leads);
-    });
+    await this.until("the preferred leaders", async () =>
+      hasPreferredLeaders(await this.statuses()),
+    );
   }
 
   /** The status of each member that answers. */

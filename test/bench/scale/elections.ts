@@ -65,8 +65,23 @@ export function electionsOfPlacement(
   return Object.fromEntries(changed.map(([partition]) => [partition, 1]));
 }
 
+/** Whether the meta group and every partition are led by their first replica. */
+export function hasPreferredLeaders(statuses: readonly MemberStatus[]): boolean {
+  const leadsMeta = ({ committed, incarnation, meta }: MemberStatus): boolean => {
+    const first = committed?.members.find(({ id }) => id === committed.metaVoters[0]);
+    // Without a list of voters, the group has a single member.
+    return meta?.leader === incarnation && (first?.incarnation ?? incarnation) === incarnation;
+  };
+  const preferred = [...preferredLeadersOf(statuses)];
+  const leads = ([partition, ordinal]: (typeof preferred)[number]): boolean => {
+    const shards = statuses.find((status) => status.ordinal === ordinal)?.shards ?? [];
+    return shards.some((shard) => shard.partition === partition && shard.leader);
+  };
+  return statuses.some(leadsMeta) && preferred.length > 0 && preferred.every(leads);
+}
+
 /** The ordinal of each partition's preferred leader, in the newest generation of these members. */
-export function preferredLeadersOf(statuses: readonly MemberStatus[]) {
+function preferredLeadersOf(statuses: readonly MemberStatus[]) {
   const specs = statuses.flatMap(({ committed }) => committed ?? []);
   const [spec] = specs.toSorted((a, b) => Number(b.generation - a.generation));
   const ordinalOf = (id: bigint | undefined) => spec?.members.find((one) => one.id === id)?.ordinal;
