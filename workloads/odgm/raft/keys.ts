@@ -6,7 +6,7 @@
 //   | u32 BE number | 0x00 | 0xf0 | u64 BE index |   an entry
 //   | u32 BE number | 0x00 | 0xf1 |                  hard state
 //   | u32 BE number | 0x00 | 0xf2 |                  base, and which prefix the state has
-import { assert } from "#api/base/index.ts";
+import { assert, shortLivedCopy } from "#api/base/index.ts";
 import type { GroupId, LogIndex } from "#workloads/core/grid/raft/index.ts";
 import type { StoreRange } from "#workloads/core/grid/store/index.ts";
 import { afterShard, byteText, shardKey } from "#workloads/core/grid/store/index.ts";
@@ -77,8 +77,8 @@ export function keyAfter(key: Uint8Array): Uint8Array {
 
 /** The same key under another prefix. */
 export function withNumber(key: Uint8Array, number: number): Uint8Array {
-  const moved = copyOf(key);
-  new DataView(moved.buffer).setUint32(0, number);
+  const moved = shortLivedCopy(key);
+  new DataView(moved.buffer, moved.byteOffset).setUint32(0, number);
   return moved;
 }
 

@@ -2,6 +2,7 @@
 // current state does not use. Once all have arrived and the digest matches, the core can switch to
 // them by writing one record.
 import type { Logger } from "#api/base/index.ts";
+import { shortLivedCopy } from "#api/base/index.ts";
 import type { GroupId, SnapshotHandle } from "#workloads/core/grid/raft/index.ts";
 import { shardKey } from "#workloads/core/grid/store/index.ts";
 
@@ -95,7 +96,7 @@ export class SnapshotReceiver {
     for (const { key, value, index } of part.items) {
       arriving.bytes += key.byteLength + (value?.byteLength ?? 0);
       // The message's bytes belong to the link, so they are copied.
-      state.set(withNumber(key, arriving.number), value && copyOf(value), index);
+      state.set(withNumber(key, arriving.number), value && shortLivedCopy(value), index);
     }
     state.flush();
     this.world.committer.whenDurable(() => done(true));

@@ -109,6 +109,8 @@ export class SlotLedger {
   private readonly newOwners = new Uint32Array(SLOTS);
   /** The number of slots that are not plain. Only `mark` raises it; no slot becomes plain again. */
   private markedCount = 0;
+  /** The number of slots that are marked as gone. Only `mark` changes it. */
+  private goneCount = 0;
   private readonly outgoingById = new Map<number, OutgoingMove>();
   private readonly incomingById = new Map<number, IncomingMove>();
   /** The ids of completed incoming moves. `arrive` moves an id here from `incomingById`. */
@@ -117,6 +119,11 @@ export class SlotLedger {
   /** True if no slot has a mark, so the collection's generation alone decides which are served. */
   get isPlain(): boolean {
     return this.markedCount === 0;
+  }
+
+  /** True if a slot has moved away, which can leave its records behind. */
+  get hasGoneSlots(): boolean {
+    return this.goneCount > 0;
   }
 
   get outgoing(): readonly OutgoingMove[] {
@@ -274,6 +281,7 @@ export class SlotLedger {
     for (const { first, last } of spans) {
       for (let slot = first; slot <= last; slot += 1) {
         if (this.marks[slot] === PLAIN) this.markedCount += 1;
+        this.goneCount += Number(mark === GONE) - Number(this.marks[slot] === GONE);
         this.marks[slot] = mark;
         this.newOwners[slot] = newOwner;
       }

@@ -163,7 +163,8 @@ async function* partsOf(
 function belongsTo(shard: Shard, item: StoreWrite): boolean {
   const places = shard.slots ?? shard.places;
   if (!isOwnRecord(item)) {
-    return places?.ledger.isPlain !== false || places.markOf(parseKey(item.key).id).kind !== "gone";
+    if (places?.ledger.hasGoneSlots !== true) return true;
+    return places.markOf(parseKey(item.key).id).kind !== "gone";
   }
   const slot = slotOfCall(xxh3, item.key, valueOf(item));
   return slot !== undefined && places?.ledger.markOf(slot).kind !== "gone";
