@@ -450,6 +450,17 @@ describe("a ledger", () => {
     expect(again.markOf(1024)).toEqual({ kind: "plain" });
   });
 
+  it("has gone slots from a cut-over until they return", () => {
+    const ledger = new SlotLedger();
+    ledger.begin(MOVE);
+    expect(ledger.hasGoneSlots).toBe(false);
+    ledger.cutOver(7, 1);
+    expect(SlotLedger.decode(ledger.encode()).hasGoneSlots).toBe(true);
+    ledger.accept({ ...MOVE, id: 8, from: 1, chain: 1, part: 1 });
+    ledger.arrive(8, 1, 1);
+    expect(ledger.hasGoneSlots).toBe(false);
+  });
+
   it("takes parts of the newest attempt only, in their order", () => {
     const ledger = new SlotLedger();
     const head = (chain: number, part: number) => ({ ...MOVE, from: 0, chain, part });
