@@ -3783,7 +3783,7 @@ spec:
                         type: string
                         maxLength: 512
                       condition:
-                        description: The worst state among its environments.
+                        description: The worst state among its environments, after failover.
                         type: string
                         enum:
                           - Pending

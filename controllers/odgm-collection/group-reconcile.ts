@@ -17,6 +17,7 @@ import type { ObservedGroup } from "./plan/group/observed.ts";
 import type { GroupCall, GroupPlan } from "./plan/group/plan.ts";
 import { planGroup } from "./plan/group/plan.ts";
 import { COMPONENT } from "./render.ts";
+import { electionGraceMs } from "./status/elections.ts";
 import type { GroupFields } from "./status/group.ts";
 import { computeGroupStatus } from "./status/group.ts";
 
@@ -97,5 +98,7 @@ export function odgmGroupController({
     act,
     computeStatus: (_observed, plan, outcome) =>
       computeGroupStatus(plan, outcome.kind === "refused" ? outcome.refusal : undefined),
+    statusGraceMs: ({ group, members }, { groups }) =>
+      electionGraceMs(group.status, groups, members),
   });
 }

@@ -54,6 +54,7 @@ import type { CollectionDefaults } from "./render.ts";
 import { COMPONENT, renderShared } from "./render.ts";
 import { SiteMemory } from "./site-memory.ts";
 import type { CollectionFields } from "./status.ts";
+import { electionGraceMs } from "./status/elections.ts";
 import { computeSharedStatus } from "./status/grid.ts";
 
 /** A call together with the collection that it belongs to. */
@@ -242,6 +243,8 @@ export function odgmCollectionController(
       for (const call of calls) await make(call, at, memory);
     },
     computeStatus: statusWith(defaults),
+    statusGraceMs: ({ collection }, { groups, view }) =>
+      electionGraceMs(collection.status, groups, view.members),
     finalizer: ERASURE,
     requeueAfterMs: (_observed, { wakeAtMs }, now) =>
       wakeAtMs === undefined ? undefined : Math.max(0, wakeAtMs - now.getTime()),

@@ -243,6 +243,27 @@ describe("a deployment with three sites", () => {
     });
   });
 
+  it.each([
+    ["Deploying", "True", "Running"],
+    ["Down", "False", "Running"],
+    ["Down", "True", "Down"],
+  ])("is %s without a site if DataReady is %s and a function is %s", async (wanted, data, fn) => {
+    const hub = await deployed(THREE);
+    await hub.answer({ b: { state: "Unreachable" } });
+    const conditions = [READY, { ...READY, type: "DataReady", status: data }];
+    for (const one of hub.server.readAll(GROUPS)) {
+      hub.server.userPatch(GROUPS, keyOf(one), { status: { conditions } }, "status");
+    }
+    const functions = [{ name: "code", condition: fn }];
+    for (const one of hub.server.readAll(RUNTIMES)) {
+      hub.server.userPatch(RUNTIMES, keyOf(one), { status: { functions } }, "status");
+    }
+    await hub.settled();
+    expect(hub.status?.deploymentConditions).toBe(wanted);
+    expect(hub.status?.deployments?.[0]?.sites?.[2]?.condition).toBe("Down");
+    expect(hub.condition("Ready")?.status).toBe("False");
+  });
+
   it("is not Ready while the operator of a site is silent", async () => {
     const hub = await deployed(THREE);
     const report = async (status: string): Promise<void> => {

@@ -162,7 +162,7 @@ function judgeDeployment(
   calls: readonly RemoteCall[],
   isHalted: boolean,
 ): JudgedDeployment {
-  const { judged: runtimes, rows } = judgeSites(observed, plan, calls);
+  const { judged: runtimes, rows, isCovered } = judgeSites(observed, plan, calls);
   const fatal = rows.filter(({ ifLost }) => ifLost === "Data");
   const pending: JudgedRuntime[] =
     plan.pending === undefined && plan.runtimes.length > 0
@@ -183,7 +183,7 @@ function judgeDeployment(
     trouble: worst?.trouble,
     status: present({
       name: plan.deployment.name,
-      condition: worst?.condition,
+      condition: worst?.condition === "Down" && isCovered ? "Deploying" : worst?.condition,
       message: message?.slice(0, MESSAGE_MAX),
       environments: nonEmpty(plan.runtimes.map((target) => target.place.name)),
       address: addressOf(observed, plan),

@@ -482,7 +482,7 @@ export interface InheritedMember {
 export interface DeploymentStatus {
   /** Its name. */
   readonly name: DnsLabel;
-  /** The worst state among its environments. */
+  /** The worst state among its environments, after failover. */
   readonly condition?: DeploymentCondition;
   /**
    * Human-readable details.

@@ -13,6 +13,7 @@ import {
 } from "#api/gen/oaas-admin_pb.ts";
 
 import { computeStatus } from "../status.ts";
+import { electionGraceMs } from "../status/elections.ts";
 import type { MemberRecord, MemberSeen, Observed, ObservedPod } from "./observed.ts";
 import type { CollectionPlan } from "./plan.ts";
 import { plan } from "./plan.ts";
@@ -266,6 +267,20 @@ describe("an unhealthy collection of Raft groups", () => {
     const story: Story = { committed: first(), isLeaderless: true };
     expect(conditionOf(story, "DataReady").text).toBe("False WaitingForData");
     expect(conditionOf(story, "DataReady").message).toContain("it has no leader");
+  });
+
+  it.each<[string, Story, "True" | "False", boolean]>([
+    ["a handover", { isLeaderless: true }, "True", true],
+    ["a leader that has gone", { away: [0] }, "True", false],
+    ["a lost majority", { isLeaderless: true, away: [1, 2] }, "True", false],
+    ["data that was not ready", { isLeaderless: true }, "False", false],
+    ["partitions that serve", {}, "True", false],
+  ])("decides whether its status waits for an election: %s", (_name, told, status, waits) => {
+    const observed = observe({ ...told, committed: first() });
+    const lastTransitionTime = now.toISOString();
+    const conditions = [{ type: "DataReady", status, reason: "", message: "", lastTransitionTime }];
+    const graceMs = electionGraceMs({ conditions }, plan(observed, now).groups, observed.members);
+    expect(graceMs > 0).toBe(waits);
   });
 
   it("accepts data as long as its leaders do, and names the member whose disk is full", () => {

@@ -87,10 +87,14 @@ export function runningCondition(runtime: ClassRuntime): DeploymentCondition {
   if (conditionOf(runtime, types.READY)?.status === "True") {
     return runtime.spec.state === "Disabled" ? "Down" : "Running";
   }
-  const hasFailed = (runtime.status?.functions ?? []).some(
+  return hasFailedFunction(runtime) || isOutage(runtime) ? "Down" : "Deploying";
+}
+
+/** Whether a function of the runtime is Down without being disabled. */
+export function hasFailedFunction(runtime: ClassRuntime): boolean {
+  return (runtime.status?.functions ?? []).some(
     (fn) => fn.condition === "Down" && fn.reason !== REASONS.Disabled,
   );
-  return hasFailed || isOutage(runtime) ? "Down" : "Deploying";
 }
 
 /** The root cause as "Reason: message". */

@@ -15,7 +15,7 @@ import type { ObservedPackage } from "../plan/observed.ts";
 import type { RemoteCall } from "../plan/remote.ts";
 import type { Site } from "../plan/sites.ts";
 import type { JudgedRuntime, Told } from "./runtime.ts";
-import { conditionOf, judgeRuntime, whyStalled } from "./runtime.ts";
+import { conditionOf, hasFailedFunction, judgeRuntime, whyStalled } from "./runtime.ts";
 
 /** Describes a site that receives no edits, for messages. */
 export const KEEPS_RULES = "keeps the code, rules and API keys that it last received";
@@ -34,6 +34,8 @@ export interface JudgedSites {
   readonly judged: readonly JudgedRuntime[];
   /** The status of each site; empty for a deployment in one environment of this cluster. */
   readonly rows: readonly DeploymentSiteStatus[];
+  /** Whether other sites serve all calls in place of those that are Down. */
+  readonly isCovered: boolean;
 }
 
 /**
@@ -48,7 +50,22 @@ export function judgeSites(
   const isPlain = plan.group === undefined && !plan.sites.some(({ place }) => place.remote);
   const rows = isPlain ? [] : sites.map((one) => rowOf(observed, plan, one.site, one));
   const counting = sites.filter(({ site }) => site.state !== "Lost");
-  return { judged: [...counting, ...judgeGroup(plan)], rows: rows.slice(0, ROWS_MAX) };
+  return {
+    judged: [...counting, ...judgeGroup(plan)],
+    rows: rows.slice(0, ROWS_MAX),
+    isCovered: isCovered(plan, counting),
+  };
+}
+
+/** No site covers for a failed function, because a data pod calls the functions of its own site. */
+function isCovered(plan: DeploymentPlan, sites: readonly JudgedRuntime[]): boolean {
+  const group = plan.group?.existing;
+  if (group === undefined || plan.disabled) return false;
+  return (
+    conditionOf(group, types.DATA_READY)?.status === "True" &&
+    sites.some(({ condition }) => condition === "Running" || condition === "Deploying") &&
+    !plan.runtimes.some(({ existing }) => existing !== undefined && hasFailedFunction(existing))
+  );
 }
 
 function judgeSite(

@@ -161,6 +161,60 @@ describe("a controller without rest", () => {
   });
 });
 
+describe("a change of Ready", () => {
+  /** Starts a controller whose status differs on every pass. */
+  async function started(graceMs: number) {
+    const world = widgetWorld();
+    let status: "True" | "False" = "True";
+    let count = 0;
+    world.server.userApply(WIDGET, widget("w", { text: "a" }));
+    running = world.start(
+      {},
+      {
+        computeStatus: () => ({
+          fields: { text: String(count++) },
+          conditions: [{ ...READY[0], status }],
+        }),
+        statusGraceMs: () => (status === "False" ? graceMs : 0),
+      },
+    );
+    await world.clock.advance(1_000);
+    const readyAfter = async (ms: number) => {
+      await world.clock.advance(ms);
+      return world.server.read(WIDGET, inShop("w"))?.status?.conditions?.[0]?.status;
+    };
+    const observe = (next: typeof status) => {
+      status = next;
+      world.server.userPatch(WIDGET, inShop("w"), { metadata: { labels: { at: `${count++}` } } });
+      return readyAfter(100);
+    };
+    return { world, observe, readyAfter };
+  }
+
+  it("is written at once after other changes have used up the budget, within a bound", async () => {
+    const { world, observe } = await started(0);
+    for (let turn = 0; turn < 35; turn += 1) await observe("True");
+    expect([await observe("False"), await observe("True")]).toEqual(["False", "True"]);
+    for (let turn = 0; turn < 100; turn += 1) await observe(turn % 2 === 0 ? "False" : "True");
+    expect(patches(world, "/status")).toBeLessThan(45);
+  });
+
+  it("is written only after its grace period, which further passes do not extend", async () => {
+    const { observe, readyAfter } = await started(2_000);
+    expect([await observe("False"), await observe("True")]).toEqual(["True", "True"]);
+    expect(await readyAfter(5_000)).toBe("True");
+    expect([await observe("False"), await readyAfter(1_500)]).toEqual(["True", "True"]);
+    expect([await observe("False"), await readyAfter(600)]).toEqual(["True", "False"]);
+  });
+
+  it("has no grace period after an edit", async () => {
+    const { world, observe, readyAfter } = await started(2_000);
+    await observe("False");
+    world.server.userApply(WIDGET, widget("w", { text: "b" }));
+    expect(await readyAfter(100)).toBe("False");
+  });
+});
+
 describe("an object that comes to rest", () => {
   it.each([
     { name: "after the answer", first: false },

@@ -1,6 +1,6 @@
 import type { Logger } from "#api/base/index.ts";
 import type { Condition } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
+import { conditions as types, REASONS } from "#api/meta/index.ts";
 
 import type { Applier } from "../apply/apply-set.ts";
 import type { Parent } from "../apply/stamp.ts";
@@ -142,10 +142,16 @@ export class Steps {
     const { statusWriter, limits, teller } = this.#options;
     const key = keyText(pass.key);
     const edited = isEdited(pass.live);
+    const mayWait = !edited && outcome.kind === "applied";
+    const graceMs = mayWait ? this.spec.statusGraceMs?.(pass.observed, pass.plan) : undefined;
+    const graceLeftMs = limits.graceLeftMs(key, graceMs ?? 0);
+    if (graceLeftMs > 0) return graceLeftMs;
+    const changesReady = readinessOf(previous) !== readinessOf(conditions);
     const options = {
       signal,
       outcome: outcome.kind,
-      mayWrite: (paths: readonly string[]) => edited || limits.mayWriteStatus(key, paths),
+      mayWrite: (paths: readonly string[]) =>
+        edited || limits.mayWriteStatus(key, paths, changesReady),
     };
     try {
       const written = await statusWriter.write(pass.live, status, options);
@@ -250,6 +256,10 @@ function conditionsOf(live: Live): readonly Condition[] {
 export function isEdited(live: Live): boolean {
   const status = (live as { readonly status?: { readonly observedGeneration?: number } }).status;
   return status?.observedGeneration !== live.metadata.generation;
+}
+
+function readinessOf(conditions: readonly Condition[]): Condition["status"] | undefined {
+  return conditions.find(({ type }) => type === types.READY)?.status;
 }
 
 /** Returns the result with its requeue delay shortened to the smallest of `timesMs`. */

@@ -410,6 +410,12 @@ export interface Controller<
   act?(calls: readonly Call[], port: Port, signal: AbortSignal): Promise<void>;
   /** Computes the status from the observed state, never from what was only requested. Pure. */
   computeStatus(observed: Observed, plan: Plan, outcome: Outcome, now: Date): StatusDraft<Fields>;
+  /**
+   * Above 0 if the observed state usually ends within that time. The old status then stays until
+   * consecutive passes have asked for a grace period for that long. The status of an edit, or of a
+   * pass that was not applied, is never held back. Pure.
+   */
+  statusGraceMs?(observed: Observed, plan: Plan): number;
   /** The delay until another pass even if nothing changes; undefined for none. Pure. */
   requeueAfterMs?(observed: Observed, plan: Plan, now: Date): number | undefined;
   readonly finalizer?: Finalizer<Observed, Call, Defaults>;

@@ -9,6 +9,8 @@ import type { ChangeSet } from "./types.ts";
  * The budget for an object's writes that no edit caused: enough for a rolling update, not a loop.
  */
 const WRITES: BudgetPolicy = { burst: 30, refillMs: 10_000 };
+/** The reserve for changes of Ready, so that busy counts and messages do not delay them. */
+const READINESS: BudgetPolicy = { burst: 10, refillMs: 30_000 };
 /** The budget for requeues that a pass requests with a delay of under a second. */
 const PASSES: BudgetPolicy = { burst: 100, refillMs: 1_000 };
 /**
@@ -45,16 +47,20 @@ export interface WriteLimitsOptions {
 export class WriteLimits {
   readonly #options: WriteLimitsOptions;
   readonly #status: Budget;
+  readonly #readiness: Budget;
   readonly #children: Budget;
   readonly #calls: Budget;
   readonly #passes: Budget;
   readonly #remade: Budget;
   #doubtedAtMs = Number.NEGATIVE_INFINITY;
   readonly #warnedAtMs = new Map<string, number>();
+  /** When each object's grace period began. {@link graceLeftMs} sets and resets it. */
+  readonly #graceSinceMs = new Map<string, number>();
 
   constructor(options: WriteLimitsOptions) {
     this.#options = options;
     this.#status = new Budget(WRITES, options.clock);
+    this.#readiness = new Budget(READINESS, options.clock);
     this.#children = new Budget(WRITES, options.clock);
     this.#calls = new Budget(CALLS, options.clock);
     this.#passes = new Budget(PASSES, options.clock);
@@ -64,10 +70,23 @@ export class WriteLimits {
   /**
    * False if the status write must be deferred. `paths` are the differing fields, for the warning.
    */
-  mayWriteStatus(key: string, paths: readonly string[]): boolean {
+  mayWriteStatus(key: string, paths: readonly string[], changesReady: boolean): boolean {
     if (this.#status.take(key)) return true;
+    if (changesReady && this.#readiness.take(key)) return true;
     this.#restless(key, "status", paths);
     return false;
+  }
+
+  /** The rest of a grace period, which begins with the first call. A `graceMs` of 0 ends it. */
+  graceLeftMs(key: string, graceMs: number): number {
+    if (graceMs === 0) {
+      this.#graceSinceMs.delete(key);
+      return 0;
+    }
+    const nowMs = this.#options.clock.monotonicMs();
+    const sinceMs = this.#graceSinceMs.get(key) ?? nowMs;
+    this.#graceSinceMs.set(key, sinceMs);
+    return Math.max(0, Math.ceil(sinceMs + graceMs - nowMs));
   }
 
   /** The delay until a deferred status may be written. */
@@ -120,11 +139,12 @@ export class WriteLimits {
   /** Drops the budgets of a deleted object. */
   forget(key: string): void {
     for (const budget of this.#budgets) budget.forget(key);
+    this.#graceSinceMs.delete(key);
     this.#warnedAtMs.delete(key);
   }
 
   get #budgets(): readonly Budget[] {
-    return [this.#status, this.#children, this.#calls, this.#passes, this.#remade];
+    return [this.#status, this.#readiness, this.#children, this.#calls, this.#passes, this.#remade];
   }
 
   #restless(key: string, what: What, paths: readonly string[]): void {
