@@ -64,6 +64,7 @@ function call({ lead, fn, isPartial = false, refusalAt = () => stillMoving(0) }:
   } catch (cause: unknown) {
     fail(toFailure(cause));
   } finally {
+    invocations.drain();
     invocations.close();
     turns.close();
   }

@@ -113,10 +113,20 @@ export class Invocations {
   }
 
   /** Stops the periodic polling for queued invocations. Running calls continue. */
-  close(): void {
+  drain(): void {
     this.queue.close();
-    this.#methods.close();
+    this.#methods.drain();
     this.#migrations.close();
+  }
+
+  /** Stops checking durable calls for a lost leadership. Call it after {@link drain}. */
+  close(): void {
+    this.#methods.close();
+  }
+
+  /** Whether a function is running whose writes are staged on this member. */
+  get isStaging(): boolean {
+    return !this.#host.stages.isEmpty;
   }
 
   /**

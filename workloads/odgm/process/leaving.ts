@@ -2,6 +2,7 @@
 import type { Logger } from "#api/base/index.ts";
 
 import type { Member } from "../member/member.ts";
+import type { Calls } from "../serve/calls.ts";
 
 /** How long a member that shuts down refuses leadership. */
 const RESIGN_MS = 60_000;
@@ -22,13 +23,17 @@ export async function awaitMajority(member: Member, log: Logger, waitMsMax = 0):
   if (end !== "spared") log.warn("stopping without a majority of other members", { reason: end });
 }
 
-/** Hands over the leadership of Raft groups, waiting only briefly. */
-export async function handOver(member: Member): Promise<void> {
+/**
+ * Hands over the leadership of Raft groups, waiting only briefly. Within that time it also waits
+ * for running methods: an open port tells them that their token is stale, and they would retry a
+ * closed one.
+ */
+export async function handOver(member: Member, calls: Pick<Calls, "isStaging">): Promise<void> {
   const { groups } = member;
   if (groups === undefined || groups.stats().holding === 0) return;
   member.resign(RESIGN_MS);
   const endMs = performance.now() + HAND_OVER_MS;
-  while (groups.stats().holding > 0 && performance.now() < endMs) {
+  while ((groups.stats().holding > 0 || calls.isStaging) && performance.now() < endMs) {
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
   }
 }

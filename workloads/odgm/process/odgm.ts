@@ -31,6 +31,7 @@ import { hasData } from "../inspect/has-data.ts";
 import { contentDigest, withGeneration } from "../meta/spec.ts";
 import { SlotMover } from "../moves/slot-mover.ts";
 import { Calls } from "../serve/calls.ts";
+import type { ZenohHost } from "../serve/zenoh/serving.ts";
 import { ZenohServing } from "../serve/zenoh/serving.ts";
 import { sweepExpired } from "../shards/expiry-sweeper.ts";
 import { keepIndexes } from "../shards/indexes.ts";
@@ -135,11 +136,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   const connections = checkConnections(member, config);
   const servers = await startServers(options, { member, context, tls, fixed, connections });
   fixed?.member.start();
-  const { zenohRouters: routers } = config;
-  const zenoh =
-    routers.length === 0
-      ? undefined
-      : new ZenohServing({ routers, member, services: context, log });
+  const zenoh = startZenoh({ routers: config.zenohRouters, member, services: context, log });
   const health = await startHealth(options, metrics, functions.use, fixed?.member);
   const ports = portsOf(servers, health);
   log.info("serving", { role: config.role.kind, ...ports });
@@ -155,13 +152,15 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
       { name: "greetings", run: () => fixed?.member.close() },
       { name: "connection checks", run: () => connections?.close() },
       { name: "moves", run: () => mover.close() },
-      { name: "invocations", run: () => calls.close() },
+      { name: "invocations", run: () => calls.drain() },
       { name: "upkeep", run: () => upkeep.forEach((stop) => stop()) },
-      { name: "leadership", run: () => handOver(member) },
+      { name: "leadership", run: () => handOver(member, calls) },
       { name: "events", run: () => events.close() },
+      { name: "zenoh queries", run: () => zenoh?.withdrawQueries() },
       { name: "listeners", run: () => closeServers(servers, DRAIN_MS) },
       // Close Zenoh after the links: while peers see this member, they leave publications to it.
       { name: "zenoh", run: () => zenoh?.close(DRAIN_MS) },
+      { name: "calls", run: () => calls.close() },
       { name: "functions", run: () => functions.close() },
       { name: "gateway", run: () => gatewayData?.close() },
       { name: "questions", run: () => leaders?.close() },
@@ -208,6 +207,10 @@ async function startMember(options: OdgmOptions) {
   fixedMember = fixed?.member;
   if (role.kind === "standalone" && !fixed) await prepareStandalone(member, role, log);
   return { member, metrics, tls, fixed };
+}
+
+function startZenoh(host: ZenohHost): ZenohServing | undefined {
+  return host.routers.length === 0 ? undefined : new ZenohServing(host);
 }
 
 /** The memory for change feeds: 64 MiB, but at most a sixteenth of the container's limit. */

@@ -134,14 +134,27 @@ export class Calls {
   }
 
   /** Stops the background work. Calls that are waiting for a retry get one last attempt. */
-  close(): void {
+  drain(): void {
     this.#waits.close();
     this.#polls.close();
     this.#streams.close();
     this.#stopCleanup();
     this.census.close();
+    this.#invocations.drain();
+  }
+
+  /**
+   * Stops the checks that send calls away from a former leader. They must outlast the handover of
+   * leadership, or those calls would wait until their connections are cut.
+   */
+  close(): void {
     this.#invocations.close();
     this.#turns.close();
+  }
+
+  /** See `Invocations.isStaging`. */
+  get isStaging(): boolean {
+    return this.#invocations.isStaging;
   }
 
   /** Answers through `respond`, and returns a function that cancels the call. Never throws. */

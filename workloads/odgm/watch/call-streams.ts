@@ -121,6 +121,8 @@ export class CallStreams {
   /** Answers all polls, so that their gateways ask the next leader. */
   close(): void {
     this.#stopLooking?.();
+    // A poll that arrives before the handover starts the check again.
+    this.#stopLooking = undefined;
     for (const poll of this.#allPolls()) {
       this.#remove(poll);
       poll.respond.fail(refuse("SHUTTING_DOWN", "the data pod is shutting down"));

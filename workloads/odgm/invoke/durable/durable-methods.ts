@@ -94,9 +94,13 @@ export class DurableMethods {
     });
   }
 
-  /** Fails the waiting callers, so that they retry at the next leader. */
+  /** Stops the periodic check. */
   close(): void {
     this.#stopChecking();
+  }
+
+  /** Fails the waiting callers, so that they retry at the next leader. */
+  drain(): void {
     for (const waiters of this.#waiters.values()) {
       for (const waiter of waiters) this.#answer(waiter, continuesElsewhere(waiter.call));
     }

@@ -70,6 +70,11 @@ export class Stages {
     this.#mayGrow = () => member.mayGrow;
   }
 
+  /** Whether no stage is open. Workflows have none. */
+  get isEmpty(): boolean {
+    return this.#open.size === 0;
+  }
+
   /** Routes the reads and writes that carry this token to a layer over `reader`. */
   open(
     { collection, shard, id, object = "" }: StagingCall,

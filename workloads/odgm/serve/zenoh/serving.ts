@@ -59,6 +59,8 @@ export class ZenohServing {
   readonly #client: ZenohClient;
   readonly #stopDeclaring: CancelTimer;
   readonly #probes = new SharedProbes<Shard>();
+  /** Reset by `withdrawQueries`. */
+  #takesQueries = true;
 
   constructor(host: ZenohHost) {
     this.#host = host;
@@ -73,6 +75,15 @@ export class ZenohServing {
     });
     this.#declare();
     this.#stopDeclaring = nodeTimers.every(DECLARE_MS, () => this.#declare());
+  }
+
+  /**
+   * Leaves new queries to other members, and still takes publications. A member without its link
+   * knows no leader, and a router can lose the queries for a member that is killed.
+   */
+  withdrawQueries(): void {
+    this.#takesQueries = false;
+    this.#declare();
   }
 
   /** Stops accepting requests, waits up to `drainMs` for running ones, and leaves the network. */
@@ -90,7 +101,8 @@ export class ZenohServing {
         shard.events?.observeWrites(publishes ? publish : undefined);
       }
     }
-    this.#client.declare(collections.filter((one) => this.#serves(one)).flatMap(declaredBy));
+    const all = collections.filter((one) => this.#serves(one)).flatMap(declaredBy);
+    this.#client.declare(all.filter(({ what }) => this.#takesQueries || what === "subscriber"));
   }
 
   /**
