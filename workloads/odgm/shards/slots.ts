@@ -82,7 +82,7 @@ export function withListener(
 /** Which slots a shard serves. */
 export interface SlotPlaces {
   /** The local state of each slot. `incoming` lists the moves that bring slots here. */
-  readonly ledger: Pick<SlotLedger, "isPlain" | "markOf"> & {
+  readonly ledger: Pick<SlotLedger, "isPlain" | "hasGoneSlots" | "markOf"> & {
     readonly incoming: readonly unknown[];
   };
   /** Returns the object's location, as far as this shard knows it. */

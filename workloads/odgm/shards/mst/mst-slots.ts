@@ -44,6 +44,10 @@ export class MstSlots implements SlotPlaces {
       get isPlain() {
         return isPlain();
       },
+      // Gone slots are not counted here, so any move may have left some.
+      get hasGoneSlots() {
+        return !isPlain();
+      },
       get incoming() {
         return incoming();
       },
