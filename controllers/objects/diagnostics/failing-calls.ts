@@ -36,8 +36,10 @@ export function mirrorFailingCalls(
     .sort((a, b) => URGENCY.indexOf(a.reason) - URGENCY.indexOf(b.reason));
   const [worst] = found;
   if (worst === undefined) return { conditions: [], events: [] };
-  const more = found.length > NAMED_MAX ? [`and ${found.length - NAMED_MAX} more`] : [];
-  const message = [...found.slice(0, NAMED_MAX).map((one) => one.message), ...more].join("; ");
+  // Every site of a class reports the same calls.
+  const texts = [...new Set(found.map((one) => one.message))];
+  const more = texts.length > NAMED_MAX ? [`and ${texts.length - NAMED_MAX} more`] : [];
+  const message = [...texts.slice(0, NAMED_MAX), ...more].join("; ");
   const { type, status, reason } = worst;
   const isNew = status === "True" && failingCallsOf(owner)?.reason !== reason;
   return {
