@@ -64,8 +64,15 @@ it("ends only when every partition reports no failures", () => {
   expect(judge([DOWN])).toEqual([]);
 });
 
+it("an owner names the calls of a class once, however many sites report them", () => {
+  expect(mirrorFailingCalls({}, [dead, dead, dead].map(having)).conditions).toEqual(dead);
+});
+
 it("an owner takes the most urgent reason, and bounds its message", () => {
-  const children = [unknown, dead, [], dead, dead, retrying].map(having);
+  const others = ["shop.Cart", "shop.Stock"].map((collection) =>
+    judge([member(0, 1)], [], { collection }),
+  );
+  const children = [unknown, dead, [], ...others, retrying].map(having);
   const [condition] = mirrorFailingCalls({}, children).conditions;
   expect(condition).toMatchObject({ status: "True", reason: "Retrying" });
   expect(condition?.message).toMatch(/^shop.Order has 1 failing call.*; and 2 more$/);
