@@ -274,10 +274,12 @@ function resources({ observed, effective }: Context): Container["resources"] {
 
 /**
  * Zenoh keys have no namespace, so only the collection that owns the address uses Zenoh. Its calls
- * need no route, so a site also waits for its confirmation.
+ * need no route, so a site also waits for its confirmation. Under a record of its own it need not:
+ * the template affects only new pods, and those cannot mount a claim that is being deleted.
  */
 function mayUseZenoh({ observed, plan }: Context): boolean {
-  return observed.isAddressElsewhere !== true && isConfirmed(observed, plan.identity);
+  const isOwnRecord = plan.identity?.identity === observed.collection.metadata.uid;
+  return observed.isAddressElsewhere !== true && (isOwnRecord || isConfirmed(observed));
 }
 
 function renderContainer(context: Context): Container {

@@ -124,6 +124,15 @@ afterEach(async () => {
 });
 
 describe("a new site", () => {
+  it("needs no other site to confirm the stores that it has formatted", async () => {
+    const [, edge] = sites;
+    edge.apply(specOf(1, { nodes: 2, zenohRouters: ["tcp/router:7447"] }));
+    await pass(8, () => edge.server.readAll(KINDS.StatefulSet).length > 0);
+    expect(JSON.stringify(edge.server.readAll(KINDS.StatefulSet))).toContain(":7447");
+    await pass(8);
+    expect(edge.status?.siteConfirmed).toBe(true);
+  });
+
   it("formats and publishes its stores, and leaves the proposal to the hub", async () => {
     applyAll({ nodes: 2 });
     await pass(8);
@@ -423,6 +432,34 @@ describe("a site over the stores of a deleted OdgmCollection", () => {
     members.cut.add(1);
     await pass(5);
     expect([edge.status?.siteConfirmed, hasZenoh()]).toEqual([true, true]);
+  });
+
+  it.each([
+    "claim record",
+    "record claim",
+    "silence claim record",
+    "silence claim finalizer record",
+    "record pod claim",
+    "claim finalizer pod record",
+  ])("stays unconfirmed while the old store exists, after: %s", async (order) => {
+    const edge = await deleted();
+    const { server } = edge;
+    members.cut.add(1);
+    edge.apply(specOf(1));
+    await pass(5);
+    const claim = { ...KEY, name: `data-${NAMES.statefulSet}-256` };
+    const protect = (finalizers: readonly string[]) =>
+      server.userPatch(KINDS.PersistentVolumeClaim, claim, { metadata: { finalizers } });
+    protect(["kubernetes.io/pvc-protection"]);
+    for (const step of order.split(" ")) {
+      if (step === "claim") server.userDelete(KINDS.PersistentVolumeClaim, claim);
+      if (step === "record") server.userDelete(KINDS.ConfigMap, { ...KEY, name: NAMES.identity });
+      if (step === "finalizer") protect([]);
+      if (step === "pod") edge.stop(256);
+      if (step === "silence") members.startedAtMs.delete(256);
+      await pass(3);
+      expect([step, edge.status?.siteConfirmed]).toEqual([step, false]);
+    }
   });
 
   it("reports that it retains them while it refuses its new number", async () => {

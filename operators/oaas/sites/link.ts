@@ -136,7 +136,9 @@ export class Link {
       return { reason: REASONS.Revoked, message: "it is given up by oaas.io/accept-data-loss" };
     }
     if (staysRevoked(this, this.#options.known())) {
-      const fix = `to trust it again, annotate with ${RESTORE_TRUST_ANNOTATION}=${this.uid ?? ""}`;
+      const fix =
+        "to trust it again, clean it up as docs/runbooks/lost-site.md describes, " +
+        `then annotate with ${RESTORE_TRUST_ANNOTATION}=${this.uid ?? ""}`;
       return { reason: REASONS.Revoked, message: `its cluster was given up; ${fix}` };
     }
     if (environment.spec.remoteNamespace !== undefined) {

@@ -507,6 +507,30 @@ describe("a package that is rebuilt over retained stores", () => {
     expect(confirmed(settled(world), "a")).toBe(true);
   });
 
+  it.each([
+    ["Raft", false],
+    ["Raft", true],
+    ["Mst", false],
+  ] as const)("takes a given-up %s site back as advised; emptied early: %s", (shardType, early) => {
+    const world = running("a b c", { shardType, replicas: 3 });
+    const site = world.site("c");
+    world.giveUp("c");
+    world.fleet.trusted.delete("c");
+    settled(world).fleet.trusted.add("c");
+    rebuild(world, ["a", "b", "c"]);
+    world.rounds(20);
+    if (early) site.deleteStores();
+    world.rounds(10);
+    expect(row(world, "c")?.message).toMatch(/remove the site, delete the claims .* add it again/);
+    jest.spyOn(site, "delete").mockImplementationOnce(() => site.retain());
+    world.setState("c", "Draining");
+    settled(world);
+    site.deleteStores();
+    add(world, "c");
+    expect(placement(settled(world))).toEqual(["a b c"]);
+    expect([row(world, "c")?.number, confirmed(world, "c")]).toEqual([3, true]);
+  });
+
   it("neither serves nor continues the stores of a site that was given up", () => {
     const world = running("a b", { shardType: "Mst", replicas: 2 });
     world.giveUp("a");

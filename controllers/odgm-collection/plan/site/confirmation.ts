@@ -18,11 +18,23 @@ export function wasConfirmed({ spec, status }: Pick<OdgmCollection, "spec" | "st
   return status?.siteConfirmed ?? status?.assignmentGeneration !== undefined;
 }
 
-/** True if the collection may serve the stores of `record`. Its own need no confirmation. */
-export function isConfirmed(observed: Observed, record = storedRecord(observed)): boolean {
-  const { collection } = observed;
-  if (wasConfirmed(collection) || record?.identity === collection.metadata.uid) return true;
+/** True if the collection may serve its stores. Those that it formatted need no confirmation. */
+export function isConfirmed(observed: Observed): boolean {
+  if (wasConfirmed(observed.collection) || hasFormattedAll(observed)) return true;
   return ownStatuses(observed).some((one) => one.generation > 0n && awaitedBy(one).length === 0);
+}
+
+/**
+ * True if this collection has formatted the store of every pod and claim. A new record alone does
+ * not show that, because a pod keeps its old store after its claim and the record were deleted.
+ */
+function hasFormattedAll(observed: Observed): boolean {
+  const record = storedRecord(observed);
+  if (record?.identity !== observed.collection.metadata.uid) return false;
+  const stores = [...observed.pods, ...observed.claims].map((one) =>
+    record.members.get(one.ordinal),
+  );
+  return stores.length > 0 && stores.every((store) => store?.kind === "formatted");
 }
 
 /** The names of the sites that have not confirmed this one. */
