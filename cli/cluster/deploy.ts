@@ -35,6 +35,7 @@ import { clusterProblem } from "./connection.ts";
 import type { Erasure } from "./deployments.ts";
 import { erasuresOf, refuseHalfRenames, runningDeployments } from "./deployments.ts";
 import { extraRules, managersOf, removalOf } from "./extra-rules.ts";
+import { keptWarnings } from "./kept-fields.ts";
 import { refuseRemovedMigrations } from "./migrations.ts";
 import type { PackageObject } from "./package-object.ts";
 import { conditionWith, OAAS_API } from "./package-object.ts";
@@ -135,7 +136,7 @@ export interface DeployOptions {
   readonly open: boolean;
   /** Is called once for each stage of progress while the deploy waits. */
   readonly tell: (line: string) => void;
-  /** Receives each class that is about to be removed, and notices about the package's data. */
+  /** Receives removed classes, fields that others keep, and notices about the package's data. */
   readonly warn?: (line: string) => void;
   /** Is asked before objects are erased. Without it, they are erased after a warning. */
   readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
@@ -263,9 +264,21 @@ async function applyPackage(
   // A new package has a uid only now.
   if (applied.metadata?.uid !== before?.metadata?.uid) await applyParts(api, parts, applied);
   await removeUnusedParts(config, before, applied);
+  const removesRules = force && (open || hasRules(document));
+  const stored = removesRules ? await removeExtraRules(config, applied, document) : applied;
+  for (const warning of keptWarnings(before, stored)) options.warn?.(warning);
+  return stored;
+}
+
+/** Removes the rules that the document lacks, and returns the package as it is stored. */
+async function removeExtraRules(
+  config: KubeConfig,
+  applied: PackageObject,
+  document: PackageObject,
+): Promise<PackageObject> {
   const extras = extraRules(applied.spec ?? {}, document.spec ?? {});
-  if (!force || !(open || hasRules(document)) || extras.length === 0) return applied;
-  const { name, namespace = "default" } = header.metadata;
+  if (extras.length === 0) return applied;
+  const { name, namespace = "default" } = headerOf(document).metadata;
   const body = removalOf(applied, extras);
   return (await config
     .makeApiClient(CustomObjectsApi)

@@ -48,7 +48,10 @@ export function extraRules(live: OPackageSpec, wanted: OPackageSpec): readonly F
 }
 
 /** The field managers that own a field. */
-export function managersOf({ metadata }: Package, { keys }: FieldPath): readonly string[] {
+export function managersOf(
+  { metadata }: Package,
+  { keys }: Pick<FieldPath, "keys">,
+): readonly string[] {
   const owns = (fields: unknown): boolean =>
     keys.reduce((set, key) => (set as Record<string, unknown> | undefined)?.[key], fields) !==
     undefined;

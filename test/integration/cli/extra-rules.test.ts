@@ -1,10 +1,11 @@
-// `oaas deploy` against a real API server, with keys and rules that other field managers own.
+// `oaas deploy` against a real API server, with rules and settings that other field managers own.
 import { KubeConfig } from "@kubernetes/client-node";
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
 import type { PackageObject } from "#cli/cluster/deploy.ts";
 import { deploy, packageOf, packageText } from "#cli/cluster/deploy.ts";
 import type { ProjectRules } from "#cli/rules/parse.ts";
+import type { Settings } from "#cli/settings/parse.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
@@ -41,8 +42,8 @@ beforeAll(async () => {
 afterAll(() => cluster.down());
 
 /** Applies the wide rules with kubectl, patches in more, and reports every generation as ready. */
-async function writeWithKubectl(name: string): Promise<void> {
-  const input = packageText(packageOf(name, "default", CART, WIDE));
+async function writeWithKubectl(name: string, settings?: Settings): Promise<void> {
+  const input = packageText(packageOf(name, "default", CART, WIDE, settings));
   await cluster.kubectl(["apply", "--server-side", "-f", "-"], { input });
   const patch = (body: object, ...flags: readonly string[]) =>
     cluster.kubectl(["patch", "opackage", name, ...flags, "-p", JSON.stringify(body)]);
@@ -103,4 +104,48 @@ it("leaves the rules of others without a rules file, unless --open is given", as
   await expect(run("stall", undefined, { open: true })).rejects.toThrow("classes[Cart].allow,");
   const { spec } = await run("stall", undefined, { open: true, force: true });
   expect(JSON.stringify(spec)).not.toMatch(/allow|sha256|rateLimit|audit|https/);
+});
+
+it.each([
+  { name: "printed", wasDeployed: false },
+  { name: "shared", wasDeployed: true },
+])("warns of removed settings that kubectl keeps: $name", async ({ name, wasDeployed }) => {
+  const cart = (...environments: string[]) => ({ name: "cart", class: "Cart", environments });
+  const old: Settings = {
+    spec: {
+      durableCalls: "Hold",
+      deployments: [cart("hub", "west"), { name: "other", class: "Other" }],
+    },
+  };
+  const next: Settings = { spec: { deployments: [cart("hub")] } };
+  const warningsOf = async (settings: Settings): Promise<readonly string[]> => {
+    const lines: string[] = [];
+    await deploy(config, packageOf(name, "default", CART, NARROW, settings), {
+      classes: CART,
+      timeoutMs: 30_000,
+      force: true,
+      open: false,
+      tell: () => undefined,
+      warn: (line) => {
+        lines.push(line);
+      },
+    });
+    return lines;
+  };
+  await writeWithKubectl(name, old);
+  if (wasDeployed) await warningsOf(old);
+  const expected = [
+    "deployments[cart].environments[west]",
+    "deployments[other]",
+    "durableCalls",
+  ].map(
+    (field) =>
+      `spec.${field} is not in this project, but stays because it is managed by kubectl; remove ` +
+      `it from that manager's manifest, or with: kubectl edit opackage ${name} -n default`,
+  );
+  expect(await warningsOf(next)).toEqual(expected);
+  expect(await warningsOf(next)).toEqual(expected);
+  const input = packageText(packageOf(name, "default", CART, NARROW, next));
+  await cluster.kubectl(["apply", "--server-side", "-f", "-"], { input });
+  expect(await warningsOf(next)).toEqual([]);
 });
