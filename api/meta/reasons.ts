@@ -14,6 +14,7 @@ export const REASONS = {
   Progressing: "Progressing",
   Pending: "Pending",
   WaitingForDependency: "WaitingForDependency",
+  Unconfirmed: "Unconfirmed",
   WaitingForChildren: "WaitingForChildren",
   WaitingForPods: "WaitingForPods",
   WaitingForData: "WaitingForData",

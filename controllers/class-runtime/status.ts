@@ -405,6 +405,7 @@ const passing: ReadonlySet<string> = new Set([
   REASONS.WaitingForData,
   REASONS.WaitingForChildren,
   REASONS.WaitingForDependency,
+  REASONS.Unconfirmed,
   REASONS.Formatting,
   REASONS.Moving,
   REASONS.Resyncing,

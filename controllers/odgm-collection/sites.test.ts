@@ -410,8 +410,8 @@ describe("a revocation", () => {
 });
 
 describe("a site over the stores of a deleted OdgmCollection", () => {
-  async function deleted(): Promise<SiteCluster> {
-    await found("Mst");
+  async function deleted(type: ShardType = "Mst"): Promise<SiteCluster> {
+    await found(type);
     const [, edge] = sites;
     edge.server.userDelete(COLLECTION, KEY);
     edge.stop(256);
@@ -425,13 +425,22 @@ describe("a site over the stores of a deleted OdgmCollection", () => {
     members.cut.add(2);
     edge.apply(specOf(1, { zenohRouters: ["tcp/router:7447"] }));
     await pass(10);
-    expect(edge.told("Ready")).toMatch(/^False WaitingForDependency: .*confirmed by env-2/);
+    expect(edge.told("Ready")).toMatch(/^False Unconfirmed: .*confirmed by env-2/);
     expect([edge.status?.siteConfirmed, hasZenoh()]).toEqual([false, false]);
     members.cut.clear();
     await pass(5);
     members.cut.add(1);
     await pass(5);
     expect([edge.status?.siteConfirmed, hasZenoh()]).toEqual([true, true]);
+  });
+
+  it("names the missing confirmation while partitions do not serve", async () => {
+    const edge = await deleted("Raft");
+    members.cut.add(1);
+    edge.apply(specOf(1));
+    await pass(10);
+    expect(edge.status?.partitions?.serving).toBe(0);
+    expect(edge.told("DataReady")).toMatch(/^False Unconfirmed: .*confirmed by env-0, env-2/);
   });
 
   it.each([

@@ -264,6 +264,27 @@ describe("a deployment with three sites", () => {
     expect(hub.condition("Ready")?.status).toBe("False");
   });
 
+  it("is Down while a site is unconfirmed, and names that before other outages", async () => {
+    const hub = await deployed(THREE);
+    const conditions = [READY, { ...READY, type: "DataReady" }];
+    const failing = (reason: string) =>
+      conditions.map((one) => ({ ...one, status: "False", reason }));
+    for (const one of hub.server.readAll(GROUPS)) {
+      hub.server.userPatch(GROUPS, keyOf(one), { status: { conditions } }, "status");
+    }
+    for (const one of hub.server.readAll(RUNTIMES)) {
+      const status = { conditions: failing("Draining") };
+      hub.server.userPatch(RUNTIMES, keyOf(one), { status }, "status");
+    }
+    for (const one of hub.remotes.list("a", RUNTIMES)) {
+      const status = { ...one.status, conditions: failing("Unconfirmed") };
+      hub.remotes.put("a", { ...one, status });
+    }
+    await hub.settled();
+    expect(hub.status?.deploymentConditions).toBe("Down");
+    expect(hub.condition("Ready")?.reason).toBe("Unconfirmed");
+  });
+
   it("is not Ready while the operator of a site is silent", async () => {
     const hub = await deployed(THREE);
     const report = async (status: string): Promise<void> => {

@@ -205,9 +205,16 @@ function addressOf(observed: ObservedPackage, plan: DeploymentPlan): string | un
   return own.find(({ status }) => status?.address !== undefined)?.status?.address;
 }
 
-/** The priority of a problem in the status: outages first, then problems that need an edit. */
+/**
+ * The priority of a problem in the status: outages first, then problems that need an edit, then
+ * unconfirmed sites, which serve no call at all.
+ */
 function weight(trouble: Trouble | undefined): number {
-  return (trouble?.isOutage === true ? 20 : 0) + (trouble?.stalled === undefined ? 0 : 10);
+  return (
+    (trouble?.isOutage === true ? 20 : 0) +
+    (trouble?.stalled === undefined ? 0 : 10) +
+    (trouble?.reason === REASONS.Unconfirmed ? 5 : 0)
+  );
 }
 
 /** Down is worse than Deploying, which is worse than Pending; see {@link weight} for the rest. */

@@ -12,7 +12,7 @@ local function is(name)
   return conditions[name] ~= nil and conditions[name].status == "True"
 end
 -- Reasons of work that goes on by itself.
-local waits = { Deleting = true, Pending = true, WaitingForDependency = true }
+local waits = { Deleting = true, Pending = true, Unconfirmed = true, WaitingForDependency = true }
 local ready = conditions.Ready
 if ready == nil then
   return health

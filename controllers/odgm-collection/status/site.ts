@@ -63,12 +63,15 @@ export function withSiteView(
     const message = `no member of this site serves${why === undefined ? "" : `: ${why.message}`}`;
     return { ...data, status: "False", reason: why?.reason ?? REASONS.WaitingForPods, message };
   }
-  if (data.status === "True" && !isConfirmed(observed)) {
+  // Faults of this site's stores and pods come first, because waiting does not end them.
+  const hasFault =
+    plan.troubles.length > 0 || observed.pods.some((pod) => pod.trouble !== undefined);
+  if (serving.length > 0 && (data.status === "True" || !hasFault) && !isConfirmed(observed)) {
     const awaited = awaitedSites(observed).join(", ");
     const message =
       `its retained stores are not served until confirmed by ${awaited}; ` +
       "if this site was given up, see the status of the package";
-    return { ...data, status: "False", reason: REASONS.WaitingForDependency, message };
+    return { ...data, status: "False", reason: REASONS.Unconfirmed, message };
   }
   const contacts = serving.flatMap(({ sites }) => sites);
   const silent = group.members.filter(({ id }) => {

@@ -57,13 +57,17 @@ export function judgeSites(
   };
 }
 
-/** No site covers for a failed function, because a data pod calls the functions of its own site. */
+/**
+ * No site covers for a failed function, because a data pod calls the functions of its own site, or
+ * for an unconfirmed site, because its gateway has no route.
+ */
 function isCovered(plan: DeploymentPlan, sites: readonly JudgedRuntime[]): boolean {
   const group = plan.group?.existing;
   if (group === undefined || plan.disabled) return false;
   return (
     conditionOf(group, types.DATA_READY)?.status === "True" &&
     sites.some(({ condition }) => condition === "Running" || condition === "Deploying") &&
+    !sites.some(({ trouble }) => trouble?.reason === REASONS.Unconfirmed) &&
     !plan.runtimes.some(({ existing }) => existing !== undefined && hasFailedFunction(existing))
   );
 }
