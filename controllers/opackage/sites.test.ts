@@ -27,6 +27,8 @@ import { opackageController } from "./reconcile.ts";
 const KEY = { namespace: "shop", name: "shop" };
 const AWAY = { reason: "Unreachable", message: "no answer" };
 const READY = { type: "Ready", status: "True", reason: "Available", message: "" };
+const SERVING = [READY, { ...READY, type: "DataReady" }];
+const failing = (reason: string) => SERVING.map((one) => ({ ...one, status: "False", reason }));
 const THREE = { environments: ["hub", "a", "b"], shardType: "Raft" } as const;
 
 const stops: (() => Promise<void>)[] = [];
@@ -124,6 +126,22 @@ class Hub {
     for (const cluster of ["a", "b"]) {
       for (const one of this.remotes.list(cluster, RUNTIMES)) {
         this.remotes.put(cluster, { ...one, status: statusOf(one) });
+      }
+    }
+    await this.settled();
+  }
+
+  /** Replaces the conditions of the group, and of the runtimes of the named environments. */
+  async report({ group, hub, ...others }: Record<string, readonly object[]>): Promise<void> {
+    for (const one of group ? this.server.readAll(GROUPS) : []) {
+      this.server.userPatch(GROUPS, keyOf(one), { status: { conditions: group } }, "status");
+    }
+    for (const one of hub ? this.server.readAll(RUNTIMES) : []) {
+      this.server.userPatch(RUNTIMES, keyOf(one), { status: { conditions: hub } }, "status");
+    }
+    for (const [cluster, conditions] of Object.entries(others)) {
+      for (const one of this.remotes.list(cluster, RUNTIMES)) {
+        this.remotes.put(cluster, { ...one, status: { ...one.status, conditions } });
       }
     }
     await this.settled();
@@ -266,23 +284,28 @@ describe("a deployment with three sites", () => {
 
   it("is Down while a site is unconfirmed, and names that before other outages", async () => {
     const hub = await deployed(THREE);
-    const conditions = [READY, { ...READY, type: "DataReady" }];
-    const failing = (reason: string) =>
-      conditions.map((one) => ({ ...one, status: "False", reason }));
-    for (const one of hub.server.readAll(GROUPS)) {
-      hub.server.userPatch(GROUPS, keyOf(one), { status: { conditions } }, "status");
-    }
-    for (const one of hub.server.readAll(RUNTIMES)) {
-      const status = { conditions: failing("Draining") };
-      hub.server.userPatch(RUNTIMES, keyOf(one), { status }, "status");
-    }
-    for (const one of hub.remotes.list("a", RUNTIMES)) {
-      const status = { ...one.status, conditions: failing("Unconfirmed") };
-      hub.remotes.put("a", { ...one, status });
-    }
-    await hub.settled();
+    await hub.report({ group: SERVING, hub: failing("Draining"), a: failing("Unconfirmed") });
     expect(hub.status?.deploymentConditions).toBe("Down");
     expect(hub.condition("Ready")?.reason).toBe("Unconfirmed");
+  });
+
+  it("is Down while an unconfirmed site is also unreachable for the others", async () => {
+    const hub = await deployed(THREE);
+    await hub.answer({ a: { state: "Unreachable" } });
+    await hub.report({ group: SERVING, a: failing("Unconfirmed") });
+    expect(hub.status?.deploymentConditions).toBe("Down");
+  });
+
+  it.each([
+    ["group", "Unconfirmed"],
+    ["b", "Unconfirmed"],
+    ["hub", "CrashLooping"],
+  ])("is Stalled by %s while another site is %s", async (child, reason) => {
+    const hub = await deployed(THREE);
+    const stalled = { type: "Stalled", status: "True", reason: "Invalid", message: "edit it" };
+    await hub.report({ [child]: [stalled], a: failing(reason) });
+    expect(hub.condition("Ready")?.reason).toBe(reason);
+    expect(hub.condition("Stalled")?.message).toContain("edit it");
   });
 
   it("is not Ready while the operator of a site is silent", async () => {

@@ -34,7 +34,7 @@ import { telemetryConditions } from "./status/telemetry.ts";
 import { protectionOf } from "./status/protection.ts";
 import { replicationConditions, replicationFields } from "./status/replication.ts";
 import { asRunning } from "./status/running.ts";
-import type { JudgedRuntime, Trouble } from "./status/runtime.ts";
+import type { JudgedRuntime, Told, Trouble } from "./status/runtime.ts";
 import { isPassing, runningCondition } from "./status/runtime.ts";
 import { judgeSites } from "./status/sites.ts";
 import { packageWarning, pendingUpgrade } from "./status/warning.ts";
@@ -154,6 +154,8 @@ interface JudgedDeployment {
   readonly status: DeploymentStatus;
   /** Why the deployment is not in its desired state; undefined if it is. */
   readonly trouble: Trouble | undefined;
+  /** Why a site or the group waits for an edit, even if another site has worse trouble. */
+  readonly stalled: Told | undefined;
 }
 
 function judgeDeployment(
@@ -176,11 +178,13 @@ function judgeDeployment(
             },
           },
         ];
-  const worst = [...runtimes, ...pending].toSorted((a, b) => rank(b) - rank(a))[0];
+  const ranked = [...runtimes, ...pending].toSorted((a, b) => rank(b) - rank(a));
+  const [worst] = ranked;
   const asleep = runtimes.find((runtime) => runtime.asleep !== undefined)?.asleep;
   const message = worst?.trouble?.message ?? (plan.disabled ? "disabled: not served" : asleep);
   return {
     trouble: worst?.trouble,
+    stalled: ranked.flatMap(({ trouble }) => trouble?.stalled ?? [])[0],
     status: present({
       name: plan.deployment.name,
       condition: worst?.condition === "Down" && isCovered ? "Deploying" : worst?.condition,
@@ -360,7 +364,7 @@ function summary(
     const also = reason === REASONS.Suspended && unready ? `; ${unready.message}` : "";
     return [ready(fine ? "True" : "False", reason, message + also)];
   }
-  const stalled = parts.judged.find((one) => one.trouble?.stalled !== undefined)?.trouble?.stalled;
+  const [stalled] = parts.judged.flatMap((one) => one.stalled ?? []);
   if (stalled !== undefined) {
     const draft = ready("False", deployed.reason, deployed.message);
     return [draft, { ...stalled, type: types.STALLED, status: "True" }];

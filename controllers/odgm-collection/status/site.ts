@@ -69,7 +69,7 @@ export function withSiteView(
   if (serving.length > 0 && (data.status === "True" || !hasFault) && !isConfirmed(observed)) {
     const awaited = awaitedSites(observed).join(", ");
     const message =
-      `its retained stores are not served until confirmed by ${awaited}; ` +
+      `its stores are not served until confirmed by ${awaited}; ` +
       "if this site was given up, see the status of the package";
     return { ...data, status: "False", reason: REASONS.Unconfirmed, message };
   }

@@ -64,11 +64,12 @@ export function judgeSites(
 function isCovered(plan: DeploymentPlan, sites: readonly JudgedRuntime[]): boolean {
   const group = plan.group?.existing;
   if (group === undefined || plan.disabled) return false;
+  const runtimes = plan.runtimes.flatMap(({ existing }) => existing ?? []);
   return (
     conditionOf(group, types.DATA_READY)?.status === "True" &&
     sites.some(({ condition }) => condition === "Running" || condition === "Deploying") &&
-    !sites.some(({ trouble }) => trouble?.reason === REASONS.Unconfirmed) &&
-    !plan.runtimes.some(({ existing }) => existing !== undefined && hasFailedFunction(existing))
+    !runtimes.some((one) => conditionOf(one, types.DATA_READY)?.reason === REASONS.Unconfirmed) &&
+    !runtimes.some(hasFailedFunction)
   );
 }
 
