@@ -3,6 +3,7 @@
 import type { V1ManagedFieldsEntry } from "@kubernetes/client-node";
 
 import { FIELD_MANAGER } from "./bundle-parts.ts";
+import { deploymentsOf } from "./deployments.ts";
 import { managersOf } from "./extra-rules.ts";
 import type { PackageObject } from "./package-object.ts";
 
@@ -25,16 +26,27 @@ export function keptWarnings(
   const kept = (after.metadata?.managedFields ?? [])
     .flatMap(({ fieldsV1 }) => fieldsOf(fieldsV1))
     .filter((keys) => !isOwn(keys) && (earlier.has(nameOf(keys)) || isInOwnSet(keys)));
-  const { name, namespace } = after.metadata ?? {};
   const warnings = kept
     .filter((keys) => !kept.some((parent) => isBelow(keys, parent)))
     .map(
       (keys) =>
         `${nameOf(keys)} is not in this project, but stays because it is managed by ` +
-        `${managersOf(after, { keys }).join(", ")}; remove it from that manager's manifest, ` +
-        `or with: kubectl edit opackage ${name} -n ${namespace}`,
+        `${managersOf(after, { keys }).join(", ")}; if it is not wanted, remove it from that ` +
+        `manager's manifest or edit the OPackage${erasureCaution(after, keys)}`,
     );
   return [...new Set(warnings)];
+}
+
+/** An edit by hand skips the question that `oaas deploy` asks before it erases objects. */
+function erasureCaution(stored: PackageObject, [, list]: Keys): string {
+  if (list !== "f:classes" && list !== "f:deployments") return "";
+  const erasable = deploymentsOf(stored).filter((one) => one.deletionPolicy === "Delete");
+  if (erasable.length === 0) return "";
+  const classes = erasable.map(({ cls }) => cls).join(", ");
+  return (
+    `. Caution: with deletionPolicy Delete, the objects of ${classes} are erased ` +
+    "when their deployment or its environment is removed"
+  );
 }
 
 /** Whether a manager has applied the code of classes, as from `oaas deploy` or its `--print`. */

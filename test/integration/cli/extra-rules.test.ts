@@ -107,14 +107,14 @@ it("leaves the rules of others without a rules file, unless --open is given", as
 });
 
 it.each([
-  { name: "printed", wasDeployed: false },
-  { name: "shared", wasDeployed: true },
-])("warns of removed settings that kubectl keeps: $name", async ({ name, wasDeployed }) => {
+  { name: "printed", wasDeployed: false, deletionPolicy: "Retain" as const },
+  { name: "shared", wasDeployed: true, deletionPolicy: "Delete" as const },
+])("warns of settings that kubectl keeps: $name", async ({ name, wasDeployed, deletionPolicy }) => {
   const cart = (...environments: string[]) => ({ name: "cart", class: "Cart", environments });
   const old: Settings = {
     spec: {
       durableCalls: "Hold",
-      deployments: [cart("hub", "west"), { name: "other", class: "Other" }],
+      deployments: [cart("hub", "west"), { name: "other", class: "Other", deletionPolicy }],
     },
   };
   const next: Settings = { spec: { deployments: [cart("hub")] } };
@@ -134,14 +134,18 @@ it.each([
   };
   await writeWithKubectl(name, old);
   if (wasDeployed) await warningsOf(old);
+  const caution =
+    ". Caution: with deletionPolicy Delete, the objects of shared.Other are erased " +
+    "when their deployment or its environment is removed";
   const expected = [
     "deployments[cart].environments[west]",
     "deployments[other]",
     "durableCalls",
   ].map(
     (field) =>
-      `spec.${field} is not in this project, but stays because it is managed by kubectl; remove ` +
-      `it from that manager's manifest, or with: kubectl edit opackage ${name} -n default`,
+      `spec.${field} is not in this project, but stays because it is managed by kubectl; ` +
+      "if it is not wanted, remove it from that manager's manifest or edit the OPackage" +
+      (deletionPolicy === "Delete" && field !== "durableCalls" ? caution : ""),
   );
   expect(await warningsOf(next)).toEqual(expected);
   expect(await warningsOf(next)).toEqual(expected);
