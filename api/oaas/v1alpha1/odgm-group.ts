@@ -206,10 +206,10 @@ export interface GroupSiteStatus {
    */
   readonly knownSites?: readonly Int32[];
   /**
-   * Joining: it serves no generation yet. Behind: a replica lacks writes, a pod serves an older
-   * class with older rules, or its gateways lack a route to a new site. Unreachable: none of its
-   * data pods answers. Refused: its stores cannot join. Removed: the generation names nothing
-   * there, so its ClassRuntime may be deleted.
+   * Joining: it serves no generation yet, or the other sites have not confirmed its stores. Behind:
+   * a replica lacks writes, a pod serves an older class with older rules, or its gateways lack a
+   * route to a new site. Unreachable: none of its data pods answers. Refused: its stores cannot
+   * join. Removed: the generation names nothing there, so its ClassRuntime may be deleted.
    */
   readonly state: GroupSiteState;
   /**

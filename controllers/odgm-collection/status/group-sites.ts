@@ -6,7 +6,7 @@ import { counted, present } from "#controllers/objects/index.ts";
 
 import { knownSitesOf, overlooks } from "../plan/group/known-sites.ts";
 import { lossOf, presentLossOf } from "../plan/group/losses.ts";
-import { isActive } from "../plan/group/observed.ts";
+import { isActive, isUnconfirmed } from "../plan/group/observed.ts";
 import type { GroupPlan } from "../plan/group/plan.ts";
 import type { PlannedSite } from "../plan/group/proposal.ts";
 import { membersOf } from "../plan/group/roster.ts";
@@ -107,6 +107,10 @@ function activeState(plan: GroupPlan, site: PlannedSite): State {
   if (remembered.every((ordinal) => observed.members.get(ordinal)?.kind !== "known")) {
     const silence = `member ${first} ${memberWord(observed.members.get(first))}`;
     return { state: "Unreachable", message: `${silence}; ${absenceCost(plan)}` };
+  }
+  if (isUnconfirmed(site)) {
+    const message = "its gateways have no route until every other site confirms its stores";
+    return { state: "Joining", message };
   }
   const lag = members.length === 0 ? "no member reports the generation" : lagOf(plan, site);
   const lack = lag ?? missingRoutes(plan, site);

@@ -497,6 +497,21 @@ describe("a package that is rebuilt over retained stores", () => {
     expect(["a", "b", "c"].map((name) => confirmed(world, name))).toEqual([true, true, true]);
   });
 
+  it("is not Ready while a site serves every partition but awaits its confirmation", () => {
+    const world = running("a b", { shardType: "Mst", replicas: 2 });
+    rebuild(world, ["a", "b"]);
+    const slowStart = jest.spyOn(world.site("b"), "runPods").mockReturnValue();
+    world.rounds(10);
+    expect([confirmed(world, "a"), world.condition("DataReady")]).toEqual([false, "True"]);
+    expect(row(world, "a")).toMatchObject({
+      state: "Joining",
+      message: expect.stringContaining("no route until every other site confirms its stores"),
+    });
+    expect(world.condition("Ready")).toBe("False");
+    slowStart.mockRestore();
+    expect([row(settled(world), "a")?.state, world.condition("Ready")]).toEqual(["Ready", "True"]);
+  });
+
   it("goes on without a site that is given up before it has answered", () => {
     const world = running("a b", { shardType: "Mst" });
     rebuild(world, ["a", "b"]);

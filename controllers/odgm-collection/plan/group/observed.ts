@@ -40,6 +40,11 @@ export function collectionOf({ view }: ObservedSite): ObservedCollection | undef
   return view.kind === "found" ? view.collection : undefined;
 }
 
+/** True if the site reports that it serves no call until the others confirm its stores. */
+export function isUnconfirmed(site: ObservedSite): boolean {
+  return collectionOf(site)?.status?.siteConfirmed === false;
+}
+
 /** True unless the site is being drained or was given up. */
 export function isActive({ spec }: Pick<ObservedSite, "spec">): boolean {
   return (spec.state ?? "Active") === "Active";
