@@ -439,6 +439,9 @@ spec:
                           - Refused
                           - Draining
                           - Removed
+                      unconfirmed:
+                        description: True if its stores awaited the confirmation of the other sites when it was last read.
+                        type: boolean
                       voters:
                         description: Voters of the meta group that it holds.
                         type: integer

@@ -6,7 +6,7 @@ import { counted, present } from "#controllers/objects/index.ts";
 
 import { knownSitesOf, overlooks } from "../plan/group/known-sites.ts";
 import { lossOf, presentLossOf } from "../plan/group/losses.ts";
-import { isActive, isUnconfirmed } from "../plan/group/observed.ts";
+import { isActive, isUnconfirmed, lastRowOf } from "../plan/group/observed.ts";
 import type { GroupPlan } from "../plan/group/plan.ts";
 import type { PlannedSite } from "../plan/group/proposal.ts";
 import { membersOf } from "../plan/group/roster.ts";
@@ -28,6 +28,7 @@ export function siteRow(plan: GroupPlan, site: PlannedSite): GroupSiteStatus {
     environment,
     state,
     ...(message === undefined ? {} : { message: cutText(message, MESSAGE_MAX) }),
+    ...(isUnconfirmed(plan.observed, site) ? { unconfirmed: true } : {}),
   };
   const { number, cluster, nodes } = site;
   if (number === undefined || !mayTell(plan, site)) return row;
@@ -108,8 +109,9 @@ function activeState(plan: GroupPlan, site: PlannedSite): State {
     const silence = `member ${first} ${memberWord(observed.members.get(first))}`;
     return { state: "Unreachable", message: `${silence}; ${absenceCost(plan)}` };
   }
-  if (isUnconfirmed(site)) {
-    const message = "its gateways have no route until every other site confirms its stores";
+  if (isUnconfirmed(observed, site)) {
+    const wait = "its gateways have no route until every other site confirms its stores";
+    const message = unread === undefined ? wait : `${unread}; as last read, ${wait}`;
     return { state: "Joining", message };
   }
   const lag = members.length === 0 ? "no member reports the generation" : lagOf(plan, site);
@@ -181,10 +183,8 @@ function leavingState(plan: GroupPlan, site: PlannedSite): State {
     return { state: "Refused", message };
   }
   // A retired site number stays retired, so an outdated report of the removal is still correct.
-  const wasRemoved = plan.observed.group.status?.sites?.some(
-    (row) => row.environment === site.spec.environment && row.state === "Removed",
-  );
-  const isCertain = history.leader !== undefined || isNew || wasRemoved === true;
+  const wasRemoved = lastRowOf(plan.observed, site)?.state === "Removed";
+  const isCertain = history.leader !== undefined || isNew || wasRemoved;
   if (site.number === undefined && isCertain) return { state: "Removed" };
   if (current === undefined) return { state: "Draining", message: "the generation is not known" };
   const count = replicasOf(plan, site).length;

@@ -61,16 +61,25 @@ export function judgeSites(
  * No site covers for a failed function, because a data pod calls the functions of its own site, or
  * for an unconfirmed site, because its gateway has no route.
  */
-function isCovered(plan: DeploymentPlan, sites: readonly JudgedRuntime[]): boolean {
+function isCovered(
+  plan: DeploymentPlan,
+  sites: readonly (JudgedRuntime & { readonly site: Site })[],
+): boolean {
   const group = plan.group?.existing;
   if (group === undefined || plan.disabled) return false;
   const runtimes = plan.runtimes.flatMap(({ existing }) => existing ?? []);
   return (
     conditionOf(group, types.DATA_READY)?.status === "True" &&
     sites.some(({ condition }) => condition === "Running" || condition === "Deploying") &&
-    !runtimes.some((one) => conditionOf(one, types.DATA_READY)?.reason === REASONS.Unconfirmed) &&
+    !sites.some(({ site }) => isUnconfirmed(plan, site)) &&
     !runtimes.some(hasFailedFunction)
   );
+}
+
+/** The group remembers the answer for a site whose ClassRuntime cannot be read. */
+function isUnconfirmed(plan: DeploymentPlan, site: Site): boolean {
+  if (site.existing === undefined) return groupRowOf(plan, site)?.unconfirmed === true;
+  return conditionOf(site.existing, types.DATA_READY)?.reason === REASONS.Unconfirmed;
 }
 
 function judgeSite(

@@ -37,6 +37,8 @@ export class SimHub {
   refusal: string | undefined;
   /** Whether the hub's last pass made no call. */
   isIdle = false;
+  /** The sites whose API server does not answer the hub, although their members may. */
+  readonly unreadable = new Set<string>();
   readonly #sites: ReadonlyMap<string, SimSite>;
   readonly #around: Surroundings;
   readonly #process: OperatorProcess;
@@ -99,7 +101,7 @@ export class SimHub {
     const { cut, trusted } = this.#around.fleet;
     const site = this.#sites.get(name);
     const isAway = site?.isDown === true || cut.has(name) || cut.has(HUB) || !trusted.has(name);
-    return isAway ? undefined : site;
+    return isAway || this.unreadable.has(name) ? undefined : site;
   }
 
   #view(name: string): SiteView {

@@ -508,6 +508,10 @@ describe("a package that is rebuilt over retained stores", () => {
       message: expect.stringContaining("no route until every other site confirms its stores"),
     });
     expect(world.condition("Ready")).toBe("False");
+    world.hub.unreadable.add("a");
+    world.rounds(10);
+    expect([row(world, "a")?.state, world.condition("Ready")]).toEqual(["Joining", "False"]);
+    world.hub.unreadable.clear();
     slowStart.mockRestore();
     expect([row(settled(world), "a")?.state, world.condition("Ready")]).toEqual(["Ready", "True"]);
   });
@@ -555,6 +559,9 @@ describe("a package that is rebuilt over retained stores", () => {
     const slowStart = jest.spyOn(world.site("b"), "runPods").mockReturnValue();
     expect(callsDuring(world, () => world.rounds(10))).toEqual([]);
     expect(confirmed(world, "a")).toBe(false);
+    world.hub.unreadable.add("a");
+    expect(callsDuring(world, () => world.rounds(10))).toEqual([]);
+    world.hub.unreadable.clear();
     slowStart.mockRestore();
     world.rounds(10);
     expect([confirmed(world, "a"), confirmed(world, "b")]).toEqual([false, true]);

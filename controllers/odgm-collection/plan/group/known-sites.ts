@@ -2,17 +2,17 @@
 // OdgmCollection does not list, and that list is outdated while the hub cannot update the spec.
 import type { NumberedSite } from "./numbers.ts";
 import type { ObservedSites } from "./observed.ts";
-import { collectionOf } from "./observed.ts";
+import { collectionOf, lastRowOf } from "./observed.ts";
 
 /** The numbers that the site lists, or listed when it was last read; undefined if never read. */
 export function knownSitesOf(
-  { group }: ObservedSites,
+  observed: ObservedSites,
   site: NumberedSite,
 ): readonly number[] | undefined {
   if (site.view.kind !== "unknown") {
     return collectionOf(site)?.spec.group?.members.map(({ id }) => id - 1);
   }
-  return group.status?.sites?.find((row) => row.environment === site.spec.environment)?.knownSites;
+  return lastRowOf(observed, site)?.knownSites;
 }
 
 /** True if the gateways of `site` are known not to route to the site with this number. */

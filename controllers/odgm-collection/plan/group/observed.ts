@@ -1,6 +1,6 @@
 // The observations of the OdgmGroup controller, as plain data.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { GroupSite, OdgmGroup } from "#api/oaas/v1alpha1/index.ts";
+import type { GroupSite, GroupSiteStatus, OdgmGroup } from "#api/oaas/v1alpha1/index.ts";
 
 import type { MemberSeen, ObservedCollection, SeenTarget } from "../observed.ts";
 
@@ -40,8 +40,17 @@ export function collectionOf({ view }: ObservedSite): ObservedCollection | undef
   return view.kind === "found" ? view.collection : undefined;
 }
 
-/** True if the site reports that it serves no call until the others confirm its stores. */
-export function isUnconfirmed(site: ObservedSite): boolean {
+/** The site's row in the group's status, which remembers it while its cluster cannot be read. */
+export function lastRowOf(
+  { group }: ObservedSites,
+  site: ObservedSite,
+): GroupSiteStatus | undefined {
+  return group.status?.sites?.find(({ environment }) => environment === site.spec.environment);
+}
+
+/** True if the site, as last read, serves no call until the others confirm its stores. */
+export function isUnconfirmed(observed: ObservedSites, site: ObservedSite): boolean {
+  if (site.view.kind === "unknown") return lastRowOf(observed, site)?.unconfirmed === true;
   return collectionOf(site)?.status?.siteConfirmed === false;
 }
 

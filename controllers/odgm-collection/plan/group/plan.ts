@@ -243,7 +243,7 @@ function handoverObstacle(
 function confirmationObstacle({ observed, sites, current, history }: Picture): string | undefined {
   const { leader } = history;
   const home = leader && sites.find(({ number }) => number === siteNumberOf(leader.ordinal));
-  if (home === undefined || !isUnconfirmed(home)) return undefined;
+  if (home === undefined || !isUnconfirmed(observed, home)) return undefined;
   const silent = sites.find(({ spec, number }) => {
     const members = spec.state === "Lost" ? [] : membersOf(current, number);
     const answers = members.some(({ ordinal }) => observed.members.get(ordinal)?.kind === "known");
