@@ -355,6 +355,10 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 64
+                      confirmed:
+                        description: Whether the other sites had confirmed its stores when it was last read. Unset until it
+                          is read, which does not count as a confirmation.
+                        type: boolean
                       environment:
                         description: Its environment.
                         type: string
@@ -439,9 +443,6 @@ spec:
                           - Refused
                           - Draining
                           - Removed
-                      unconfirmed:
-                        description: True if its stores awaited the confirmation of the other sites when it was last read.
-                        type: boolean
                       voters:
                         description: Voters of the meta group that it holds.
                         type: integer

@@ -291,7 +291,7 @@ describe("a deployment with three sites", () => {
 
   it("is Down while an unconfirmed site is also unreachable for the others", async () => {
     const hub = await deployed(THREE);
-    await hub.answer({ a: { state: "Unreachable", unconfirmed: true } });
+    await hub.answer({ a: { state: "Unreachable", confirmed: false } });
     await hub.report({ group: SERVING, a: failing("Unconfirmed") });
     expect(hub.status?.deploymentConditions).toBe("Down");
     hub.remotes.setProblem("a", AWAY);

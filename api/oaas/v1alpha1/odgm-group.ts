@@ -205,8 +205,11 @@ export interface GroupSiteStatus {
    * @x-kubernetes-list-type set
    */
   readonly knownSites?: readonly Int32[];
-  /** True if its stores awaited the confirmation of the other sites when it was last read. */
-  readonly unconfirmed?: boolean;
+  /**
+   * Whether the other sites had confirmed its stores when it was last read. Unset until it is read,
+   * which does not count as a confirmation.
+   */
+  readonly confirmed?: boolean;
   /**
    * Joining: it serves no generation yet, or the other sites have not confirmed its stores. Behind:
    * a replica lacks writes, a pod serves an older class with older rules, or its gateways lack a

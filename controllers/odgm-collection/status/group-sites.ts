@@ -6,7 +6,7 @@ import { counted, present } from "#controllers/objects/index.ts";
 
 import { knownSitesOf, overlooks } from "../plan/group/known-sites.ts";
 import { lossOf, presentLossOf } from "../plan/group/losses.ts";
-import { isActive, isUnconfirmed, lastRowOf } from "../plan/group/observed.ts";
+import { confirmationOf, isActive, lastRowOf } from "../plan/group/observed.ts";
 import type { GroupPlan } from "../plan/group/plan.ts";
 import type { PlannedSite } from "../plan/group/proposal.ts";
 import { membersOf } from "../plan/group/roster.ts";
@@ -28,7 +28,7 @@ export function siteRow(plan: GroupPlan, site: PlannedSite): GroupSiteStatus {
     environment,
     state,
     ...(message === undefined ? {} : { message: cutText(message, MESSAGE_MAX) }),
-    ...(isUnconfirmed(plan.observed, site) ? { unconfirmed: true } : {}),
+    ...present({ confirmed: confirmationOf(plan.observed, site) }),
   };
   const { number, cluster, nodes } = site;
   if (number === undefined || !mayTell(plan, site)) return row;
@@ -109,9 +109,9 @@ function activeState(plan: GroupPlan, site: PlannedSite): State {
     const silence = `member ${first} ${memberWord(observed.members.get(first))}`;
     return { state: "Unreachable", message: `${silence}; ${absenceCost(plan)}` };
   }
-  if (isUnconfirmed(observed, site)) {
+  if (confirmationOf(observed, site) !== true) {
     const wait = "its gateways have no route until every other site confirms its stores";
-    const message = unread === undefined ? wait : `${unread}; as last read, ${wait}`;
+    const message = unread === undefined ? wait : `${unread}; its stores may be unconfirmed`;
     return { state: "Joining", message };
   }
   const lag = members.length === 0 ? "no member reports the generation" : lagOf(plan, site);

@@ -78,7 +78,7 @@ function isCovered(
 
 /** The group remembers the answer for a site whose ClassRuntime cannot be read. */
 function isUnconfirmed(plan: DeploymentPlan, site: Site): boolean {
-  if (site.existing === undefined) return groupRowOf(plan, site)?.unconfirmed === true;
+  if (site.existing === undefined) return groupRowOf(plan, site)?.confirmed === false;
   return conditionOf(site.existing, types.DATA_READY)?.reason === REASONS.Unconfirmed;
 }
 

@@ -487,6 +487,16 @@ describe("a package that is rebuilt over retained stores", () => {
     world.replaceHub({ ...world.hub.group.spec, sites: names.map(siteSpec), revision });
   }
 
+  /** Site a had the only vote, was given up, and is listed again with its old stores. */
+  function rebuiltAfterLoss(): SitesWorld {
+    const world = running("a b", { shardType: "Mst", replicas: 2 });
+    world.giveUp("a");
+    world.fleet.trusted.delete("a");
+    settled(world).fleet.trusted.add("a");
+    rebuild(world, ["a", "b"]);
+    return world;
+  }
+
   const confirmed = (world: SitesWorld, name: string) =>
     world.site(name).collection?.status?.siteConfirmed;
 
@@ -551,11 +561,7 @@ describe("a package that is rebuilt over retained stores", () => {
   });
 
   it("neither serves nor continues the stores of a site that was given up", () => {
-    const world = running("a b", { shardType: "Mst", replicas: 2 });
-    world.giveUp("a");
-    world.fleet.trusted.delete("a");
-    settled(world).fleet.trusted.add("a");
-    rebuild(world, ["a", "b"]);
+    const world = rebuiltAfterLoss();
     const slowStart = jest.spyOn(world.site("b"), "runPods").mockReturnValue();
     expect(callsDuring(world, () => world.rounds(10))).toEqual([]);
     expect(confirmed(world, "a")).toBe(false);
@@ -566,6 +572,17 @@ describe("a package that is rebuilt over retained stores", () => {
     world.rounds(10);
     expect([confirmed(world, "a"), confirmed(world, "b")]).toEqual([false, true]);
     expect(row(world, "a")?.message).toMatch(/belong to site 0, which has left the group/);
+    expect([...world.violations]).toEqual([]);
+  });
+
+  it("does not continue the stores of a given-up site that it has never read", () => {
+    const world = rebuiltAfterLoss();
+    jest.spyOn(world.site("b"), "runPods").mockReturnValue();
+    world.hub.reconcile();
+    world.hub.deploy();
+    world.hub.unreadable.add("a");
+    expect(callsDuring(world, () => world.rounds(10))).toEqual([]);
+    expect([row(world, "a")?.state, world.condition("Ready")]).toEqual(["Joining", "False"]);
     expect([...world.violations]).toEqual([]);
   });
 });

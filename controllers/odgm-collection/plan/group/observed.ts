@@ -3,6 +3,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { GroupSite, GroupSiteStatus, OdgmGroup } from "#api/oaas/v1alpha1/index.ts";
 
 import type { MemberSeen, ObservedCollection, SeenTarget } from "../observed.ts";
+import { wasConfirmed } from "../site/confirmation.ts";
 
 /** A site's OdgmCollection. If the hub can see the site's pods, `absent` also means it has none. */
 export type SiteView =
@@ -48,10 +49,11 @@ export function lastRowOf(
   return group.status?.sites?.find(({ environment }) => environment === site.spec.environment);
 }
 
-/** True if the site, as last read, serves no call until the others confirm its stores. */
-export function isUnconfirmed(observed: ObservedSites, site: ObservedSite): boolean {
-  if (site.view.kind === "unknown") return lastRowOf(observed, site)?.unconfirmed === true;
-  return collectionOf(site)?.status?.siteConfirmed === false;
+/** Whether the site's stores were confirmed when it was last read; undefined if never read. */
+export function confirmationOf(observed: ObservedSites, site: ObservedSite): boolean | undefined {
+  if (site.view.kind === "unknown") return lastRowOf(observed, site)?.confirmed;
+  const collection = collectionOf(site);
+  return collection && wasConfirmed(collection);
 }
 
 /** True unless the site is being drained or was given up. */

@@ -21,7 +21,7 @@ import { presentLossOf } from "./losses.ts";
 import type { NumberedSite } from "./numbers.ts";
 import { numberSites } from "./numbers.ts";
 import type { ObservedGroup } from "./observed.ts";
-import { isActive, isUnconfirmed } from "./observed.ts";
+import { confirmationOf, isActive } from "./observed.ts";
 import { podsOf } from "./pods.ts";
 import type { PlannedSite } from "./proposal.ts";
 import { nextGroupGeneration, planGroupConversion } from "./proposal.ts";
@@ -243,7 +243,7 @@ function handoverObstacle(
 function confirmationObstacle({ observed, sites, current, history }: Picture): string | undefined {
   const { leader } = history;
   const home = leader && sites.find(({ number }) => number === siteNumberOf(leader.ordinal));
-  if (home === undefined || !isUnconfirmed(observed, home)) return undefined;
+  if (home === undefined || confirmationOf(observed, home) === true) return undefined;
   const silent = sites.find(({ spec, number }) => {
     const members = spec.state === "Lost" ? [] : membersOf(current, number);
     const answers = members.some(({ ordinal }) => observed.members.get(ordinal)?.kind === "known");
