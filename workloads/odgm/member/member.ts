@@ -3,7 +3,12 @@ import type { CollectionSpec, Grid, RaftStatus } from "#api/gen/oaas-admin_pb.ts
 import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 import { hasFunctions } from "#api/workload/oaas/programs/odgm-sites.ts";
 import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
-import { checkSpec, founderOf, historyProblem } from "#workloads/core/grid/meta/index.ts";
+import {
+  checkSpec,
+  forkProblem,
+  founderOf,
+  historyProblem,
+} from "#workloads/core/grid/meta/index.ts";
 import type {
   KvEngine,
   Store,
@@ -297,6 +302,8 @@ export class Member {
       }
       const problem = checkSpec(spec);
       if (problem !== undefined) throw refuse(problem.reason, problem.message);
+      const fork = served && forkProblem(served, spec);
+      if (fork !== undefined) throw refuse("OTHER_HISTORY", fork);
       requireReadableSettings(spec, host.events);
       this.#checkIncarnation(spec, format);
       await prepare(spec);

@@ -29,6 +29,14 @@ export function siteOf(
   return spec.sites.find(({ number }) => number === wanted);
 }
 
+/** True if this site number was used and has left the generation. It is never used again. */
+export function isRetiredSite(
+  { sites, nextSite }: Pick<CollectionSpec, "sites" | "nextSite">,
+  site: number,
+): boolean {
+  return site < nextSite && sites.every(({ number }) => number !== site);
+}
+
 /** The functions that the member with this ordinal calls. */
 export function siteFunctionsOf(
   spec: Pick<CollectionSpec, "sites" | "functions">,

@@ -3,7 +3,7 @@
 // store.
 import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
-import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
+import { isRetiredSite, siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import type { Known } from "../meta.ts";
 import { ofVoters } from "../meta.ts";
@@ -37,7 +37,9 @@ export function historyOf(observed: Heard): History {
   const related = formatted.filter(({ status }) => ["", founder].includes(founderOf(status)));
   const generations = related.flatMap(({ status }) => status.committed ?? []);
   // A site that was given up may still run a meta group of its own.
-  const known = related.filter(({ ordinal }) => !generations.some((one) => hasLeft(one, ordinal)));
+  const known = related.filter(
+    ({ ordinal }) => !generations.some((one) => isRetiredSite(one, siteNumberOf(ordinal))),
+  );
   const voters = known.filter(({ status }) => status.metaGeneration > 0n);
   const { committed, target, isWhole } = ofVoters(voters);
   const isNewest = known.every(({ status }) => status.generation <= (committed?.generation ?? 0n));
@@ -93,9 +95,4 @@ function chooseFounder({ group, sites, members }: Heard, formatted: readonly Kno
     .toSorted((a, b) => positionOf(a) - positionOf(b))
     .map(({ status }) => founderOf(status));
   return founders.find((one) => one !== "") ?? "";
-}
-
-function hasLeft({ sites, nextSite }: CollectionSpec, ordinal: number): boolean {
-  const site = siteNumberOf(ordinal);
-  return site < nextSite && sites.every(({ number }) => number !== site);
 }

@@ -3,6 +3,7 @@
 // data.
 import type { MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
+import { isRetiredSite, siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import type { MetaSeen } from "../meta.ts";
 import { metaSeen } from "../meta.ts";
@@ -13,15 +14,26 @@ import { storedRecord } from "./refusal.ts";
 /** The message for a site that does not know the committed generation. */
 export const NO_VOTER = "no voter of the meta group answers";
 
-/** The same observations, with other sites' members of another history marked as unreachable. */
+/**
+ * The same observations, with other sites' members marked as unreachable if they serve another
+ * history, or if their site was given up and may run a meta group of its own.
+ */
 export function withOwnHistory(observed: Observed): Observed {
   const founder = founderOf(observed);
+  const generations = [...observed.members.values()].flatMap((seen) =>
+    seen.kind === "known" && historyOf(seen.status) === founder
+      ? (seen.status.committed ?? [])
+      : [],
+  );
   const message =
     founder === undefined
       ? "its generation names no store of this site"
       : "it serves another history";
   const members = [...observed.members].map(([ordinal, seen]): [number, MemberSeen] => {
     if (seen.kind !== "known" || isOwnOrdinal(observed, ordinal)) return [ordinal, seen];
+    if (generations.some((one) => isRetiredSite(one, siteNumberOf(ordinal)))) {
+      return [ordinal, { kind: "unreachable", message: "its site has left the group" }];
+    }
     const { generation, metaGeneration } = seen.status;
     const isBlank = generation === 0n && metaGeneration === 0n;
     const isOurs = isBlank || historyOf(seen.status) === founder;

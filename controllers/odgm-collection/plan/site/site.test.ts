@@ -119,7 +119,7 @@ describe("ordinals.start", () => {
 });
 
 describe("a generation from another site", () => {
-  function planWith(own: { readonly founder: string }, named: string) {
+  function planWith(own: object, named: string) {
     const members = [{ id: 1n, ordinal: 256, incarnation: named }];
     const committed = create(CollectionSpecSchema, { generation: 9n, founder: "theirs", members });
     const known = (fields: object): MemberSeen => ({
@@ -147,6 +147,13 @@ describe("a generation from another site", () => {
     ["is ignored if the site serves another history", "ours", "b", undefined, []],
   ])("%s", (_what, founder, named, generation, calls) => {
     expect(planWith({ founder }, named)).toEqual({ generation, calls });
+  });
+
+  it("is ignored if that site was given up, although it is the newer one", () => {
+    const [founder, sites] = ["theirs", [{ number: 1 }]];
+    const committed = create(CollectionSpecSchema, { generation: 8n, founder, sites, nextSite: 2 });
+    const own = { founder, generation: 8n, metaGeneration: 8n, committed };
+    expect(planWith(own, "b")).toEqual({ generation: 8n, calls: [] });
   });
 });
 

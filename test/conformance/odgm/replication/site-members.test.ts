@@ -192,3 +192,16 @@ it(
   },
   TEST_MS,
 );
+
+it(
+  "a member refuses a newer generation that lists a site which has left",
+  async () => {
+    const spec = { ...specOf([home, edge, bare]), generation: generation + 5n };
+    expect((await failureOf(edge.admin.apply({ spec }, options))).code).toBe("OTHER_HISTORY");
+    expect((await edge.admin.getStatus({}, options)).generation).toBe(generation);
+    // An older one is only late.
+    const late = { ...spec, generation: 1n };
+    expect((await edge.admin.apply({ spec: late }, options)).generation).toBe(generation);
+  },
+  TEST_MS,
+);

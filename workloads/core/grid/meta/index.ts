@@ -10,6 +10,6 @@ export {
 export { isRaftPartition } from "./conversion.ts";
 export type { SpecProblem } from "./problem.ts";
 export { checkSpec, checkTransition, PARTITIONS_MAX } from "./rules.ts";
-export { founderOf, historyProblem } from "./sites.ts";
+export { forkProblem, founderOf, historyProblem } from "./sites.ts";
 export { applyMeta, EMPTY_META_STATE, isBootstrapped } from "./state.ts";
 export type { MetaCommand, MetaOutcome, MetaState } from "./state.ts";

@@ -1,6 +1,7 @@
 // Validates the sites of a generation and their changes; see docs/design/sites.md.
 import type { CollectionSite, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import {
+  isRetiredSite,
   SITE_NUMBER_MAX,
   siteIdentityOf,
   siteNumberOf,
@@ -66,6 +67,15 @@ export function historyProblem(
   return `founder is ${other}, but this store serves the history of ${own}: ${fix}`;
 }
 
+/**
+ * Why `later` cannot descend from `earlier`, however many generations lie between them. A site that
+ * was given up keeps the founder, so its own generations differ only in that they still list it.
+ */
+export function forkProblem(earlier: CollectionSpec, later: CollectionSpec): string | undefined {
+  const site = later.sites.find(({ number }) => isRetiredSite(earlier, number));
+  return site && `site ${site.number} was removed, and its number is never used again`;
+}
+
 /** Checks that the history and the existing sites stay, and that new sites have new numbers. */
 export function checkSiteSteps(
   current: CollectionSpec,
@@ -80,11 +90,10 @@ export function checkSiteSteps(
   }
   if (wanted.founder !== current.founder) return invalid("the founder never changes");
   if (wanted.nextSite < current.nextSite) return invalid("next_site never decreases");
+  const fork = forkProblem(current, wanted);
+  if (fork !== undefined) return invalid(fork);
   for (const site of wanted.sites) {
     const had = current.sites.find(({ number }) => number === site.number);
-    if (had === undefined && site.number < current.nextSite) {
-      return invalid(`site ${site.number} was removed, and its number is never used again`);
-    }
     if (had !== undefined && siteIdentityOf(had) !== siteIdentityOf(site)) {
       return invalid(`site ${site.number} cannot move to another cluster or OdgmCollection`);
     }
