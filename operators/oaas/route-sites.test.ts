@@ -146,6 +146,26 @@ describe("a class with data", () => {
     ]);
   });
 
+  it.each([4n, 9n])("ignores generation %i of a site here that was given up", (number) => {
+    const { sites, members, shardType, founder } = generation(4n);
+    const remaining = create(CollectionSpecSchema, {
+      generation: 4n,
+      shardType,
+      founder,
+      nextSite: 3,
+      sites: sites.slice(0, 2),
+      members: members.slice(0, 2),
+      partitions: [{ partition: 0, members: [1n, 257n] }],
+    });
+    const collections = ["east", "west"].map((name, at) => {
+      const listed = collection(name).spec.group?.members ?? [];
+      return collection(name, { group: { members: listed, site: at + 1 } });
+    });
+    const served = { east: remaining, west: generation(number) };
+    const route = routeAt("west", { collections, served });
+    expect([route.links, [...route.siteMembers.keys()]]).toEqual([["east:1"], ["far:1", "east:1"]]);
+  });
+
   it("has the newest generation of its own history that a site here serves", () => {
     const other = create(CollectionSpecSchema, { ...generation(9n), founder: "other" });
     const found = [generation(4n), other].map(

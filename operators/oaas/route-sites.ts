@@ -7,7 +7,13 @@ import type { ClsRouting, FunctionRoute } from "#api/gen/oprc-route_pb.ts";
 import { ClsRoutingSchema, FunctionRouteSchema, SiteRouteSchema } from "#api/gen/oprc-route_pb.ts";
 import { LABELS } from "#api/meta/index.ts";
 import { DEFAULT_ENVIRONMENT } from "#api/oaas/v1alpha1/index.ts";
-import { siteIdentityOf, siteNumberOf, siteOf } from "#api/workload/oaas/programs/odgm-sites.ts";
+import {
+  isRetiredSite,
+  siteIdentityOf,
+  siteNumberOf,
+  siteOf,
+} from "#api/workload/oaas/programs/odgm-sites.ts";
+import { ownSite } from "#controllers/odgm-collection/plan/ordinals.ts";
 
 import { withAccess } from "./route-access.ts";
 import type { RoutedClass, RoutedCollection, RoutedFunctions } from "./routed.ts";
@@ -45,7 +51,15 @@ export function joinSites(
     .filter((one) => one.kind === "collection")
     .filter(({ collection }) => collection.spec.group !== undefined)
     .filter(({ committed }) => committed.founder === founder);
-  return joinCollections(oldest, others, context);
+  const [first = oldest, ...rest] = withoutRetired([oldest, ...others]);
+  return joinCollections(first, rest, context);
+}
+
+/** A site that was given up keeps its own generation, whose number may be the highest. */
+function withoutRetired(sites: readonly RoutedCollection[]): readonly RoutedCollection[] {
+  return sites.filter(
+    (site) => !sites.some(({ committed }) => isRetiredSite(committed, ownSite(site))),
+  );
 }
 
 /** Identifies the package that has rendered the runtime, in this cluster or at the hub. */
