@@ -109,6 +109,9 @@ function activeState(plan: GroupPlan, site: PlannedSite): State {
     const silence = `member ${first} ${memberWord(observed.members.get(first))}`;
     return { state: "Unreachable", message: `${silence}; ${absenceCost(plan)}` };
   }
+  if (view.kind === "absent") {
+    return { state: "Joining", message: "its OdgmCollection does not exist" };
+  }
   if (confirmationOf(observed, site) !== true) {
     const wait = "its gateways have no route until every other site confirms its stores";
     const message = unread === undefined ? wait : `${unread}; its stores may be unconfirmed`;

@@ -583,7 +583,38 @@ describe("a package that is rebuilt over retained stores", () => {
     world.hub.unreadable.add("a");
     expect(callsDuring(world, () => world.rounds(10))).toEqual([]);
     expect([row(world, "a")?.state, world.condition("Ready")]).toEqual(["Joining", "False"]);
+    expect(row(world, "a")?.message).toMatch(/its stores may be unconfirmed$/);
     expect([...world.violations]).toEqual([]);
+  });
+
+  it("does not take an empty store for the answer of a site with a silent member", () => {
+    const world = rebuiltAfterLoss();
+    const slowStart = jest.spyOn(world.site("b"), "runPods").mockReturnValue();
+    world.rounds(10);
+    world.fleet.disks.delete("b/256");
+    world.fleet.claim("b", 256).isRunning = true;
+    expect(callsDuring(world, () => world.rounds(10))).toEqual([]);
+    slowStart.mockRestore();
+    world.rounds(20);
+    expect([confirmed(world, "a"), row(world, "a")?.state]).toEqual([false, "Refused"]);
+    expect([...world.violations]).toEqual([]);
+  });
+
+  it("goes on with the retained stores if all stores of the other site are empty", () => {
+    const world = running("a b", { shardType: "Mst", replicas: 2 });
+    rebuild(world, ["a", "b"]);
+    const [lost] = world.fleet.disksOf("b");
+    world.site("b").wipe();
+    world.rounds(10);
+    world.site("b").acceptLoss(lost?.store.format?.incarnation ?? "");
+    expect(confirmed(settled(world), "a")).toBe(true);
+  });
+
+  it("names the missing OdgmCollection of a site whose pods still answer", () => {
+    const world = running("a b c");
+    world.site("c").collection = undefined;
+    world.hub.reconcile();
+    expect(row(world, "c")?.message).toBe("its OdgmCollection does not exist");
   });
 });
 

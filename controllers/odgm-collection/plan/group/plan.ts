@@ -4,7 +4,7 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmGroup } from "#api/oaas/v1alpha1/index.ts";
-import { firstOrdinalOf, siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
+import { firstOrdinalOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import type { FieldRefusal, Problem } from "#controllers/objects/index.ts";
 import { invalid, refusalOf } from "#controllers/objects/index.ts";
 
@@ -12,6 +12,7 @@ import type { GroupSeen } from "../groups.ts";
 import { groupsSeen } from "../groups.ts";
 import type { SeenTarget } from "../observed.ts";
 import { planAdoption } from "./adoption.ts";
+import { confirmationObstacle } from "./confirmation.ts";
 import { planDefinition } from "./definition.ts";
 import type { History } from "./history.ts";
 import { currentGeneration, historyOf } from "./history.ts";
@@ -21,7 +22,7 @@ import { presentLossOf } from "./losses.ts";
 import type { NumberedSite } from "./numbers.ts";
 import { numberSites } from "./numbers.ts";
 import type { ObservedGroup } from "./observed.ts";
-import { confirmationOf, isActive } from "./observed.ts";
+import { isActive } from "./observed.ts";
 import { podsOf } from "./pods.ts";
 import type { PlannedSite } from "./proposal.ts";
 import { nextGroupGeneration, planGroupConversion } from "./proposal.ts";
@@ -179,7 +180,9 @@ function planStep(picture: Picture): Step {
   }
   const behind = planApply(history, current);
   const obstacle =
-    current.sites.length === 0 ? handoverObstacle(picture, current) : confirmationObstacle(picture);
+    current.sites.length === 0
+      ? handoverObstacle(picture, current)
+      : confirmationObstacle(observed, history, sites, current);
   if (obstacle !== undefined) return waiting(REASONS.WaitingForPods, obstacle);
   const step = planProposal(picture, history.founder, history.leader);
   if (step.refusal !== undefined) return step;
@@ -234,23 +237,6 @@ function handoverObstacle(
       history.known.find((one) => one.ordinal === ordinal)?.status.servesSites !== true,
   );
   return unfit && `waiting for member ${unfit.ordinal} to answer from an image that serves sites`;
-}
-
-/**
- * A leader on unconfirmed stores may belong to a site that was given up. Its proposals would fork
- * the history, so they wait until every other site has reported its generation.
- */
-function confirmationObstacle({ observed, sites, current, history }: Picture): string | undefined {
-  const { leader } = history;
-  const home = leader && sites.find(({ number }) => number === siteNumberOf(leader.ordinal));
-  if (home === undefined || confirmationOf(observed, home) === true) return undefined;
-  const silent = sites.find(({ spec, number }) => {
-    const members = spec.state === "Lost" ? [] : membersOf(current, number);
-    const answers = members.some(({ ordinal }) => observed.members.get(ordinal)?.kind === "known");
-    return members.length > 0 && !answers;
-  });
-  const stores = `the stores of ${home.spec.environment}`;
-  return silent && `waiting for ${silent.spec.environment} to confirm ${stores}`;
 }
 
 function planProposal(picture: Picture, founder: string, target: SeenTarget | undefined): Step {
