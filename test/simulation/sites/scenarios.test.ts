@@ -1,7 +1,8 @@
 // Tests the OdgmGroup controller in scripted runs. Many seeds: `npm run sim -- sites`.
+import { create } from "@bufbuild/protobuf";
 import { describe, expect, it, jest } from "@jest/globals";
 
-import { ShardState } from "#api/gen/oaas-admin_pb.ts";
+import { MemberStatusSchema, ShardState, StoreState } from "#api/gen/oaas-admin_pb.ts";
 import type { GroupSiteStatus, OdgmGroupSpec } from "#api/oaas/v1alpha1/index.ts";
 import { siteOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
@@ -600,7 +601,26 @@ describe("a package that is rebuilt over retained stores", () => {
     expect([...world.violations]).toEqual([]);
   });
 
-  it("goes on with the retained stores if all stores of the other site are empty", () => {
+  it.each(["FOREIGN", "REFUSED"] as const)("does not take a %s store for an answer", (state) => {
+    const world = rebuiltAfterLoss();
+    const slowStart = jest.spyOn(world.site("b"), "runPods").mockReturnValue();
+    world.rounds(10);
+    const unopened = world.fleet.disksOf("b").map((disk) => {
+      const status = create(MemberStatusSchema, { storeState: StoreState[state] });
+      disk.frozen = status;
+      disk.isRunning = true;
+      return disk;
+    });
+    expect(callsDuring(world, () => world.rounds(10))).toEqual([]);
+    expect(confirmed(world, "a")).toBe(false);
+    for (const disk of unopened) delete disk.frozen;
+    slowStart.mockRestore();
+    world.rounds(20);
+    expect([confirmed(world, "a"), row(world, "a")?.state]).toEqual([false, "Refused"]);
+    expect([...world.violations]).toEqual([]);
+  });
+
+  it("goes on with the retained stores once the loss of all other stores is accepted", () => {
     const world = running("a b", { shardType: "Mst", replicas: 2 });
     rebuild(world, ["a", "b"]);
     const [lost] = world.fleet.disksOf("b");
