@@ -37,6 +37,17 @@ describe("a grid of whole shard groups", () => {
       expect([seed, grid.violations]).toEqual([seed, []]);
     }
   });
+
+  it("stamps nothing in the future if a clock jumps after all members have restarted", async () => {
+    const among = ["clock-jump", "power-cut-everywhere"];
+    const faults = { everyMs: 500, share: 1, beyondRepair: false, among };
+    for (const seed of [57, 73, 93]) {
+      const tuning = { ...tuningOf(seed, 9_000), oldShare: 0, faults };
+      const grid = new Grid(seed, tuning, new Recorder({ keepsAll: false }));
+      await grid.run();
+      expect([seed, grid.violations]).toEqual([seed, []]);
+    }
+  });
 });
 
 describe("a grid that purges", () => {

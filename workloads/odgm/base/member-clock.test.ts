@@ -120,6 +120,27 @@ it("takes the earlier time of two new members, and both report the skew", () => 
   expect(members.clocks.map((clock) => clock.isGuessed)).toEqual([true, true]);
 });
 
+it.each([
+  { roundsBefore: 0, stepMs: 2 * DAY_MS },
+  { roundsBefore: 1, stepMs: 2 * DAY_MS },
+  { roundsBefore: 1, stepMs: -DAY_MS },
+])("does not trust an unconfirmed start time because of a step: %j", ({ roundsBefore, stepMs }) => {
+  const members = new Members(DAY_MS, 0);
+  members.rounds(roundsBefore, 250);
+  members.errorsMs[0] = stepMs;
+  members.rounds(1, 250);
+  expect(members.clocks[0]?.isUndecided).toBe(true);
+  members.rounds(2);
+  expect([members.aheadMs, members.clocks[0]?.isUndecided]).toEqual([[0, 0], false]);
+});
+
+it("keeps an unconfirmed start time after a step, without waiting, if a peer has it too", () => {
+  const members = new Members(0, 0);
+  members.errorsMs[0] = -DAY_MS;
+  members.rounds(1, 250);
+  expect([members.aheadMs, members.clocks[0]?.isUndecided]).toEqual([[0, 0], false]);
+});
+
 it("catches up with a lasting step without a jump when it is alone", () => {
   const members = new Members(-HOUR_MS);
   members.errorsMs[0] = 0;

@@ -187,20 +187,21 @@ export class MemberClock implements Clock {
     this.#heldSinceMs = undefined;
   }
 
-  /** The offset to use without a majority; undefined if no peer supports one. */
+  /** The offset to use without a majority; undefined if the clock keeps its time for now. */
   #breakTie(samples: readonly Sample[], atMs: number): number | undefined {
     const confirmed = samples.find(({ isConfirmed }) => isConfirmed);
     if (!this.#isConfirmed && confirmed !== undefined) {
       this.#isConfirmed = true;
       return confirmed.offsetMs;
     }
-    if (this.#isConfirmed || this.#hasStepped) {
-      return samples.find(({ offsetMs }) => agree(offsetMs, this.#offsetMs))?.offsetMs;
-    }
+    const sharedMs = samples.find(({ offsetMs }) => agree(offsetMs, this.#offsetMs))?.offsetMs;
+    if (this.#isConfirmed || (this.#hasStepped && sharedMs !== undefined)) return sharedMs;
     this.#isUndecided = atMs - (this.#tiedSinceMs ?? atMs) < TIE_WAIT_MS;
     if (this.#isUndecided) return undefined;
+    // A system clock that has stepped has no vote, and the time before the step may be wrong too.
+    const ownMs = this.#hasStepped ? this.#offsetMs : this.#systemOffsetMs;
     // The earliest time is the safest choice, because it expires the least data.
-    return samples.reduce((ms, { offsetMs }) => Math.min(ms, offsetMs), this.#systemOffsetMs);
+    return samples.reduce((ms, { offsetMs }) => Math.min(ms, offsetMs), ownMs);
   }
 
   #freshSamples(): readonly Sample[] {
