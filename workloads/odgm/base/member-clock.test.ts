@@ -100,6 +100,17 @@ describe.each([DAY_MS, -DAY_MS])("a system clock that is %d ms ahead", (errorMs)
     expect(members.aheadMs).toEqual([0, 0]);
   });
 
+  it("stays overruled while both members restart in turn", () => {
+    const members = new Members(0, 0);
+    members.rounds(2);
+    members.errorsMs[0] = errorMs;
+    for (const at of [0, 1, 0]) {
+      members.clocks[at] = members.start(at);
+      members.rounds(5);
+      expect([at, members.aheadMs]).toEqual([at, [0, 0]]);
+    }
+  });
+
   it("is corrected at once if a peer confirms the correction", () => {
     const members = new Members(errorMs, errorMs, 0);
     members.rounds(2);
@@ -139,6 +150,24 @@ it("keeps an unconfirmed start time after a step, without waiting, if a peer has
   members.errorsMs[0] = -DAY_MS;
   members.rounds(1, 250);
   expect([members.aheadMs, members.clocks[0]?.isUndecided]).toEqual([[0, 0], false]);
+});
+
+it("catches up after a step although its unconfirmed start time is the earliest", () => {
+  const members = new Members(-60_000, 0);
+  members.errorsMs[0] = 60_000;
+  members.rounds((3 * HOUR_MS) / 2_000);
+  expect(members.aheadMs).toEqual([0, 0]);
+});
+
+it("still gives its reading after a suspension during which it was overruled", () => {
+  const members = new Members(-DAY_MS, 0);
+  members.rounds(5);
+  members.suspendedMs = 60_000;
+  members.rounds(5);
+  members.errorsMs[0] = DAY_MS;
+  members.clocks[0] = members.start(0);
+  members.rounds(5);
+  expect(members.aheadMs).toEqual([0, 0]);
 });
 
 it("catches up with a lasting step without a jump when it is alone", () => {

@@ -25,8 +25,8 @@ const TIE_WAIT_MS = 3_000;
 /** A member's system clock, as reported to a peer. */
 export interface ClockReading {
   readonly wallMs: number;
-  /** True if a majority has agreed with this clock since the member started. */
-  readonly isConfirmed: boolean;
+  /** The member's time, if a majority or a confirmed peer gave it. It may overrule `wallMs`. */
+  readonly confirmedMs: number | undefined;
 }
 
 /** The clocks of a machine. */
@@ -38,7 +38,7 @@ export interface MachineClocks extends Clock {
 /** A peer's reading. All offsets in this file are relative to this member's monotonic clock. */
 interface Sample {
   readonly offsetMs: number;
-  readonly isConfirmed: boolean;
+  readonly confirmedOffsetMs: number | undefined;
   readonly atMs: number;
 }
 
@@ -112,8 +112,9 @@ export class MemberClock implements Clock {
     const bootOffsetMs = this.#readBootOffsetMs();
     const suspendedMs = Math.min(stepMs, bootOffsetMs - this.#bootOffsetMs);
     this.#bootOffsetMs = bootOffsetMs;
-    this.#hasStepped = true;
-    if (suspendedMs <= SAMPLE_ERROR_MS) return;
+    const hasWoken = suspendedMs > SAMPLE_ERROR_MS;
+    if (!hasWoken || !agree(stepMs, suspendedMs)) this.#hasStepped = true;
+    if (!hasWoken) return;
     this.#offsetMs += suspendedMs;
     this.#wokeAtMs = atMs;
   }
@@ -163,16 +164,18 @@ export class MemberClock implements Clock {
   reading(): ClockReading | undefined {
     this.nowMs();
     if (!this.#isGuarded || this.#hasStepped) return undefined;
-    const isConfirmed = this.#isConfirmed && this.#systemOffsetMs === this.#offsetMs;
-    return { wallMs: Math.floor(this.monotonicMs() + this.#systemOffsetMs), isConfirmed };
+    const atMs = this.monotonicMs();
+    const confirmedMs = this.#isConfirmed ? Math.floor(atMs + this.#offsetMs) : undefined;
+    return { wallMs: Math.floor(atMs + this.#systemOffsetMs), confirmedMs };
   }
 
   /** Takes the answer that a peer gave at the monotonic time `atMs`, and corrects this clock. */
   sample(peer: string, reading: ClockReading | undefined, atMs: number): void {
     if (reading === undefined) this.#samples.delete(peer);
     else {
-      const { wallMs, isConfirmed } = reading;
-      this.#samples.set(peer, { offsetMs: wallMs - atMs, isConfirmed, atMs });
+      const { wallMs, confirmedMs } = reading;
+      const confirmedOffsetMs = confirmedMs === undefined ? undefined : confirmedMs - atMs;
+      this.#samples.set(peer, { offsetMs: wallMs - atMs, confirmedOffsetMs, atMs });
     }
     this.nowMs();
     this.#isUndecided = false;
@@ -189,19 +192,20 @@ export class MemberClock implements Clock {
 
   /** The offset to use without a majority; undefined if the clock keeps its time for now. */
   #breakTie(samples: readonly Sample[], atMs: number): number | undefined {
-    const confirmed = samples.find(({ isConfirmed }) => isConfirmed);
+    const confirmed = samples.find(({ confirmedOffsetMs }) => confirmedOffsetMs !== undefined);
     if (!this.#isConfirmed && confirmed !== undefined) {
       this.#isConfirmed = true;
-      return confirmed.offsetMs;
+      return confirmed.confirmedOffsetMs;
     }
     const sharedMs = samples.find(({ offsetMs }) => agree(offsetMs, this.#offsetMs))?.offsetMs;
     if (this.#isConfirmed || (this.#hasStepped && sharedMs !== undefined)) return sharedMs;
     this.#isUndecided = atMs - (this.#tiedSinceMs ?? atMs) < TIE_WAIT_MS;
     if (this.#isUndecided) return undefined;
-    // A system clock that has stepped has no vote, and the time before the step may be wrong too.
-    const ownMs = this.#hasStepped ? this.#offsetMs : this.#systemOffsetMs;
     // The earliest time is the safest choice, because it expires the least data.
-    return samples.reduce((ms, { offsetMs }) => Math.min(ms, offsetMs), ownMs);
+    const peerMs = Math.min(...samples.map(({ offsetMs }) => offsetMs));
+    if (!this.#hasStepped) return Math.min(peerMs, this.#systemOffsetMs);
+    // If the time from before the step is the earliest, no peer supports it, so its hold goes on.
+    return peerMs < this.#offsetMs ? peerMs : undefined;
   }
 
   #freshSamples(): readonly Sample[] {

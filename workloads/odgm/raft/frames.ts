@@ -35,7 +35,7 @@ const KINDS = [
   "clock",
   "leave",
 ] as const;
-const READING_BYTES = 10;
+const READING_BYTES = 17;
 const KEY_BYTES_MAX = 2048;
 const NAME_BYTES_MAX = 64;
 const RESIGNED = 1;
@@ -160,18 +160,22 @@ export function decodeAnswer(
 }
 
 /** Encodes the answer to `clock`. */
-export function encodeClockAnswer({ wallMs, isConfirmed }: ClockReading): Uint8Array {
+export function encodeClockAnswer({ wallMs, confirmedMs }: ClockReading): Uint8Array {
   const bytes = new Uint8Array(READING_BYTES);
-  bytes.set([VERSION, isConfirmed ? 1 : 0]);
-  new DataView(bytes.buffer).setFloat64(2, wallMs);
+  const view = new DataView(bytes.buffer);
+  view.setUint8(0, VERSION);
+  view.setFloat64(1, wallMs);
+  view.setFloat64(9, confirmedMs ?? Number.NaN);
   return bytes;
 }
 
 /** Decodes the answer to `clock`; undefined if it holds no reading. */
 export function decodeClockAnswer(bytes: Uint8Array): ClockReading | undefined {
   if (bytes.byteLength !== READING_BYTES || bytes[0] !== VERSION) return undefined;
-  const wallMs = new DataView(bytes.buffer, bytes.byteOffset).getFloat64(2);
-  return Number.isSafeInteger(wallMs) ? { wallMs, isConfirmed: bytes[1] === 1 } : undefined;
+  const view = new DataView(bytes.buffer, bytes.byteOffset);
+  const [wallMs, confirmedMs] = [view.getFloat64(1), view.getFloat64(9)];
+  if (!Number.isSafeInteger(wallMs)) return undefined;
+  return { wallMs, confirmedMs: Number.isSafeInteger(confirmedMs) ? confirmedMs : undefined };
 }
 
 /** Bytes that an item takes in a chunk. */

@@ -158,7 +158,8 @@ async function restart(pods: readonly Pod[], meanwhile: () => Promise<void>): Pr
 }
 
 function hasConfirmedClock({ process }: Pod): boolean {
-  return clockOf(process)?.reading()?.isConfirmed === true;
+  const reading = clockOf(process)?.reading();
+  return reading !== undefined && reading.confirmedMs === reading.wallMs;
 }
 
 /** Sets the system clock of the pod's current life forwards or backwards, and corrects it. */
