@@ -170,6 +170,14 @@ it("still gives its reading after a suspension during which it was overruled", (
   expect(members.aheadMs).toEqual([0, 0]);
 });
 
+it("does not take a confirmed time that neither system clock supports", () => {
+  const members = new Members(0);
+  const trueMs = EPOCH_MS + members.atMs;
+  const reading = { wallMs: trueMs + HOUR_MS, confirmedMs: trueMs + DAY_MS };
+  members.clocks[0]?.sample("m1", reading, members.atMs);
+  expect([members.aheadMs, members.clocks[0]?.isUndecided]).toEqual([[0], true]);
+});
+
 it("catches up with a lasting step without a jump when it is alone", () => {
   const members = new Members(-HOUR_MS);
   members.errorsMs[0] = 0;

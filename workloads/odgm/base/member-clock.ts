@@ -192,7 +192,7 @@ export class MemberClock implements Clock {
 
   /** The offset to use without a majority; undefined if the clock keeps its time for now. */
   #breakTie(samples: readonly Sample[], atMs: number): number | undefined {
-    const confirmed = samples.find(({ confirmedOffsetMs }) => confirmedOffsetMs !== undefined);
+    const confirmed = samples.find((sample) => isSupported(sample, this.#systemOffsetMs));
     if (!this.#isConfirmed && confirmed !== undefined) {
       this.#isConfirmed = true;
       return confirmed.confirmedOffsetMs;
@@ -226,6 +226,15 @@ export const memberClock = new MemberClock({
 
 function agree(aMs: number, bMs: number): boolean {
   return Math.abs(aMs - bMs) <= CLOCK_BOUND_MS;
+}
+
+/**
+ * True if the sample has a confirmed time with which one of the two system clocks agrees. Any other
+ * may be wrong, for example after a pause of the peer, and would pass from pod to pod for ever.
+ */
+function isSupported({ offsetMs, confirmedOffsetMs }: Sample, ownOffsetMs: number): boolean {
+  if (confirmedOffsetMs === undefined) return false;
+  return agree(confirmedOffsetMs, offsetMs) || agree(confirmedOffsetMs, ownOffsetMs);
 }
 
 /**

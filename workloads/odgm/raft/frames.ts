@@ -4,7 +4,7 @@
 //
 //   message  | version u8 | kind u8 | note u8 | body |
 //   answer   | version u8 | note u8 | taken u8 |
-//            | version u8 | confirmed u8 | wallMs f64 |    a reading, in answer to `clock`
+//            | version u8 | wallMs f64 | confirmedMs f64 or NaN |    the answer to `clock`
 //   removed  | group varint |
 //   held     | group varint | index varint |
 //   begin    | group varint | snapshot text |
