@@ -32,13 +32,19 @@ export class MstClock {
   readonly member: MemberClock;
   readonly probes: ClockProbes;
   private readonly loop: Loop;
+  /** Set when the member takes the earliest of clocks that have no majority. */
+  private hasGuessed = false;
 
   constructor(loop: Loop, { others, send }: ClockPeers) {
     this.loop = loop;
     this.member = new MemberClock(loop);
     this.member.guard();
     const links: GroupLinks = {
-      send: (to, { payload }, answered) => send(to, joined(payload), answered),
+      send: (to, { payload }, answered) =>
+        send(to, joined(payload), (answer) => {
+          answered(answer);
+          this.hasGuessed ||= !this.member.isUndecided && this.member.isGuessed;
+        }),
     };
     const otherMembers = (): readonly MemberId[] => others() as readonly MemberId[];
     this.probes = new ClockProbes({ clock: this.member, links, otherMembers, log: silentLogger });
@@ -50,8 +56,12 @@ export class MstClock {
     return this.probes.answer(NOTE);
   }
 
-  /** Whether peers have settled the member's time. */
+  /**
+   * Whether peers have settled the member's time. A guess is settled by a confirmation, and not
+   * because the peer that disagreed has stopped giving readings.
+   */
   get isSettled(): boolean {
+    if (this.hasGuessed && this.member.reading()?.confirmedMs === undefined) return false;
     return this.probes.isChecked && !this.probes.isDoubted;
   }
 
