@@ -420,6 +420,14 @@ describe("a member that lost part of its log", () => {
     expect(change(N3)).toMatchObject({ reason: "change-pending" });
     expect(change(N2)).toMatchObject({ kind: "appended" });
   });
+
+  it("does not stand in the way of the learner that is to replace it", () => {
+    const solo = new Solo().lead();
+    solo.hear(N2, "heartbeat-ack", { term: 1, round: 1, ...SOUND, logEpoch: 1, suspect: true });
+    const changes = [{ kind: "add-learner" as const, member: N4 }];
+    solo.step({ kind: "change", id: 1, change: { transition: "auto", changes } });
+    expect(solo.proposals.at(-1)).toMatchObject({ kind: "appended" });
+  });
 });
 
 describe("feature levels", () => {

@@ -5,7 +5,7 @@ import type { ConfigChange, RequestId } from "./effects.ts";
 import { decodeConfigChange, encodeConfigChange, isEntryData } from "./entry-data.ts";
 import type { ForwardedProposal, ForwardOutcome, MessageOf, RefusalReason } from "./messages.ts";
 import { appendOwn } from "./replicate.ts";
-import type { EntryKind, LogIndex, MemberId } from "./types.ts";
+import type { Configuration, EntryKind, LogIndex, MemberId } from "./types.ts";
 import { ENTRY_KIND_LEVELS } from "./types.ts";
 
 /** Handles a proposal from this replica's driver. */
@@ -65,9 +65,15 @@ function checkChange(core: GroupCore, data: Uint8Array): RefusalReason | undefin
   }
   const result = changeConfiguration(core.config, change);
   if (result.kind === "rejected") return "change-invalid";
+  // Learners change no quorum, and a suspect voter that never heals is replaced through one.
+  if (hasSameVoters(core.config, result.config)) return undefined;
   // Avoid a deadlock: a suspect voter needs a leader to heal, and a leader may need its vote.
   const isSuspect = (member: MemberId): boolean => core.progress.get(member)?.isSuspect === true;
   return result.config.voters.some(isSuspect) ? "change-pending" : undefined;
+}
+
+function hasSameVoters({ voters }: Configuration, next: Configuration): boolean {
+  return voters.length === next.voters.length && voters.every((one) => next.voters.includes(one));
 }
 
 /** Forwards a follower's proposals to the leader at the end of a turn. */
