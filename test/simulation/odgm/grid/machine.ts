@@ -43,6 +43,8 @@ export class Machine {
   readonly clock: MachineClock;
   /** Feature level of the release that runs here from the next start on. */
   supports: number;
+  /** The value of `supports` with which the process has started. */
+  private startedWith = 0;
   /** The machine's process, while one is running. */
   process: Process | undefined;
   loop: Loop | undefined;
@@ -83,6 +85,7 @@ export class Machine {
     this.loop = loop;
     trace(`${this.member} starts`);
     const { member, backend, supports } = this;
+    this.startedWith = supports;
     world.isStirred = true;
     const links = this.links(loop);
     const onStoreFailure = (cause: unknown): void => this.storeFailed(loop, cause);
@@ -146,8 +149,12 @@ export class Machine {
     if (isOld && this.process?.isUnwell !== false) this.end("kill");
   }
 
-  /** Marks the machine as intact again if it has recovered. */
+  /**
+   * Marks the machine as intact again if it has recovered. Completes an upgrade if the old release
+   * has since been given a replica, because that replica's group may need the new one.
+   */
   look(): void {
+    if (this.startedWith < this.supports && this.process?.isUnwell === true) this.end("kill");
     if (this.process === undefined || this.isRotten || this.isDoomed) return;
     if (!this.process.isUnwell) this.isHurt = false;
   }
