@@ -24,6 +24,8 @@ export interface MoveShard {
   readonly events: LocalEvents;
   /** The shard's own replica; undefined while it may not serve. */
   replica(): MstReplica | undefined;
+  /** True while peers have yet to check the member's time, by which a merge expires entries. */
+  awaitsClock(): boolean;
   bytes(id: string): Uint8Array | undefined;
   /** Merges this state into the stored object. */
   merge(id: string, state: ObjectState): void;
@@ -156,7 +158,7 @@ export class MstMove {
   /** Advances the move by its next step. It must be called periodically. */
   look(): void {
     const replica = this.#shard.replica();
-    if (this.#isClosed || replica === undefined) return;
+    if (this.#isClosed || replica === undefined || this.#shard.awaitsClock()) return;
     if (this.hasGone && this.#isSettled) this.#events.look(this.#move);
     if (this.#move.state === "activated") {
       // Only the source sends events and removes objects; the target has nothing left to do.
@@ -180,6 +182,7 @@ export class MstMove {
 
   /** Handles a message from a replica of the other partition. Throws SHARD_NOT_READY. */
   receive(from: string, message: MstMessage, answer: (payload: Uint8Array) => void): void {
+    if (this.#shard.awaitsClock()) throw refuse("SHARD_NOT_READY", "checking the clock");
     this.look();
     if (this.#group === undefined || !this.#isFilled) {
       throw refuse("SHARD_NOT_READY", "this replica is still reading its objects");

@@ -164,6 +164,7 @@ export class MstShard implements Shard {
       events: this.#objects.events,
       whenDurable,
       replica: () => (this.standing.kind === "ready" ? this.#replica : undefined),
+      awaitsClock: this.#awaitsClock,
       bytes: (id) => this.#objects.bytes(id),
       merge: (id, state) => this.#objects.merge(id, state),
       remove: (id) => this.#objects.accept({ id, state: undefined, stamp: undefined }),
