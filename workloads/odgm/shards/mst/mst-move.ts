@@ -158,7 +158,12 @@ export class MstMove {
   /** Advances the move by its next step. It must be called periodically. */
   look(): void {
     const replica = this.#shard.replica();
-    if (this.#isClosed || replica === undefined || this.#shard.awaitsClock()) return;
+    if (this.#isClosed || replica === undefined) return;
+    if (this.#shard.awaitsClock()) {
+      // The wait for the source begins only when this replica can ask it.
+      if (this.#cutOverMs !== undefined) this.#cutOverMs = this.#shard.time.clock.monotonicMs();
+      return;
+    }
     if (this.hasGone && this.#isSettled) this.#events.look(this.#move);
     if (this.#move.state === "activated") {
       // Only the source sends events and removes objects; the target has nothing left to do.

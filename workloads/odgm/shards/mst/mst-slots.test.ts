@@ -3,6 +3,7 @@ import { expect, it } from "@jest/globals";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 
 import type { MoveShard } from "./mst-move.ts";
+import { HAND_OVER_MS, MstMove } from "./mst-move.ts";
 import { MstSlots } from "./mst-slots.ts";
 
 it("reports gone slots after a move, so that a backup skips their records", () => {
@@ -12,4 +13,24 @@ it("reports gone slots after a move, so that a backup skips their records", () =
   slots.configure({ table, haveMoved: true, moves: [] }, { generation: 2, waits: false });
   expect(slots.ledger.markOf(ODGM_SLOTS.count - 1).kind).toBe("gone");
   expect(slots.ledger.hasGoneSlots).toBe(true);
+});
+
+it("does not count the wait for the clock check as waiting for the source", () => {
+  let atMs = 0;
+  const shard = {
+    time: { clock: { monotonicMs: () => atMs } },
+    replica: () => ({}),
+    awaitsClock: () => true,
+    whenDurable: () => undefined,
+  } as unknown as MoveShard;
+  const send = () => undefined;
+  const wanted = { id: 1, role: "target", state: "cut-over", spans: [], to: 1, send } as const;
+  const move = new MstMove(shard, { ...wanted, others: ["b"] });
+  move.configure({ ...wanted, others: ["b"] }, 2);
+  atMs += HAND_OVER_MS;
+  move.look();
+  expect(move.isOpen(false)).toBe(false);
+  expect(() => move.receive("b", {} as never, send)).toThrow("checking the clock");
+  atMs += HAND_OVER_MS;
+  expect(move.isOpen(false)).toBe(true);
 });
