@@ -18,6 +18,7 @@ type Input = Parameters<RaftNode["step"]>[1];
 class TestReplica implements LeadershipReplica {
   readonly log = silentLogger;
   isLeading = false;
+  isSuspect = false;
   leader: MemberId | undefined = undefined;
   config = makeConfiguration(ALL);
   standing: GroupStanding = "ready";

@@ -30,6 +30,8 @@ export interface LeadershipReplica {
   readonly leader: MemberId | undefined;
   /** The committed configuration as this replica knows it; empty if it knows none. */
   readonly config: Configuration;
+  /** True while this replica recovers what it has lost. */
+  readonly isSuspect: boolean;
   view(): GroupView;
   read(mode: "quorum", done: (outcome: ReadReady) => void): void;
   step(input: Parameters<RaftNode["step"]>[1]): void;
@@ -85,7 +87,9 @@ export class Leadership {
   get takesPart(): boolean {
     if (this.isRemoved) return false;
     const members = membersOf(this.replica.config);
-    return members.length === 0 ? this.isWanted : members.includes(this.host.self);
+    if (members.length > 0) return members.includes(this.host.self);
+    // A replica that has discarded its configuration may be a voter that the group still needs.
+    return this.isWanted || this.replica.isSuspect;
   }
 
   /** True if this member may have missed its own removal: it is unwanted and has no leader. */

@@ -147,6 +147,10 @@ export class Replica implements Group {
     return this.knownLeader;
   }
 
+  get isSuspect(): boolean {
+    return this.raft?.status().suspect === true;
+  }
+
   get takesPart(): boolean {
     return this.leadership.takesPart;
   }

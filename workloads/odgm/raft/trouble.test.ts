@@ -87,3 +87,17 @@ describe("a leader that has to learn everything anew while its group sleeps", ()
     expect(wordOf(leader.state, "k")).toBe("v");
   });
 });
+
+describe("a voter that rebuilds its state while it is no longer wanted", () => {
+  it("stays until the group has removed it, because the group needs its vote", async () => {
+    const { grid, leader, groups } = await three(24);
+    const last = groups[2];
+    assert(last !== undefined, "there are three");
+    grid.isolate(B, true);
+    last.stateDamaged("a value cannot be read");
+    for (const group of groups) group.setWanted({ generation: 2n, members: [A] });
+    expect([last.view().config.voters, last.takesPart]).toEqual([[], true]);
+    await grid.time.until(() => leader.view().reachedGeneration === 2n, "the leader is alone");
+    await grid.time.until(() => !last.takesPart, "it has learned of its removal");
+  });
+});

@@ -73,8 +73,8 @@ export type RefusalReason =
   /** Not all members support entries of this kind yet. */
   | "level"
   /**
-   * A change of members is under way, the leader has not committed anything in its term, or a
-   * voter of the next configuration is suspect.
+   * A change of members is under way, the leader has not committed anything in its term, or the
+   * voters would change while one of the next ones is suspect.
    */
   | "change-pending"
   /** The membership change is invalid in the current configuration. */
