@@ -553,9 +553,9 @@ export class GroupHost implements ReplicaHost<Replica> {
   }
 
   /**
-   * Lets each leaderless replica that is unwanted or still recovering ask its peers whether it was
-   * removed from the group. The question also wakes a quiesced group: a follower that receives it
-   * from its supposed leader starts an election.
+   * Lets each replica that may have missed its removal, or recovers without a leader, ask its peers
+   * whether it was removed from the group. The question also wakes a quiesced group: a follower
+   * that receives it from its supposed leader starts an election.
    */
   private checkRemovals(): void {
     for (const replica of this.replicas.values()) {

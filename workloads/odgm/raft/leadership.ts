@@ -11,7 +11,7 @@ import { isQuorum, membersOf } from "#workloads/core/grid/raft/index.ts";
 
 import type { DiskRoom } from "../storage/disk-guard.ts";
 import type { FailureDetector } from "./failure-detector.ts";
-import type { GroupView, ReadReady, WantedGroup } from "./group.ts";
+import type { GroupStanding, GroupView, ReadReady, WantedGroup } from "./group.ts";
 import { isReached, nextStep } from "./steering.ts";
 
 /** Extra election timeout of a member that is not the leader's preferred successor. */
@@ -32,6 +32,7 @@ export interface LeadershipReplica {
   readonly config: Configuration;
   /** True while this replica recovers what it has lost. */
   readonly isSuspect: boolean;
+  readonly standing: GroupStanding;
   view(): GroupView;
   read(mode: "quorum", done: (outcome: ReadReady) => void): void;
   step(input: Parameters<RaftNode["step"]>[1]): void;
@@ -88,13 +89,21 @@ export class Leadership {
     if (this.isRemoved) return false;
     const members = membersOf(this.replica.config);
     if (members.length > 0) return members.includes(this.host.self);
-    // A replica that has discarded its configuration may be a voter that the group still needs.
-    return this.isWanted || this.replica.isSuspect;
+    // The group may still need the vote of a damaged replica, or it may hold the only copy.
+    return this.isWanted || this.isDamaged;
   }
 
-  /** True if this member may have missed its own removal: it is unwanted and has no leader. */
+  /**
+   * True if this member is unwanted and may have missed its own removal, because it has no leader
+   * or is too damaged to apply the change.
+   */
   get mayBeRemoved(): boolean {
-    return !this.isWanted && this.replica.leader === undefined && this.takesPart;
+    if (this.isWanted) return false;
+    return (this.replica.leader === undefined || this.isDamaged) && this.takesPart;
+  }
+
+  private get isDamaged(): boolean {
+    return this.replica.isSuspect || this.replica.standing === "failed";
   }
 
   /**
@@ -115,7 +124,7 @@ export class Leadership {
   answerRemovalCheck(member: MemberId, done: (isRemoved: boolean) => void): void {
     const { replica } = this;
     if (!replica.isLeading) {
-      // Only a leaderless member asks. If it is the supposed leader, the group needs an election.
+      // A leader never asks. If the supposed leader does, the group needs an election.
       if (replica.leader === member) replica.step({ kind: "campaign" });
       done(false);
       return;

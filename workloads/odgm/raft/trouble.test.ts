@@ -100,4 +100,34 @@ describe("a voter that rebuilds its state while it is no longer wanted", () => {
     await grid.time.until(() => leader.view().reachedGeneration === 2n, "the leader is alone");
     await grid.time.until(() => !last.takesPart, "it has learned of its removal");
   });
+
+  it.each([0, 15, 60, 110, 210, 400])("leaves if it is removed after %d ms", async (delayMs) => {
+    const { grid, leader, groups } = await three(delayMs + 1);
+    const last = groups[2];
+    assert(last !== undefined, "there are three");
+    last.stateDamaged("a value cannot be read");
+    await grid.time.pass(delayMs);
+    for (const group of groups) group.setWanted({ generation: 2n, members: [A, B] });
+    await grid.time.until(() => !last.takesPart, "it has learned of its removal");
+    expect(leader.view().config.voters).toEqual([A, B]);
+  });
+});
+
+describe("a failed replica that is no longer wanted", () => {
+  it("keeps the only copy until a leader has confirmed its removal", async () => {
+    const grid = new TestGrid(seededRng(25));
+    const found = (id: MemberId): Group => {
+      const wanted = { generation: 1n, members: [id] };
+      const { host } = grid.start(id);
+      return host.open({ group: GROUP, name: id, machine: new Words(), wanted, founders: [id] });
+    };
+    const only = found(A);
+    await grid.time.until(() => only.isLeading, "it leads");
+    only.stateDamaged("a value cannot be read");
+    only.setWanted({ generation: 2n, members: [B] });
+    await grid.time.pass(10_000);
+    expect([only.standing, only.takesPart]).toEqual(["failed", true]);
+    found(B);
+    await grid.time.until(() => !only.takesPart, "the new group has confirmed its removal");
+  });
 });
