@@ -11,6 +11,7 @@ import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import { systemKey } from "#workloads/core/grid/store/index.ts";
 
+import { META_GROUP } from "../raft/group.ts";
 import { TestGrid } from "../raft/testing/grid.ts";
 import { MetaGroup } from "./meta-group.ts";
 import type { ProposeOutcome } from "./meta-log.ts";
@@ -236,6 +237,24 @@ describe("a group of three voters", () => {
     await village.grid.time.until(knows, "d learns of generation 3");
     const { status } = village.of(village.leader() ?? B);
     expect([...(status?.voters ?? [])].sort()).toEqual([B, C, D]);
+  });
+
+  it("keeps a rebuilding voter until the group has removed it", async () => {
+    const village = await three();
+    village.kill(B);
+    await village.grid.time.pass(3_000);
+    expect((await village.propose(A, 2n, spec([A, B, C], [A]))).kind).toBe("committed");
+    const { committed } = village.of(A);
+    const host = village.grid.members.get(C)?.host;
+    assert(committed !== undefined && host !== undefined, "the generation is committed");
+    const replica = host.group(META_GROUP);
+    assert(replica !== undefined, "the last voter has a replica");
+    replica.stateDamaged("a value cannot be read");
+    for (const id of [A, C]) await village.ends(village.of(id).serve(committed));
+    expect(await village.reached(3n)).toBe(A);
+    await village.grid.time.until(() => !replica.takesPart, "it has learned of its removal");
+    await village.ends(village.of(C).serve(committed));
+    expect(host.holds(META_GROUP)).toBe(false);
   });
 
   it("removes voters that are no longer named, and serves on without them", async () => {

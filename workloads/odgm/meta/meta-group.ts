@@ -91,6 +91,7 @@ export class MetaGroup implements MetaLog {
       // The group that names this member again may be a new one, which `adopt` has founded.
       await this.#leaveIfOut();
       this.#served = spec;
+      this.#updateWanted();
       if (this.#group === undefined && votersOf(spec).includes(this.#options.host.self)) {
         await this.#mark(false);
         this.#open(false);
@@ -206,16 +207,20 @@ export class MetaGroup implements MetaLog {
     this.#changed();
   }
 
-  /** The wanted voters are those of the newest generation that is known here. */
   #changed(): void {
+    this.#updateWanted();
+    this.#wake();
+    this.#options.onChange();
+  }
+
+  /** The wanted voters are those of the newest generation that is known here. */
+  #updateWanted(): void {
     const newest = this.#newest();
     const members = newest === undefined ? [] : votersOf(newest);
     // Until a generation names voters, the group keeps its current members.
     if (newest !== undefined && members.length > 0) {
       this.#group?.setWanted(wantedGroupOf(newest, members));
     }
-    this.#wake();
-    this.#options.onChange();
   }
 
   #newest(): CollectionSpec | undefined {
@@ -230,9 +235,7 @@ export class MetaGroup implements MetaLog {
     const { self } = this.#options.host;
     const newest = this.#newest();
     if (newest === undefined || votersOf(newest).includes(self)) return false;
-    if (this.#group?.takesPart !== true) return true;
-    const { config } = this.#group.view();
-    return ![...config.voters, ...config.outgoing, ...config.learners].includes(self);
+    return this.#group?.takesPart !== true;
   }
 
   /** Deletes a replica that its group has removed, so that its log never meets another group. */
