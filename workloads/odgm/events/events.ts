@@ -34,7 +34,7 @@ export interface EventHost {
   readonly time: Time;
   readonly log: Logger;
   readonly observerOf: (collection: string) => EventObserver;
-  /** While this is true for a class, its events wait and use up no attempts. */
+  /** While this is true for a class, its timers and events wait, and use up no attempts. */
   readonly isHeld?: ((cls: string) => boolean) | undefined;
 }
 
@@ -158,6 +158,7 @@ export class Events {
     // otherwise each timer would fire once per replica.
     const mayFireTimers = spec.shardType !== "Mst" || collection.isPrimaryOf(0);
     if (!events.isDeliverer || !mayFireTimers) return;
+    if (this.#host.isHeld?.(collection.name) === true) return;
     const timers = this.#classTimers.get(shard) ?? new ClassTimers(events);
     this.#classTimers.set(shard, timers);
     const { time, defaults } = this.#host;
