@@ -1,5 +1,5 @@
 // Replicas of an Mst partition after a wrong clock has been corrected.
-import { expect, it } from "@jest/globals";
+import { expect, it, jest } from "@jest/globals";
 
 import { timeOfMs } from "#workloads/core/grid/merge/index.ts";
 import { memoryEngine } from "#workloads/platform/kv/testing/memory-engine.ts";
@@ -8,6 +8,7 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import type { Timers } from "../../base/timers.ts";
 import { Committer } from "../../storage/committer.ts";
+import { MstRemains } from "./mst-remains.ts";
 import { MstShard } from "./mst-shard.ts";
 import type { ReplicaGroup } from "./replica-group.ts";
 
@@ -27,6 +28,7 @@ const SETTINGS = {
 class Replicas {
   readonly time = new VirtualTimers();
   readonly shards = new Map<string, MstShard>();
+  readonly stores = new Map<string, Awaited<ReturnType<typeof memoryEngine>>>();
   awaitsClock = false;
   isCut = true;
   errorsMs: Readonly<Record<string, number>> = {};
@@ -67,9 +69,19 @@ class Replicas {
     return objects.map((object) => object?.entries.map(({ key }) => key).join());
   }
 
-  private async open(node: string, members: readonly string[]): Promise<void> {
+  /** Stops the replica and starts it again on the same store. */
+  async restart(node: string, { isDamaged = false } = {}): Promise<MstShard> {
+    this.shards.get(node)?.close();
+    await this.time.pass(100);
+    const shard = await this.open(node, [...this.shards.keys()], isDamaged);
+    await this.time.pass(100);
+    return shard;
+  }
+
+  private async open(node: string, members: readonly string[], isDamaged = false) {
     const { time } = this;
-    const store = await memoryEngine(time);
+    const store = this.stores.get(node) ?? (await memoryEngine(time));
+    this.stores.set(node, store);
     const observer = { committed: () => undefined };
     const committer = new Committer(store, { observer, log: silentLogger, timers: time });
     const send: ReplicaGroup["send"] = (to, payload, answered) =>
@@ -89,8 +101,10 @@ class Replicas {
       group: { generation: 1n, founded: 1n, since: 0n, members, retiring: [], retired: [], send },
       time: { clock: { nowMs, monotonicMs: time.monotonicMs }, timers: timersOf(time) },
       awaitsClock: () => this.awaitsClock,
+      isDamaged: () => isDamaged,
     });
     this.shards.set(node, shard);
+    return shard;
   }
 }
 
@@ -148,4 +162,28 @@ it("a clock that awaits its check leaves no stamps in the future", async () => {
   await replicas.write("a", "1", DAY_MS);
   const version = replicas.shards.get("a")?.get("o")?.version;
   expect(version).toBeLessThan(timeOfMs(EPOCH_MS + DAY_MS));
+});
+
+it("set-aside data is not restored by a clock that awaits its check", async () => {
+  const replicas = await new Replicas().start({ a: 0, b: 0 });
+  await replicas.write("a", "1", DAY_MS / 2);
+  replicas.errorsMs = { b: DAY_MS };
+  await replicas.time.pass(SYNC_MS);
+  await replicas.write("b", "2", DAY_MS / 2);
+  // The damaged replica completes its resync, and stops before it restores anything.
+  const restore = jest.spyOn(MstRemains.prototype, "joined").mockReturnValue();
+  await replicas.restart("a", { isDamaged: true });
+  await replicas.correct();
+  replicas.isCut = true;
+  replicas.shards.get("a")?.close();
+  await replicas.time.pass(100);
+  restore.mockRestore();
+
+  replicas.errorsMs = { a: DAY_MS };
+  replicas.awaitsClock = true;
+  const shard = await replicas.restart("a");
+  shard.events.run({ kind: "timer", name: "t", dueMs: EPOCH_MS, target: undefined }, () => {});
+  await replicas.time.pass(SYNC_MS);
+  await replicas.correct();
+  expect([shard.standing.kind, replicas.keys]).toEqual(["ready", ["1,2", "1,2"]]);
 });

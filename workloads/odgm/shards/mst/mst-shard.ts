@@ -116,7 +116,10 @@ export class MstShard implements Shard {
     const { number, store, committer } = options;
     this.#pulling = new MstPulling(this.#time.timers, {
       isReady: () => this.#isLoaded && !this.#awaitsClock(),
-      tick: () => this.#run(this.#replica.tick(nowOf(this.#time))),
+      tick: () => {
+        this.#run(this.#replica.tick(nowOf(this.#time)));
+        this.#restore();
+      },
       pull: () => this.#pullAll(),
     });
     this.#objects = new MstObjects({
@@ -511,10 +514,15 @@ export class MstShard implements Shard {
     this.#replica.clock.reserved(counters.highWater);
     if (this.#isLoaded) {
       this.#replica.persisted(counters.mark);
-      if (counters.mark.joined) this.#remains.joined();
+      this.#restore();
     }
     for (const waiting of this.#waiting.splice(0)) waiting();
     if (hasLocalWrites) this.#pullSoon();
+  }
+
+  /** Restores set-aside data after the resync. It needs a checked clock, as every merge does. */
+  #restore(): void {
+    if (this.#replica.mark.joined && !this.#awaitsClock()) this.#remains.joined();
   }
 
   #makeReplica(counters: MstCounters): MstReplica {
