@@ -158,8 +158,8 @@ export class MstMove {
   /** Advances the move by its next step. It must be called periodically. */
   look(): void {
     const replica = this.#shard.replica();
-    if (this.#isClosed || replica === undefined) return;
-    if (this.#shard.awaitsClock()) {
+    if (this.#isClosed) return;
+    if (replica === undefined || this.#shard.awaitsClock()) {
       // The wait for the source begins only when this replica can ask it.
       if (this.#cutOverMs !== undefined) this.#cutOverMs = this.#shard.time.clock.monotonicMs();
       return;

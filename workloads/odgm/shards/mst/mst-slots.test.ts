@@ -15,12 +15,15 @@ it("reports gone slots after a move, so that a backup skips their records", () =
   expect(slots.ledger.hasGoneSlots).toBe(true);
 });
 
-it("does not count the wait for the clock check as waiting for the source", () => {
+it.each([
+  { what: "the clock check", replica: {}, awaitsClock: true, refusal: "checking the clock" },
+  { what: "loading", replica: undefined, awaitsClock: false, refusal: "still reading" },
+])("does not count $what as waiting for the source", ({ replica, awaitsClock, refusal }) => {
   let atMs = 0;
   const shard = {
     time: { clock: { monotonicMs: () => atMs } },
-    replica: () => ({}),
-    awaitsClock: () => true,
+    replica: () => replica,
+    awaitsClock: () => awaitsClock,
     whenDurable: () => undefined,
   } as unknown as MoveShard;
   const send = () => undefined;
@@ -30,7 +33,7 @@ it("does not count the wait for the clock check as waiting for the source", () =
   atMs += HAND_OVER_MS;
   move.look();
   expect(move.isOpen(false)).toBe(false);
-  expect(() => move.receive("b", {} as never, send)).toThrow("checking the clock");
+  expect(() => move.receive("b", {} as never, send)).toThrow(refusal);
   atMs += HAND_OVER_MS;
   expect(move.isOpen(false)).toBe(true);
 });
