@@ -4,7 +4,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import type { Time } from "../../base/timers.ts";
-import type { ReadWish } from "../shard.ts";
+import type { ReadWish, Standing } from "../shard.ts";
 
 /** The longest time that a read waits for writes of other replicas. */
 const WAIT_MS = 500;
@@ -19,6 +19,7 @@ interface Missing {
 export class MstReads {
   readonly #partition: number;
   readonly #replica: () => MstReplica;
+  readonly #standing: () => Standing;
   readonly #hasGone: (replica: string) => boolean;
   readonly #isOwed: () => boolean;
   readonly #pullSoon: () => void;
@@ -33,6 +34,7 @@ export class MstReads {
   constructor(options: {
     readonly partition: number;
     readonly replica: () => MstReplica;
+    readonly standing: () => Standing;
     readonly hasGone: (replica: string) => boolean;
     readonly isOwed: () => boolean;
     readonly pullSoon: () => void;
@@ -40,6 +42,7 @@ export class MstReads {
   }) {
     this.#partition = options.partition;
     this.#replica = options.replica;
+    this.#standing = options.standing;
     this.#hasGone = options.hasGone;
     this.#isOwed = options.isOwed;
     this.#pullSoon = options.pullSoon;
@@ -75,6 +78,12 @@ export class MstReads {
   }
 
   #missingFor(wish: ReadWish): Missing | undefined {
+    // Checked at each look, because the replica can be emptied while a read waits.
+    const standing = this.#standing();
+    if (standing.kind === "starting") {
+      const text = `partition ${this.#partition}: ${standing.message}`;
+      return { failure: refuse("SHARD_NOT_READY", text), mayCome: false };
+    }
     for (const { incarnation, index } of wish.marks) {
       const known = this.#replica().hasFrom(incarnation, index);
       const has = known ?? (this.#hasGone(incarnation) || undefined);

@@ -108,6 +108,7 @@ export class MstShard implements Shard {
     this.#reads = new MstReads({
       partition: options.partition,
       replica: () => this.#replica,
+      standing: () => this.standing,
       hasGone: (name) => this.#group.retired.includes(name),
       isOwed: () => this.places.isOwed,
       pullSoon: () => this.#pullSoon(),
@@ -242,11 +243,6 @@ export class MstShard implements Shard {
   }
 
   whenReadable(wish: ReadWish, done: (failure: GrpcFailure | undefined) => void): void {
-    const { standing } = this;
-    if (standing.kind === "starting") {
-      done(refuse("SHARD_NOT_READY", `partition ${this.partition}: ${standing.message}`));
-      return;
-    }
     if (wish.strong && this.#others().length > 0) {
       done(refuse("UNSUPPORTED", "Strong reads over several replicas need a Raft partition"));
       return;
