@@ -292,6 +292,20 @@ describe("a collection whose site 0 is gone", () => {
     await village.bring(B, 7n, { ...served, options: { note: "next" } });
   });
 
+  it("is adopted by a damaged former voter whose removal no leader can confirm", async () => {
+    const village = await three();
+    village.grid.isolate(B, true);
+    village.grid.members.get(B)?.host.group(META_GROUP)?.stateDamaged("a value cannot be read");
+    await village.bring(A, 2n, spec([A, B, C], [A]));
+    await village.reached(3n);
+    village.kill(A);
+    village.grid.isolate(B, false);
+    expect(village.of(B).status).toBeUndefined();
+    const served = { ...ofSite("record of site 0"), generation: 3n };
+    const outcome = await village.ends(village.of(B).adopt(served));
+    expect(outcome).toEqual({ kind: "committed", generation: 3n });
+  });
+
   it.each([
     ["its only member", [B]],
     ["beside another former voter", [B, C, D]],

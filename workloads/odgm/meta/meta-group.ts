@@ -88,15 +88,17 @@ export class MetaGroup implements MetaLog {
   /** Notes that this member now serves `spec`, and joins the group if that names it as a voter. */
   serve(spec: CollectionSpec): Promise<void> {
     return this.#moves.run(async () => {
+      const isVoter = votersOf(spec).includes(this.#options.host.self);
       // The group that names this member again may be a new one, which `adopt` has founded.
-      await this.#leaveIfOut();
+      if (isVoter) await this.#leaveIfOut();
       this.#served = spec;
       this.#updateWanted();
-      if (this.#group === undefined && votersOf(spec).includes(this.#options.host.self)) {
+      if (this.#group === undefined && isVoter) {
         await this.#mark(false);
         this.#open(false);
       }
-      await this.#leaveIfOut();
+      // A damaged replica stays until it is removed, because the group may need its vote.
+      if (this.#group?.takesPart !== true) await this.#leaveIfOut();
     });
   }
 
@@ -230,12 +232,17 @@ export class MetaGroup implements MetaLog {
     return served.generation > committed.generation ? served : committed;
   }
 
-  /** Whether the group has removed this member or never had it, so its state may be stale. */
+  /**
+   * Whether neither the newest generation nor the replica's configuration names this member. Its
+   * state may then be stale, so it reports none and does not stand in the way of an adoption.
+   */
   get #isOut(): boolean {
     const { self } = this.#options.host;
     const newest = this.#newest();
     if (newest === undefined || votersOf(newest).includes(self)) return false;
-    return this.#group?.takesPart !== true;
+    if (this.#group?.takesPart !== true) return true;
+    const { config } = this.#group.view();
+    return ![...config.voters, ...config.outgoing, ...config.learners].includes(self);
   }
 
   /** Deletes a replica that its group has removed, so that its log never meets another group. */
