@@ -2,7 +2,7 @@ import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
-import type { MemberId } from "#workloads/core/grid/raft/index.ts";
+import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { systemClock, systemRng } from "#workloads/platform/clock/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
@@ -61,3 +61,27 @@ it.each(["Basic", "Raft"])(
     expect(new Set(histories).size).toBe(3);
   },
 );
+
+it("a failed replica of a reassigned partition keeps its data, and calls pass it by", async () => {
+  const host = await hostOf();
+  const specOf = (generation: bigint, holder: bigint) =>
+    create(CollectionSpecSchema, {
+      collection: "shop.A",
+      generation,
+      shardType: "Raft",
+      members: [
+        { id: 1n, ordinal: 0, incarnation: SELF },
+        { id: 2n, ordinal: 1, incarnation: "other" },
+      ],
+      partitions: [{ members: [holder], founders: [SELF] }],
+    });
+  const served = new ServedCollection(host, 0, specOf(1n, 1n));
+  await host.committer.drain();
+  host.groups.group(0 as GroupId)?.stateDamaged("a value cannot be read");
+  served.apply(specOf(2n, 2n));
+  const found = [served.ownerOf(0).kind, host.groups.holds(0 as GroupId)];
+  served.close();
+  host.groups.close();
+  await host.committer.drain();
+  expect(found).toEqual(["remote", true]);
+});

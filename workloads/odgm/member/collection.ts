@@ -398,7 +398,8 @@ export class ServedCollection {
 
   /**
    * A local replica that the generation no longer names stays until its group has removed it,
-   * because it may be the leader that performs the membership change.
+   * because it may be the leader that performs the membership change. If it has failed, it stays
+   * too but is not returned, so that calls go to the other members.
    */
   #raftShardFor(partition: number, isHere: boolean): RaftShard | undefined {
     const { groups, incarnation, hasher, ordinal, feedBytes } = this.#host;
@@ -407,7 +408,8 @@ export class ServedCollection {
     const settings = raftSettings(this.#spec, partition, self);
     if (known !== undefined) {
       known.configure(settings);
-      if (isHere || known.takesPart) return known;
+      if (isHere) return known;
+      if (known.takesPart) return known.hasFailed ? undefined : known;
       this.#raftShards.delete(partition);
       this.#shards.delete(partition);
       known.remove();
@@ -427,15 +429,13 @@ export class ServedCollection {
     });
     this.#raftShards.set(partition, shard);
     this.#shards.set(partition, shard);
-    return shard;
+    return isHere || !shard.hasFailed ? shard : undefined;
   }
 
   #raftChanged(partition: number): void {
-    const owner = this.#owners[partition];
     const shard = this.#raftShards.get(partition);
-    // The partition was reassigned, and its group has now removed this member.
-    const isOver = owner?.kind === "local" && shard?.takesPart === false;
-    if (isOver) {
+    // If the partition was reassigned, a replica that was removed or has failed stops serving it.
+    if (shard !== undefined && (!shard.takesPart || shard.hasFailed)) {
       // Defer the change, because this runs inside the group's own notification.
       setImmediate(() => {
         this.#owners = this.#owners.with(partition, this.#ownerFor(partition));

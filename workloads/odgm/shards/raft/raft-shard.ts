@@ -285,6 +285,10 @@ export class RaftShard implements Shard {
     return this.group.takesPart;
   }
 
+  get hasFailed(): boolean {
+    return this.group.standing === "failed";
+  }
+
   /** The replica, for status and metrics. */
   view(): GroupView {
     return this.group.view();
