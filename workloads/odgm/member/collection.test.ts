@@ -1,3 +1,5 @@
+import { setImmediate } from "node:timers/promises";
+
 import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
@@ -10,6 +12,7 @@ import { silentLogger } from "#workloads/platform/index.ts";
 import { nodeTimers } from "../base/timers.ts";
 import { OdgmMetrics } from "../process/metrics.ts";
 import { GroupHost } from "../raft/host.ts";
+import type { Replica } from "../raft/replica.ts";
 import { countedStore } from "../shards/testing/row-beds.ts";
 import type { CollectionHost } from "./collection.ts";
 import { ServedCollection } from "./collection.ts";
@@ -62,8 +65,10 @@ it.each(["Basic", "Raft"])(
   },
 );
 
-it("a failed replica of a reassigned partition keeps its data, and calls pass it by", async () => {
-  const host = await hostOf();
+const GROUP = 0 as GroupId;
+
+/** A class whose only replica fails here, and whose partition is then given to another member. */
+async function reassignedAfterFailure(host: CollectionHost): Promise<ServedCollection> {
   const specOf = (generation: bigint, holder: bigint) =>
     create(CollectionSpecSchema, {
       collection: "shop.A",
@@ -77,11 +82,34 @@ it("a failed replica of a reassigned partition keeps its data, and calls pass it
     });
   const served = new ServedCollection(host, 0, specOf(1n, 1n));
   await host.committer.drain();
-  host.groups.group(0 as GroupId)?.stateDamaged("a value cannot be read");
+  host.groups.group(GROUP)?.stateDamaged("a value cannot be read");
   served.apply(specOf(2n, 2n));
-  const found = [served.ownerOf(0).kind, host.groups.holds(0 as GroupId)];
+  return served;
+}
+
+it("a failed replica of a reassigned partition keeps its data, and calls are forwarded", async () => {
+  const host = await hostOf();
+  const served = await reassignedAfterFailure(host);
+  const found = [served.ownerOf(0).kind, host.groups.holds(GROUP)];
   served.close();
   host.groups.close();
   await host.committer.drain();
   expect(found).toEqual(["remote", true]);
+});
+
+it.each([
+  { isClosed: false, isHeld: false },
+  { isClosed: true, isHeld: true },
+])("no replica is open after a confirmed removal: %j", async ({ isClosed, isHeld }) => {
+  const host = await hostOf();
+  const served = await reassignedAfterFailure(host);
+  (host.groups.group(GROUP) as Replica).markRemoved();
+  if (isClosed) served.close();
+  await setImmediate();
+  await host.committer.drain();
+  const found = [host.groups.group(GROUP) !== undefined, host.groups.holds(GROUP)];
+  served.close();
+  host.groups.close();
+  await host.committer.drain();
+  expect(found).toEqual([false, isHeld]);
 });

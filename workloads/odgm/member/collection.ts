@@ -96,6 +96,7 @@ export class ServedCollection {
   readonly #conversions: Conversions;
   #spec: CollectionSpec;
   #digest: string;
+  #isClosed = false;
   #owners: readonly Owner[] = [];
   #slots: SlotTable | undefined;
   /** The target partition of each slot that is moving. */
@@ -191,6 +192,7 @@ export class ServedCollection {
 
   /** Stops the collection's background work. */
   close(): void {
+    this.#isClosed = true;
     this.#mstShards.close();
     this.#conversions.close();
     for (const shard of this.#shards.values()) shard.close();
@@ -438,6 +440,7 @@ export class ServedCollection {
     if (shard !== undefined && (!shard.takesPart || shard.hasFailed)) {
       // Defer the change, because this runs inside the group's own notification.
       setImmediate(() => {
+        if (this.#isClosed) return;
         this.#owners = this.#owners.with(partition, this.#ownerFor(partition));
         this.#host.onChange();
       });

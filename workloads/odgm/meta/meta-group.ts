@@ -97,7 +97,7 @@ export class MetaGroup implements MetaLog {
         await this.#mark(false);
         this.#open(false);
       }
-      // A damaged replica stays until it is removed, because the group may need its vote.
+      // An unwanted, damaged replica stays until its removal, because the group may need its vote.
       if (this.#group?.takesPart !== true) await this.#leaveIfOut();
     });
   }
