@@ -67,19 +67,22 @@ it.each(["Basic", "Raft"])(
 
 const GROUP = 0 as GroupId;
 
+/** A generation in which the member with the id `holder` has the only replica. */
+function specOf(generation: bigint, holder: bigint) {
+  return create(CollectionSpecSchema, {
+    collection: "shop.A",
+    generation,
+    shardType: "Raft",
+    members: [
+      { id: 1n, ordinal: 0, incarnation: SELF },
+      { id: 2n, ordinal: 1, incarnation: "other" },
+    ],
+    partitions: [{ members: [holder], founders: [SELF] }],
+  });
+}
+
 /** A class whose only replica fails here, and whose partition is then given to another member. */
 async function reassignedAfterFailure(host: CollectionHost): Promise<ServedCollection> {
-  const specOf = (generation: bigint, holder: bigint) =>
-    create(CollectionSpecSchema, {
-      collection: "shop.A",
-      generation,
-      shardType: "Raft",
-      members: [
-        { id: 1n, ordinal: 0, incarnation: SELF },
-        { id: 2n, ordinal: 1, incarnation: "other" },
-      ],
-      partitions: [{ members: [holder], founders: [SELF] }],
-    });
   const served = new ServedCollection(host, 0, specOf(1n, 1n));
   await host.committer.drain();
   host.groups.group(GROUP)?.stateDamaged("a value cannot be read");
@@ -95,6 +98,20 @@ it("a failed replica of a reassigned partition keeps its data, and calls are for
   host.groups.close();
   await host.committer.drain();
   expect(found).toEqual(["remote", true]);
+});
+
+it("calls are forwarded past a replica of a reassigned partition that fails to open", async () => {
+  const host = await hostOf();
+  const first = new ServedCollection(host, 0, specOf(1n, 1n));
+  await host.committer.drain();
+  first.close();
+  host.groups.damage = "the store has lost writes";
+  const served = new ServedCollection(host, 0, specOf(2n, 2n));
+  const found = [served.ownerOf(0).kind, host.groups.group(GROUP)?.standing];
+  served.close();
+  host.groups.close();
+  await host.committer.drain();
+  expect(found).toEqual(["remote", "failed"]);
 });
 
 it.each([

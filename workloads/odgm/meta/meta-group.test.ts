@@ -257,6 +257,22 @@ describe("a group of three voters", () => {
     expect(host.holds(META_GROUP)).toBe(false);
   });
 
+  it("deletes the replica of a voter that was cut off during its removal", async () => {
+    const village = await three();
+    const host = village.grid.members.get(C)?.host;
+    village.grid.isolate(C, true);
+    await village.grid.time.pass(10_000);
+    await village.bring(A, 2n, spec([A, B, C], [A]));
+    await village.reached(3n);
+    const { committed } = village.of(A);
+    assert(committed !== undefined && host !== undefined, "the generation is committed");
+    expect(host.holds(META_GROUP)).toBe(true);
+    village.grid.isolate(C, false);
+    await village.grid.time.until(() => village.of(C).status === undefined, "it knows it is out");
+    await village.ends(village.of(C).serve(committed));
+    expect(host.holds(META_GROUP)).toBe(false);
+  });
+
   it("removes voters that are no longer named, and serves on without them", async () => {
     const village = await three();
     await village.bring(A, 2n, spec([A, B, C], [A]));

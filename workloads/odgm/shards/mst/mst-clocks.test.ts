@@ -184,6 +184,13 @@ it("set-aside data is not restored by a clock that awaits its check", async () =
   const shard = await replicas.restart("a");
   shard.events.run({ kind: "timer", name: "t", dueMs: EPOCH_MS, target: undefined }, () => {});
   await replicas.time.pass(SYNC_MS);
+  expect(shard.standing.kind).toBe("starting");
+
+  // The restore follows the check, even while the replica is cut off.
+  replicas.errorsMs = {};
+  replicas.awaitsClock = false;
+  await replicas.time.pass(2 * SYNC_MS);
+  expect(shard.standing.kind).toBe("ready");
   await replicas.correct();
-  expect([shard.standing.kind, replicas.keys]).toEqual(["ready", ["1,2", "1,2"]]);
+  expect(replicas.keys).toEqual(["1,2", "1,2"]);
 });

@@ -25,13 +25,19 @@ function group(generation: bigint, since: bigint): ReplicaGroup {
   return { generation, founded: 1n, since, members: ["a", "b"], ...rest };
 }
 
-it("serves nothing before it has heard the others, and keeps what it had until then", async () => {
+/** The replica "a" of the first generation, on an empty store. */
+async function openShard() {
   const timers = new VirtualTimers();
   const store = await memoryEngine(timers);
   const observer = { committed: () => undefined };
   const committer = new Committer(store, { observer, log: silentLogger });
   const parts = { partition: 0, number: 1, node: "a", store, committer, log: silentLogger };
   const shard = new MstShard({ ...parts, settings: SETTINGS, group: group(1n, 0n) });
+  return { timers, store, committer, shard };
+}
+
+it("serves nothing before it has heard the others, and keeps what it had until then", async () => {
+  const { timers, store, committer, shard } = await openShard();
   const sets = [{ key: "k", value: new Uint8Array(1) }];
   const write = { kind: "mutate" as const, id: "o", sets, deletes: [], create: true };
   const outcome = () =>
@@ -62,5 +68,17 @@ it("serves nothing before it has heard the others, and keeps what it had until t
     mayDeliver: () => true,
   });
   expect(objects.aside.map(({ id }) => id)).toEqual(["o"]);
+  shard.close();
+});
+
+it("refuses a waiting read instead of answering it from the emptied store", async () => {
+  const { shard } = await openShard();
+  const marks = [{ incarnation: "b", index: 1 }];
+  const refusal = new Promise((resolve) => {
+    shard.whenReadable({ strong: false, boundMs: undefined, marks, waitMs: 100 }, resolve);
+  });
+  // The read no longer waits for "b" once that has retired, because the others have its writes.
+  shard.configure(SETTINGS, { ...group(4n, 4n), members: ["a", "c"], retired: ["b"] });
+  expect(await refusal).toMatchObject({ code: "SHARD_NOT_READY" });
   shard.close();
 });
