@@ -132,6 +132,18 @@ describe("calls", () => {
     expect(await slow).toMatchObject({ code: "KUBE_TRANSPORT", aborted: true });
     expect(server.readAll(KINDS.ConfigMap)).toEqual([]);
   });
+
+  it.each(["delay", "late-answer"] as const)("end when aborted during a %s", async (kind) => {
+    const { world, client, server } = setUp();
+    server.intercept = () => ({ kind, until: new Promise(() => undefined) });
+    const stop = new AbortController();
+    let failure: unknown;
+    client.list(KINDS.ConfigMap, { signal: stop.signal }).catch((cause) => (failure = cause));
+    await world.clock.advance(1_000);
+    stop.abort();
+    await world.clock.advance(0);
+    expect(failure).toMatchObject({ code: "KUBE_TRANSPORT", aborted: true });
+  });
 });
 
 describe("LineDecoder", () => {

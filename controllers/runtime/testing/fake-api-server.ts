@@ -134,7 +134,7 @@ export class FakeApiServer implements Transport {
     const response = this.#logged(request, this.#answer(request));
     this.answered(request, response.status, before, response.body);
     if (fault?.kind === "lost-answer") throw new TransportError("connection reset");
-    if (fault?.kind === "late-answer") await fault.until;
+    if (fault?.kind === "late-answer") await unlessAborted(fault.until, request.signal);
     return response;
   }
 
@@ -311,7 +311,7 @@ export class FakeApiServer implements Transport {
   async #fault(request: ApiRequest, isWatch: boolean): Promise<Fault | undefined> {
     const fault = this.intercept(request, isWatch);
     if (fault?.kind !== "delay") return fault;
-    await fault.until;
+    await unlessAborted(fault.until, request.signal);
     return undefined;
   }
 
@@ -525,6 +525,16 @@ function answerOf(fault: Fault & { readonly kind: "answer" }): Answer {
 
 function retryAfterOf(fault: Fault | undefined): number | undefined {
   return fault?.kind === "answer" ? fault.retryAfterMs : undefined;
+}
+
+/** Waits for `until`, but fails as soon as the signal aborts, as the real transport does. */
+function unlessAborted(until: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(new TransportError("aborted", { aborted: true }));
+    if (signal?.aborted === true) abort();
+    signal?.addEventListener("abort", abort, { once: true });
+    until.finally(() => signal?.removeEventListener("abort", abort)).then(resolve, reject);
+  });
 }
 
 function inNamespace(stored: Stored, namespace: string): boolean {
