@@ -2,6 +2,7 @@
 // remembered. A suite is a static check, a range of seeds, a set of mutants or a test file.
 import { E2E_SUITES, GUARDING_DATA, SHORT_E2E, systemOf, type E2eSuite } from "./e2e-suites.ts";
 import { simulationSuites } from "./simulations.ts";
+import { STATIC_CHECKS } from "./static-checks.ts";
 import type { Command, Suite } from "./suite.ts";
 import { isWithin } from "./tree.ts";
 
@@ -24,10 +25,6 @@ const FILE_STEPS = [
   { step: "integration", files: /^test\/(integration|guides)\//, seconds: 15 },
 ] as const;
 
-const PRETTIER = [
-  ...["node_modules/prettier/bin/prettier.cjs", "--check", "--log-level", "warn", "."],
-  ...["--cache", "--cache-strategy", "content", "--cache-location", ".build/cache/prettier"],
-];
 const MUTANT_LISTS = ["volume", "odgm", "calls", "operators"];
 
 /** This integration test takes minutes, so it runs among the long e2e suites. */
@@ -52,11 +49,7 @@ export function listSuites(files: readonly string[], firstNewSeed: number): read
     .filter((file) => file.startsWith("test/e2e/") && !declared.includes(file))
     .map((file) => ({ name: nameOf(file).slice("e2e/".length), minutes: 5, about: [] }));
   return [
-    always("format", 60, node(...PRETTIER)),
-    always("lint", 240, node("node_modules/eslint/bin/eslint.js", "--max-warnings", "0", ".")),
-    always("types", 80, node("node_modules/typescript/bin/tsc", "-b")),
-    always("tidy", 20, node("hack/tidy/main.ts")),
-    always("gen", 10, node("hack/gen/main.ts", "--check")),
+    ...STATIC_CHECKS.map(({ step, seconds, args }) => always(step, seconds, node(...args))),
     always("unit", 180, { kind: "jest", project: "unit" }),
     ...simulationSuites(firstNewSeed),
     always("simulation", 60, { kind: "jest", project: "simulation" }),
