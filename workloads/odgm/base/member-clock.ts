@@ -1,6 +1,19 @@
 // The time by which a member stamps, expires and schedules stored data (docs/design/time.md).
-// It equals the system clock until that clock steps or disagrees with the other members. It then
-// runs on the monotonic clock, from the last good time or from the time of the other members.
+//
+// The system clock is not good enough for that. If it jumps a day ahead, the member deletes every
+// object whose time to live ends within that day, and correcting the clock does not bring them
+// back. The monotonic clock never jumps, but it has no date, and it stops while the machine is
+// suspended. Asking one peer does not settle the matter either, because the peer's clock may be the
+// wrong one.
+//
+// So this clock equals the system clock only until that clock steps or disagrees with the other
+// members. It then runs on the monotonic clock, from the last good time or from the time of a
+// majority. Without a majority it prefers a time that was once confirmed, and otherwise the
+// earliest, which expires the least data. A step that no peer can judge is ignored for a while and
+// then followed gradually, because it may be a real correction.
+//
+// This clock always returns a time, even a guessed one. raft/clock-probes.ts decides when work may
+// use it.
 import { uptime } from "node:os";
 
 import type { Clock } from "#api/base/index.ts";

@@ -1,3 +1,13 @@
+// Runs the state machine over the committed entries of one replica.
+//
+// Applying every entry as soon as it commits would be simplest. But a replica that catches up has
+// thousands of entries waiting, and one entry can remove an object with 100,000 records. The thread
+// would send no heartbeat meanwhile, and every group that this member leads would elect another
+// leader.
+//
+// So entries are applied in slices with a time budget, and a large removal is read in steps before
+// its entry is applied (removal.ts). The state is not synced, so the log is compacted only up to
+// the entry whose state is known to be on disk.
 import { assert } from "#api/base/index.ts";
 import type { Entry, LogIndex, MemberId, RaftNode } from "#workloads/core/grid/raft/index.ts";
 import type { Hasher } from "#api/base/index.ts";

@@ -1,3 +1,15 @@
+// Connects the Raft groups of one member to its disk, its network and its clock.
+//
+// A pod holds a replica of up to hundreds of partitions, and each partition is a Raft group. If
+// each group ran by itself, each would sync the disk for its own writes and send its own
+// heartbeats, and the pod's load would grow with the number of groups even while they are idle. All
+// groups also share one thread, so a group with a long backlog could delay the heartbeats of the
+// others until their leaders are replaced.
+//
+// So one host drives all groups. It collects their work for one turn of the event loop, and then
+// makes one commit and sends one frame to each peer. One failure detector watches the peers for all
+// groups, which lets idle groups sleep. Turns have a time budget, and committed entries are applied
+// in separate turns, after the writes and messages have left.
 import { assert, joined, ropeBytes } from "#api/base/index.ts";
 import type { CancelTimer } from "#api/base/index.ts";
 import type {

@@ -1,3 +1,14 @@
+// Brings a Raft group from the members and the leader that it has to those that are wanted.
+//
+// The operator only names the wanted members, and each pod learns of them at a different time. A
+// pod cannot simply delete its replica once it is not named: until the group has committed the
+// change, it may need that replica's vote, or even its leadership, to commit it. Nor can a pod rely
+// on reading its removal in the log, because the leader stops sending to a member that it has
+// removed.
+//
+// So the leader changes the group one safe step at a time (steering.ts), and an unwanted replica
+// stays until it knows of its removal. A replica that may have missed it asks the wanted members,
+// and only a leader that has just heard from a majority confirms it.
 import type { Logger } from "#api/base/index.ts";
 import { assertNever } from "#api/base/index.ts";
 import type {

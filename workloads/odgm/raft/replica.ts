@@ -1,3 +1,14 @@
+// The life of one replica: opening it, running it, and recovering it from damage.
+//
+// Raft assumes that a member never forgets what it has acknowledged, but disks do lose and corrupt
+// data. Starting again with an empty log is unsafe: the replica could vote for a candidate that
+// lacks a committed entry, and that entry would be lost. Stopping at every damage is safe, but
+// leaves the group a replica short until an administrator steps in.
+//
+// So a damaged replica drops what it cannot trust, keeps its term and vote, and is marked suspect.
+// It fetches the data from the leader, and neither votes nor leads until it has caught up. If no
+// other replica exists, or this release cannot apply the data, it fails instead and leaves its data
+// untouched, because that may be the only copy.
 import type { Logger, Rope } from "#api/base/index.ts";
 import { assert, errorMessage, ropeBytes } from "#api/base/index.ts";
 import type {

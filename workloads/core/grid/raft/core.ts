@@ -1,7 +1,14 @@
 // The state of one replica of one group, and its primitive operations: queueing messages, changing
-// role and term, and switching the configuration. The protocol rules are in election.ts, leader.ts,
-// follower.ts, proposals.ts, reading.ts and quiesce.ts; group.ts is the public interface. This
-// class is private to the folder.
+// role and term, and switching the configuration.
+//
+// Many Raft messages are promises: a vote, or the acknowledgement of an entry. A member that sent
+// one at once and then crashed would forget it, and could vote twice in a term or lose a committed
+// entry. Holding every message until the disk has synced is safe, but puts the leader's sync and
+// the followers' syncs in sequence. So the protocol rules send nothing themselves. They queue
+// messages here, and only those that promise durable state wait for the write.
+//
+// The rules are in election.ts, leader.ts, follower.ts, proposals.ts, reading.ts and quiesce.ts;
+// group.ts is the public interface. This class is private to the folder.
 import type { Rng } from "#api/base/index.ts";
 
 import type {

@@ -1,3 +1,15 @@
+// The public interface of the Raft protocol for one replica.
+//
+// Several replicas must apply the same commands in the same order, although members crash and
+// messages are lost, repeated or late. A fixed primary that copies its writes cannot do that: while
+// it is unreachable, the others cannot tell whether it is dead, and if one takes over, both may
+// accept writes. Raft elects a leader for a numbered term, and commits an entry once a majority
+// stores it. Any two majorities share a member, so every later leader has that entry.
+//
+// The faults of such a protocol hide in rare orders of events, which tests with real timers,
+// sockets and disks can neither provoke nor repeat. So this code does no I/O. It takes inputs and
+// returns effects, and a simulation replays any order from a seed. Source: Ongaro, "Consensus:
+// Bridging Theory and Practice"; the division of work follows etcd-io/raft.
 import type { Rng } from "#api/base/index.ts";
 import { assert, assertNever } from "#api/base/index.ts";
 

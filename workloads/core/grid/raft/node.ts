@@ -1,3 +1,13 @@
+// Combines the effects of all Raft groups of one member.
+//
+// Each partition is a group of its own, so that leaders spread over the pods. Driving every group
+// separately would cost a disk sync and a message per group, and a timer tick for each group even
+// while nothing is written. The cost of a member would then depend on its number of partitions
+// instead of its traffic.
+//
+// So the node merges the writes of all groups into one, and their messages into one list per peer.
+// It ticks only the groups that are awake. A sleeping group hears no heartbeats, so the driver
+// tells the node when a peer is down, and the node wakes the groups that this concerns.
 import type { Rng } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 

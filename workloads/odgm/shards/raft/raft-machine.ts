@@ -1,6 +1,13 @@
-// The state machine of a Raft partition. It stores objects in the same form as every shard. Each
-// write is decided when it is applied, and therefore identically on every replica. Each request
-// with an identity is executed once.
+// The state machine of a Raft partition. It stores objects in the same form as every shard.
+//
+// Every replica applies the same commands and must reach the same state, at different times and
+// possibly with different releases. A machine that read its own clock would expire an object on one
+// replica and keep it on another. A machine that simply ran each command would run a write twice if
+// a client repeats it after a lost answer, because both attempts can reach the log.
+//
+// So the result of a command depends only on the command and the state. Each write is decided when
+// it is applied, and time comes from the log entries. The outcome of a request with an identity is
+// stored in the state, so that a repetition gets the first answer, also from a new leader.
 import { assertNever } from "#api/base/index.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { isOlderToken } from "#workloads/core/grid/call-metadata/index.ts";

@@ -1,6 +1,15 @@
-// A Raft shard is one partition that is replicated on several members. Writes go through the log of
-// its group and are decided when they are applied. Reads use the applied state once their
-// consistency level allows it.
+// A Raft shard is one partition that is replicated on several members.
+//
+// It offers the same reads and writes as a shard with one copy, but cannot answer them from its
+// local state in the same way. A write that was checked against that state may be outdated by the
+// entries that commit before it. A read may be stale, because a follower lags, and a leader that
+// was cut off does not know that it has been replaced.
+//
+// So a write becomes a command in the group's log, and is decided when it is applied
+// (raft-machine.ts). A read uses the applied state once its consistency level allows it: at once,
+// after the replica has reached the client's session mark, or after a majority or a lease has
+// confirmed the leader. If leadership is lost while a write is in flight, its outcome can be
+// unknown, and the caller is told so.
 import { assertNever, utf8Encode } from "#api/base/index.ts";
 import type { Scheduler } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/call-metadata/index.ts";
