@@ -6,6 +6,7 @@ import { EXCEPTIONS } from "./exceptions.ts";
 import { readFacts } from "./facts.ts";
 import type { FileFacts, Finding, TidyException } from "./model.ts";
 import { checkCalls } from "./rules/calls.ts";
+import { checkClockReads } from "./rules/clock.ts";
 import { checkComments } from "./rules/comments.ts";
 import { checkCycles } from "./rules/cycles.ts";
 import { checkDead } from "./rules/dead.ts";
@@ -56,6 +57,7 @@ export function checkFiles(
     ...checkTwice(sources),
     ...checkSizes(sources),
     ...checkCalls(sources),
+    ...checkClockReads(sources),
     ...checkComments(sources),
     ...checkPlaces(files),
     ...checkWords(sources),

@@ -22,6 +22,7 @@ export type RuleName =
   | "function-length"
   | "file-length"
   | "pure"
+  | "clock"
   | "process-env"
   | "exports"
   | "tests"

@@ -263,6 +263,17 @@ describe("calls", () => {
     expect(where("hack/cluster/a.ts")).toBe(0);
   });
 
+  it.each(["time.clock.nowMs()", "memberClock.nowMs", "Date.now()", "nowOf(time)"])(
+    "keeps %s behind the clock gate of odgm",
+    (read) => {
+      const where = (path: string): number => tidy({ [path]: `const a = ${read};` }).length;
+      expect(where("workloads/odgm/shards/purge.ts")).toBe(1);
+      expect(where("workloads/odgm/shards/purge.test.ts")).toBe(0);
+      expect(where("workloads/odgm/shards/basic/a.ts")).toBe(0);
+      expect(where("workloads/gateway/a.ts")).toBe(0);
+    },
+  );
+
   it.each(["it.only", "describe.skip", "test.todo"])("refuses %s", (call) => {
     expect(tidy({ "api/a.test.ts": `${call}("x");` })).toEqual([expect.stringContaining(call)]);
   });

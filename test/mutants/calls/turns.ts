@@ -125,7 +125,7 @@ export const TURNS_MUTANTS: readonly Mutant[] = [
     id: "calls-before-clock-check",
     breaks: "a member that restarts with a wrong clock runs a keyed call again",
     file: "workloads/odgm/serve/calls.ts",
-    find: "if (this.#member.clockCheck?.isImminent !== true) {",
+    find: 'if (this.#member.clockGate?.mustWait("call") !== true) {',
     replace: "if (CLOCK_WAIT_MS > 0) {",
     killers: [story("restart-with-a-wrong-clock")],
   },

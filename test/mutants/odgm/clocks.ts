@@ -55,8 +55,8 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     id: "clock-unchecked-stamps",
     breaks: "a new leader stamps entries before it has compared its clock",
     file: "workloads/odgm/raft/host.ts",
-    find: "    if (mustWait) this.awaitingClock.add(replica);\n    else replica",
-    replace: "    if (mustWait) this.awaitingClock.add(replica);\n    replica",
+    find: 'let timeMs = clockProbes.timeFor("proposal");',
+    replace: 'let timeMs = clockProbes.timeFor("loneProposal");',
     killers: [inPartition("a new leader stamps nothing before it has compared its clock")],
   },
   {

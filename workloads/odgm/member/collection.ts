@@ -111,7 +111,7 @@ export class ServedCollection {
     this.#spec = spec;
     this.#digest = "";
     const isDamaged = (): boolean => host.groups.damage !== undefined;
-    const awaitsClock = (): boolean => host.groups.clockProbes.isAwaited;
+    const awaitsClock = (): boolean => host.groups.clockProbes.mustWait("merge");
     this.#mstShards = new MstShards({ ...host, node: host.incarnation, isDamaged, awaitsClock });
     this.#conversions = new Conversions(host);
     this.apply(spec);

@@ -29,7 +29,7 @@ import { MetaGroup } from "../meta/meta-group.ts";
 import type { ProposeOutcome } from "../meta/meta-log.ts";
 import { canLearnAnew } from "../meta/replicas.ts";
 import { contentDigest, decodeSpec, encodeSpec } from "../meta/spec.ts";
-import type { ClockCheck } from "../raft/clock-probes.ts";
+import type { ClockGate } from "../raft/clock-probes.ts";
 import { GroupHost } from "../raft/host.ts";
 import type { HostStats } from "../raft/stats.ts";
 import { loadDocuments } from "../shards/mst/documents.ts";
@@ -394,8 +394,8 @@ export class Member {
     this.#requireStore().host.groups.receive(from as MemberId, payload, answer);
   }
 
-  /** How far peers have checked its clock; undefined before the store is open. */
-  get clockCheck(): ClockCheck | undefined {
+  /** The gate to this member's time; undefined before the store is open. */
+  get clockGate(): ClockGate | undefined {
     return this.#open?.host.groups.clockProbes;
   }
 

@@ -105,7 +105,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   const { member, metrics, tls, fixed } = await startMember(options);
   observeMember(metrics, member);
   const isHeld = (cls: string): boolean =>
-    member.clockCheck?.isAwaited === true || options.isHeld?.(cls) === true;
+    member.clockGate?.mustWait("timer") === true || options.isHeld?.(cls) === true;
   const mover = new SlotMover(member, log, nodeTimers);
   const upkeep = [sweepExpired, keepIndexes].map((start) => start(member, nodeTime, log));
   const functions = new FunctionPool();

@@ -56,7 +56,7 @@ function testApplier() {
 function requests(): Requests {
   let id = 0;
   return new Requests({
-    clock: { nowMs: () => 1, monotonicMs: () => 1 },
+    clock: { monotonicMs: () => 1 },
     log: silentLogger,
     observer: {
       proposed: () => undefined,
@@ -99,8 +99,8 @@ describe("applying", () => {
 it("the commands of a turn are entries of at most 32, in order", () => {
   const queue = requests();
   for (let at = 0; at < 70; at += 1) queue.add(new Uint8Array([at]), () => undefined);
-  const counts = queue.take().map(({ data }) => data);
+  const counts = queue.take(1).map(({ data }) => data);
   expect(counts).toHaveLength(3);
   expect(counts.map((data) => data.byteLength > 2 * 32)).toEqual([true, true, false]);
-  expect(queue.take()).toEqual([]);
+  expect(queue.take(1)).toEqual([]);
 });

@@ -1,5 +1,14 @@
-// Asks the other members for their system clocks and gives the answers to the member's clock.
-// The questions travel between the hosts of Raft groups, which Basic and Mst members have too.
+// Compares the member's clock with those of its peers, and holds work back until that is done.
+//
+// A process that starts on a node with a wrong clock sees no step, so only its peers can reveal the
+// error. If it worked at once, it would expire live data and stamp the wrong time into shared logs.
+// If all work waited for a peer, a pod whose peers are down would serve nothing, although its clock
+// is almost always right.
+//
+// So each kind of work waits as long as a wrong time would justify. `WAITS` lists the kinds, and
+// `timeFor` gives no time while one must wait, so that its caller has to handle the wait. The
+// questions to the peers travel between the hosts of Raft groups, which Basic and Mst members have
+// too.
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import { MemberClock, SAMPLE_ERROR_MS } from "../base/member-clock.ts";
@@ -10,16 +19,45 @@ import type { GroupWorld } from "./ports.ts";
 const ROUND_MS = 2_000;
 /** The interval between rounds until the member's time has been checked. */
 const FIRST_ROUND_MS = 250;
-/** How long a member that has begun to serve defers timed work while no peer has answered. */
-const START_WAIT_MS = 10_000;
 /**
  * The longest usable round trip. A peer reads its clock at most half a round trip away from the
  * middle of that round trip.
  */
 const ROUND_TRIP_MS_MAX = 2 * SAMPLE_ERROR_MS;
 
-/** The state of a member's clock check, which removals, calls and events wait for. */
-export type ClockCheck = Pick<ClockProbes, "isDoubted" | "isAwaited" | "isImminent">;
+/** The conditions under which one kind of work waits for the check of the member's clock. */
+interface Wait {
+  /** The longest wait, counted from the moment at which the member knows its peers. */
+  readonly limitMs?: number;
+  /** The wait ends once every peer has failed to answer. */
+  readonly endsIfPeersFail?: true;
+  /** The work also waits if the generation names no other member. */
+  readonly needsPeer?: true;
+  /** The work also waits after the check, while the time is only the earliest of tied clocks. */
+  readonly refusesGuess?: true;
+}
+
+/** The work for which a member needs the time. */
+export type TimePurpose = "call" | "timer" | "merge" | "proposal" | "loneProposal" | "removal";
+
+/** The more harm a wrong time does, and the less a delay does, the longer the work waits. */
+const WAITS: Readonly<Record<TimePurpose, Wait>> = {
+  /** A client's call, which would take live objects and keys for expired ones. */
+  call: { limitMs: 10_000, endsIfPeersFail: true },
+  /** Stored calls, events and class timers, which would start early. */
+  timer: { limitMs: 10_000 },
+  /** The exchange between Mst replicas, which would drop live entries and promise future stamps. */
+  merge: { limitMs: 10_000 },
+  /** A Raft entry, whose time all replicas adopt. It cannot commit without a peer anyway. */
+  proposal: { needsPeer: true },
+  /** An entry of a group's only voter, or a command that a follower will refuse. */
+  loneProposal: { limitMs: 0 },
+  /** The removal of expired data, purges and `rewind`, which cannot be undone and can be late. */
+  removal: { refusesGuess: true },
+};
+
+/** The gate through which work obtains the member's time. */
+export type ClockGate = Pick<ClockProbes, "timeFor" | "mustWait">;
 
 type ProbeWorld = Pick<GroupWorld, "clock" | "links" | "log" | "otherMembers">;
 
@@ -44,28 +82,25 @@ export class ClockProbes {
     this.#clock = clock instanceof MemberClock && clock.isGuarded ? clock : undefined;
   }
 
-  /** True once a peer has answered, also without a reading, and no tie is still open. */
-  get isChecked(): boolean {
-    return this.#clock === undefined || (this.#hasAnswer && !this.#clock.isUndecided);
+  /** The member's time, or undefined while work of this purpose must wait. */
+  timeFor(purpose: TimePurpose): number | undefined {
+    return this.mustWait(purpose) ? undefined : this.#world.clock.nowMs();
   }
 
-  /** True while there are peers that have not checked the time, or that cannot settle it. */
-  get isDoubted(): boolean {
-    if (this.isChecked) return this.#clock?.isGuessed === true;
-    return (this.#world.otherMembers?.()?.length ?? 0) > 0;
-  }
-
-  /** True while a member that has just started expects its peers to check its clock. */
-  get isAwaited(): boolean {
-    if (this.isChecked || !this.isDoubted) return false;
-    return this.#world.clock.monotonicMs() - this.#startedAtMs < START_WAIT_MS;
-  }
-
-  /** Like {@link isAwaited}, but false as soon as all peers have failed to answer. */
-  get isImminent(): boolean {
-    if (!this.isAwaited) return false;
+  /** Whether {@link timeFor} gives no time. It admits work that reads the clock at a later step. */
+  mustWait(purpose: TimePurpose): boolean {
+    const { limitMs, endsIfPeersFail, needsPeer, refusesGuess } = WAITS[purpose];
+    if (this.#isChecked) return refusesGuess === true && this.#clock?.isGuessed === true;
     const others = this.#world.otherMembers?.() ?? [];
-    return this.#hasAnswer || others.some((peer) => !this.#silent.has(peer));
+    if (limitMs === 0 || (others.length === 0 && !needsPeer)) return false;
+    const havePeersFailed = !this.#hasAnswer && others.every((peer) => this.#silent.has(peer));
+    if (endsIfPeersFail && havePeersFailed) return false;
+    return limitMs === undefined || this.#world.clock.monotonicMs() - this.#startedAtMs < limitMs;
+  }
+
+  /** True once a peer has answered, also without a reading, and no tie is still open. */
+  get #isChecked(): boolean {
+    return this.#clock === undefined || (this.#hasAnswer && !this.#clock.isUndecided);
   }
 
   /** The answer to a peer's question. */
@@ -78,7 +113,7 @@ export class ClockProbes {
   tick(nowMs: number, raftPeers: Iterable<MemberId>, note: () => PeerNote): void {
     const clock = this.#clock;
     if (clock === undefined) return;
-    if (nowMs - this.#askedAtMs < (this.isChecked ? ROUND_MS : FIRST_ROUND_MS)) return;
+    if (nowMs - this.#askedAtMs < (this.#isChecked ? ROUND_MS : FIRST_ROUND_MS)) return;
     const others = this.#world.otherMembers?.();
     if (others === undefined) this.#startedAtMs = nowMs;
     const peers = new Set([...raftPeers, ...(others ?? [])]);

@@ -311,12 +311,13 @@ export class GroupHost implements ReplicaHost<Replica> {
 
   /** Entries carry the leader's time, so a leader with other voters first compares its clock. */
   private propose(replica: Replica): void {
-    const mustWait =
-      !this.clockProbes.isChecked &&
-      replica.leader === this.self &&
-      replica.config.voters.length > 1;
-    if (mustWait) this.awaitingClock.add(replica);
-    else replica.proposeQueued();
+    const { clockProbes } = this;
+    let timeMs = clockProbes.timeFor("proposal");
+    if (timeMs === undefined && (replica.leader !== this.self || !replica.hasOtherVoters)) {
+      timeMs = clockProbes.timeFor("loneProposal");
+    }
+    if (timeMs === undefined) this.awaitingClock.add(replica);
+    else replica.proposeQueued(timeMs);
   }
 
   private applyTurn(): void {

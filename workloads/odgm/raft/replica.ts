@@ -368,8 +368,8 @@ export class Replica implements Group {
   }
 
   /** Proposes the commands queued since the last turn, batched into as few entries as possible. */
-  proposeQueued(): void {
-    for (const { id, data } of this.requests.take()) this.step({ kind: "propose", id, data });
+  proposeQueued(timeMs: number): void {
+    for (const { id, data } of this.requests.take(timeMs)) this.step({ kind: "propose", id, data });
   }
 
   /**

@@ -47,7 +47,7 @@ export interface Proposal {
 
 /** The dependencies of the request queue. */
 export interface RequestsWorld {
-  readonly clock: Clock;
+  readonly clock: Pick<Clock, "monotonicMs">;
   readonly log: Logger;
   readonly observer: GroupObserver;
   nextRequest(): RequestId;
@@ -76,8 +76,8 @@ export class Requests {
     this.queue.push({ data, bytes: ropeBytes(data), done, askedAtMs });
   }
 
-  /** Takes all queued commands, in order, as the fewest possible proposals. */
-  take(): readonly Proposal[] {
+  /** Takes all queued commands, in order, as the fewest possible proposals with this time. */
+  take(timeMs: number): readonly Proposal[] {
     const { queue } = this;
     this.queue = [];
     const proposals: Proposal[] = [];
@@ -86,24 +86,23 @@ export class Requests {
     for (const command of queue) {
       const isFull = batch.length === BATCH_COMMANDS_MAX || bytes + command.bytes > BATCH_BYTES_MAX;
       if (batch.length > 0 && isFull) {
-        proposals.push(this.propose(batch, bytes));
+        proposals.push(this.propose(batch, bytes, timeMs));
         batch = [];
         bytes = 0;
       }
       batch.push(command);
       bytes += command.bytes;
     }
-    if (batch.length > 0) proposals.push(this.propose(batch, bytes));
+    if (batch.length > 0) proposals.push(this.propose(batch, bytes, timeMs));
     return proposals;
   }
 
-  private propose(batch: readonly Queued[], bytes: number): Proposal {
-    const { clock, observer } = this.world;
+  private propose(batch: readonly Queued[], bytes: number, timeMs: number): Proposal {
     const commands = batch.map((command) => command.data);
-    const data = encodeCommands({ timeMs: clock.nowMs(), commands });
+    const data = encodeCommands({ timeMs, commands });
     const id = this.world.nextRequest();
     this.proposals.set(id, batch);
-    observer.proposed(batch.length, bytes);
+    this.world.observer.proposed(batch.length, bytes);
     return { id, data };
   }
 

@@ -172,7 +172,7 @@ export class Calls {
   };
 
   #withRetries(call: DataCall, respond: Responder, run: Parameters<typeof withRetries>[3]): Cancel {
-    if (this.#member.clockCheck?.isImminent !== true) {
+    if (this.#member.clockGate?.mustWait("call") !== true) {
       return withRetries(this.#waits, call, respond, (now, one) => run(this.#admit(now), one));
     }
     // Waits for the clock check. With a wrong clock, a call would take live objects and keys for

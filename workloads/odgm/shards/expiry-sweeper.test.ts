@@ -28,7 +28,7 @@ it("purges every partition although their passes together outlast the pause", ()
     }),
   }));
   const stop = sweepExpired(
-    { collections: [{ shards }] },
+    { clockGate: { timeFor: clock.nowMs }, collections: [{ shards }] },
     { clock, timers: nodeTimers },
     silentLogger,
   );

@@ -3,6 +3,7 @@
 import type { CancelTimer, Logger } from "#api/base/index.ts";
 
 import type { Time } from "../base/timers.ts";
+import type { ClockGate } from "../raft/clock-probes.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
 import type { Shard } from "./shard.ts";
 
@@ -14,7 +15,7 @@ const AGAIN_MS = 50;
 /** Starts sweeping, and returns a function that stops it. */
 export function sweepExpired(
   member: {
-    readonly clockCheck?: { readonly isDoubted: boolean } | undefined;
+    readonly clockGate: Pick<ClockGate, "timeFor"> | undefined;
     readonly collections: readonly { readonly shards: readonly Pick<Shard, "purge" | "sweep">[] }[];
   },
   { clock, timers }: Time,
@@ -23,10 +24,15 @@ export function sweepExpired(
   const guard = new DamageGuard(log);
   let stop: CancelTimer;
   let purging: Pick<Shard, "purge" | "sweep"> | undefined;
-  const look = (): void => {
-    const collections = member.clockCheck?.isDoubted === true ? [] : member.collections;
-    const shards = collections.flatMap((collection) => collection.shards);
-    const busy = shards.filter((shard) => guard.run(() => shard.sweep(clock.nowMs())) === true);
+  /** Returns true if more is to be removed at once. */
+  const sweep = (): boolean => {
+    const shards = member.collections.flatMap((collection) => collection.shards);
+    let isBusy = false;
+    for (const shard of shards) {
+      const nowMs = member.clockGate?.timeFor("removal");
+      if (nowMs === undefined) return false;
+      if (guard.run(() => shard.sweep(nowMs)) === true) isBusy = true;
+    }
     // One shard purges at a time, so the length of a turn does not depend on the number of shards.
     // Shards take turns after each pass, so that long passes of the first shards do not starve the
     // others.
@@ -34,8 +40,10 @@ export function sweepExpired(
     purging = [...shards.slice(first), ...shards.slice(0, first)].find(
       ({ purge }) => guard.run(() => purge?.step(clock.monotonicMs())) === true,
     );
-    const isPurging = purging !== undefined;
-    stop = timers.schedule(busy.length > 0 || isPurging ? AGAIN_MS : LOOK_MS, look);
+    return isBusy || purging !== undefined;
+  };
+  const look = (): void => {
+    stop = timers.schedule(sweep() ? AGAIN_MS : LOOK_MS, look);
   };
   stop = timers.schedule(LOOK_MS, look);
   return () => stop();

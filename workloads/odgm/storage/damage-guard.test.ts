@@ -43,7 +43,8 @@ describe("background work", () => {
       endOfTurn: (run: () => void) => void time.at(0, run),
     };
     const collections = [{ shards: [{ sweep: rotten }, sound] }];
-    const stop = sweepExpired({ collections }, { clock, timers }, silentLogger);
+    const clockGate = { timeFor: clock.nowMs };
+    const stop = sweepExpired({ clockGate, collections }, { clock, timers }, silentLogger);
     await time.pass(2_500);
     stop();
     expect(swept).toBe(2);

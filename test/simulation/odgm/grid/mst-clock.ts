@@ -62,7 +62,7 @@ export class MstClock {
    */
   get isSettled(): boolean {
     if (this.hasGuessed && this.member.reading()?.confirmedMs === undefined) return false;
-    return this.probes.isChecked && !this.probes.isDoubted;
+    return !this.probes.mustWait("proposal") && !this.probes.mustWait("removal");
   }
 
   /** Whether the member's time is far from the true time. */

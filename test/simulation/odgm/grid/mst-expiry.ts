@@ -32,7 +32,7 @@ export class MstExpiry {
   watch(): void {
     const { world, machines, violation } = this.stage;
     for (const { node, time } of machines()) {
-      if (time?.isWrong !== true || time.probes.isAwaited) continue;
+      if (time?.isWrong !== true || time.probes.mustWait("merge")) continue;
       if (!time.isSettled || machines().length === 1) this.isExcused = true;
       else violation(`time: the peers of ${node} have left it with a wrong time`);
     }

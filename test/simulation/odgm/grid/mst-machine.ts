@@ -150,7 +150,7 @@ export class MstMachine {
       send: (to, payload, answered) => this.send({ loop, to, payload }, answered),
     });
     this.time = time;
-    const awaitsClock = (): boolean => time.probes.isAwaited;
+    const awaitsClock = (): boolean => time.probes.mustWait("merge");
     const shards = new MstShards({
       ...host,
       time: { clock: time.member, timers: loop },

@@ -145,7 +145,7 @@ export class Process {
   private startSweeping(log: Logger): void {
     const { host, shards } = this;
     const member = {
-      clockCheck: host.clockProbes,
+      clockGate: host.clockProbes,
       get collections() {
         const swept = [...shards.values()].map((shard) => ({ sweep: shard.sweep.bind(shard) }));
         return [{ shards: swept }];

@@ -67,7 +67,8 @@ class Town {
       observer: { eventTried: () => undefined, eventDead: () => assert(false, "given up") },
     });
     time.timers.every(POLL_MS, () => dispatcher.poll());
-    sweepExpired({ collections: [{ shards: [shard] }] }, time, silentLogger);
+    const clockGate = { timeFor: () => time.clock.nowMs() };
+    sweepExpired({ clockGate, collections: [{ shards: [shard] }] }, time, silentLogger);
   }
 
   leader(): MemberId | undefined {
