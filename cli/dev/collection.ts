@@ -3,15 +3,16 @@
 import { create } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionFunctionSchema, CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { DurableCalls, IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
-import { DEFAULT_FUNCTION_TIMEOUT_MS, effectiveHold } from "#api/oaas/v1alpha1/index.ts";
+import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/index.ts";
 import { callTimeoutOf } from "#api/workload/oaas/classes/code.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
-import { withMethods } from "#controllers/class-runtime/plan/methods.ts";
+import { methodRouteOf, withMethods } from "#controllers/class-runtime/plan/methods.ts";
+import { routedFunctions } from "#controllers/odgm-collection/plan/functions.ts";
 
 /** A class as `oaas dev` serves it. */
 export interface ServedClass {
@@ -29,6 +30,15 @@ export function collectionOf(
   objectIds: ObjectIds,
   durableCalls?: DurableCalls,
 ): CollectionSpec {
+  const resolvedClass = { functions: withMethods([], "code", methods) };
+  const routes = methods.map((method) => ({
+    name: method.name,
+    url,
+    stateless: method.stateless,
+    timeoutMs: callTimeoutOf(method.timeoutMs, DEFAULT_FUNCTION_TIMEOUT_MS),
+    // Every start of the class has an address of its own, which thus identifies its code.
+    ...methodRouteOf(method, durableCalls, url),
+  }));
   return create(CollectionSpecSchema, {
     collection: name,
     package: name.slice(0, name.lastIndexOf(".")),
@@ -43,25 +53,6 @@ export function collectionOf(
     members: [{ id: 1n, ordinal: 0 }],
     partitions: [{ partition: 0, members: [1n] }],
     slots: [{ first: 0, last: ODGM_SLOTS.count - 1, partition: 0 }],
-    functions: withMethods([], "code", methods).map((binding) => {
-      const method = methods.find((one) => one.name === binding.name);
-      return create(CollectionFunctionSchema, {
-        name: binding.name,
-        url,
-        stateless: binding.stateless ?? false,
-        immutable: binding.immutable ?? false,
-        durable: method?.durable ?? false,
-        hold: method !== undefined && effectiveHold(method, durableCalls),
-        attempts: method?.attempts ?? 0,
-        method: true,
-        workflow: method?.workflow ?? false,
-        // Every start of the class has an address of its own.
-        codeRevision: method?.workflow === true ? url : "",
-        http: [...(method?.http ?? [])],
-        access: binding.access ?? "Public",
-        timeoutMs: callTimeoutOf(method?.timeoutMs, DEFAULT_FUNCTION_TIMEOUT_MS),
-        concurrency: binding.concurrency ?? "Shared",
-      });
-    }),
+    functions: [...routedFunctions({ collection: name, routes, resolvedClass })],
   });
 }

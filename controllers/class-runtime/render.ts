@@ -6,16 +6,10 @@ import type {
   CollectionShape,
   ContainerParts,
   FunctionRoute,
-  MethodStatus,
   OdgmCollectionSpec,
   ResolvedClass,
 } from "#api/oaas/v1alpha1/index.ts";
-import {
-  builtinOf,
-  effectiveBinding,
-  effectiveClassRuntime,
-  effectiveHold,
-} from "#api/oaas/v1alpha1/index.ts";
+import { builtinOf, effectiveBinding, effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import { apiVersionOf, LABELS, labelValue, REASONS } from "#api/meta/index.ts";
 import { ODGM_COLLECTION, requiredVariablesOf } from "#api/oaas/v1alpha1/index.ts";
 import { callTimeoutOf } from "#api/workload/oaas/classes/code.ts";
@@ -42,7 +36,7 @@ import type {
   ObservedRuntime,
   RuntimePlan,
 } from "./plan.ts";
-import { drainTimeoutOf, routeTimeouts } from "./plan/methods.ts";
+import { drainTimeoutOf, methodRouteOf, routeTimeouts } from "./plan/methods.ts";
 import { hasOlderRunner } from "./plan/reports.ts";
 import { sourceOf } from "./plan/source.ts";
 import { codeParts, runnerEnv } from "./render/code.ts";
@@ -354,7 +348,7 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
       {
         name: binding.name,
         stateless: binding.stateless,
-        ...(isMethod ? methodRouteOf(runtime, method, plan) : {}),
+        ...(isMethod ? methodRouteOf(method, runtime.spec.durableCalls, plan.codeRevision) : {}),
         ...routeTimeouts(runtime, target, method),
         ...way,
         ...(target.protocol === "Grpc" ? {} : { protocol: target.protocol }),
@@ -367,17 +361,6 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
       },
     ];
   });
-}
-
-function methodRouteOf(
-  { spec }: ClassRuntime,
-  method: MethodStatus,
-  plan: RuntimePlan,
-): Omit<FunctionRoute, "name"> {
-  const { durable, attempts, workflow, http } = method;
-  const hold = effectiveHold(method, spec.durableCalls) || undefined;
-  const codeRevision = workflow === true ? plan.codeRevision : undefined;
-  return present({ method: true, durable, hold, attempts, workflow, codeRevision, http });
 }
 
 /**

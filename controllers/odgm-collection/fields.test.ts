@@ -5,11 +5,12 @@ import { join } from "node:path";
 
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
-import { parse } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
 
 import { MemberStatusSchema, StoreState } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+import { ROUTE_OPTION_NAMES } from "#api/workload/oaas/classes/method-options.ts";
 import { explainField, findUnsupported } from "#controllers/runtime/index.ts";
 
 import { served, unserved } from "./fields.ts";
@@ -218,6 +219,8 @@ describe("every served field", () => {
       // Most other fields show only in a generation, which a site does not propose. sites.test.ts
       // covers `group`.
       .filter((leaf) => !leaf.startsWith("group."))
+      // A test below takes the options of methods from the sample.
+      .filter((leaf) => !ROUTE_OPTION_NAMES.some((name) => leaf === `routes[].${name}`))
       .filter((leaf) => !present.some((p) => p === leaf || p.startsWith(`${leaf}.`)));
     // These fields exclude other fields or the pods, so plan/grid/grid.test.ts and render.test.ts
     // cover them. Tests below cover the fields that need call format 2.
@@ -229,12 +232,8 @@ describe("every served field", () => {
       "resolvedClass.indexes[].initial",
       "resolvedClass.indexes[].migrations",
       "resolvedClass.indexes[].name",
-      "routes[].attempts",
       "routes[].codeRevision",
-      "routes[].hold",
-      "routes[].http",
       "routes[].method",
-      "routes[].workflow",
     ]);
   });
 
@@ -244,6 +243,16 @@ describe("every served field", () => {
       expect(seen(without as OdgmCollection["spec"])).not.toBe(whole);
     },
   );
+});
+
+it.each(ROUTE_OPTION_NAMES)("the option %s of a method reaches the members", (name) => {
+  const sample = readFileSync(join(root, "config", "samples", "odgm-collection-full.yaml"), "utf8");
+  const routes = parseAllDocuments(sample)
+    .flatMap((document) => (document.toJS() as OdgmCollection).spec.routes ?? [])
+    .filter((route) => route.method === true && name in route);
+  const field = `"${name}":${JSON.stringify(routes[0]?.[name])}`;
+  expect(effect({ collection: "shop.Order", routes })).toContain(field);
+  expect(effect({ collection: "shop.Order" })).not.toContain(field);
 });
 
 it("a durable route reaches the members' generation, but is refused on Mst shards", () => {

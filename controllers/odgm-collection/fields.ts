@@ -1,4 +1,5 @@
 // The fields of an OdgmCollection that are served; others are refused.
+import { ROUTE_OPTION_NAMES } from "#api/workload/oaas/classes/method-options.ts";
 import { servedClassFields } from "#controllers/objects/index.ts";
 
 /**
@@ -35,14 +36,10 @@ export const served: readonly string[] = [
   "resources",
   "routes[].activeGroup",
   "routes[].asyncResultTtlSeconds",
-  "routes[].attempts",
   "routes[].builtin",
   "routes[].codeRevision",
   "routes[].disabled",
-  "routes[].durable",
   "routes[].external",
-  "routes[].hold",
-  "routes[].http",
   "routes[].latencyGoalMs",
   "routes[].macro",
   "routes[].maxConcurrency",
@@ -55,7 +52,7 @@ export const served: readonly string[] = [
   "routes[].timeoutMs",
   "routes[].url",
   "routes[].wakeTimeoutMs",
-  "routes[].workflow",
+  ...ROUTE_OPTION_NAMES.map((name) => `routes[].${name}`),
   "shardType",
   "storage",
   "suspend",

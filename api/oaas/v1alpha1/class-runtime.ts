@@ -13,17 +13,11 @@ import type {
   Time,
 } from "../../meta/index.ts";
 
-import type {
-  Access,
-  BindingName,
-  HttpVerb,
-  ObjectIds,
-  IndexDefinition,
-  ResolvedClass,
-} from "./class-spec.ts";
+import type { BindingName, ObjectIds, IndexDefinition, ResolvedClass } from "./class-spec.ts";
 import type { CollectionShape, ShardType } from "./collection-spec.ts";
 import type { DurableCalls } from "./durable-calls.ts";
 import type { FunctionName, FunctionSpec } from "./function-spec.ts";
+import type { MethodStatus } from "./method.ts";
 import type { DeploymentCondition, EnabledState } from "./opackage.ts";
 import type { FunctionProtocol } from "./pod-parts.ts";
 import type {
@@ -269,35 +263,6 @@ export interface MigrationCounts {
   readonly current: Int32;
   /** In any version that has served. The class is not ready while `current` is lower. */
   readonly highest: Int32;
-}
-
-/** A method of the class's code. */
-export interface MethodStatus {
-  /** Its name. */
-  readonly name: BindingName;
-  /** It needs no object. */
-  readonly stateless?: boolean;
-  /** It changes nothing. */
-  readonly readonly?: boolean;
-  /** Its calls are stored before they start, and retried until they end. */
-  readonly durable?: boolean;
-  /** Overrides spec.durableCalls: true is Hold, false is Interleave. */
-  readonly hold?: boolean;
-  /** Most attempts of a durable call, if the method sets a limit. */
-  readonly attempts?: Int32;
-  /** Timeout that the method sets for itself. */
-  readonly timeoutMs?: Int32;
-  /** It is durable, takes no turn, and can sleep or wait for a condition. */
-  readonly workflow?: boolean;
-  /**
-   * The HTTP methods with which it is called at its `http` route. Other routes refuse it.
-   *
-   * @maxItems 6
-   * @x-kubernetes-list-type set
-   */
-  readonly http?: readonly HttpVerb[];
-  /** The method's access, unless a binding of the package sets one. Absent: Public. */
-  readonly access?: Access;
 }
 
 /** Asleep: no pods until the next call. Waking: calls wait for the first pod. */

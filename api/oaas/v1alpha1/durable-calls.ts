@@ -1,23 +1,16 @@
 // Whether a durable call keeps its object between attempts: a setting of the package, which each
 // method can override.
+import type { MethodStatus } from "./method.ts";
 
 /** Hold: other writing calls wait for a durable call. Interleave: they run between its attempts. */
 export type DurableCalls = "Hold" | "Interleave";
-
-/** The options of a method that decide about holds. */
-interface MethodOptions {
-  readonly name: string;
-  readonly durable?: boolean;
-  readonly hold?: boolean;
-  readonly workflow?: boolean;
-}
 
 /** A warning names at most this many methods. */
 const NAMED_MAX = 3;
 
 /** Whether calls of this method keep their object. An unset `durableCalls` means Interleave. */
 export function effectiveHold(
-  { durable, hold, workflow }: MethodOptions,
+  { durable, hold, workflow }: MethodStatus,
   durableCalls: DurableCalls | undefined,
 ): boolean {
   return durable === true && workflow !== true && (hold ?? durableCalls === "Hold");
@@ -28,7 +21,7 @@ export function effectiveHold(
  * are none. `document` names where the setting belongs.
  */
 export function durableCallsWarning(
-  classes: readonly { readonly name: string; readonly methods: readonly MethodOptions[] }[],
+  classes: readonly { readonly name: string; readonly methods: readonly MethodStatus[] }[],
   durableCalls: DurableCalls | undefined,
   document: string,
 ): string | undefined {

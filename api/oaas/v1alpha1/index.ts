@@ -27,3 +27,4 @@ export * from "./opackage.funcs.ts";
 export * from "./requirements.funcs.ts";
 export * from "./schedule.ts";
 export * from "./durable-calls.ts";
+export type * from "./method.ts";

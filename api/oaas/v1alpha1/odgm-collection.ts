@@ -9,10 +9,11 @@ import type {
   StatusBase,
 } from "../../meta/index.ts";
 
-import type { BindingName, HttpVerb, ObjectIds, ResolvedClass } from "./class-spec.ts";
+import type { BindingName, ObjectIds, ResolvedClass } from "./class-spec.ts";
 import type { CollectionShape, ShardType, SiteNumber } from "./collection-spec.ts";
 import type { HostPort } from "./environment.ts";
 import type { BuiltinFunction, Macro, VariableName } from "./function-spec.ts";
+import type { RouteOptions } from "./method.ts";
 import type { FunctionProtocol } from "./pod-parts.ts";
 import type { DeletionPolicy, Telemetry } from "./requirements.ts";
 
@@ -219,7 +220,7 @@ export interface OdgmCollectionSpec extends CollectionShape {
  *   },
  * ]
  */
-export interface FunctionRoute {
+export interface FunctionRoute extends RouteOptions {
   /** Binding name. */
   readonly name: BindingName;
   /**
@@ -246,40 +247,12 @@ export interface FunctionRoute {
   /** It needs no object. Default false. */
   readonly stateless?: boolean;
   /**
-   * Every call is stored before it starts, and retried until the function succeeds or reports an
-   * application error. Not available on Mst shards, which record no calls, or for a stateless or
-   * immutable function. Default false.
-   */
-  readonly durable?: boolean;
-  /** A durable call keeps its object between attempts. Needs call format 2. Default false. */
-  readonly hold?: boolean;
-  /**
-   * Most attempts of a durable call. Needs call format 2. Default: as many as fit into a day.
-   *
-   * @minimum 1
-   * @maximum 1000000
-   */
-  readonly attempts?: Int32;
-  /**
-   * A durable method of a class that takes no turn, and can sleep or wait for a condition. Needs
-   * call format 2. Default false.
-   */
-  readonly workflow?: boolean;
-  /**
    * Identifies the code of a workflow. When it changes, the waiting calls check their conditions
    * again.
    *
    * @maxLength 128
    */
   readonly codeRevision?: string;
-  /**
-   * The HTTP methods with which a method of a class is called at its `http` route. Other routes
-   * refuse it. Default: an ordinary function.
-   *
-   * @maxItems 6
-   * @x-kubernetes-list-type set
-   */
-  readonly http?: readonly HttpVerb[];
   /**
    * Only the first available replica of a partition calls the function. Exclusive and durable calls
    * are still made by the leader. Default false.

@@ -7,10 +7,17 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { LABELS, labelValue } from "#api/meta/index.ts";
-import type { ClassRuntime, FunctionBinding, MethodStatus } from "#api/oaas/v1alpha1/index.ts";
-import { allowedVerbs } from "#api/workload/oaas/calls/http.ts";
-import type { CodeMethod, CodeReport } from "#api/workload/oaas/classes/code.ts";
+import type {
+  ClassRuntime,
+  DurableCalls,
+  FunctionBinding,
+  FunctionRoute,
+  MethodStatus,
+} from "#api/oaas/v1alpha1/index.ts";
+import { effectiveHold } from "#api/oaas/v1alpha1/index.ts";
+import type { CodeReport } from "#api/workload/oaas/classes/code.ts";
 import { callTimeoutOf, METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/code.ts";
+import { mergeVersions, routeOptionsOf } from "#api/workload/oaas/classes/method-options.ts";
 import { podTrouble, present } from "#controllers/objects/index.ts";
 
 import type { FunctionPlan } from "./observed.ts";
@@ -30,44 +37,11 @@ export function methodsOf(runtime: ClassRuntime, pods: readonly Pod[]): readonly
   return first
     .filter(({ name }) => others.every((report) => report.some((method) => method.name === name)))
     .map(({ name }) => {
-      const versions = reports.flat().filter((one) => one.name === name);
-      const asDurable = durable.filter((one) => one.name === name);
-      const isDurable = asDurable.length > 0;
-      return present({
-        name,
-        stateless: (!isDurable && versions.every((one) => one.stateless)) || undefined,
-        readonly: (!isDurable && versions.every((one) => one.readonly)) || undefined,
-        durable: isDurable || undefined,
-        ...(isDurable ? durableOptionsOf(asDurable) : {}),
-        // During a rollout the route gets the longest timeout; each pod enforces its own.
-        timeoutMs: Math.max(...versions.map((one) => one.timeoutMs ?? 0)) || undefined,
-        workflow: asDurable.some((one) => one.workflow) || undefined,
-        ...reachOf(versions),
-      });
+      const isNamed = (one: MethodStatus): boolean => one.name === name;
+      const serving = reports.flat().filter(isNamed);
+      return mergeVersions(name, { serving, durable: durable.filter(isNamed) });
     })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
-}
-
-/** While versions of a method differ, a hold and the higher limit of attempts win. */
-function durableOptionsOf(
-  versions: readonly CodeMethod[],
-): Pick<MethodStatus, "hold" | "attempts"> {
-  const holds = versions.map(({ hold }) => hold);
-  const attempts = Math.max(...versions.map((one) => one.attempts ?? Infinity));
-  return present({
-    hold: holds.includes(true) || (holds.includes(undefined) ? undefined : false),
-    attempts: attempts === Infinity ? undefined : attempts,
-  });
-}
-
-/** While versions of a method differ, the stricter access wins, and each pod checks `http`. */
-function reachOf(versions: readonly CodeMethod[]): Pick<MethodStatus, "access" | "http"> {
-  const http = allowedVerbs(versions.flatMap((one) => one.http ?? []));
-  const accesses = versions.map(({ access }) => access);
-  return present({
-    access: (["Private", "Internal"] as const).find((one) => accesses.includes(one)),
-    http: http.length === 0 ? undefined : http,
-  });
 }
 
 /** The reports of the pods that start, serve or drain; undefined for a class without code. */
@@ -109,6 +83,20 @@ export function withMethods(
       ...binding,
       function: functionName,
     });
+  });
+}
+
+/** The part of a route that a method decides. `codeRevision` identifies the code that serves. */
+export function methodRouteOf(
+  method: MethodStatus,
+  durableCalls: DurableCalls | undefined,
+  codeRevision: string | undefined,
+): Omit<FunctionRoute, "name"> {
+  return present({
+    method: true,
+    ...routeOptionsOf(method),
+    hold: effectiveHold(method, durableCalls) || undefined,
+    codeRevision: method.workflow === true ? codeRevision : undefined,
   });
 }
 

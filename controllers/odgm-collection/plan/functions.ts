@@ -1,66 +1,22 @@
 // The functions of a collection's objects, as its members and the gateways call them.
-import type {
-  Access,
-  Concurrency,
-  FunctionProtocol,
-  OdgmCollectionSpec,
-} from "#api/oaas/v1alpha1/index.ts";
+import { create } from "@bufbuild/protobuf";
+
+import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
+import type { Access, FunctionProtocol, OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveBinding, effectiveRoute } from "#api/oaas/v1alpha1/index.ts";
+import { routeOptionsOf } from "#api/workload/oaas/classes/method-options.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { classIdIn, invalid, unsupported } from "#controllers/objects/index.ts";
 
-/** One function: its route combined with the settings of its binding. */
-export interface RoutedFunction {
-  readonly name: string;
-  /** Empty if the function has no workload. */
-  readonly url: string;
-  /** JSON of the macro that the members run; empty if the function is not a macro. */
-  readonly macro: string;
-  /** Name of the builtin that the members run; empty if the function is not a builtin. */
-  readonly builtin: string;
-  /** Wire id of the class in which the result is stored as an object; empty if it is not stored. */
-  readonly outputClass: string;
-  /** "Http"; empty for gRPC, as in generations without it. */
-  readonly protocol: string;
-  /** The function is external, and receives no credential. */
-  readonly external: boolean;
-  /** A method of a class, which its runner serves. */
-  readonly method: boolean;
-  /** The gateway calls the function directly, without a data pod. */
-  readonly stateless: boolean;
-  /** Every call is stored before it starts, and retried until it ends. */
-  readonly durable: boolean;
-  /** A durable call keeps its object between attempts. */
-  readonly hold: boolean;
-  /** Maximum number of attempts of a durable call; 0 means no limit. */
-  readonly attempts: number;
-  /** A durable method that takes no turn, and the code that serves it. */
-  readonly workflow: boolean;
-  readonly codeRevision: string;
-  /** The HTTP methods of a method that gets a Request. */
-  readonly http: string[];
-  /** Only one replica of a partition calls the function at a time. */
-  readonly standby: boolean;
+/**
+ * One function: its route combined with the settings of its binding. `activeGroup` stays empty
+ * until the members' ids are known.
+ */
+export interface RoutedFunction extends Readonly<CollectionFunction> {
+  readonly access: Access;
   /** Ordinals of the members that are preferred for calling a standby function. */
   readonly activeOrdinals: readonly number[];
-  readonly disabled: boolean;
-  readonly access: Access;
-  readonly timeoutMs: number;
-  /** Maximum number of concurrent calls from one caller; 0 means no limit. */
-  readonly maxConcurrency: number;
-  /** Time in addition to `timeoutMs` that a call waits for a first pod; 0 means no waiting. */
-  readonly wakeTimeoutMs: number;
-  readonly immutable: boolean;
-  readonly concurrency: Concurrency;
-  readonly defaultRoute: boolean;
-  /** A CEL expression that a call must satisfy; empty if there is no condition. */
-  readonly condition: string;
-  /** Defaults for the request options that the caller omits. */
-  readonly defaultArgs: Readonly<Record<string, string>>;
-  /** Arguments without which a call is refused. */
-  readonly requiredVariables: string[];
-  /** How long the result of a stored call is kept; 0 means the member's default. */
-  readonly resultTtlSeconds: number;
 }
 
 /** The protocol as generations and routes encode it: empty for gRPC. */
@@ -88,7 +44,8 @@ export function routedFunctions({
     const outputClass = binding.outputClass && classIdIn(collection, binding.outputClass);
     // Members create the object. A repeated call would create another, so it is not immutable.
     const creates = outputClass !== undefined;
-    return {
+    const fn = create(CollectionFunctionSchema, {
+      ...routeOptionsOf(given),
       name,
       url: isInner ? "" : url,
       macro,
@@ -98,19 +55,13 @@ export function routedFunctions({
       method: given.method ?? false,
       external: given.external ?? false,
       stateless: stateless && !hasTrigger && !standby && !isInner && !creates,
-      durable: given.durable ?? false,
-      hold: given.hold ?? false,
-      attempts: given.attempts ?? 0,
-      workflow: given.workflow ?? false,
       codeRevision: given.codeRevision ?? "",
       http: [...(given.http ?? [])],
       standby,
-      activeOrdinals: standby ? (given.activeGroup ?? []).map((number) => number - 1) : [],
       disabled,
       timeoutMs: route.timeoutMs,
       maxConcurrency: route.maxConcurrency,
       wakeTimeoutMs: given.wakeTimeoutMs ?? 0,
-      access: binding.access,
       immutable: binding.immutable && !creates,
       concurrency: binding.concurrency,
       defaultRoute: binding.defaultRoute,
@@ -119,7 +70,9 @@ export function routedFunctions({
       requiredVariables: [...(given.requiredVariables ?? [])],
       // No default is filled in, because that would change the generation of existing collections.
       resultTtlSeconds: given.asyncResultTtlSeconds ?? 0,
-    };
+    });
+    const activeOrdinals = standby ? (given.activeGroup ?? []).map((number) => number - 1) : [];
+    return { ...fn, access: binding.access, activeOrdinals };
   });
 }
 

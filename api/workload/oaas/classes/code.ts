@@ -1,10 +1,9 @@
 // The report in which the runner lists a class's methods for the operator. It is the termination
 // message of a pod's init container, which holds 4,096 bytes. This file also has the names and
 // limits that the runner shares with the gateway, the data pods and the command line.
-import type { IndexDefinition } from "../../../oaas/v1alpha1/index.ts";
-import type { HttpVerb } from "../calls/http.ts";
-import { HTTP_VERBS } from "../calls/http.ts";
+import type { IndexDefinition, MethodStatus } from "../../../oaas/v1alpha1/index.ts";
 import { encodeIndexes, parseIndexes } from "./indexes.ts";
+import { encodeFlags, encodeOptions, parseCount, parseOptions } from "./method-options.ts";
 
 /** Maximum size of a container's termination message. */
 export const REPORT_BYTES_MAX = 4096;
@@ -35,28 +34,10 @@ export function callTimeoutOf(methodMs: number | undefined, functionMs: number):
   return methodMs === undefined ? functionMs : Math.max(functionMs, methodMs + STATE_ACCESS_MS);
 }
 
-/** The highest limit of attempts that a durable method can set. */
-export const ATTEMPTS_MAX = 1_000_000;
-
-/** One method of a class, as the runner reports it. */
-export interface CodeMethod {
-  readonly name: string;
+/** One method of a class, as its decorator describes it and the runner reports it. */
+export interface CodeMethod extends MethodStatus {
   readonly stateless: boolean;
   readonly readonly: boolean;
-  /** If true, the method's calls are stored before they start, and retried until they end. */
-  readonly durable?: boolean;
-  /** A durable call keeps its object between attempts. Absent: the package's setting decides. */
-  readonly hold?: boolean;
-  /** Most attempts of a durable call, from 1 to {@link ATTEMPTS_MAX}. */
-  readonly attempts?: number;
-  /** The method's own timeout, at most {@link METHOD_TIMEOUT_MS_MAX}. */
-  readonly timeoutMs?: number;
-  /** A durable method that takes no turn and can wait. It is also `durable`. */
-  readonly workflow?: boolean;
-  /** The HTTP methods of a method that gets a Request. */
-  readonly http?: readonly HttpVerb[];
-  /** Absent for a public method. */
-  readonly access?: "Internal" | "Private";
 }
 
 /** The runner's report of a class's methods and features. */
@@ -75,35 +56,18 @@ const NAME = /^[A-Za-z_][A-Za-z0-9_]{0,127}$/;
 
 /**
  * Writes a report: a word `NAME:FLAGS:TIMEOUT:CLASS` per method, without empty parts at its end.
- * The flags are `s` (stateless), `r` (readonly), `d` (durable), `h` (hold), `i` (interleave), `aN`
- * (attempts), `w` (workflow), `vN` (a bit per HTTP method), `n` (Internal) and `p` (Private). Only
- * the first word has the last part, with `t` (tables), `mN` (migrations) and `fN` (call format).
- * Its indexes follow as a further part. Older operators ignore what they do not know.
+ * `method-options.ts` defines the flags of a method. Only the first word has the last part, with
+ * `t` (tables), `mN` (migrations) and `fN` (call format). Its indexes follow as a further part.
+ * Older operators ignore what they do not know.
  */
 export function encodeCodeReport(report: CodeReport): string {
   const { hasTables: t, migrations: m, callFormat: f, indexes } = report;
   const ofClass = `${encodeFlags({ t, m, f })}:${indexes ? encodeIndexes(indexes) : ""}`;
   const words = report.methods.map((method, at) => {
-    const { name, stateless: s, readonly: r, durable: d, hold, attempts, timeoutMs } = method;
-    const { workflow: w, http = [], access } = method;
-    const v = http.reduce((bits, verb) => bits | (1 << HTTP_VERBS.indexOf(verb)), 0);
-    const [n, p] = [access === "Internal", access === "Private"];
-    const flags = encodeFlags({ s, r, d, h: hold, i: hold === false, a: attempts, w, v, n, p });
-    return `${name}:${flags}:${timeoutMs ?? ""}:${at === 0 ? ofClass : ""}`.replace(/:+$/, "");
+    const parts = [method.name, encodeOptions(method), method.timeoutMs, at === 0 ? ofClass : ""];
+    return parts.join(":").replace(/:+$/, "");
   });
   return `methods ${words.join(" ")}`;
-}
-
-/** Encodes each true flag as its letter, and each positive number as its letter and digits. */
-function encodeFlags(flags: Readonly<Record<string, boolean | number | undefined>>): string {
-  return Object.entries(flags)
-    .filter(([, value]) => Number(value) > 0)
-    .map(([letter, value]) => (value === true ? letter : `${letter}${value}`))
-    .join("");
-}
-
-function parseCount(flags: string, letter: string): number {
-  return Number(new RegExp(`${letter}(\\d{1,9})`).exec(flags)?.[1] ?? 0);
 }
 
 /** Reads a termination message; undefined if it is no report. */
@@ -128,21 +92,8 @@ export function parseCodeReport(text: string): CodeReport | undefined {
 function parseMethod(word: string): CodeMethod {
   const [name = "", flags = "", timeout = ""] = word.split(":");
   const timeoutMs = Math.min(Number(timeout), METHOD_TIMEOUT_MS_MAX);
-  const attempts = Math.min(parseCount(flags, "a"), ATTEMPTS_MAX);
-  const http = HTTP_VERBS.filter((_, at) => (parseCount(flags, "v") & (1 << at)) !== 0);
-  const access = flags.includes("p") ? "Private" : "Internal";
-  return {
-    name,
-    stateless: flags.includes("s"),
-    readonly: flags.includes("r"),
-    ...(flags.includes("d") ? { durable: true } : {}),
-    ...(/[hi]/.test(flags) ? { hold: flags.includes("h") } : {}),
-    ...(attempts > 0 ? { attempts } : {}),
-    ...(/^[1-9]\d*$/.test(timeout) ? { timeoutMs } : {}),
-    ...(flags.includes("w") ? { workflow: true } : {}),
-    ...(http.length > 0 ? { http } : {}),
-    ...(/[np]/.test(flags) ? { access } : {}),
-  };
+  const limit = /^[1-9]\d*$/.test(timeout) ? { timeoutMs } : {};
+  return { name, stateless: false, readonly: false, ...parseOptions(flags), ...limit };
 }
 
 /**

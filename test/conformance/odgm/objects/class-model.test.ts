@@ -130,7 +130,7 @@ beforeAll(async () => {
   const routes = join(scratch(), "routes.json");
   await writeRoutes(routes, [
     ...classes.map((cls) => {
-      const functions = routedFunctions(cls).map(({ access: _, ...fn }) => fn);
+      const functions = routedFunctions(cls).map(({ access: _, $typeName: _type, ...fn }) => fn);
       return explicitClass(cls.collection, link, { ...common, functions });
     }),
     explicitClass(VAULT, link, { ...common, protection }),

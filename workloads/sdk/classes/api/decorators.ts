@@ -4,8 +4,10 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 
 import type { HttpVerb } from "#api/workload/oaas/calls/http.ts";
-import { HTTP_VERBS, isSafeVerb } from "#api/workload/oaas/calls/http.ts";
-import { ATTEMPTS_MAX, METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/code.ts";
+import { allowedVerbs, HTTP_VERBS, isSafeVerb } from "#api/workload/oaas/calls/http.ts";
+import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
+import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/code.ts";
+import { ATTEMPTS_MAX } from "#api/workload/oaas/classes/method-options.ts";
 
 const MARK = Symbol.for("oaas.member");
 const SERVICE = Symbol.for("oaas.service");
@@ -167,6 +169,23 @@ function httpProblemOf(options: MethodOptions, kind: string): string | undefined
   if (input !== undefined) return "http cannot be combined with input: parse the request's body";
   if (!http.some(isSafeVerb) || readonly === true || stateless === true) return undefined;
   return "GET and HEAD need readonly or stateless, because mail scanners and crawlers follow links";
+}
+
+/** The descriptor of a method with these options, as `oaas dev` and the operator receive it. */
+export function descriptorOf(name: string, options: MethodOptions): CodeMethod {
+  const { stateless = false, readonly = false, workflow, http, access = "Public" } = options;
+  const timeoutMs = timeoutOf(options);
+  const durable = durableOf(options);
+  return {
+    name,
+    stateless,
+    readonly,
+    ...(durable === undefined ? {} : { durable: true, ...durable }),
+    ...(timeoutMs === undefined ? {} : { timeoutMs }),
+    ...(workflow === true ? { workflow } : {}),
+    ...(http === undefined ? {} : { http: allowedVerbs(http) }),
+    ...(access === "Public" ? {} : { access }),
+  };
 }
 
 /** The settings of a durable method or a workflow; undefined for any other. */

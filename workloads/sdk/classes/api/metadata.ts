@@ -1,23 +1,9 @@
 // Reads the metadata of a class from its decorators and fields.
-import type { HttpVerb } from "#api/workload/oaas/calls/http.ts";
-import { allowedVerbs } from "#api/workload/oaas/calls/http.ts";
+import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 
-import { durableOf, membersOf, serviceOf, timeoutOf } from "./decorators.ts";
-import type { DurableOptions, MemberMark } from "./decorators.ts";
+import { callableMethods, descriptorOf, membersOf, serviceOf } from "./decorators.ts";
 import { migrationsOf } from "../state/migrations.ts";
 import { tablesOf } from "./table.ts";
-
-/** The name and the options of a callable method. */
-export interface MethodMetadata extends DurableOptions {
-  readonly name: string;
-  readonly stateless: boolean;
-  readonly readonly: boolean;
-  readonly durable?: boolean;
-  readonly timeoutMs?: number;
-  readonly workflow?: boolean;
-  readonly http?: readonly HttpVerb[];
-  readonly access?: "Internal" | "Private";
-}
 
 /** The fields and the decorated members of a class. */
 export interface ClassMetadata {
@@ -27,7 +13,7 @@ export interface ClassMetadata {
   readonly tables: readonly string[];
   /** The length of `static migrations`. */
   readonly migrations: number;
-  readonly functions: readonly MethodMetadata[];
+  readonly functions: readonly CodeMethod[];
   readonly getters: readonly AccessorMetadata[];
   readonly setters: readonly AccessorMetadata[];
 }
@@ -71,25 +57,10 @@ export function extractPackageMetadata(target: new () => object): PackageMetadat
         stateFields: Object.keys(object),
         tables: [...tablesOf(object).keys()],
         migrations: migrationsOf(target).length,
-        functions: members.flatMap(methodOf),
+        functions: [...callableMethods(target)].map((method) => descriptorOf(...method)),
         getters: accessors("getter"),
         setters: accessors("setter"),
       },
     ],
   };
-}
-
-function methodOf([name, mark]: readonly [string, MemberMark]): readonly MethodMetadata[] {
-  if (mark.kind !== "method") return [];
-  const { stateless = false, readonly = false, workflow, http, access = "Public" } = mark.options;
-  const timeoutMs = timeoutOf(mark.options);
-  const options = durableOf(mark.options);
-  const durable = options === undefined ? {} : { durable: true, ...options };
-  const timeout = timeoutMs === undefined ? {} : { timeoutMs };
-  const reach = {
-    ...(workflow === true ? { workflow } : {}),
-    ...(http === undefined ? {} : { http: allowedVerbs(http) }),
-    ...(access === "Public" ? {} : { access }),
-  };
-  return [{ name, stateless, readonly, ...durable, ...timeout, ...reach }];
 }
