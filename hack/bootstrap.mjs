@@ -6,7 +6,7 @@
 // A heavy command also holds the machine lock (machine-lock.mjs) until its script has ended.
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { constants } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -15,6 +15,7 @@ import { caches, ensureNode, fail, locked, NODE_VERSION, runNpm, say } from "../
 import { heavyCommand, takeMachineLock } from "./machine-lock.mjs";
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
+const RECORD = join(root, "node_modules", ".package-lock.json");
 
 /** node_modules as the lock file says; the stamp is written last. */
 async function ensureDependencies() {
@@ -25,7 +26,16 @@ async function ensureDependencies() {
   if (isDone()) return;
   await locked(join(root, "node_modules"), async () => {
     if (isDone()) return;
-    if (!isInstalled(lock)) {
+    // Only a stamp shows that an earlier installation was complete.
+    const wasComplete = existsSync(stampFile);
+    rmSync(stampFile, { force: true });
+    if (wasComplete && !isInstalled(lock)) {
+      say("updating the dependencies that have changed in package-lock.json");
+      // npm would write its record in place, also into a copy that was made with hard links.
+      rmSync(RECORD, { force: true });
+      await runNpm(["install", "--no-save"], { cwd: root, what: "npm install" });
+    }
+    if (!wasComplete || !isInstalled(lock)) {
       say("installing the dependencies of package-lock.json");
       await runNpm(["ci", "--no-audit", "--no-fund"], { cwd: root, what: "npm ci" });
     }
@@ -35,10 +45,9 @@ async function ensureDependencies() {
 
 /** Whether npm has recorded exactly the packages of the lock file, as after `npm install NAME`. */
 function isInstalled(lock) {
-  const record = join(root, "node_modules", ".package-lock.json");
-  // npm removes its record first and writes it last; without our stamp of before, trust nothing.
-  if (!existsSync(record) || !existsSync(join(root, "node_modules", ".oaas-stamp"))) return false;
-  const installed = JSON.parse(readFileSync(record, "utf8")).packages;
+  // npm removes its record first and writes it last.
+  if (!existsSync(RECORD)) return false;
+  const installed = JSON.parse(readFileSync(RECORD, "utf8")).packages;
   const wanted = JSON.parse(lock).packages;
   const same = Object.entries(wanted).every(([path, entry]) => {
     if (path === "") return true;
