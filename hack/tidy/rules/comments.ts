@@ -9,7 +9,7 @@ const GOOD_TODO = /@TODO\(#\d+\)/;
 const SILENCERS = [
   { pattern: /@ts-(ignore|nocheck)/, message: "use @ts-expect-error with a reason" },
   { pattern: /@ts-expect-error\s*$/m, message: "@ts-expect-error without a reason" },
-  { pattern: /eslint-disable(?!.*-- \S)/, message: "eslint-disable without `-- reason`" },
+  { pattern: /(es|ox)lint-disable(?!.*-- \S)/, message: "lint rule disabled without `-- reason`" },
 ] as const;
 /** A comment that only points at the header says nothing in an editor's hover. */
 const POINTER = /\bSee the (top|head) of (the|this) file\b/i;

@@ -29,9 +29,11 @@ let parent: string;
 beforeAll(async () => {
   parent = await makeFolder();
   await installPackage(parent, "oaas");
-  for (const name of ["zod", ".bin/esbuild", ".bin/tsc"]) {
+  for (const name of ["zod", ".bin/esbuild"]) {
     await link(parent, name, join(ROOT, "node_modules", name));
   }
+  // Two of our packages have a command `tsc`.
+  await link(parent, ".bin/tsc", join(ROOT, "node_modules/typescript/bin/tsc"));
   for (const name of NAMES) await copySources(name, join(parent, name));
 });
 
