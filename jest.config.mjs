@@ -23,6 +23,11 @@ export default {
       displayName: "integration",
       testMatch: ["<rootDir>/test/{integration,guides}/**/*.test.ts"],
     },
-    { ...base, displayName: "e2e", testMatch: ["<rootDir>/test/e2e/**/*.test.ts"] },
+    {
+      ...base,
+      displayName: "e2e",
+      testMatch: ["<rootDir>/test/e2e/**/*.test.ts"],
+      setupFilesAfterEnv: ["<rootDir>/test/e2e/support/image-check.ts"],
+    },
   ],
 };

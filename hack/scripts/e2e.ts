@@ -7,13 +7,18 @@ import {
   prepareClusterPrograms,
 } from "./deploy/e2e-cluster.ts";
 import { runJest } from "./process/jest.ts";
-import { areStandalone, needNoCluster } from "./runner/e2e-suites.ts";
+import {
+  areStandalone,
+  needNoCluster,
+  sharedImagesOf,
+  suitesNamedBy,
+} from "./runner/e2e-suites.ts";
 
 const words = process.argv.slice(2);
 const isHelp = words.includes("--help") || words.includes("-h");
 const isAlone = isHelp || needNoCluster(words);
 if (!isHelp && !areStandalone(words)) await prepareClusterPrograms();
-if (!isAlone) await bringUpE2eCluster();
+if (!isAlone) await bringUpE2eCluster(sharedImagesOf(suitesNamedBy(words)));
 const args = words.filter((arg) => arg !== "all");
 process.exitCode = await runJest(["e2e"], args);
 if (process.exitCode !== 0 && !isAlone) {

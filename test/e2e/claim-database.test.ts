@@ -3,11 +3,10 @@
 // any step, the status reports each loss, and every volume regains all copies afterwards.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import { deployStorage } from "#hack/scripts/deploy/storage.ts";
-import { buildClusterImages } from "#hack/images/index.ts";
 import { Commits } from "#test/support/commits.ts";
 
 import { DATABASE_POD, startDatabase } from "./support/database.ts";
+import { installDriver } from "./support/driver.ts";
 import { killProcess, onNode, renameImage } from "./support/faults.ts";
 import type { Kube } from "./support/kube.ts";
 import { eventually, waitCondition } from "./support/kube.ts";
@@ -42,7 +41,7 @@ beforeAll(async () => {
   world = await openWorld("e2e-database");
   csi = world.kube.in("rawstor-csi");
   rawstor = world.kube.in("rawstor-system");
-  await deployStorage(world.cluster, await buildClusterImages(), say);
+  await installDriver(world.cluster, say);
   await addTargets(world.kube, DISKS);
   const head = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorVolume" };
   const spec = { size: "16Mi", deletionPolicy: "Delete" };

@@ -6,9 +6,8 @@ import { CSI_DRIVER_NAME, csiPaths } from "#api/workload/rawstor/csi.ts";
 import { CSI_SANITY } from "#hack/cluster/build/published.ts";
 import { buildPublished } from "#hack/cluster/build/sidecars.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
-import { deployStorage } from "#hack/scripts/deploy/storage.ts";
-import { buildClusterImages } from "#hack/images/index.ts";
 
+import { installDriver } from "./support/driver.ts";
 import type { Kube } from "./support/kube.ts";
 import { eventually } from "./support/kube.ts";
 import type { TargetDisk } from "./support/targets.ts";
@@ -31,7 +30,7 @@ const say = (line: string): void => void process.stderr.write(`sanity: ${line}\n
 beforeAll(async () => {
   world = await openWorld("e2e-sanity");
   csi = world.kube.in("rawstor-csi");
-  await deployStorage(world.cluster, await buildClusterImages(), say);
+  await installDriver(world.cluster, say);
   await addTargets(world.kube, DISKS);
 }, 1_800_000);
 

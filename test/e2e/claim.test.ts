@@ -5,11 +5,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { BUSYBOX_IMAGE } from "#hack/cluster/engines/local/node-config.ts";
-import { deployStorage } from "#hack/scripts/deploy/storage.ts";
-import { buildClusterImages } from "#hack/images/index.ts";
 import { dataPosition } from "#workloads/ost/disk/layout.ts";
 import { mayUseReservedResources } from "#workloads/platform/kernel/index.ts";
 
+import { installDriver } from "./support/driver.ts";
 import { killProcess, onNode } from "./support/faults.ts";
 import type { Kube } from "./support/kube.ts";
 import { condition, eventually, waitCondition } from "./support/kube.ts";
@@ -47,8 +46,7 @@ let guide: Runbook;
 beforeAll(async () => {
   world = await openWorld("e2e-claim");
   csi = world.kube.in("rawstor-csi");
-  const images = await buildClusterImages();
-  await deployStorage(world.cluster, images, (line) => process.stderr.write(`${line}\n`));
+  await installDriver(world.cluster, (line) => process.stderr.write(`${line}\n`));
   guide = await openGuide("volumes", world.cluster);
   await guide.run(`${APPLY}apiVersion: rawstor.io/v1alpha1`);
 }, 1_800_000);

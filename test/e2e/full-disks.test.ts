@@ -3,9 +3,8 @@
 import { afterAll, beforeAll, it } from "@jest/globals";
 
 import { deploySnapshots, removeSnapshots } from "#hack/scripts/deploy/snapshots.ts";
-import { deployStorage } from "#hack/scripts/deploy/storage.ts";
-import { buildClusterImages } from "#hack/images/index.ts";
 
+import { installDriver } from "./support/driver.ts";
 import {
   abandonRestoreAndClone,
   claimSelectedTargets,
@@ -30,7 +29,7 @@ const say = (line: string): void => void process.stderr.write(`full-disks: ${lin
 
 beforeAll(async () => {
   world = await openWorld("e2e-full-disks");
-  await deployStorage(world.cluster, await buildClusterImages(), say);
+  await installDriver(world.cluster, say);
   await deploySnapshots(world.cluster, say);
   await addTargets(world.kube, DISKS);
   for (const name of NAMESPACES) await world.kube.run("create", "namespace", name);

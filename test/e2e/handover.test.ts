@@ -5,9 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
-import { deployStorage } from "#hack/scripts/deploy/storage.ts";
-import { buildClusterImages } from "#hack/images/index.ts";
-
+import { installDriver } from "./support/driver.ts";
 import { fillDisk, freeDisk, onNode } from "./support/faults.ts";
 import type { AnyObject, Kube } from "./support/kube.ts";
 import { condition, eventually, waitCondition } from "./support/kube.ts";
@@ -32,7 +30,7 @@ const say = (line: string): void => void process.stderr.write(`handover: ${line}
 beforeAll(async () => {
   world = await openWorld("e2e-handover");
   kube = world.kube;
-  await deployStorage(world.cluster, await buildClusterImages(), say);
+  await installDriver(world.cluster, say);
   await addTargets(kube, DISKS);
 }, 1_800_000);
 

@@ -14,6 +14,7 @@ import { deploySystem, shipImages } from "#hack/scripts/deploy/deploy.ts";
 
 import type { Answer } from "./support/gateway.ts";
 import { GatewayClient } from "./support/gateway.ts";
+import { thisSuite } from "./support/images.ts";
 import { installIngress, scaleIngress } from "./support/knative/ingress.ts";
 import { CLASS, CONCURRENCY, packageOf, TIMEOUT_MS } from "./support/knative/package.ts";
 import { installServing } from "./support/knative/serving.ts";
@@ -40,7 +41,7 @@ beforeAll(async () => {
     await cluster.loadImages([archive]);
     await installServing(cluster);
     await installIngress(cluster);
-    await deploySystem(cluster, await shipImages(cluster, say), say);
+    await deploySystem(cluster, await shipImages(cluster, say, thisSuite().images), say);
     const world = await openWorld("e2e-knative", cluster);
     kube = world.kube;
     gateway = new GatewayClient(world.gateway.url, undefined, TIMEOUT_MS);

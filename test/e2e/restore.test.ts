@@ -14,6 +14,7 @@ import { startDaemon } from "#test/support/daemon.ts";
 import { freePort } from "#test/support/free-ports.ts";
 
 import { Collection } from "./support/collection.ts";
+import { thisSuite } from "./support/images.ts";
 import { eventually, waitCondition } from "./support/kube.ts";
 import { logsOf, openOwnCluster, orLogs } from "./support/own-cluster.ts";
 import type { World } from "./support/world.ts";
@@ -60,7 +61,7 @@ async function inNewCluster(name: string, act: (site: Site) => Promise<void>): P
   await destroy();
   const own = (cluster = await openOwnCluster(name, 1));
   await orLogs(own, async () => {
-    await deploySystem(own, await shipImages(own, () => undefined), say);
+    await deploySystem(own, await shipImages(own, () => undefined, thisSuite().images), say);
     const world = await openWorld("shop", own);
     await world.kube.apply(await readFile(SAMPLE, "utf8"));
     const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "s3" }, stringData: KEYS };

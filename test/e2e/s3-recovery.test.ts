@@ -14,13 +14,14 @@ import { LABELS } from "#api/meta/index.ts";
 import type { S3RecoveredStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_COMPONENT, S3_NAMESPACE, s3KeyEntries, s3Ports } from "#api/workload/s3/s3.ts";
 import type { BuiltImage } from "#hack/images/index.ts";
-import { archivesOf, buildImages } from "#hack/images/index.ts";
+import { archivesOf } from "#hack/images/index.ts";
 import { deploySystem } from "#hack/scripts/deploy/deploy.ts";
 import type { ServerCertificate } from "#test/conformance/gateway/support/server-certificate.ts";
 import { serverCertificate } from "#test/conformance/gateway/support/server-certificate.ts";
 import type { Superblock } from "#workloads/ost/disk/superblock.ts";
 
 import { onNode } from "./support/faults.ts";
+import { buildDeclaredImages } from "./support/images.ts";
 import { condition, eventually, Kube } from "./support/kube.ts";
 import { MOVED_DISK, putDisksIn, takeDisksOut } from "./support/moved-disks.ts";
 import { logsOf, openOwnCluster, orLogs } from "./support/own-cluster.ts";
@@ -30,7 +31,6 @@ import { sdkOf } from "./support/s3/clients.ts";
 import { describeStores } from "./support/s3/state.ts";
 
 const SAMPLE = join(import.meta.dirname, "..", "..", "config", "samples", "s3.yaml");
-const IMAGES = ["gateway", "mds", "odgm", "operator-oaas", "operator-rawstor", "ost", "s3"];
 /** The names of the store, the bucket and the key in the sample. */
 const [STORE, BUCKET, KEY] = ["main", "photos", "photos-writer"];
 const [FIRST, SECOND] = ["the first passphrase of this test", "the second passphrase of this test"];
@@ -61,7 +61,7 @@ function say(line: string): void {
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "s3-recovery-"));
   certificate = await serverCertificate();
-  images = await buildImages(IMAGES);
+  images = await buildDeclaredImages();
   kube = new Kube(await openOwnCluster("s3-lost", 3, DISKS), "default");
 }, 1_800_000);
 

@@ -16,12 +16,13 @@ import { S3_COMPONENT, S3_NAMESPACE, s3KeyEntries, s3Ports } from "#api/workload
 import { parseJournalVolumeName } from "#api/workload/s3/s3-journal.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { deploySystem } from "#hack/scripts/deploy/deploy.ts";
-import { archivesOf, buildImages } from "#hack/images/index.ts";
+import { archivesOf } from "#hack/images/index.ts";
 import { startDaemon } from "#test/support/daemon.ts";
 import { freePort } from "#test/support/free-ports.ts";
 
 import { Collection } from "./support/collection.ts";
 import { emptyDisk, killProcess, placesOf } from "./support/faults.ts";
+import { buildDeclaredImages } from "./support/images.ts";
 import type { AnyObject, Kube } from "./support/kube.ts";
 import { condition, eventually } from "./support/kube.ts";
 import { logsOf, openOwnCluster, orLogs } from "./support/own-cluster.ts";
@@ -36,7 +37,6 @@ import type { World } from "./support/world.ts";
 import { hostAddress, openWorld } from "./support/world.ts";
 
 const SAMPLE = join(import.meta.dirname, "..", "..", "config", "samples", "s3.yaml");
-const IMAGES = ["gateway", "mds", "odgm", "operator-oaas", "operator-rawstor", "ost", "s3"];
 /** The names of the store, the bucket and the key in the sample. */
 const [STORE, BUCKET, KEY] = ["main", "photos", "photos-writer"];
 const INDEX = `${STORE}-index`;
@@ -89,7 +89,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "s3-"));
   rounds = new Rounds(folder);
   programs = await ensurePrograms();
-  const images = await buildImages(IMAGES);
+  const images = await buildDeclaredImages();
   const own = (cluster = await openOwnCluster("s3", 4, DISKS));
   await orLogs(own, async () => {
     await own.kubectl(["cordon", SPARE_NODE]);

@@ -7,14 +7,13 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { deploySnapshots, removeSnapshots } from "#hack/scripts/deploy/snapshots.ts";
-import { deployStorage } from "#hack/scripts/deploy/storage.ts";
-import { buildClusterImages } from "#hack/images/index.ts";
 import type { DatabaseCopy } from "#test/support/commits.ts";
 import { Commits } from "#test/support/commits.ts";
 
 import type { DataSource } from "./support/claim-user.ts";
 import { claimOf } from "./support/claim-user.ts";
 import { DATABASE_POD, prepareDatabases } from "./support/database.ts";
+import { installDriver } from "./support/driver.ts";
 import { killProcess, onNode } from "./support/faults.ts";
 import type { Kube } from "./support/kube.ts";
 import { eventually, waitCondition } from "./support/kube.ts";
@@ -69,7 +68,7 @@ beforeAll(async () => {
   await backups.run("delete", "namespace", backups.namespace, "--ignore-not-found");
   await backups.run("create", "namespace", backups.namespace);
   await removeSnapshots(world.cluster);
-  await deployStorage(world.cluster, await buildClusterImages(), say);
+  await installDriver(world.cluster, say);
   await addTargets(world.kube, DISKS);
   for (const [type, name] of Object.entries(SINGLE)) {
     const head = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name } };

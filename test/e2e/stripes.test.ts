@@ -4,10 +4,9 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
-import { deployStorage } from "#hack/scripts/deploy/storage.ts";
-import { buildClusterImages } from "#hack/images/index.ts";
 
 import { blockVerifier } from "./support/block-verifier.ts";
+import { installDriver } from "./support/driver.ts";
 import { checkEncryptedClaim } from "./support/encrypted-claim.ts";
 import type { Kube } from "./support/kube.ts";
 import { eventually, waitCondition } from "./support/kube.ts";
@@ -42,7 +41,7 @@ const say = (line: string): void => void process.stderr.write(`stripes: ${line}\
 beforeAll(async () => {
   world = await openWorld("e2e-stripes");
   kube = world.kube;
-  await deployStorage(world.cluster, await buildClusterImages(), say);
+  await installDriver(world.cluster, say);
   await addTargets(kube, DISKS);
   await kube.apply(
     JSON.stringify({

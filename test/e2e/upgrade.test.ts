@@ -15,7 +15,7 @@ import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { deploymentsIn, substituteImages } from "#hack/scripts/deploy/deploy.ts";
 import type { BuiltImage } from "#hack/images/index.ts";
-import { archivesOf, buildClusterImages } from "#hack/images/index.ts";
+import { archivesOf } from "#hack/images/index.ts";
 import { REPOSITORY_HOST } from "#hack/images/model.ts";
 import { kustomize } from "#hack/release/config.ts";
 import { writeRelease } from "#hack/release/write.ts";
@@ -28,6 +28,7 @@ import { OstClient } from "#workloads/rawstor/index.ts";
 import { Collection } from "./support/collection.ts";
 import { onNode } from "./support/faults.ts";
 import { GatewayClient } from "./support/gateway.ts";
+import { buildDeclaredImages } from "./support/images.ts";
 import { condition, eventually, Kube } from "./support/kube.ts";
 import { openOwnCluster, orLogs } from "./support/own-cluster.ts";
 import { PendingTransfers } from "./support/pending-transfers.ts";
@@ -69,7 +70,7 @@ const say = (line: string): void => void process.stderr.write(`upgrade: ${line}\
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "upgrade-"));
   const { root, images } = await releaseAt(UPGRADE_FROM);
-  const current = await buildClusterImages();
+  const current = await buildDeclaredImages();
   cluster = await openOwnCluster("upgrade", 3);
   await loadAsVersion(images, FORMER_VERSION);
   await loadAsVersion(current, VERSION);

@@ -5,7 +5,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { waitForCrds } from "#hack/cluster/crds.ts";
-import { archivesOf, buildClusterImages } from "#hack/images/index.ts";
+import { archivesOf, buildClusterImages, buildImages } from "#hack/images/index.ts";
 import type { BuiltImage } from "#hack/images/index.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 
@@ -63,9 +63,15 @@ export function deploymentsIn(text: string): readonly { namespace: string; name:
   });
 }
 
-/** Builds all images and loads them on the nodes; cheap when nothing changed. */
-export async function shipImages(cluster: Cluster, say: Say): Promise<readonly BuiltImage[]> {
-  const images = await buildClusterImages({ say });
+/** Builds these images, or all, and loads them on the nodes; cheap when nothing changed. */
+export async function shipImages(
+  cluster: Cluster,
+  say: Say,
+  names?: readonly string[],
+): Promise<readonly BuiltImage[]> {
+  const images = await (names === undefined
+    ? buildClusterImages({ say })
+    : buildImages(names, { say }));
   await cluster.loadImages(archivesOf(images));
   return images;
 }

@@ -45,10 +45,13 @@ export async function openE2eCluster(): Promise<Cluster> {
   return await openCluster({ name: E2E_CLUSTER, nodes: NODES, networkPolicies: true, say });
 }
 
-/** Starts the cluster and installs the system, unless the same build is already installed. */
-export async function bringUpE2eCluster(): Promise<void> {
+/**
+ * Starts the cluster and installs the system, unless the same build is already installed. The nodes
+ * get the images of these names, or all.
+ */
+export async function bringUpE2eCluster(imageNames?: readonly string[]): Promise<void> {
   const cluster = await openE2eCluster();
-  const images = await shipImages(cluster, say);
+  const images = await shipImages(cluster, say, imageNames);
   const hash = createHash("sha256").update(await renderSystem(cluster, images));
   for (const image of images) hash.update(image.digest);
   const crds = join(ROOT, "crds");

@@ -1,8 +1,26 @@
 // The files of test/e2e, most important first. Each one runs much of the system, so it declares
-// the code that it is about.
+// the code that it is about, and the images that it starts.
 import { basename } from "node:path";
 
-import { PROGRAMS } from "./graph.ts";
+/** The folder of each image. */
+export const IMAGE_FOLDERS = {
+  "csi-driver": "workloads/csi-driver",
+  embedded: "cli/embedded",
+  "fn-counter": "workloads/sdk/samples/counter",
+  "fn-echo": "workloads/sdk/samples/echo",
+  "fn-random": "workloads/sdk/samples/random",
+  gateway: "workloads/gateway",
+  mds: "workloads/mds",
+  odgm: "workloads/odgm",
+  "operator-oaas": "operators/oaas",
+  "operator-rawstor": "operators/rawstor",
+  ost: "workloads/ost",
+  runner: "workloads/runner",
+  s3: "workloads/s3",
+} as const;
+
+/** The name of an image of this repository. */
+export type Image = keyof typeof IMAGE_FOLDERS;
 
 /** One file, `test/e2e/NAME.test.ts`. */
 export interface E2eSuite {
@@ -13,11 +31,16 @@ export interface E2eSuite {
   readonly minutes: number;
   /** Entry points and folders. A change to them, or to anything they import, selects the suite. */
   readonly about: readonly string[];
+  /**
+   * The images that the suite starts or depends on; their programs are among its inputs. It fails
+   * if it starts another one.
+   */
+  readonly images: readonly Image[];
   /** `own`: it starts its own clusters. `none`: it needs none. Absent: it uses the shared one. */
   readonly cluster?: "own" | "none";
   /**
-   * The suite changes only its own namespaces, has class names of its own and measures nothing, so
-   * it can run beside other such suites.
+   * The suite changes only its own namespaces, `e2e-NAME` and `e2e-NAME-*`, has class names of its
+   * own and measures nothing, so it can run beside other such suites.
    */
   readonly isNamespaced?: true;
 }
@@ -36,35 +59,61 @@ const RUNBOOKS = [
 ];
 const CLASSES = ["workloads/runner", "workloads/sdk/classes"];
 
+/**
+ * The Deployments of a whole installation. On the shared cluster, those of Rawstor are idle beside
+ * a suite of classes, and those of OaaS beside a suite of volumes. `quickstart` declares them all,
+ * so every run proves that they start.
+ */
+const PLATFORM: readonly Image[] = ["operator-oaas", "gateway", "operator-rawstor", "mds"];
+const DATA: readonly Image[] = ["operator-oaas", "gateway", "odgm"];
+const FUNCTIONS: readonly Image[] = [...DATA, "fn-counter", "fn-echo", "fn-random"];
+const CODE: readonly Image[] = [...DATA, "runner"];
+const TARGETS: readonly Image[] = ["operator-rawstor", "mds", "ost"];
+const VOLUMES: readonly Image[] = [...TARGETS, "csi-driver"];
+const BUCKETS: readonly Image[] = [...DATA, ...TARGETS, "s3"];
+const EVERY_IMAGE = Object.keys(IMAGE_FOLDERS) as readonly Image[];
+
 /** The short suites, about five minutes in total. The first one is part of every run. */
 export const SHORT_E2E: readonly E2eSuite[] = [
-  { name: "quickstart", minutes: 1.5, about: [...OPERATOR, ...GRID] },
-  { name: "raft", minutes: 1.5, about: GRID },
-  { name: "mst", minutes: 0.5, isNamespaced: true, about: GRID },
-  { name: "drift", minutes: 0.5, isNamespaced: true, about: OPERATOR },
-  { name: "operator", minutes: 0.5, about: OPERATOR },
-  { name: "trouble", minutes: 0.5, isNamespaced: true, about: OPERATOR },
+  {
+    name: "quickstart",
+    minutes: 1.5,
+    images: [...PLATFORM, ...FUNCTIONS],
+    about: [...OPERATOR, ...GRID],
+  },
+  { name: "raft", minutes: 1.5, images: DATA, about: GRID },
+  { name: "mst", minutes: 0.5, images: DATA, isNamespaced: true, about: GRID },
+  { name: "drift", minutes: 0.5, images: FUNCTIONS, isNamespaced: true, about: OPERATOR },
+  { name: "operator", minutes: 0.5, images: FUNCTIONS, about: OPERATOR },
+  { name: "trouble", minutes: 0.5, images: FUNCTIONS, isNamespaced: true, about: OPERATOR },
 ];
 
 /** The long suites that show that no data is lost. */
 export const GUARDING_DATA: readonly E2eSuite[] = [
-  { name: "handover", minutes: 10, about: CLAIMS },
-  { name: "backup", minutes: 2.5, isNamespaced: true, about: BACKUPS },
+  { name: "handover", minutes: 10, images: VOLUMES, about: CLAIMS },
+  { name: "backup", minutes: 2.5, images: DATA, isNamespaced: true, about: BACKUPS },
   // A change to a stored format also selects this suite.
   {
     name: "upgrade",
     minutes: 12,
+    images: [...FUNCTIONS, ...CODE, ...TARGETS],
     about: ["config/operators", "docs/guides/upgrade.md"],
     cluster: "own",
   },
-  { name: "growth", minutes: 1, about: ["workloads/odgm/convert", "controllers/odgm-collection"] },
-  { name: "grid", minutes: 7, about: GRID },
-  { name: "shared-pods", minutes: 1, about: [...GRID, "controllers/opackage"] },
-  { name: "claim", minutes: 6, about: [...CLAIMS, "docs/guides/volumes.md"] },
-  { name: "stripes", minutes: 5, about: CLAIMS },
+  {
+    name: "growth",
+    minutes: 1,
+    images: DATA,
+    about: ["workloads/odgm/convert", "controllers/odgm-collection"],
+  },
+  { name: "grid", minutes: 7, images: DATA, about: GRID },
+  { name: "shared-pods", minutes: 1, images: DATA, about: [...GRID, "controllers/opackage"] },
+  { name: "claim", minutes: 6, images: VOLUMES, about: [...CLAIMS, "docs/guides/volumes.md"] },
+  { name: "stripes", minutes: 5, images: VOLUMES, about: CLAIMS },
   {
     name: "s3",
     minutes: 9,
+    images: BUCKETS,
     about: [
       "workloads/s3/main.ts",
       "controllers/s3",
@@ -76,6 +125,7 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
   {
     name: "s3-recovery",
     minutes: 6,
+    images: BUCKETS,
     about: [
       "workloads/s3/journal",
       "workloads/mds/reconstruct",
@@ -85,26 +135,59 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
     ],
     cluster: "own",
   },
-  { name: "disaster", minutes: 3, isNamespaced: true, about: BACKUPS },
-  { name: "restore", minutes: 1.5, about: BACKUPS, cluster: "own" },
-  { name: "claim-database", minutes: 12, about: [...CLAIMS, "docs/runbooks/wrong-disk.md"] },
-  { name: "snapshots", minutes: 6, about: [...CLAIMS, "config/optional/snapshots"] },
-  { name: "full-disks", minutes: 4, about: [...CLAIMS, "config/optional/snapshots"] },
-  { name: "claim-sanity", minutes: 3, about: CLAIMS },
-  { name: "ost-target", minutes: 6, about: [OST, "controllers/ost-target"] },
-  { name: "deletion", minutes: 6, isNamespaced: true, about: [...OPERATOR, ...RUNBOOKS] },
+  { name: "disaster", minutes: 3, images: CODE, isNamespaced: true, about: BACKUPS },
+  { name: "restore", minutes: 1.5, images: [...PLATFORM, ...CODE], about: BACKUPS, cluster: "own" },
+  {
+    name: "claim-database",
+    minutes: 12,
+    images: VOLUMES,
+    about: [...CLAIMS, "docs/runbooks/wrong-disk.md"],
+  },
+  {
+    name: "snapshots",
+    minutes: 6,
+    images: VOLUMES,
+    about: [...CLAIMS, "config/optional/snapshots"],
+  },
+  {
+    name: "full-disks",
+    minutes: 4,
+    images: VOLUMES,
+    about: [...CLAIMS, "config/optional/snapshots"],
+  },
+  { name: "claim-sanity", minutes: 3, images: VOLUMES, about: CLAIMS },
+  {
+    name: "ost-target",
+    minutes: 6,
+    images: [...TARGETS, ...FUNCTIONS],
+    about: [OST, "controllers/ost-target"],
+  },
+  {
+    name: "deletion",
+    minutes: 6,
+    images: FUNCTIONS,
+    isNamespaced: true,
+    about: [...OPERATOR, ...RUNBOOKS],
+  },
 ];
 
 const OTHERS: readonly E2eSuite[] = [
-  { name: "identity", minutes: 2, about: [GATEWAY, "workloads/odgm/serve", ...CLASSES] },
+  {
+    name: "identity",
+    minutes: 2,
+    images: CODE,
+    about: [GATEWAY, "workloads/odgm/serve", ...CLASSES],
+  },
   {
     name: "applications",
     minutes: 6,
+    images: CODE,
     about: ["examples/shop", "examples/chat", "workloads/sdk/client", ...CLASSES, ...GRID],
   },
   {
     name: "locked-down",
     minutes: 6,
+    images: [...CODE, ...VOLUMES, "s3"],
     about: [
       ...OPERATOR,
       ...GRID,
@@ -115,32 +198,53 @@ const OTHERS: readonly E2eSuite[] = [
     ],
     cluster: "own",
   },
-  { name: "denied-egress", minutes: 2, isNamespaced: true, about: [...OPERATOR, ODGM] },
+  {
+    name: "denied-egress",
+    minutes: 2,
+    images: FUNCTIONS,
+    isNamespaced: true,
+    about: [...OPERATOR, ODGM],
+  },
   {
     name: "workflows",
     minutes: 6,
+    images: CODE,
     isNamespaced: true,
     about: ["workloads/odgm/invoke", "workloads/gateway/watch", ...CLASSES],
   },
-  { name: "class-suite", minutes: 1, isNamespaced: true, about: CLASSES },
+  { name: "class-suite", minutes: 1, images: CODE, isNamespaced: true, about: CLASSES },
   {
     name: "model",
     minutes: 2,
+    images: DATA,
     isNamespaced: true,
     about: ["hack/convert", "controllers/opackage", "workloads/odgm/invoke"],
   },
-  { name: "oaas", minutes: 4, isNamespaced: true, about: ["cli/cluster", "cli/calls", "bin"] },
-  { name: "console", minutes: 2.5, about: ["cli/console", "console", "hack/console"] },
-  { name: "calls", minutes: 3, about: [GATEWAY, "workloads/odgm/invoke"] },
+  {
+    name: "oaas",
+    minutes: 4,
+    images: CODE,
+    isNamespaced: true,
+    about: ["cli/cluster", "cli/calls", "bin"],
+  },
+  {
+    name: "console",
+    minutes: 2.5,
+    images: [...CODE, ...TARGETS],
+    about: ["cli/console", "console", "hack/console"],
+  },
+  { name: "calls", minutes: 3, images: FUNCTIONS, about: [GATEWAY, "workloads/odgm/invoke"] },
   {
     name: "code",
     minutes: 8,
+    images: CODE,
     isNamespaced: true,
     about: [...CLASSES, "controllers/class-runtime/render"],
   },
   {
     name: "zenoh",
     minutes: 1.5,
+    images: CODE,
     about: [
       "workloads/odgm/serve/zenoh",
       "workloads/sdk/zenoh",
@@ -149,41 +253,87 @@ const OTHERS: readonly E2eSuite[] = [
       "hack/release/chart/zenoh.ts",
     ],
   },
-  { name: "tenants", minutes: 2, about: [...OPERATOR, "workloads/gateway/routing"] },
-  { name: "environments", minutes: 1, about: [...OPERATOR, ...GRID] },
-  { name: "outage", minutes: 2.5, about: [...OPERATOR, "config"] },
-  { name: "scale-to-zero", minutes: 7, about: ["operators/oaas/zero", GATEWAY] },
+  {
+    name: "tenants",
+    minutes: 2,
+    images: [...DATA, "fn-counter"],
+    about: [...OPERATOR, "workloads/gateway/routing"],
+  },
+  { name: "environments", minutes: 1, images: DATA, about: [...OPERATOR, ...GRID] },
+  {
+    name: "outage",
+    minutes: 2.5,
+    images: FUNCTIONS,
+    about: [...OPERATOR, "config/overlays/local"],
+  },
+  {
+    name: "scale-to-zero",
+    minutes: 7,
+    images: [...CODE, "fn-echo"],
+    about: ["operators/oaas/zero", GATEWAY],
+  },
   {
     name: "knative",
     minutes: 6.5,
+    images: [...PLATFORM, ...DATA, "fn-counter", "fn-echo"],
     about: ["controllers/class-runtime", "workloads/platform/functions", "workloads/sdk/run.ts"],
     cluster: "own",
   },
-  { name: "goals", minutes: 5, about: ["operators/oaas/goals", "controllers/class-runtime"] },
-  { name: "release", minutes: 2.5, about: ["hack/release", "hack/images/push"], cluster: "own" },
+  {
+    name: "goals",
+    minutes: 5,
+    images: [...DATA, "fn-echo"],
+    about: ["operators/oaas/goals", "controllers/class-runtime"],
+  },
+  {
+    name: "release",
+    minutes: 2.5,
+    images: EVERY_IMAGE,
+    about: ["hack/release", "hack/images/push"],
+    cluster: "own",
+  },
   {
     name: "argocd",
     minutes: 3.5,
+    images: [...PLATFORM, ...FUNCTIONS, ...CODE],
     about: ["config/argocd", "docs/guides/argocd.md"],
     cluster: "own",
   },
   {
     name: "sites",
     minutes: 18.5,
+    images: CODE,
     about: [...OPERATOR, ...GRID, "config/optional/relay", "docs/guides/sites.md"],
     cluster: "own",
   },
-  { name: "stock-kernel", minutes: 5.5, about: [DRIVER], cluster: "none" },
+  { name: "stock-kernel", minutes: 5.5, images: [], about: [DRIVER], cluster: "none" },
 ];
 
 /** All e2e suites, in order. */
 export const E2E_SUITES: readonly E2eSuite[] = [...SHORT_E2E, ...GUARDING_DATA, ...OTHERS];
 
-/** Everything that is installed for a suite. Suites about claims use no program of OaaS. */
-export function systemOf({ about }: Pick<E2eSuite, "about">): readonly string[] {
-  const storage = [...CLAIMS, "workloads/csi-driver", "workloads/ost"];
-  const programs = about.includes(DRIVER) ? storage : PROGRAMS;
-  return [...programs, "config", "crds", "hack/cluster", "hack/scripts/deploy/e2e-cluster.ts"];
+/** The entry of a test file. A file without one depends on every file, and may start any image. */
+export function e2eSuiteOf(file: string): E2eSuite {
+  const name = basename(file, ".test.ts");
+  const suite = E2E_SUITES.find((one) => one.name === name);
+  return suite ?? { name, minutes: 5, images: EVERY_IMAGE, about: [] };
+}
+
+/** The images that the shared cluster needs for those of these suites that use it. */
+export function sharedImagesOf(suites: readonly E2eSuite[]): readonly Image[] {
+  const shared = suites.filter(({ cluster }) => cluster === undefined);
+  return [...new Set([...PLATFORM, ...shared.flatMap(({ images }) => images)])];
+}
+
+/** The suites that these arguments of `npm run e2e` may run; all, unless each word names some. */
+export function suitesNamedBy(args: readonly string[]): readonly E2eSuite[] {
+  const named = args.map((arg) =>
+    E2E_SUITES.filter(({ name }) => `test/e2e/${name}.test.ts`.includes(arg)),
+  );
+  const isPlain = !args.some((arg) => arg === "all" || arg.startsWith("-"));
+  return isPlain && named.length > 0 && named.every(({ length }) => length > 0)
+    ? named.flat()
+    : E2E_SUITES;
 }
 
 /** Whether these arguments of `npm run e2e` name only tests that do not use the shared cluster. */

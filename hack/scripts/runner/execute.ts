@@ -22,6 +22,8 @@ export class Executor {
   /** Failures outside of any suite. */
   readonly failures: string[] = [];
   readonly #ended: AbortSignal;
+  /** The images that the shared cluster gets. */
+  readonly #images: readonly string[];
   /**
    * `down`: this run has no shared cluster. `up`: it is ready. `broken`: it did not start, and is
    * not tried again. Only the e2e lane and {@link close} change it.
@@ -30,8 +32,9 @@ export class Executor {
   /** Set once a batch was stopped at its time limit. */
   #hasOverrun = false;
 
-  constructor(ended: AbortSignal) {
+  constructor(ended: AbortSignal, images: readonly string[]) {
     this.#ended = ended;
+    this.#images = images;
     mkdirSync(REPORTS, { recursive: true });
   }
 
@@ -72,7 +75,7 @@ export class Executor {
 
   async #startCluster(): Promise<boolean> {
     if (this.#cluster !== "down") return this.#cluster === "up";
-    const code = await runNode([PREPARE, "up"], { ended: this.#ended });
+    const code = await runNode([PREPARE, "up", ...this.#images], { ended: this.#ended });
     this.#cluster = code === 0 ? "up" : "broken";
     if (code === 0) return true;
     this.failures.push("cluster of e2e: it did not start, see above");

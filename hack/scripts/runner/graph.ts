@@ -1,17 +1,20 @@
 // Which files a file uses at run time: the modules that it imports, and the programs and data that
 // it names by path. A name that is imported through an `index.ts` leads to the file that defines
-// it, not to everything that the index exports.
+// it, not to everything that the index exports. A kustomization uses what it renders.
 import { posix } from "node:path";
 
+import { withoutComments } from "./comments.ts";
 import { parseSource, type Import, type Source } from "./source.ts";
-import type { Tree } from "./tree.ts";
+import { isWithin, type Tree } from "./tree.ts";
 
 const CODE = /\.(tsx?|mjs)$/;
 /** Documentation and unit tests do not count as part of a folder, except the tests of examples. */
 const NOT_SHIPPED = /\.md$|^(?!examples\/).*\.test\.ts$|\/(testing|testdata)\//;
 
+const KUSTOMIZATION = "kustomization.yaml";
+
 /** The folders of the programs that have an image for clusters. */
-export const PROGRAMS = [
+const PROGRAMS = [
   ...["csi-driver", "gateway", "mds", "odgm", "ost", "runner", "s3"].map(
     (name) => `workloads/${name}`,
   ),
@@ -37,6 +40,12 @@ export const COMPUTED_USES: Readonly<Record<string, readonly string[]>> = {
   "test/integration/volumes/claims.test.ts": ["config", "crds"],
   "test/e2e/support/model/probe-image.ts": ["test/e2e/support/model/probe"],
   "test/e2e/support/sites/scenario.ts": ["docs/runbooks/lost-hub.md", "docs/runbooks/lost-site.md"],
+  "test/e2e/support/sites/join.ts": ["bin/oaas.mjs"],
+  "test/e2e/s3.test.ts": ["config/overlays/local-s3"],
+  "test/e2e/s3-recovery.test.ts": ["config/overlays/local-s3"],
+  "hack/scripts/deploy/deploy.ts": ["config/overlays/local"],
+  "hack/scripts/start/start-cluster.ts": ["config/overlays/local-s3", "config/samples"],
+  "hack/scripts/down.ts": ["config/samples"],
   "hack/release/config.ts": ["config", "crds"],
   "hack/console/build.ts": ["console"],
   "hack/package/main.ts": [
@@ -51,9 +60,22 @@ export const COMPUTED_USES: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
+/** Strings in a file that look like paths of this tree, but do not stand for all that is there. */
+export const FALSE_PATHS: Readonly<Record<string, readonly string[]>> = {
+  // These belong to another release, to Knative and to a container.
+  "test/support/release-at.ts": ["hack/bootstrap.mjs", "hack/images/main.ts"],
+  "hack/cluster/build/knative.ts": ["config"],
+  "test/e2e/support/locked-down/nginx.ts": ["config"],
+  // Their callers choose the images, the overlay and the samples.
+  "hack/images/discover.ts": ["operators", "workloads", "cli"],
+  "hack/scripts/deploy/deploy.ts": ["config/overlays", "config/samples"],
+};
+
 /** The direct dependencies of a file. */
 interface Uses {
   readonly files: readonly string[];
+  /** Those of `files` that it names by path, and so may read as text. */
+  readonly named: readonly string[];
   /** Files that only re-export a used name. Their own change counts; their other imports do not. */
   readonly indexes: readonly string[];
 }
@@ -108,16 +130,36 @@ export class Graph {
     return this.#source(file).paths;
   }
 
+  /** Whether the file compiles or documents sources, so that their comments matter. */
+  readsSources(file: string): boolean {
+    return this.#source(file).usesCompiler;
+  }
+
   #findUses(file: string): Uses {
+    if (posix.basename(file) === KUSTOMIZATION) {
+      return { files: this.#resourcesOf(file), named: [], indexes: [] };
+    }
     const { imports, paths } = this.#source(file);
+    const named = paths
+      .flatMap((path) => this.#resolvePath(file, path))
+      .filter((one) => !isWithin(one, FALSE_PATHS[file] ?? []));
     const chains = imports.flatMap((one) => this.#chainsOf(file, one));
     const files = [
       ...chains.flatMap((chain) => chain.slice(-1)),
-      ...paths.flatMap((path) => this.#resolvePath(file, path)),
+      ...named,
       ...(COMPUTED_USES[file] ?? []).flatMap((place) => this.#expand(place)),
     ];
     const indexes = chains.flatMap((chain) => chain.slice(0, -1));
-    return { files: [...new Set(files)], indexes: [...new Set(indexes)] };
+    return { files: [...new Set(files)], named, indexes: [...new Set(indexes)] };
+  }
+
+  /** The files and other kustomizations that a kustomization names, under whichever key. */
+  #resourcesOf(file: string): readonly string[] {
+    const text = withoutComments(file, this.#tree.read(file)).toString();
+    const paths = (text.match(/[\w./-]+/g) ?? []).map((word) => resolveImport(file, word));
+    return paths
+      .flatMap((path) => [path, posix.join(path, KUSTOMIZATION)])
+      .filter((path) => this.#known.has(path));
   }
 
   /** One chain for each imported name. A name that cannot be traced uses the whole module. */
@@ -158,13 +200,16 @@ export class Graph {
    * A path is tried beside the file and below the root. A false match only selects an extra suite.
    */
   #resolvePath(file: string, name: string): readonly string[] {
+    const isProduct = !/^(test|hack)\//.test(file);
+    // The product names pages in its messages, and reads none.
+    if (isProduct && name.startsWith("docs/")) return [];
     return [resolveImport(file, name), posix.normalize(name)].flatMap((path) => {
       if (this.#known.has(path)) return [path];
       // The command oaas names its programs without an extension, which differs in the package.
       if (path.endsWith("/main") && this.#known.has(`${path}.ts`)) return [`${path}.ts`];
       // A folder that a test or tool names counts as its data files: manifests, archives, Go
       // sources.
-      if (!/^(test|hack)\//.test(file)) return [];
+      if (isProduct) return [];
       const files = this.#folders.get(path.replace(/\/$/, "")) ?? [];
       return files.filter((one) => !CODE.test(one) && !one.endsWith(".md"));
     });

@@ -1,6 +1,6 @@
 // The slow preparations of `npm test`, as a program of their own so that a signal can end them.
 // `needs REPORT NEED...` installs or builds what it can, and writes the unmet needs to REPORT as
-// JSON. `up` starts the shared cluster of the e2e suites.
+// JSON. `up IMAGE...` starts the shared cluster of the e2e suites with these images.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 
 import { errorMessage } from "#api/base/index.ts";
@@ -96,9 +96,10 @@ async function provide(report: string, needs: readonly Need[]): Promise<void> {
   writeFileSync(report, JSON.stringify(unmet));
 }
 
-const [part, report = "", ...needs] = process.argv.slice(2);
+const [part, ...args] = process.argv.slice(2);
+const [report = "", ...needs] = args;
 try {
-  await (part === "up" ? bringUpE2eCluster() : provide(report, needs as Need[]));
+  await (part === "up" ? bringUpE2eCluster(args) : provide(report, needs as Need[]));
 } catch (cause) {
   say(errorMessage(cause));
   process.exitCode = 1;

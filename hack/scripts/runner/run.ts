@@ -13,6 +13,7 @@ import { FAILURE_LOGS } from "../deploy/e2e-cluster.ts";
 import { exitCodeOf, Signals } from "../process/signals.ts";
 import type { Report } from "./batch.ts";
 import { findChanges, type Changes } from "./changes.ts";
+import { e2eSuiteOf, sharedImagesOf } from "./e2e-suites.ts";
 import { Executor } from "./execute.ts";
 import { Graph } from "./graph.ts";
 import { inputHasher } from "./inputs.ts";
@@ -117,7 +118,8 @@ async function runPlan(plan: Plan, signals: Signals): Promise<number> {
   const report = startRecording(plan);
   const logs = join(ROOT, FAILURE_LOGS);
   rmSync(logs, { recursive: true, force: true });
-  const executor = new Executor(ended);
+  const e2e = selected.filter(({ cluster }) => cluster === "shared");
+  const executor = new Executor(ended, sharedImagesOf(e2e.map(({ name }) => e2eSuiteOf(name))));
   const unmet = await executor.provide([
     ...new Set(selected.flatMap((one) => needsOf(one, graph))),
   ]);

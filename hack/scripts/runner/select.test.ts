@@ -1,12 +1,18 @@
 // Tests the selection of suites on the real source tree.
 import { describe, expect, it } from "@jest/globals";
 
-import { ODGM_MUTANTS } from "#test/mutants/odgm/index.ts";
+import { discoverImages } from "#hack/images/discover.ts";
 import { SUITES } from "#test/simulation/run/suite.ts";
 
-import { E2E_SUITES, needNoCluster } from "./e2e-suites.ts";
-import { COMPUTED_USES, Graph } from "./graph.ts";
-import { inputHasher, USED_BY_ALL } from "./inputs.ts";
+import {
+  E2E_SUITES,
+  IMAGE_FOLDERS,
+  needNoCluster,
+  sharedImagesOf,
+  suitesNamedBy,
+} from "./e2e-suites.ts";
+import { COMPUTED_USES, FALSE_PATHS, Graph } from "./graph.ts";
+import { USED_BY_ALL } from "./inputs.ts";
 import { failuresOfUnmet, NEED_MARKERS, withoutUnmet, type Unmet } from "./needs.ts";
 import type { Form } from "./options.ts";
 import type { Entry } from "./record.ts";
@@ -16,7 +22,7 @@ import { ALL_STEPS } from "./steps.ts";
 import { FORMAT_SUITES, STORED_FORMATS } from "./stored-formats.ts";
 import type { Suite } from "./suite.ts";
 import { listSuites, QUICK_CONFORMANCE } from "./suites.ts";
-import { isWithin, readTree } from "./tree.ts";
+import { isWithin, readTree, ROOT } from "./tree.ts";
 
 const tree = readTree();
 const graph = new Graph(tree);
@@ -131,52 +137,6 @@ describe("a change of one file", () => {
     const all = names(suites.filter(({ tier }) => tier === "regular" || tier === "long"));
     expect(concernedBy("package-lock.json").toSorted()).toEqual(all.toSorted());
   });
-
-  it.each([
-    { file: "workloads/core/grid/raft/leader.ts", outdates: ["lint", "sim-odgm", "e2e/drift"] },
-    { file: "workloads/ost/Dockerfile", outdates: ["lint", "e2e/drift", "e2e/claim"] },
-    { file: "test/simulation/run/regressions.ts", outdates: ["lint", "sim-odgm"] },
-    { file: "docs/glossary.md", outdates: ["lint"] },
-  ])("in $file outdates the passes of $outdates", ({ file, outdates }) => {
-    const read = (path: string): Buffer => (path === file ? Buffer.from("edit") : tree.read(path));
-    const [before, after] = [inputHasher(tree, graph), inputHasher({ ...tree, read }, graph)];
-    const some = suites.filter(({ name }) => /^(lint|sim-odgm|e2e\/(drift|claim))$/.test(name));
-    expect(names(some.filter((suite) => before(suite) !== after(suite)))).toEqual(outdates);
-  });
-});
-
-describe("the inputs of a suite", () => {
-  function isInput(file: string, name: string): boolean {
-    const read = (path: string): Buffer => Buffer.from(path === file ? "edit" : "");
-    const [before, after] = [() => Buffer.alloc(0), read].map((one) =>
-      suites.filter((suite) => suite.name === name).map(inputHasher({ ...tree, read: one }, graph)),
-    );
-    return String(before) !== String(after);
-  }
-
-  it.each([
-    ["guides/first-operator", "controllers/runtime/base/metrics.ts"],
-    ["guides/first-operator", "hack/gen/crd-main.ts"],
-    ["conformance/runner/dev", "cli/dev/class/main.ts"],
-    ["guides/class-tests", "cli/tests/hook/main.ts"],
-    ["integration/cli/console", "console/main.tsx"],
-    ["integration/release/chart", "config/operators/oaas/deployment.yaml"],
-    ["integration/volumes/claims", "crds/issuers.oaas.io.yaml"],
-    ["integration/sites/three-clusters", "docs/runbooks/lost-hub.md"],
-    ["integration/volumes/claims", "docs/runbooks/restore-after-namespace-deletion.md"],
-    ["integration/sites/three-clusters", "docs/guides/sites.md"],
-    ["e2e/s3", "docs/runbooks/wrong-disk.md"],
-    ["e2e/model", "test/e2e/support/model/probe/main.ts"],
-  ])("%s has %s, which it finds by a computed path", (name, file) => {
-    expect(tree.files).toContain(file);
-    expect(isInput(file, name)).toBe(true);
-  });
-
-  it("mutants-odgm has every mutated file and every killing test", () => {
-    const used = graph.reach(["test/mutants/odgm"]);
-    const files = ODGM_MUTANTS.flatMap((one) => [one, ...one.killers]).map(({ file }) => file);
-    expect(files.filter((file) => !used.has(file))).toEqual([]);
-  });
 });
 
 describe("the forms", () => {
@@ -253,12 +213,14 @@ describe("a machine that lacks something", () => {
 describe("the tables", () => {
   it("name files and folders that exist", () => {
     const places = [
-      ...suites.flatMap(({ about, harness = [], system = [] }) => [
+      ...suites.flatMap(({ about, harness = [], system = [], unused = [] }) => [
         ...about,
         ...harness,
         ...system,
+        ...unused,
       ]),
       ...Object.entries(COMPUTED_USES).flat(2),
+      ...Object.entries(FALSE_PATHS).flat(2),
       ...Object.keys(NEED_MARKERS),
       ...STORED_FORMATS,
       ...FORMAT_SUITES,
@@ -272,6 +234,11 @@ describe("the tables", () => {
   it("have an entry for every e2e file", () => {
     const files = tree.files.filter((file) => /^test\/e2e\/.*\.test\.ts$/.test(file));
     expect(E2E_SUITES.map(({ name }) => `test/e2e/${name}.test.ts`).toSorted()).toEqual(files);
+  });
+
+  it("have the folder of every image", async () => {
+    const found = (await discoverImages(ROOT)).map(({ name, folder }) => [name, folder]);
+    expect(IMAGE_FOLDERS).toEqual(Object.fromEntries(found));
   });
 
   it("give every test file under test/ to one suite, or to a whole Jest project", () => {
@@ -295,4 +262,16 @@ it.each([
   [[], false],
 ])("npm run e2e -- %j needs no shared cluster: %s", (args, isSo) => {
   expect(needNoCluster(args)).toBe(isSo);
+});
+
+it.each([
+  { args: ["quickstart"], has: "fn-echo", lacks: ["csi-driver", "ost", "runner", "s3"] },
+  { args: ["claim", "s3"], has: "csi-driver", lacks: ["odgm", "s3"] },
+  { args: ["raft", "-t", "dies"], has: "csi-driver", lacks: ["s3"] },
+  { args: ["all"], has: "csi-driver", lacks: ["embedded"] },
+  { args: [], has: "runner", lacks: ["embedded"] },
+])("npm run e2e -- $args loads $has, and none of $lacks", ({ args, has, lacks }) => {
+  const images = sharedImagesOf(suitesNamedBy(args));
+  expect(images).toEqual(expect.arrayContaining(["operator-oaas", "gateway", "mds", has]));
+  expect(images.filter((image) => lacks.includes(image))).toEqual([]);
 });

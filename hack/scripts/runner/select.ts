@@ -107,8 +107,9 @@ function findFormatChange({ command }: Suite, changed: Changes["files"]): string
 /** Names one change that concerns the suite. */
 function findChange(suite: Suite, changed: Changes["files"], graph: Graph): string | undefined {
   if (changed === "everything") return "every file counts as changed";
-  const { about, harness = [] } = suite;
-  const [used, own] = [graph.reach(about), testCodeOf(suite, graph)];
+  const { about, harness = [], unused = [] } = suite;
+  const used = graph.reach(about, (file) => !unused.includes(file));
+  const own = testCodeOf(suite, graph);
   const isHarness = (file: string): boolean => isWithin(file, harness) && !file.endsWith(".md");
   const file = changed.find(
     (one) => used.has(one) || own.has(one) || isHarness(one) || USED_BY_ALL.includes(one),

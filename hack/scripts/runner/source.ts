@@ -1,7 +1,7 @@
 // Finds the imports, exports and paths in a source file. Regular expressions suffice, because
 // Prettier gives all sources one form, and a parser would take ten times as long.
 
-/** An `import` or `export ... from` that exists at run time. */
+/** An `import`, `import()` or `export ... from` that exists at run time. */
 export interface Import {
   readonly specifier: string;
   readonly isReexport: boolean;
@@ -20,9 +20,12 @@ export interface Source {
   readonly exports: ReadonlySet<string>;
   /** Strings that could be paths. */
   readonly paths: readonly string[];
+  /** Whether the file loads or starts the TypeScript compiler, or a tool that is built on it. */
+  readonly usesCompiler: boolean;
 }
 
 const IMPORT = /^(import|export)\s+(?:([^;"]*?)\s+from\s+)?"([^"\n]+)";/gm;
+const LAZY_IMPORT = /\bimport\("([#.][^"\n]+)"\)/g;
 const EXPORT = /^export (?:async |abstract )?(?:function\*?|const|let|class) (\w+)/gm;
 /** One string, or several in a row as in `join(ROOT, "bin", "oaas.mjs")`. */
 const PATH = /"[\w.#/-]+"(?:,\s*"[\w./-]+")*/g;
@@ -31,6 +34,7 @@ const CONSTANT = /^const (\w+) = "([\w./-]+)";/gm;
 const TEMPLATE = /`\$\{(\w+)\}([\w./-]+)`/g;
 /** A page whose commands are run by test/e2e/support/runbook.ts. */
 const PAGE = /\bopen(Runbook|Guide)\(\s*"([\w-]+)"/g;
+const COMPILER = /from "(typescript|typedoc|ts-json-schema-generator)";|\btsc"/;
 
 /** Imports of types are left out: a change of types alone is the compiler's to check. */
 export function parseSource(text: string): Source {
@@ -39,15 +43,22 @@ export function parseSource(text: string): Source {
     const whole: Import = { specifier, isReexport: verb === "export" };
     return [clause.startsWith("{") ? { ...whole, names: parseNames(clause) } : whole];
   });
-  const paths = (text.replace(IMPORT, "").match(PATH) ?? []).flatMap((strings) => {
-    const parts = strings.replace(/["\s]/g, "").split(",");
-    return [parts.join("/"), ...parts.filter((part) => /\w[./]\w/.test(part))];
-  });
+  const lazy = [...text.matchAll(LAZY_IMPORT)].map(([, specifier = ""]) => ({
+    specifier,
+    isReexport: false,
+  }));
+  const paths = (text.replace(IMPORT, "").replace(LAZY_IMPORT, "").match(PATH) ?? []).flatMap(
+    (strings) => {
+      const parts = strings.replace(/["\s]/g, "").split(",");
+      return [parts.join("/"), ...parts.filter((part) => /\w[./]\w/.test(part))];
+    },
+  );
   const exports = new Set([...text.matchAll(EXPORT)].map(([, name = ""]) => name));
   return {
-    imports,
+    imports: [...imports, ...lazy],
     exports,
     paths: [...paths.filter((path) => /\w/.test(path)), ...builtPaths(text)],
+    usesCompiler: COMPILER.test(text),
   };
 }
 

@@ -28,6 +28,8 @@ export interface Suite {
    * recorded pass.
    */
   readonly system?: readonly string[];
+  /** Files that the suite's code could load, but that the suite does not depend on. */
+  readonly unused?: readonly string[];
   /** Marks a suite that checks for data loss. Such a suite runs before equally urgent ones. */
   readonly guardsData?: boolean;
   /** For e2e suites: the shared cluster, clusters of its own, or none. */

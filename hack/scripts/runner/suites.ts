@@ -1,6 +1,13 @@
 // Everything that `npm test` can run, as suites: the smallest parts that are selected, skipped or
 // remembered. A suite is a static check, a range of seeds, a set of mutants or a test file.
-import { E2E_SUITES, GUARDING_DATA, SHORT_E2E, systemOf, type E2eSuite } from "./e2e-suites.ts";
+import {
+  E2E_SUITES,
+  e2eSuiteOf,
+  GUARDING_DATA,
+  IMAGE_FOLDERS,
+  SHORT_E2E,
+  type E2eSuite,
+} from "./e2e-suites.ts";
 import { simulationSuites } from "./simulations.ts";
 import { STATIC_CHECKS } from "./static-checks.ts";
 import type { Command, Suite } from "./suite.ts";
@@ -27,6 +34,19 @@ const FILE_STEPS = [
 
 const MUTANT_LISTS = ["volume", "odgm", "calls", "operators"];
 
+/** What every e2e suite runs besides its own file and its images. */
+const E2E_HARNESS = ["hack/cluster", "test/e2e/support/image-check.ts"];
+
+/**
+ * The commands `oaas dev` and `oaas test` load the whole platform, and no e2e suite starts them.
+ * The table of suites counts through the images that it declares, not through each of its entries.
+ */
+const UNUSED_IN_CLUSTERS = [
+  "cli/dev/dev.ts",
+  "cli/tests/run.ts",
+  "hack/scripts/runner/e2e-suites.ts",
+];
+
 /** This integration test takes minutes, so it runs among the long e2e suites. */
 const SITES_TEST = "test/integration/sites/three-clusters.test.ts";
 const SITES_SUITE: Suite = {
@@ -36,7 +56,8 @@ const SITES_SUITE: Suite = {
   seconds: 270,
   tier: "long",
   about: [SITES_TEST, "operators/oaas", "workloads/odgm/main.ts", "workloads/gateway/main.ts"],
-  system: systemOf({ about: [] }),
+  system: [...programsOf(e2eSuiteOf("sites")), "hack/cluster"],
+  unused: UNUSED_IN_CLUSTERS,
   cluster: "none",
 };
 
@@ -47,7 +68,7 @@ export function listSuites(files: readonly string[], firstNewSeed: number): read
   // A file without an entry still runs with `--all`; a unit test asks for the entry.
   const undeclared = tests
     .filter((file) => file.startsWith("test/e2e/") && !declared.includes(file))
-    .map((file) => ({ name: nameOf(file).slice("e2e/".length), minutes: 5, about: [] }));
+    .map(e2eSuiteOf);
   return [
     ...STATIC_CHECKS.map(({ step, seconds, args }) => always(step, seconds, node(...args))),
     always("unit", 180, { kind: "jest", project: "unit" }),
@@ -112,6 +133,10 @@ function mutants(subject: string): Suite {
   };
 }
 
+function programsOf({ images }: E2eSuite): readonly string[] {
+  return images.map((image) => IMAGE_FOLDERS[image]);
+}
+
 function e2e(suite: E2eSuite): Suite {
   const file = `test/e2e/${suite.name}.test.ts`;
   const tier = SHORT_E2E.includes(suite) ? "regular" : "long";
@@ -122,7 +147,8 @@ function e2e(suite: E2eSuite): Suite {
     seconds: suite.minutes * 60,
     tier: suite === SHORT_E2E[0] ? "quick" : tier,
     about: suite.about,
-    system: systemOf(suite),
+    system: suite.cluster === "none" ? [] : [...programsOf(suite), ...E2E_HARNESS],
+    unused: UNUSED_IN_CLUSTERS,
     guardsData: SHORT_E2E.includes(suite) || GUARDING_DATA.includes(suite),
     cluster: suite.cluster ?? "shared",
     isNamespaced: suite.isNamespaced === true,

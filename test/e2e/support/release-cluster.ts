@@ -7,6 +7,7 @@ import { pushImages } from "#hack/images/index.ts";
 import { writeRelease } from "#hack/release/write.ts";
 
 import { GatewayClient } from "./gateway.ts";
+import { thisSuite } from "./images.ts";
 import { eventually } from "./kube.ts";
 import type { NodeRegistry } from "./node-registry.ts";
 import { startNodeRegistry } from "./node-registry.ts";
@@ -49,6 +50,7 @@ export class ReleaseCluster {
       await pushImages({
         destination: `${registry.fromHost}/oaas`,
         tag: VERSION,
+        names: thisSuite().images,
         architectures: [process.arch === "arm64" ? "arm64" : "amd64"],
         plainHttp: true,
       });

@@ -7,18 +7,17 @@ import { sidecarImages } from "#hack/cluster/build/sidecars.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { check } from "#hack/cluster/run.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
-import { archivesOf, buildImages } from "#hack/images/index.ts";
+import { archivesOf } from "#hack/images/index.ts";
 import { writeRelease } from "#hack/release/write.ts";
 import { ensureHelm } from "#test/integration/release/programs.ts";
 
+import { buildDeclaredImages } from "../images.ts";
 import { Kube } from "../kube.ts";
+
+import { policy } from "./policy.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..", "..");
 const VERSION = "1.2.3";
-const IMAGES = [
-  ...["operator-oaas", "gateway", "odgm", "runner"],
-  ...["operator-rawstor", "mds", "ost", "csi-driver", "s3"],
-];
 const PLATFORM = ["oaas-system", "rawstor-system", "rawstor-csi", "rawstor-s3"];
 
 /** The namespace of the proxy, the only one that reaches the gateway's public port. */
@@ -30,16 +29,9 @@ export const RESOURCES = {
   limits: { cpu: "2", memory: "512Mi" },
 };
 
-/** A NetworkPolicy for the pods with these labels. */
-export function policy(name: string, matchLabels: object, rules: object): string {
-  const spec = { podSelector: { matchLabels }, policyTypes: ["Ingress", "Egress"], ...rules };
-  const head = { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy" };
-  return JSON.stringify({ ...head, metadata: { name }, spec });
-}
-
 /** Installs the chart as the install guide does, and waits for its pods. Returns Helm's notes. */
 export async function installPlatform(cluster: Cluster, folder: string): Promise<string> {
-  const images = await buildImages(IMAGES);
+  const images = await buildDeclaredImages();
   await cluster.loadImages([...archivesOf(images), await sidecarImages(hostRunner, () => {})]);
   const out = join(folder, "release");
   await writeRelease(ROOT, { version: VERSION, registry: "oaas-operator.local", out });

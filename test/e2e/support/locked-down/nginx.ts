@@ -7,7 +7,8 @@ import type { Cluster } from "#hack/cluster/index.ts";
 import { ensureDebianServer } from "#test/support/debian-programs.ts";
 
 import { loadToolImage } from "../tool-image.ts";
-import { INGRESS, openTeam, policy, restrictedPod } from "./company.ts";
+import { INGRESS, openTeam, restrictedPod } from "./company.ts";
+import { policy } from "./policy.ts";
 
 const GUIDE = join(import.meta.dirname, "../../../../docs/guides/proxies.md");
 const PORT = 8000;

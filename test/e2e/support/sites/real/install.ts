@@ -4,12 +4,13 @@ import { join } from "node:path";
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { applyManifest, deploymentsIn } from "#hack/scripts/deploy/deploy.ts";
-import { archivesOf, buildImages } from "#hack/images/index.ts";
+import { archivesOf } from "#hack/images/index.ts";
 import type { ReleaseAt } from "#test/support/release-at.ts";
 import { releaseAt } from "#test/support/release-at.ts";
 
+import { buildDeclaredImages } from "../../images.ts";
 import { Kube } from "../../kube.ts";
-import { policy } from "../../locked-down/company.ts";
+import { policy } from "../../locked-down/policy.ts";
 import { NAMESPACE } from "../bed.ts";
 import { ODGM, until } from "../package.ts";
 
@@ -26,7 +27,7 @@ export interface System extends ReleaseAt {
 
 /** Builds the images of this checkout. */
 export async function currentSystem(): Promise<System> {
-  const images = await buildImages(["operator-oaas", "gateway", "odgm", "runner"]);
+  const images = await buildDeclaredImages();
   return { root: ROOT, images, kustomization: `${TESTDATA}/locked-down`, hasEgressRules: true };
 }
 
