@@ -15,7 +15,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file oaas-stream.proto.
  */
 export const file_oaas_stream: GenFile = /*@__PURE__*/
-  fileDesc("ChFvYWFzLXN0cmVhbS5wcm90bxIEb2FhcyImCglDYWxsQmF0Y2gSGQoFY2FsbHMYASADKAsyCi5vYWFzLkNhbGwilgMKBENhbGwSCgoCaWQYASABKAQSHAoGbWV0aG9kGAIgASgOMgwub2Fhcy5NZXRob2QSDwoHcmVxdWVzdBgDIAEoDBITCgtkZWFkbGluZV9tcxgEIAEoDRISCgpnZW5lcmF0aW9uGAUgASgEEhEKCWZvcndhcmRlZBgGIAEoCBIoCgdoZWFkZXJzGAcgAygLMhcub2Fhcy5DYWxsLkhlYWRlcnNFbnRyeRInCghpZGVudGl0eRgIIAEoCzIVLm9hYXMuUmVxdWVzdElkZW50aXR5EiAKBmRlbWFuZBgJIAEoCzIQLm9hYXMuUmVhZERlbWFuZBISCgp3YW50c19oaW50GAogASgIEiMKBXRva2VuGAsgASgLMhQub2Fhcy5FeGNsdXNpdmVUb2tlbhIPCgdwYXJ0aWFsGAwgASgIEhUKDXJlc3BvbmRfYXN5bmMYDSABKAgSEQoJZXhhY3RfaWRzGA4gASgIGi4KDEhlYWRlcnNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBImUKD1JlcXVlc3RJZGVudGl0eRIoCgdzZXNzaW9uGAEgASgLMhUub2Fhcy5TZXNzaW9uSWRlbnRpdHlIABIgCgNrZXkYAiABKAsyES5vYWFzLktleUlkZW50aXR5SABCBgoEa2luZCJLCg9TZXNzaW9uSWRlbnRpdHkSDwoHc2Vzc2lvbhgBIAEoCRIQCghzZXF1ZW5jZRgCIAEoBBIVCg1zZXR0bGVkX2JlbG93GAMgASgEIhoKC0tleUlkZW50aXR5EgsKA2tleRgBIAEoCSJyCgpSZWFkRGVtYW5kEiYKC2NvbnNpc3RlbmN5GAEgASgOMhEub2Fhcy5Db25zaXN0ZW5jeRIaChJzdGFsZW5lc3NfYm91bmRfbXMYAiABKA0SIAoFbWFya3MYAyADKAsyES5vYWFzLlNlc3Npb25NYXJrIjEKC1Nlc3Npb25NYXJrEhMKC2luY2FybmF0aW9uGAEgASgJEg0KBWluZGV4GAIgASgEImQKDkV4Y2x1c2l2ZVRva2VuEgwKBHRlcm0YASABKAQSEAoIc2VxdWVuY2UYAiABKAQSEgoKY29sbGVjdGlvbhgDIAEoCRIOCgZvYmplY3QYBCABKAkSDgoGc3RhZ2VkGAUgASgIIrABChdDb25kaXRpb25hbEJhdGNoUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgEIAEoCRIgCgZ2YWx1ZXMYBSADKAsyEC5vYWFzLkJhdGNoRW50cnkSEwoLZGVsZXRlX2tleXMYBiADKAkSJQoKY29uZGl0aW9ucxjrByADKAsyEC5vYWFzLkJhdGNoRW50cnkiNwoKQmF0Y2hFbnRyeRILCgNrZXkYASABKAkSEgoFdmFsdWUYAiABKAxIAIgBAUIICgZfdmFsdWUiLgoYQ29uZGl0aW9uYWxCYXRjaFJlc3BvbnNlEhIKCmZhaWxlZF9rZXkYASABKAkihQEKElJlYWRDaGFuZ2VzUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgEIAEoCRIjCgVhZnRlchgFIAEoCzIULm9hYXMuQ2hhbmdlUG9zaXRpb24SEQoJbWF4X2J5dGVzGAYgASgNIkIKDkNoYW5nZVBvc2l0aW9uEg8KB2hpc3RvcnkYASABKAkSDwoHdmVyc2lvbhgCIAEoBBIOCgZkaWdlc3QYAyABKAYiaQoTUmVhZENoYW5nZXNSZXNwb25zZRImCghwb3NpdGlvbhgBIAEoCzIULm9hYXMuQ2hhbmdlUG9zaXRpb24SCwoDZ2FwGAIgASgIEg8KB2JhdGNoZXMYAyADKAwSDAoEbW9yZRgEIAEoCCJFCgxBcHBsaWVkQmF0Y2gSIAoGdmFsdWVzGAEgAygLMhAub2Fhcy5CYXRjaEVudHJ5EhMKC2RlbGV0ZV9rZXlzGAIgAygJIl0KE0F3YWl0VmVyc2lvblJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYBCABKAkSDQoFc3RhbXAYBSABKAkiNgoUQXdhaXRWZXJzaW9uUmVzcG9uc2USDwoHdmVyc2lvbhgBIAEoBBINCgVzdGFtcBgCIAEoCSJICg5TZXNzaW9uUmVxdWVzdBISCgpjb2xsZWN0aW9uGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIPCgdzZXNzaW9uGAMgASgJImAKDEdyb3VwTWVzc2FnZRISCgpjb2xsZWN0aW9uGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIMCgRmcm9tGAMgASgJEgoKAnRvGAQgASgJEg8KB3BheWxvYWQYBSABKAwiKgoKUmVwbHlCYXRjaBIcCgdyZXBsaWVzGAEgAygLMgsub2Fhcy5SZXBseSL1AQoFUmVwbHkSCgoCaWQYASABKAQSDAoEY29kZRgCIAEoDRIPCgdtZXNzYWdlGAMgASgJEhAKCHJlc3BvbnNlGAQgASgMEgwKBG1vcmUYBSABKAgSDgoGcmVhc29uGAYgASgJEhcKD3JpZ2h0X3BhcnRpdGlvbhgHIAEoDRISCgpnZW5lcmF0aW9uGAggASgEEiAKBmxlYWRlchgJIAEoCzIQLm9hYXMuTGVhZGVySGludBIfCgRtYXJrGAogASgLMhEub2Fhcy5TZXNzaW9uTWFyaxIQCghyZXBlYXRlZBgLIAEoCBIPCgdwYXJ0aWFsGAwgASgIIjIKCkxlYWRlckhpbnQSDgoGbWVtYmVyGAEgASgEEhQKDGxpbmtfYWRkcmVzcxgCIAEoCSqdAQoLQ29uc2lzdGVuY3kSGwoXQ09OU0lTVEVOQ1lfVU5TUEVDSUZJRUQQABIUChBDT05TSVNURU5DWV9OT05FEAESIAocQ09OU0lTVEVOQ1lfUkVBRF9ZT1VSX1dSSVRFUxACEiEKHUNPTlNJU1RFTkNZX0JPVU5ERURfU1RBTEVORVNTEAMSFgoSQ09OU0lTVEVOQ1lfU1RST05HEAQq1wYKBk1ldGhvZBIWChJNRVRIT0RfVU5TUEVDSUZJRUQQABIOCgpNRVRIT0RfR0VUEAESEQoNTUVUSE9EX0RFTEVURRACEg4KCk1FVEhPRF9TRVQQAxIQCgxNRVRIT0RfTUVSR0UQBBIXChNNRVRIT0RfTElTVF9PQkpFQ1RTEAUSFAoQTUVUSE9EX0dFVF9WQUxVRRAGEhQKEE1FVEhPRF9TRVRfVkFMVUUQBxIXChNNRVRIT0RfREVMRVRFX1ZBTFVFEAgSGwoXTUVUSE9EX0JBVENIX1NFVF9WQUxVRVMQCRIWChJNRVRIT0RfTElTVF9WQUxVRVMQChIQCgxNRVRIT0RfU1RBVFMQCxIXChNNRVRIT0RfQ0FQQUJJTElUSUVTEAwSFAoQTUVUSE9EX0lOVk9LRV9GThANEhUKEU1FVEhPRF9JTlZPS0VfT0JKEA4SEQoNTUVUSE9EX0NBTkNFTBAPEhAKDE1FVEhPRF9HUk9VUBAQEhcKE01FVEhPRF9PUEVOX1NFU1NJT04QERIYChRNRVRIT0RfQ0xPU0VfU0VTU0lPThASEhUKEU1FVEhPRF9NT1ZFX1NMT1RTEBMSEAoMTUVUSE9EX0VWRU5UEBQSGQoVTUVUSE9EX0dFVF9JTlZPQ0FUSU9OEBUSHAoYTUVUSE9EX0xJU1RfREVBRF9MRVRURVJTEBYSFgoSTUVUSE9EX1JFQ09SRF9TVEVQEBcSFQoRTUVUSE9EX0xJU1RfU1RFUFMQGBIYChRNRVRIT0RfQVdBSVRfVkVSU0lPThAZEhYKEk1FVEhPRF9TSUdOX1VQTE9BRBAaEhgKFE1FVEhPRF9TSUdOX0RPV05MT0FEEBsSHAoYTUVUSE9EX0NPTkRJVElPTkFMX0JBVENIEBwSFQoRTUVUSE9EX0xJU1RfQ0FMTFMQHRITCg9NRVRIT0RfR0VUX0NBTEwQHhIWChJNRVRIT0RfQ0FOQ0VMX0NBTEwQHxIVChFNRVRIT0RfUkVUUllfQ0FMTBAgEhUKEU1FVEhPRF9BU0tfTEVBREVSECESDwoLTUVUSE9EX0VNSVQQIhIWChJNRVRIT0RfUkVBRF9TVFJFQU0QIxIXChNNRVRIT0RfUkVBRF9DSEFOR0VTECQyPwoKRGF0YVN0cmVhbRIxCghFeGNoYW5nZRIPLm9hYXMuQ2FsbEJhdGNoGhAub2Fhcy5SZXBseUJhdGNoKAEwATI5CgRMaW5rEjEKCEV4Y2hhbmdlEg8ub2Fhcy5DYWxsQmF0Y2gaEC5vYWFzLlJlcGx5QmF0Y2goATABYgZwcm90bzM");
+  fileDesc("ChFvYWFzLXN0cmVhbS5wcm90bxIEb2FhcyImCglDYWxsQmF0Y2gSGQoFY2FsbHMYASADKAsyCi5vYWFzLkNhbGwilgMKBENhbGwSCgoCaWQYASABKAQSHAoGbWV0aG9kGAIgASgOMgwub2Fhcy5NZXRob2QSDwoHcmVxdWVzdBgDIAEoDBITCgtkZWFkbGluZV9tcxgEIAEoDRISCgpnZW5lcmF0aW9uGAUgASgEEhEKCWZvcndhcmRlZBgGIAEoCBIoCgdoZWFkZXJzGAcgAygLMhcub2Fhcy5DYWxsLkhlYWRlcnNFbnRyeRInCghpZGVudGl0eRgIIAEoCzIVLm9hYXMuUmVxdWVzdElkZW50aXR5EiAKBmRlbWFuZBgJIAEoCzIQLm9hYXMuUmVhZERlbWFuZBISCgp3YW50c19oaW50GAogASgIEiMKBXRva2VuGAsgASgLMhQub2Fhcy5FeGNsdXNpdmVUb2tlbhIPCgdwYXJ0aWFsGAwgASgIEhUKDXJlc3BvbmRfYXN5bmMYDSABKAgSEQoJZXhhY3RfaWRzGA4gASgIGi4KDEhlYWRlcnNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBImUKD1JlcXVlc3RJZGVudGl0eRIoCgdzZXNzaW9uGAEgASgLMhUub2Fhcy5TZXNzaW9uSWRlbnRpdHlIABIgCgNrZXkYAiABKAsyES5vYWFzLktleUlkZW50aXR5SABCBgoEa2luZCJLCg9TZXNzaW9uSWRlbnRpdHkSDwoHc2Vzc2lvbhgBIAEoCRIQCghzZXF1ZW5jZRgCIAEoBBIVCg1zZXR0bGVkX2JlbG93GAMgASgEIhoKC0tleUlkZW50aXR5EgsKA2tleRgBIAEoCSJyCgpSZWFkRGVtYW5kEiYKC2NvbnNpc3RlbmN5GAEgASgOMhEub2Fhcy5Db25zaXN0ZW5jeRIaChJzdGFsZW5lc3NfYm91bmRfbXMYAiABKA0SIAoFbWFya3MYAyADKAsyES5vYWFzLlNlc3Npb25NYXJrIjEKC1Nlc3Npb25NYXJrEhMKC2luY2FybmF0aW9uGAEgASgJEg0KBWluZGV4GAIgASgEImQKDkV4Y2x1c2l2ZVRva2VuEgwKBHRlcm0YASABKAQSEAoIc2VxdWVuY2UYAiABKAQSEgoKY29sbGVjdGlvbhgDIAEoCRIOCgZvYmplY3QYBCABKAkSDgoGc3RhZ2VkGAUgASgIIrABChdDb25kaXRpb25hbEJhdGNoUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgEIAEoCRIgCgZ2YWx1ZXMYBSADKAsyEC5vYWFzLkJhdGNoRW50cnkSEwoLZGVsZXRlX2tleXMYBiADKAkSJQoKY29uZGl0aW9ucxjrByADKAsyEC5vYWFzLkJhdGNoRW50cnkiNwoKQmF0Y2hFbnRyeRILCgNrZXkYASABKAkSEgoFdmFsdWUYAiABKAxIAIgBAUIICgZfdmFsdWUiLgoYQ29uZGl0aW9uYWxCYXRjaFJlc3BvbnNlEhIKCmZhaWxlZF9rZXkYASABKAkihQEKElJlYWRDaGFuZ2VzUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgEIAEoCRIjCgVhZnRlchgFIAEoCzIULm9hYXMuQ2hhbmdlUG9zaXRpb24SEQoJbWF4X2J5dGVzGAYgASgNIkIKDkNoYW5nZVBvc2l0aW9uEg8KB2hpc3RvcnkYASABKAkSDwoHdmVyc2lvbhgCIAEoBBIOCgZkaWdlc3QYAyABKAYiaQoTUmVhZENoYW5nZXNSZXNwb25zZRImCghwb3NpdGlvbhgBIAEoCzIULm9hYXMuQ2hhbmdlUG9zaXRpb24SCwoDZ2FwGAIgASgIEg8KB2JhdGNoZXMYAyADKAwSDAoEbW9yZRgEIAEoCCJFCgxBcHBsaWVkQmF0Y2gSIAoGdmFsdWVzGAEgAygLMhAub2Fhcy5CYXRjaEVudHJ5EhMKC2RlbGV0ZV9rZXlzGAIgAygJIl0KE0F3YWl0VmVyc2lvblJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYBCABKAkSDQoFc3RhbXAYBSABKAkiNgoUQXdhaXRWZXJzaW9uUmVzcG9uc2USDwoHdmVyc2lvbhgBIAEoBBINCgVzdGFtcBgCIAEoCSJICg5TZXNzaW9uUmVxdWVzdBISCgpjb2xsZWN0aW9uGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIPCgdzZXNzaW9uGAMgASgJImAKDEdyb3VwTWVzc2FnZRISCgpjb2xsZWN0aW9uGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIMCgRmcm9tGAMgASgJEgoKAnRvGAQgASgJEg8KB3BheWxvYWQYBSABKAwiKgoKUmVwbHlCYXRjaBIcCgdyZXBsaWVzGAEgAygLMgsub2Fhcy5SZXBseSKcAgoFUmVwbHkSCgoCaWQYASABKAQSDAoEY29kZRgCIAEoDRIPCgdtZXNzYWdlGAMgASgJEhAKCHJlc3BvbnNlGAQgASgMEgwKBG1vcmUYBSABKAgSDgoGcmVhc29uGAYgASgJEhcKD3JpZ2h0X3BhcnRpdGlvbhgHIAEoDRISCgpnZW5lcmF0aW9uGAggASgEEiAKBmxlYWRlchgJIAEoCzIQLm9hYXMuTGVhZGVySGludBIfCgRtYXJrGAogASgLMhEub2Fhcy5TZXNzaW9uTWFyaxIQCghyZXBlYXRlZBgLIAEoCBIPCgdwYXJ0aWFsGAwgASgIEiUKB2RldGFpbHMYDSABKAsyFC5vYWFzLkZhaWx1cmVEZXRhaWxzIrUCCg5GYWlsdXJlRGV0YWlscxIVCg1uZWVkc19yb2xsb3V0GAEgASgIEhUKDWlzX3N0YXRlX2F3YXkYAiABKAgSFwoPbGFja3NfcHJpbmNpcGFsGAMgASgIEhkKEWlzX3Vua25vd25fbWV0aG9kGAQgASgIEhoKEmlzX3dyaXRlX3Rvb19sYXJnZRgFIAEoCBIXCg9pc19zZWFsX2lnbm9yZWQYBiABKAgSGwoOYXdhaXRlZF9vYmplY3QYByABKAlIAIgBARIfChJydW5uaW5nX2ludm9jYXRpb24YCCABKAlIAYgBARIkCghjb25mbGljdBgJIAEoCzISLm9hYXMuTG9ja0NvbmZsaWN0QhEKD19hd2FpdGVkX29iamVjdEIVChNfcnVubmluZ19pbnZvY2F0aW9uIpwBCgxMb2NrQ29uZmxpY3QSDAoEdGV4dBgBIAEoCRIsCghyZWxlYXNlcxgCIAMoCzIaLm9hYXMuTG9ja0NvbmZsaWN0LlJlbGVhc2USEwoLaGFzX2VmZmVjdHMYAyABKAgSEwoLaXNfcmVwb3J0ZWQYBCABKAgaJgoHUmVsZWFzZRIMCgR0dXJuGAEgASgJEg0KBWFkbWl0GAIgASgJIjIKCkxlYWRlckhpbnQSDgoGbWVtYmVyGAEgASgEEhQKDGxpbmtfYWRkcmVzcxgCIAEoCSqdAQoLQ29uc2lzdGVuY3kSGwoXQ09OU0lTVEVOQ1lfVU5TUEVDSUZJRUQQABIUChBDT05TSVNURU5DWV9OT05FEAESIAocQ09OU0lTVEVOQ1lfUkVBRF9ZT1VSX1dSSVRFUxACEiEKHUNPTlNJU1RFTkNZX0JPVU5ERURfU1RBTEVORVNTEAMSFgoSQ09OU0lTVEVOQ1lfU1RST05HEAQq1wYKBk1ldGhvZBIWChJNRVRIT0RfVU5TUEVDSUZJRUQQABIOCgpNRVRIT0RfR0VUEAESEQoNTUVUSE9EX0RFTEVURRACEg4KCk1FVEhPRF9TRVQQAxIQCgxNRVRIT0RfTUVSR0UQBBIXChNNRVRIT0RfTElTVF9PQkpFQ1RTEAUSFAoQTUVUSE9EX0dFVF9WQUxVRRAGEhQKEE1FVEhPRF9TRVRfVkFMVUUQBxIXChNNRVRIT0RfREVMRVRFX1ZBTFVFEAgSGwoXTUVUSE9EX0JBVENIX1NFVF9WQUxVRVMQCRIWChJNRVRIT0RfTElTVF9WQUxVRVMQChIQCgxNRVRIT0RfU1RBVFMQCxIXChNNRVRIT0RfQ0FQQUJJTElUSUVTEAwSFAoQTUVUSE9EX0lOVk9LRV9GThANEhUKEU1FVEhPRF9JTlZPS0VfT0JKEA4SEQoNTUVUSE9EX0NBTkNFTBAPEhAKDE1FVEhPRF9HUk9VUBAQEhcKE01FVEhPRF9PUEVOX1NFU1NJT04QERIYChRNRVRIT0RfQ0xPU0VfU0VTU0lPThASEhUKEU1FVEhPRF9NT1ZFX1NMT1RTEBMSEAoMTUVUSE9EX0VWRU5UEBQSGQoVTUVUSE9EX0dFVF9JTlZPQ0FUSU9OEBUSHAoYTUVUSE9EX0xJU1RfREVBRF9MRVRURVJTEBYSFgoSTUVUSE9EX1JFQ09SRF9TVEVQEBcSFQoRTUVUSE9EX0xJU1RfU1RFUFMQGBIYChRNRVRIT0RfQVdBSVRfVkVSU0lPThAZEhYKEk1FVEhPRF9TSUdOX1VQTE9BRBAaEhgKFE1FVEhPRF9TSUdOX0RPV05MT0FEEBsSHAoYTUVUSE9EX0NPTkRJVElPTkFMX0JBVENIEBwSFQoRTUVUSE9EX0xJU1RfQ0FMTFMQHRITCg9NRVRIT0RfR0VUX0NBTEwQHhIWChJNRVRIT0RfQ0FOQ0VMX0NBTEwQHxIVChFNRVRIT0RfUkVUUllfQ0FMTBAgEhUKEU1FVEhPRF9BU0tfTEVBREVSECESDwoLTUVUSE9EX0VNSVQQIhIWChJNRVRIT0RfUkVBRF9TVFJFQU0QIxIXChNNRVRIT0RfUkVBRF9DSEFOR0VTECQyPwoKRGF0YVN0cmVhbRIxCghFeGNoYW5nZRIPLm9hYXMuQ2FsbEJhdGNoGhAub2Fhcy5SZXBseUJhdGNoKAEwATI5CgRMaW5rEjEKCEV4Y2hhbmdlEg8ub2Fhcy5DYWxsQmF0Y2gaEC5vYWFzLlJlcGx5QmF0Y2goATABYgZwcm90bzM");
 
 /**
  * @generated from message oaas.CallBatch
@@ -792,6 +792,13 @@ export type Reply = Message<"oaas.Reply"> & {
    * @generated from field: bool partial = 12;
    */
   partial: boolean;
+
+  /**
+   * Present in every error, even if empty. Only older releases leave it out.
+   *
+   * @generated from field: oaas.FailureDetails details = 13;
+   */
+  details?: FailureDetails | undefined;
 };
 
 /**
@@ -800,6 +807,140 @@ export type Reply = Message<"oaas.Reply"> & {
  */
 export const ReplySchema: GenMessage<Reply> = /*@__PURE__*/
   messageDesc(file_oaas_stream, 20);
+
+/**
+ * The facts about a failure that programs act on, beyond its reason. They also travel in the gRPC
+ * trailer oaas-details-bin. Source: docs/design/protocols.md, "Errors".
+ *
+ * @generated from message oaas.FailureDetails
+ */
+export type FailureDetails = Message<"oaas.FailureDetails"> & {
+  /**
+   * With FUNCTION_UNAVAILABLE: the call needs another version of the class or of its data pods.
+   *
+   * @generated from field: bool needs_rollout = 1;
+   */
+  needsRollout: boolean;
+
+  /**
+   * With FUNCTION_UNAVAILABLE: the method has failed because its data pods cannot be reached.
+   *
+   * @generated from field: bool is_state_away = 2;
+   */
+  isStateAway: boolean;
+
+  /**
+   * With RULES_PENDING: the function expects a principal, and its handler has not run.
+   *
+   * @generated from field: bool lacks_principal = 3;
+   */
+  lacksPrincipal: boolean;
+
+  /**
+   * With UNSUPPORTED: the member does not know the call's Method.
+   *
+   * @generated from field: bool is_unknown_method = 4;
+   */
+  isUnknownMethod: boolean;
+
+  /**
+   * With INVALID_REQUEST: a call with an idempotency key has written more than its limit.
+   *
+   * @generated from field: bool is_write_too_large = 5;
+   */
+  isWriteTooLarge: boolean;
+
+  /**
+   * With NO_FUNCTION: an older member does not know seals, and took the seal for a call.
+   *
+   * @generated from field: bool is_seal_ignored = 6;
+   */
+  isSealIgnored: boolean;
+
+  /**
+   * With DEADLINE_EXCEEDED: the call has not run, because it waited for this object's turn.
+   *
+   * @generated from field: optional string awaited_object = 7;
+   */
+  awaitedObject?: string | undefined;
+
+  /**
+   * With DEADLINE_EXCEEDED: the id of the stored invocation, which continues.
+   *
+   * @generated from field: optional string running_invocation = 8;
+   */
+  runningInvocation?: string | undefined;
+
+  /**
+   * With LOCK_CONFLICT, except under the wait-die rule.
+   *
+   * @generated from field: oaas.LockConflict conflict = 9;
+   */
+  conflict?: LockConflict | undefined;
+};
+
+/**
+ * Describes the message oaas.FailureDetails.
+ * Use `create(FailureDetailsSchema)` to create a new message.
+ */
+export const FailureDetailsSchema: GenMessage<FailureDetails> = /*@__PURE__*/
+  messageDesc(file_oaas_stream, 21);
+
+/**
+ * The fields are those of Conflict in workloads/core/grid/turns/conflict.ts.
+ *
+ * @generated from message oaas.LockConflict
+ */
+export type LockConflict = Message<"oaas.LockConflict"> & {
+  /**
+   * @generated from field: string text = 1;
+   */
+  text: string;
+
+  /**
+   * @generated from field: repeated oaas.LockConflict.Release releases = 2;
+   */
+  releases: LockConflict_Release[];
+
+  /**
+   * @generated from field: bool has_effects = 3;
+   */
+  hasEffects: boolean;
+
+  /**
+   * @generated from field: bool is_reported = 4;
+   */
+  isReported: boolean;
+};
+
+/**
+ * Describes the message oaas.LockConflict.
+ * Use `create(LockConflictSchema)` to create a new message.
+ */
+export const LockConflictSchema: GenMessage<LockConflict> = /*@__PURE__*/
+  messageDesc(file_oaas_stream, 22);
+
+/**
+ * @generated from message oaas.LockConflict.Release
+ */
+export type LockConflict_Release = Message<"oaas.LockConflict.Release"> & {
+  /**
+   * @generated from field: string turn = 1;
+   */
+  turn: string;
+
+  /**
+   * @generated from field: string admit = 2;
+   */
+  admit: string;
+};
+
+/**
+ * Describes the message oaas.LockConflict.Release.
+ * Use `create(LockConflict_ReleaseSchema)` to create a new message.
+ */
+export const LockConflict_ReleaseSchema: GenMessage<LockConflict_Release> = /*@__PURE__*/
+  messageDesc(file_oaas_stream, 22, 0);
 
 /**
  * @generated from message oaas.LeaderHint
@@ -825,7 +966,7 @@ export type LeaderHint = Message<"oaas.LeaderHint"> & {
  * Use `create(LeaderHintSchema)` to create a new message.
  */
 export const LeaderHintSchema: GenMessage<LeaderHint> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 21);
+  messageDesc(file_oaas_stream, 23);
 
 /**
  * @generated from enum oaas.Consistency

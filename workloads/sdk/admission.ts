@@ -16,7 +16,7 @@ import type { Reason } from "#api/workload/reasons.ts";
 import { REASON_ROWS } from "#api/workload/reasons.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
-import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
+import { type FailureFields, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 import type { SaidCaller } from "#workloads/platform/tls/index.ts";
 import { CredentialReader, parseAuthorities } from "#workloads/platform/tls/index.ts";
 
@@ -77,7 +77,8 @@ export class Admission {
       throw refusal("UNAUTHENTICATED", `${message}: call it through the gateway`);
     }
     const header = call.header(PRINCIPAL_HEADER);
-    if (header === undefined) throw refusal("RULES_PENDING", NO_PRINCIPAL_MESSAGE);
+    if (header === undefined)
+      throw refusal("RULES_PENDING", NO_PRINCIPAL_MESSAGE, { lacksPrincipal: true });
     const parsed = parsePrincipal(header);
     if (parsed.kind === "invalid") throw refusal("UNAUTHENTICATED", parsed.problem);
     return parsed.principal && frozenCaller(parsed.principal);
@@ -116,6 +117,6 @@ function isOwnCredential(said: SaidCaller, trust: ClassTrust): boolean {
   );
 }
 
-function refusal(reason: Reason, message: string): GrpcFailure {
-  return new GrpcFailure(REASON_ROWS[reason].code, reason, message);
+function refusal(reason: Reason, message: string, details?: FailureFields["details"]): GrpcFailure {
+  return new GrpcFailure(REASON_ROWS[reason].code, reason, message, { details });
 }

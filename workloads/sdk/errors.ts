@@ -3,7 +3,7 @@ import { errorMessage, PlatformError } from "#api/base/index.ts";
 import { OTHER_VERSION_MESSAGE, STATE_AWAY_MESSAGE } from "#api/workload/oaas/programs/function.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
-import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
+import { type FailureFields, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 /**
  * The outcome that a {@link FunctionError} reports: `INVALID_REQUEST` for a fault of the caller
@@ -108,7 +108,10 @@ export function isUndecided(cause: unknown): cause is GrpcFailure {
 
 /** The failure of a method whose object cannot be reached now. */
 export function stateAway(cause: ObjectError): GrpcFailure {
-  return notNow(`${STATE_AWAY_MESSAGE}: ${cause.message}`, cause);
+  return notNow(`${STATE_AWAY_MESSAGE}: ${cause.message}`, {
+    cause,
+    details: { isStateAway: true },
+  });
 }
 
 /** A full disk has refused the write of a method's own object. The call ends with this failure. */
@@ -126,12 +129,12 @@ export function throwCommitFailure(cause: unknown): never {
 
 /** Refuses a call that another version of the class or of its data pods will take. */
 export function needsRollout(reason: string): GrpcFailure {
-  return notNow(`${OTHER_VERSION_MESSAGE}: ${reason}`);
+  return notNow(`${OTHER_VERSION_MESSAGE}: ${reason}`, { details: { needsRollout: true } });
 }
 
 /** Refuses a call so that it can be tried again: no result is recorded under its key. */
-export function notNow(message: string, cause?: unknown): GrpcFailure {
-  return new GrpcFailure(GrpcCode.unavailable, AWAY, message, { cause });
+export function notNow(message: string, fields?: FailureFields): GrpcFailure {
+  return new GrpcFailure(GrpcCode.unavailable, AWAY, message, fields);
 }
 
 const AWAY: Reason = "FUNCTION_UNAVAILABLE";

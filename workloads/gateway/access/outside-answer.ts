@@ -8,8 +8,7 @@ import { InvocationStatusSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { GIVEN_UP_HEADER } from "#api/workload/oaas/calls/durable.ts";
-import { EFFECT_TOO_LARGE, LATER_MAX } from "#api/workload/oaas/calls/write-limits.ts";
-import { lateMessagePrefix } from "#workloads/core/grid/turns/index.ts";
+import { detailsOfText, quotedLimitOf } from "#api/workload/older-texts.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, responseStatus } from "#workloads/core/net/rest/index.ts";
@@ -38,11 +37,6 @@ const SHOWN_REASONS: ReadonlySet<string> = new Set([
   "CLASS_DISABLED",
   "INDEX_NOT_READY",
 ]);
-/**
- * The errors about a call's limits, which the caller can avoid. Their texts are the same for every
- * call.
- */
-const LIMITS = [EFFECT_TOO_LARGE, `one write queues at most ${LATER_MAX} calls`];
 const OWN_STATUSES: ReadonlySet<number | undefined> = new Set([
   ResponseStatus.OKAY,
   ResponseStatus.INVALID_REQUEST,
@@ -55,15 +49,14 @@ export function shownMessage(fault: CallFault, call: AuditedCall, audit: Audit):
   if (SHOWN_REASONS.has(reason) || outcomeOfFault(fault) !== "system_error") return message;
   // This message names only the class and the feature that it lacks.
   if (reason === "UNSUPPORTED" && isInspection(call.method)) return message;
-  const isLate = reason === "DEADLINE_EXCEEDED";
-  if (isLate && message.startsWith(lateMessagePrefix(call.object))) return message;
+  if (fault.details?.awaitedObject === call.object) return message;
   audit.hidden(call, reason, message);
   return replacementOf(message);
 }
 
 /** The text shown for a system error: the limit that it mentions, or else a generic message. */
 function replacementOf(message: string): string {
-  return LIMITS.find((limit) => message.includes(limit)) ?? HIDDEN;
+  return quotedLimitOf(message) ?? HIDDEN;
 }
 
 /** Filters the answers of one call on their way to the REST or gRPC front end. */
@@ -91,7 +84,10 @@ export class OutsideSink implements CallSink {
   }
 
   fail(fault: CallFault): void {
-    this.#sink.fail({ code: fault.code, reason: fault.reason, message: this.#messageOf(fault) });
+    const message = this.#messageOf(fault);
+    // The details may tell as much as the message, so they pass only where all of it does.
+    const details = message === fault.message ? fault.details : undefined;
+    this.#sink.fail({ code: fault.code, reason: fault.reason, message, details });
   }
 
   #filtered(response: Uint8Array): Uint8Array {
@@ -132,8 +128,9 @@ export class OutsideSink implements CallSink {
   #status(response: Uint8Array): Uint8Array {
     const status = fromBinary(InvocationStatusSchema, response);
     status.invocationId = this.#call.ids?.known ?? "";
-    if (status.code === GrpcCode.ok) status.response = this.#functionAnswer(status.response);
-    else status.message = this.#messageOf(status);
+    const { code, reason, message } = status;
+    if (code === GrpcCode.ok) status.response = this.#functionAnswer(status.response);
+    else status.message = this.#messageOf({ ...status, details: detailsOfText(reason, message) });
     return toBinary(InvocationStatusSchema, status);
   }
 

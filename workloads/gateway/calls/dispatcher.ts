@@ -75,7 +75,8 @@ export class Dispatcher implements Caller {
   shownTo({ method, pass }: GatewayCall, fault: CallFault): CallFault {
     if (pass?.outside === undefined) return fault;
     const call = { ...pass.outside, policy: pass.policy, method };
-    return { ...fault, message: shownMessage(fault, call, this.guard.audit) };
+    const message = shownMessage(fault, call, this.guard.audit);
+    return { code: fault.code, reason: fault.reason, message };
   }
 
   /** Starts a call of the gateway itself, which the call metrics leave out. */

@@ -229,9 +229,9 @@ export class CallRun {
           this.#sink.reply(result, false);
           return;
         }
-        const { status: code, code: reason, message } = result;
+        const { status: code, code: reason, message, details } = result;
         const retriable = code === GrpcCode.unavailable && (!maybeSent || fn.immutable);
-        if (!(retriable && this.#again(false))) this.#fail({ code, reason, message });
+        if (!(retriable && this.#again(false))) this.#fail({ code, reason, message, details });
       },
     );
   }
@@ -473,7 +473,7 @@ export class CallRun {
   }
 
   #refused(destination: MemberDestination, reply: WireReply): void {
-    const { code, reason, message } = reply;
+    const { reason } = reply;
     const { name, partition, address } = destination;
     if (this.#followHint(destination, reply)) return;
     // A moving slot is no fault of the member, so the retry goes to the same member.
@@ -496,7 +496,7 @@ export class CallRun {
     const isKnown = this.#identity() !== undefined && reason !== "SESSION_EXPIRED";
     const isSafe = isNotDone(reason) || (mayBeDone && (isRepeatable || isKnown));
     const mayPass = destination.hasLeader || this.#inDoubt || mayBeDone || isPassing(reason);
-    if (!(isSafe && this.#again(mayPass))) this.#fail({ code, reason, message });
+    if (!(isSafe && this.#again(mayPass))) this.#fail(reply);
   }
 
   #countRefusal(address: string): void {
@@ -547,8 +547,8 @@ export class CallRun {
   #outward(fault: CallFault): CallFault {
     // An earlier refusal by another member explains more than a connection failure does.
     const isLink = fault.reason === "LINK_DOWN" || fault.reason === "LINK_LOST";
-    const { code, reason, message } = isLink ? (this.#lastRefusal ?? fault) : fault;
-    if (reason !== "NOT_LEADER") return { code, reason, message };
+    const { code, reason, message, details } = isLink ? (this.#lastRefusal ?? fault) : fault;
+    if (reason !== "NOT_LEADER") return { code, reason, message, details };
     return { code, reason: "NO_LEADER", message: "no leader could be reached in time" };
   }
 

@@ -1,7 +1,8 @@
 // A member answers OKAY when a durable call outlasts its caller's deadline, which REST turns into
 // 202. A gRPC caller would take that for the function's result, so it gets DEADLINE_EXCEEDED.
-import { fromBinary } from "@bufbuild/protobuf";
+import { create, fromBinary } from "@bufbuild/protobuf";
 
+import { FailureDetailsSchema } from "#api/gen/oaas-stream_pb.ts";
 import { InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { STILL_RUNNING_HEADER, stillRunningMessage } from "#api/workload/oaas/calls/durable.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
@@ -25,7 +26,8 @@ export function invocationSink(sink: CallSink): CallSink {
         return;
       }
       const message = stillRunningMessage(id);
-      sink.fail({ code: GrpcCode.deadlineExceeded, reason: "DEADLINE_EXCEEDED", message });
+      const details = create(FailureDetailsSchema, { runningInvocation: id });
+      sink.fail({ code: GrpcCode.deadlineExceeded, reason: "DEADLINE_EXCEEDED", message, details });
     },
     fail: (fault) => sink.fail(fault),
   };

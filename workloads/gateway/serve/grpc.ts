@@ -45,8 +45,8 @@ export class EdgeCall implements CallSink {
     ]);
   }
 
-  fail({ code, reason, message }: CallFault): void {
-    this.#call.fail(new GrpcFailure(code, reason, message));
+  fail({ code, reason, message, details }: CallFault): void {
+    this.#call.fail(new GrpcFailure(code, reason, message, { details }));
   }
 }
 

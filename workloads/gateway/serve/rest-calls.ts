@@ -15,8 +15,6 @@ type Listing = Extract<ApiRoute, { readonly kind: "calls" }>;
 type OneCall = Extract<ApiRoute, { readonly call: string }>;
 
 const UNCACHED = { "cache-control": "no-store" };
-/** Matches the error with which a member of any release refuses an unknown method. */
-const UNKNOWN_METHOD = /\bmethod \d+ is not served/;
 const OLD_MEMBER: CallFault = {
   code: GrpcCode.unavailable,
   reason: "SHARD_NOT_READY",
@@ -65,7 +63,7 @@ function ask(call: RestCall, what: RestWhat<object | undefined>): void {
 }
 
 function explained(fault: CallFault): CallFault {
-  if (fault.reason === "UNSUPPORTED" && UNKNOWN_METHOD.test(fault.message)) return OLD_MEMBER;
+  if (fault.details?.isUnknownMethod === true) return OLD_MEMBER;
   if (fault.reason !== "OUTCOME_UNKNOWN") return fault;
   return { ...fault, message: "the answer was lost: list the calls to see whether it took effect" };
 }

@@ -19,7 +19,6 @@ import {
   eventTrace,
   writerOf,
 } from "#workloads/core/grid/events/index.ts";
-import { isLateMessage } from "#workloads/core/grid/turns/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
@@ -144,13 +143,9 @@ export function deliver(
   invoker.invoke({ ...call, spanName: `trigger ${kind} ${source.cls}` }, (outcome) => {
     const { verdict, why } = verdictOf(outcome);
     if (outcome.kind !== "failed") done(verdict, why);
-    else if (hadNoTurn(outcome.failure)) done("busy", why);
+    else if (outcome.failure.details.awaitedObject !== undefined) done("busy", why);
     else done(mayBeInOtherSite(spec, outcome.failure) ? "unreached" : verdict, why);
   });
-}
-
-function hadNoTurn({ code, message }: GrpcFailure): boolean {
-  return code === "DEADLINE_EXCEEDED" && isLateMessage(message);
 }
 
 /**

@@ -12,6 +12,7 @@ import type { Failure } from "#api/workload/oaas/calls/attempts.ts";
 import { parseAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import type { StepFacts, StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 import { parseStepRecord, stepTitleOf } from "#api/workload/oaas/calls/step-records.ts";
+import { parseStoredError } from "#api/workload/older-texts.ts";
 
 import type { LastFailure } from "../base/last-failure.ts";
 
@@ -32,10 +33,10 @@ export interface KeptStep {
 
 /** Splits "CODE: message". A text without a code is a refusal of the member itself. */
 export function errorOf({ why, atMs, report }: ReportedFailure): StoredCallError {
-  const [head = "", code = "INVALID_REQUEST"] = /^([A-Z0-9_]{1,64}): /.exec(why) ?? [];
+  const { code = "INVALID_REQUEST", message: text } = parseStoredError(why);
   const { failure, whyFinal } = parseAttemptReport(report) ?? {};
   const final = whyFinal === undefined ? "" : ` (not retried: ${whyFinal})`;
-  const message = withOrigin(why.slice(head.length) + final, failure);
+  const message = withOrigin(text + final, failure);
   const error = create(StoredCallErrorSchema, { code, message, atMs: BigInt(atMs) });
   if (failure?.step !== undefined) error.step = timedStep(failure.step, failure, true);
   return error;

@@ -2,7 +2,7 @@
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { renderExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/index.ts";
+import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel } from "../base/call.ts";
 import { guarded, isKeptOut, takeTurn } from "./admission.ts";
@@ -11,6 +11,7 @@ import { termsOf } from "./function-headers.ts";
 import type { LocalPartition, PlacedJob } from "./plain-call.ts";
 import { releaseBeforeResponse, runPlain } from "./plain-call.ts";
 import { isLockConflict } from "./turns/chain.ts";
+import { noTurnInTime } from "./turns/refusals.ts";
 import type { Turn } from "./turns/turn.ts";
 import type { Turns } from "./turns/turns.ts";
 
@@ -37,10 +38,7 @@ export function runExclusive(
     if (turn.isOver) return;
     if (token instanceof GrpcFailure) throw token;
     const timeoutMs = endsAtMs - performance.now();
-    if (timeoutMs < 1) {
-      const text = `the call has waited for "${object}" until its deadline`;
-      throw new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text);
-    }
+    if (timeoutMs < 1) throw noTurnInTime(object);
     if (isKeptOut(at, turn)) {
       turn.end();
       enter();

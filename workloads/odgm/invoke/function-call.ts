@@ -7,7 +7,6 @@ import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
 import type { Condition } from "#api/workload/oaas/classes/condition.ts";
 import { readCondition } from "#api/workload/oaas/classes/condition.ts";
 import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
-import { NO_PRINCIPAL_MESSAGE } from "#api/workload/oaas/access/principal.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
@@ -235,7 +234,7 @@ function send(host: CallingHost, job: Job, sent: FunctionCall, done: FunctionDon
  * send. It then refuses the call before its handler runs, so the call counts as not sent.
  */
 function isRefusedUnrun(failure: GrpcFailure | undefined): boolean {
-  return failure?.code === "RULES_PENDING" && failure.message === NO_PRINCIPAL_MESSAGE;
+  return failure?.code === "RULES_PENDING" && failure.details.lacksPrincipal;
 }
 
 /**

@@ -217,7 +217,8 @@ export class RunnerCallAttempt {
 
 /** The failure of a call whose method has run, and whose partition has not accepted its commit. */
 export function stateAway(cause: GrpcFailure): GrpcFailure {
-  return refuse("FUNCTION_UNAVAILABLE", `${STATE_AWAY_MESSAGE}: ${cause.message}`, { cause });
+  const text = `${STATE_AWAY_MESSAGE}: ${cause.message}`;
+  return refuse("FUNCTION_UNAVAILABLE", text, { cause, details: { isStateAway: true } });
 }
 
 /** The response of a method that has thrown an unexpected error. */

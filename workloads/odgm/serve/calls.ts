@@ -257,7 +257,7 @@ export class Calls {
       case Method.CANCEL:
       default:
         // The wire may carry numbers that this program does not know.
-        throw refuse("UNSUPPORTED", `method ${String(call.method)} is not served`);
+        throw unknownMethod(call.method);
     }
   }
 
@@ -448,6 +448,11 @@ function checkConditional({ spec }: ServedCollection, shard: Shard, call: DataCa
   const needs =
     "a Raft partition without declared keys, and a call without token or idempotency key";
   throw refuse("UNSUPPORTED", `a conditional batch needs ${needs}`);
+}
+
+function unknownMethod(method: number): GrpcFailure {
+  const details = { isUnknownMethod: true };
+  return refuse("UNSUPPORTED", `method ${method} is not served`, { details });
 }
 
 interface ShardRead extends ObjectAccess<Shard> {

@@ -1,7 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { OTHER_VERSION_MESSAGE } from "#api/workload/oaas/programs/function.ts";
-
 import { GrpcFailure, status } from "../grpc/index.ts";
 import { Breaker } from "./breaker.ts";
 
@@ -10,7 +8,9 @@ const ENDS = {
   down: () => Promise.reject(new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", "down")),
   old: () =>
     Promise.reject(
-      new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", `${OTHER_VERSION_MESSAGE}: x`),
+      new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", "any words", {
+        details: { needsRollout: true },
+      }),
     ),
   late: () =>
     Promise.reject(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", "late")),

@@ -2,7 +2,6 @@
 // error of the function included, shows that the endpoint is up.
 import type { Admission, Clock } from "#api/base/index.ts";
 import { Circuit } from "#api/base/index.ts";
-import { OTHER_VERSION_MESSAGE } from "#api/workload/oaas/programs/function.ts";
 
 import { systemClock } from "../clock/index.ts";
 import { GrpcFailure, status } from "../grpc/index.ts";
@@ -101,5 +100,5 @@ export class Breaker {
  */
 function isAway(cause: unknown): boolean {
   const isUnavailable = cause instanceof GrpcFailure && cause.status === status.UNAVAILABLE;
-  return isUnavailable && !cause.message.startsWith(OTHER_VERSION_MESSAGE);
+  return isUnavailable && !cause.details.needsRollout;
 }

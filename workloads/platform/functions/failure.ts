@@ -2,7 +2,7 @@
 import { fieldOf } from "#workloads/core/net/http2/index.ts";
 
 import type { CallEnd } from "../grpc/index.ts";
-import { GrpcFailure, REASON_TRAILER, status, statusName } from "../grpc/index.ts";
+import { GrpcFailure, REASON_TRAILER, receivedDetails, status, statusName } from "../grpc/index.ts";
 
 /** Codes that a transport can produce too. All others come from the function itself. */
 const TRANSPORT_CODES: ReadonlySet<number> = new Set([
@@ -13,10 +13,17 @@ const TRANSPORT_CODES: ReadonlySet<number> = new Set([
   status.UNIMPLEMENTED,
 ]);
 
-/** The function's own reason, or else FUNCTION_UNAVAILABLE, FUNCTION_STATUS or the code's name. */
-export function functionFailure({ code, message, trailers }: CallEnd): GrpcFailure {
-  const reason = trailers === undefined ? undefined : fieldOf(trailers, REASON_TRAILER);
+/**
+ * The function's own reason, or else FUNCTION_UNAVAILABLE, FUNCTION_STATUS or the code's name. A
+ * function is a user's code, so it can state only the details that concern its own run.
+ */
+export function functionFailure(end: CallEnd): GrpcFailure {
+  const { code, message, trailers } = end;
+  const sent = trailers === undefined ? undefined : fieldOf(trailers, REASON_TRAILER);
   const isOwn = trailers !== undefined && !TRANSPORT_CODES.has(code);
   const named = code === status.UNAVAILABLE ? "FUNCTION_UNAVAILABLE" : statusName(code);
-  return new GrpcFailure(code, reason ?? (isOwn ? "FUNCTION_STATUS" : named), message);
+  const reason = sent ?? (isOwn ? "FUNCTION_STATUS" : named);
+  const { needsRollout, isStateAway, lacksPrincipal, conflict } = receivedDetails(end, reason);
+  const details = { needsRollout, isStateAway, lacksPrincipal, conflict };
+  return new GrpcFailure(code, reason, message, { details });
 }

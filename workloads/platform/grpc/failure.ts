@@ -1,6 +1,9 @@
-// A gRPC status as a failure, with the machine-readable reason that our programs add in the trailer
-// `oaas-reason`.
+// A gRPC status as a failure, with the reason and the details that our programs add in trailers.
+import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+
 import { errorMessage, PlatformError } from "#api/base/index.ts";
+import { type FailureDetails, FailureDetailsSchema } from "#api/gen/oaas-stream_pb.ts";
+import { detailsOfText } from "#api/workload/older-texts.ts";
 import { fieldOf } from "#workloads/core/net/http2/index.ts";
 
 import type { CallEnd } from "./call-end.ts";
@@ -12,6 +15,8 @@ export const REASON_TRAILER = "oaas-reason";
 export const RIGHT_PARTITION_TRAILER = "oaas-right-partition";
 /** The trailer with the generation that a failure refers to. */
 export const GENERATION_TRAILER = "oaas-generation";
+/** The trailer with oaas.FailureDetails. It is sent even if empty, to tell that there are none. */
+const DETAILS_TRAILER = "oaas-details-bin";
 
 /** The details of a failed call in addition to its code and message. */
 export interface FailureFields {
@@ -19,6 +24,7 @@ export interface FailureFields {
   readonly generation?: bigint;
   /** The leader, with NOT_LEADER. Sent only over links; calls of other clients are forwarded. */
   readonly leader?: { readonly member: bigint; readonly address: string } | undefined;
+  readonly details?: MessageInitShape<typeof FailureDetailsSchema> | undefined;
   readonly cause?: unknown;
 }
 
@@ -30,6 +36,8 @@ export class GrpcFailure extends PlatformError {
   readonly rightPartition: number | undefined;
   readonly generation: bigint | undefined;
   readonly leader: { readonly member: bigint; readonly address: string } | undefined;
+  /** The facts to decide from. The message is only for people. */
+  readonly details: FailureDetails;
 
   /** A code that gRPC does not know becomes UNKNOWN. */
   constructor(code: number, reason: string, message: string, fields?: FailureFields) {
@@ -43,6 +51,7 @@ export class GrpcFailure extends PlatformError {
     this.rightPartition = fields?.rightPartition;
     this.generation = fields?.generation;
     this.leader = fields?.leader;
+    this.details = create(FailureDetailsSchema, fields?.details);
   }
 }
 
@@ -54,26 +63,45 @@ export function sentFor(cause: unknown): {
   readonly trailers: readonly string[];
 } {
   if (!(cause instanceof GrpcFailure)) {
-    const trailers = [REASON_TRAILER, "INTERNAL"];
-    return { code: status.INTERNAL, message: errorMessage(cause), trailers };
+    return sentFor(new GrpcFailure(status.INTERNAL, "INTERNAL", errorMessage(cause)));
   }
   const { rightPartition, generation } = cause;
   const trailers = [
     ...(cause.code === "" ? [] : [REASON_TRAILER, cause.code]),
     ...(rightPartition === undefined ? [] : [RIGHT_PARTITION_TRAILER, String(rightPartition)]),
     ...(generation === undefined ? [] : [GENERATION_TRAILER, String(generation)]),
+    DETAILS_TRAILER,
+    Buffer.from(toBinary(FailureDetailsSchema, cause.details)).toString("base64"),
   ];
   return { code: cause.status, message: cause.message, trailers };
 }
 
 /** The error that a client throws for a call whose status is not OK. */
-export function failureOf({ code, message, trailers = [] }: CallEnd): GrpcFailure {
+export function failureOf(end: CallEnd): GrpcFailure {
+  const { code, message, trailers = [] } = end;
+  const reason = fieldOf(trailers, REASON_TRAILER) ?? statusName(code);
   const right = fieldOf(trailers, RIGHT_PARTITION_TRAILER);
   const generation = fieldOf(trailers, GENERATION_TRAILER);
-  return new GrpcFailure(code, fieldOf(trailers, REASON_TRAILER) ?? statusName(code), message, {
+  return new GrpcFailure(code, reason, message, {
+    details: receivedDetails(end, reason),
     ...(right !== undefined && /^\d+$/.test(right) ? { rightPartition: Number(right) } : {}),
     ...(generation !== undefined && /^\d+$/.test(generation)
       ? { generation: BigInt(generation) }
       : {}),
   });
+}
+
+/** The details that the server has sent, or else those that an older release puts into its text. */
+export function receivedDetails(
+  { message, trailers = [] }: CallEnd,
+  reason: string,
+): FailureDetails {
+  const sent = fieldOf(trailers, DETAILS_TRAILER);
+  if (sent === undefined) return detailsOfText(reason, message);
+  try {
+    return fromBinary(FailureDetailsSchema, Buffer.from(sent, "base64"));
+  } catch {
+    // A function may send any trailer. Its call has failed either way, with its own message.
+    return create(FailureDetailsSchema);
+  }
 }

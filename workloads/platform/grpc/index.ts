@@ -11,6 +11,7 @@ export {
   GENERATION_TRAILER,
   GrpcFailure,
   REASON_TRAILER,
+  receivedDetails,
   RIGHT_PARTITION_TRAILER,
 } from "./failure.ts";
 export type { FailureFields } from "./failure.ts";
@@ -29,3 +30,4 @@ export { status, statusName } from "./status.ts";
 export { unaryMethod } from "./unary.ts";
 export { addService, bytesMethod, shuttingDown } from "./typed.ts";
 export type { ServerContext, ServiceHandlers } from "./typed.ts";
+export { lockConflict } from "./lock-conflict.ts";

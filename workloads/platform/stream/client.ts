@@ -100,6 +100,7 @@ export function replyFailure(reply: WireReply): GrpcFailure {
   return new GrpcFailure(code, reason, message, {
     ...(wrong ? { rightPartition: reply.rightPartition, generation: reply.generation } : {}),
     leader: reply.leader,
+    details: reply.details,
   });
 }
 

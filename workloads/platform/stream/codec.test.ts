@@ -3,7 +3,13 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 
 import { joined } from "#api/base/index.ts";
-import { CallBatchSchema, Consistency, Method, ReplyBatchSchema } from "#api/gen/oaas-stream_pb.ts";
+import {
+  CallBatchSchema,
+  Consistency,
+  FailureDetailsSchema,
+  Method,
+  ReplyBatchSchema,
+} from "#api/gen/oaas-stream_pb.ts";
 
 import type { WireCall, WireReply } from "./codec.ts";
 import { decodeCalls, decodeReplies, encodeCalls, encodeReplies } from "./codec.ts";
@@ -67,6 +73,7 @@ const refused: WireReply = {
   rightPartition: 200,
   generation: 8n,
   leader: { member: 2n ** 63n + 1n, address: "a:1" },
+  details: create(FailureDetailsSchema, { awaitedObject: "o" }),
   mark: { incarnation: "i", index: 9 },
   repeated: true,
   partial: true,
@@ -122,6 +129,7 @@ describe("the codec of calls and replies", () => {
       rightPartition: 200,
       generation: 8n,
       leader: { member: 2n ** 63n + 1n, linkAddress: "a:1" },
+      details: { awaitedObject: "o" },
       mark: { incarnation: "i", index: 9n },
       repeated: true,
       partial: true,

@@ -7,7 +7,12 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import type { Rope } from "#api/base/index.ts";
 import { ropeBytes } from "#api/base/index.ts";
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
-import { LeaderHintSchema } from "#api/gen/oaas-stream_pb.ts";
+import {
+  type FailureDetails,
+  FailureDetailsSchema,
+  LeaderHintSchema,
+} from "#api/gen/oaas-stream_pb.ts";
+import { detailsOfText } from "#api/workload/older-texts.ts";
 import type {
   CallIdentity,
   HeldToken,
@@ -92,6 +97,8 @@ export interface WireReply extends ReplyExtras {
   readonly generation: bigint;
   /** The current leader, in a NOT_LEADER reply. */
   readonly leader?: LeaderHint | undefined;
+  /** The details of an error. The decoder derives them if an older release has sent none. */
+  readonly details?: FailureDetails | undefined;
   /** More of the response follows; see pieces.ts. */
   readonly partial?: boolean | undefined;
 }
@@ -111,6 +118,7 @@ export function newReply(id: number): ReplyDraft {
     rightPartition: 0,
     generation: 0n,
     leader: undefined,
+    details: undefined,
     mark: undefined,
     repeated: false,
     partial: false,
@@ -254,7 +262,7 @@ function readHeader(entry: WireReader): Readonly<Record<string, string>> {
 }
 
 function writeReply(to: WireWriter, reply: WireReply): void {
-  const { leader, mark } = reply;
+  const { leader, mark, details } = reply;
   to.varint(1, reply.id);
   if (reply.code !== 0) to.varint(2, reply.code);
   if (reply.message !== "") to.text(3, reply.message);
@@ -267,11 +275,13 @@ function writeReply(to: WireWriter, reply: WireReply): void {
   if (mark !== undefined) to.message(10, writeMark, mark);
   if (reply.repeated === true) to.varint(11, 1);
   if (reply.partial === true) to.varint(12, 1);
+  if (details !== undefined) to.bytes(13, toBinary(FailureDetailsSchema, details));
 }
 
 function readReply(fields: WireReader): WireReply {
   const reply = newReply(0);
   while (fields.next()) readReplyField(fields, reply);
+  if (reply.code !== 0) reply.details ??= detailsOfText(reply.reason, reply.message);
   return reply;
 }
 
@@ -289,6 +299,7 @@ function readReplyField(field: WireReader, reply: ReplyDraft): void {
   else if (number === 10) reply.mark = readMark(field.bytes());
   else if (number === 11) reply.repeated = varint !== 0;
   else if (number === 12) reply.partial = varint !== 0;
+  else if (number === 13) reply.details = fromBinary(FailureDetailsSchema, field.bytes());
 }
 
 /** Ids of members may be any 64 bits, and hints are rare. */

@@ -324,5 +324,6 @@ function failureReply(id: number, failure: GrpcFailure): WireReply {
   reply.rightPartition = failure.rightPartition ?? 0;
   reply.generation = failure.generation ?? 0n;
   reply.leader = failure.leader;
+  reply.details = failure.details;
   return reply;
 }

@@ -12,13 +12,9 @@ export const DURABLE_HEADER = "x-oprc-durable";
  */
 export const STILL_RUNNING_HEADER = "x-oprc-still-running";
 
-/** The end of {@link stillRunningMessage}, by which a runner recognizes it. */
-export const STILL_RUNNING_TEXT =
-  "is stored and continues: repeat the call with this idempotency key";
-
 /** The message of the DEADLINE_EXCEEDED that a gRPC caller gets in that case. */
 export function stillRunningMessage(id: string): string {
-  return `invocation "${id}" ${STILL_RUNNING_TEXT}`;
+  return `invocation "${id}" is stored and continues: repeat the call with this idempotency key`;
 }
 
 /**

@@ -1,15 +1,20 @@
 import { expect, it } from "@jest/globals";
 
-import { givingWayMessage, parseConflict, renderConflict } from "./conflict.ts";
+import { GrpcFailure, lockConflict, status } from "#workloads/platform/grpc/index.ts";
 
-const text = '"x [release=a:b effects=no]" waits';
-const refusal = (turn: string, hasEffects = false) =>
-  renderConflict({ text, releases: [{ turn, admit: "p" }], hasEffects, isReported: false });
+import { givingWayConflict } from "./conflict.ts";
+
+const text = "x waits";
+
+/** A refusal whose message says nothing of its conflict. */
+function refusal(turn: string, hasEffects = false): GrpcFailure {
+  const releases = [{ turn, admit: "p" }];
+  const { details } = lockConflict({ text, releases, hasEffects, isReported: false });
+  return new GrpcFailure(status.ABORTED, "LOCK_CONFLICT", "other words", { details });
+}
 
 it("giving way names each turn of its refusals once", () => {
-  expect(
-    parseConflict(givingWayMessage([refusal("s"), refusal("t"), refusal("s")], false)),
-  ).toEqual({
+  expect(givingWayConflict([refusal("s"), refusal("t"), refusal("s")], false)).toMatchObject({
     text,
     releases: ["s", "t"].map((turn) => ({ turn, admit: "p" })),
     hasEffects: false,
@@ -17,13 +22,19 @@ it("giving way names each turn of its refusals once", () => {
   });
 });
 
+it("giving way names at most 16 turns", () => {
+  const refusals = Array.from({ length: 17 }, (_, index) => refusal(String(index)));
+  expect(givingWayConflict(refusals, false).releases).toHaveLength(16);
+});
+
 it.each([
   [true, false],
   [false, true],
 ])("reports effects: own %s, of descendants %s", (own, below) => {
-  expect(parseConflict(givingWayMessage([refusal("t", below)], own)).hasEffects).toBe(true);
+  expect(givingWayConflict([refusal("t", below)], own).hasEffects).toBe(true);
 });
 
 it("one refusal of wait-die restarts the whole chain", () => {
-  expect(parseConflict(givingWayMessage([refusal("t"), "is locked"], false)).releases).toEqual([]);
+  const waitDie = new GrpcFailure(status.ABORTED, "LOCK_CONFLICT", "is locked");
+  expect(givingWayConflict([refusal("t"), waitDie], false).releases).toEqual([]);
 });

@@ -1,5 +1,6 @@
-// The data of a LOCK_CONFLICT. It is the end of the failure's message, because that is the only
-// part that functions, gateways and members of every release pass on.
+// The data of a LOCK_CONFLICT. It travels in the failure's details. The message ends with a copy,
+// because older functions, gateways and members pass on and read only the message.
+import type { FailureDetails } from "#api/gen/oaas-stream_pb.ts";
 
 /** A turn that must give way: it lets the calls of a deadlock cycle run first. */
 export interface Release {
@@ -22,46 +23,42 @@ export interface Conflict {
   readonly isReported: boolean;
 }
 
+/** A failure whose reason is LOCK_CONFLICT. */
+interface Refusal {
+  readonly message: string;
+  readonly details: FailureDetails;
+}
+
 /**
- * The most releases in one message. A cycle whose release is omitted is detected again after the
+ * The most releases in one conflict. A cycle whose release is omitted is detected again after the
  * restart.
  */
 const RELEASES_MAX = 16;
-const DATA = / \[release=([\w:,-]+) effects=(yes|no)( reported)?\]/;
 
-/** Parses the message of a LOCK_CONFLICT. A message without data comes from the wait-die rule. */
-export function parseConflict(message: string): Conflict {
-  // Search from the end, because an object id in the text may look like the data.
-  const at = message.lastIndexOf(" [release=");
-  const data = at < 0 ? null : DATA.exec(message.slice(at));
-  if (data === null) return { text: message, releases: [], hasEffects: true, isReported: false };
-  const [, list = "", effects, reported] = data;
-  const releases = list.split(",").map((pair) => {
-    const [turn = "", admit = ""] = pair.split(":");
-    return { turn, admit };
-  });
-  const text = message.slice(0, at);
-  return { text, releases, hasEffects: effects === "yes", isReported: reported !== undefined };
+/** The conflict of a LOCK_CONFLICT. One without data comes from the wait-die rule. */
+export function conflictOf({ message, details }: Refusal): Conflict {
+  return details.conflict ?? { text: message, releases: [], hasEffects: true, isReported: false };
 }
 
-/** Formats a conflict as the message that {@link parseConflict} reads. */
+/** Formats the message of a conflict as older releases read it. */
 export function renderConflict({ text, releases, hasEffects, isReported }: Conflict): string {
   if (releases.length === 0) return text;
-  const pairs = new Set(releases.map(({ turn, admit }) => `${turn}:${admit}`));
-  const list = [...pairs].slice(0, RELEASES_MAX).join(",");
+  const list = releases.map(({ turn, admit }) => `${turn}:${admit}`).join(",");
   const effects = `${hasEffects ? "yes" : "no"}${isReported ? " reported" : ""}`;
   return `${text} [release=${list} effects=${effects}]`;
 }
 
-/** Builds the failure message of a run that gives way, from the messages of its refused calls. */
-export function givingWayMessage(refusals: readonly string[], hasEffects: boolean): string {
-  const conflicts = refusals.map(parseConflict);
+/** Builds the conflict of a run that gives way, from the failures of its refused calls. */
+export function givingWayConflict(refusals: readonly Refusal[], hasEffects: boolean): Conflict {
+  const conflicts = refusals.map(conflictOf);
   const fromRoot = conflicts.find(({ releases }) => releases.length === 0);
-  if (fromRoot !== undefined) return fromRoot.text;
-  return renderConflict({
+  if (fromRoot !== undefined) return fromRoot;
+  const all = conflicts.flatMap(({ releases }) => releases);
+  const distinct = new Map(all.map((one) => [`${one.turn}:${one.admit}`, one]));
+  return {
     text: conflicts[0]?.text ?? "",
-    releases: conflicts.flatMap(({ releases }) => releases),
+    releases: [...distinct.values()].slice(0, RELEASES_MAX),
     hasEffects: hasEffects || conflicts.some((conflict) => conflict.hasEffects),
     isReported: true,
-  });
+  };
 }

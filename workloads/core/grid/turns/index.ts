@@ -1,9 +1,8 @@
 // The rules by which calls take turns on an object, including deadlock detection.
-export { givingWayMessage, parseConflict, renderConflict } from "./conflict.ts";
+export { conflictOf, givingWayConflict, renderConflict } from "./conflict.ts";
 export type { Conflict, Release } from "./conflict.ts";
 export { findVictims, turnsAwaitedBy } from "./cycles.ts";
 export type { Victim, Waiter } from "./cycles.ts";
-export { isLateMessage, lateMessagePrefix } from "./late.ts";
 export { Line } from "./line.ts";
 export { isFromTrustedTurn, isNested, parentOf, withoutParent, withParent } from "./parent.ts";
 export type { Parent } from "./parent.ts";

@@ -2,6 +2,7 @@
 // message. Tables convert gRPC codes, reasons and function statuses to it. The codes are upstream's
 // where it has one (oaas-rs oprc-gateway error.rs); `INVALID_PROTOBUF` is spelt as a word here. The
 // table of reasons is in api/workload/reasons.ts.
+import type { FailureDetails } from "#api/gen/oaas-stream_pb.ts";
 import { GrpcCode, reasonRow } from "#api/workload/reasons.ts";
 
 /** A failed REST call. `retryAfterSeconds` and `allow` become headers of that name. */
@@ -21,6 +22,7 @@ export interface CallFault {
   readonly code: number;
   readonly message: string;
   readonly reason: string;
+  readonly details?: FailureDetails | undefined;
 }
 
 /** Makes a fault; `extra` carries the header values. */

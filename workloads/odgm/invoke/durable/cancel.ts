@@ -1,6 +1,7 @@
 // Cancels a pending call. A running method keeps its object until its steps have ended and are
 // recorded. Meanwhile the request is stored as the call's last error, so a new leader completes it.
 import { parseAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
+import { parseStoredError } from "#api/workload/older-texts.ts";
 import type {
   Invocation,
   InvocationCommand,
@@ -32,7 +33,7 @@ export function cancelled(): GrpcFailure {
 
 /** Whether the latest attempt was told to abort, and has not stored its end. */
 export function isBeingCancelled({ state, attempt, lastError }: Invocation): boolean {
-  return state === "running" && lastError?.why === noticeOf(attempt);
+  return state === "running" && parseStoredError(lastError?.why ?? "").cancelledAttempt === attempt;
 }
 
 /**
@@ -67,6 +68,7 @@ export async function cancelCall(host: DurableHost, at: CancelledCall): Promise<
   return outcome;
 }
 
+/** Stored as the last error, from which `parseStoredError` reads the attempt. */
 function noticeOf(attempt: number): string {
   return `CALL_CANCELLED: the call ends when the running steps of attempt ${attempt} have ended`;
 }

@@ -2,7 +2,6 @@ import { randomUUID } from "node:crypto";
 
 import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import { ATTEMPT_MS_MAX, parseAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
-import { OTHER_VERSION_MESSAGE, STATE_AWAY_MESSAGE } from "#api/workload/oaas/programs/function.ts";
 import { OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import type { Suspension } from "#api/workload/oaas/calls/workflows.ts";
 import { CODE_CHANGED } from "#api/workload/oaas/calls/workflows.ts";
@@ -364,6 +363,6 @@ export class DurableAttempt implements RunningAttempt {
 }
 
 /** Whether the runner has ended the attempt because of its data pods or a rollout. */
-function isPlatformFault({ message }: GrpcFailure): boolean {
-  return message.startsWith(STATE_AWAY_MESSAGE) || message.startsWith(OTHER_VERSION_MESSAGE);
+function isPlatformFault({ details }: GrpcFailure): boolean {
+  return details.isStateAway || details.needsRollout;
 }

@@ -4,6 +4,7 @@ import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import { SUCCEEDED_CODE } from "#api/workload/oaas/calls/call-inspection.ts";
 import { ALARM_OPTION } from "#api/workload/oaas/calls/write-limits.ts";
+import { parseStoredError } from "#api/workload/older-texts.ts";
 import { isEventPayload } from "#workloads/core/grid/events/index.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import { isFinalStatus, SEND_FUNCTION } from "#workloads/core/grid/invocations/index.ts";
@@ -18,16 +19,14 @@ const SUCCEEDED = `${SUCCEEDED_CODE}: the call has succeeded, and its changes ar
 
 /** Whether a dead letter with this reason belongs to a call that has committed. */
 export function isSuccessReason(why: string): boolean {
-  return why.startsWith(`${SUCCEEDED_CODE}: `);
+  return parseStoredError(why).code === SUCCEEDED_CODE;
 }
 
 /** The last error of a call that cannot end, because there is no room for its dead letter. */
 export function pendingReasonOf(why: string): string {
   if (!isSuccessReason(why)) return why;
-  return why.replace(
-    SUCCEEDED,
-    "OVERLOADED: the call cannot commit while the dead letters are full",
-  );
+  const rest = why.slice(SUCCEEDED.length);
+  return `OVERLOADED: the call cannot commit while the dead letters are full${rest}`;
 }
 
 /**

@@ -30,7 +30,8 @@ const STILL_RUNNING = "STILL_RUNNING";
 
 /** The leader's answer when a stored call outlasts the deadline of a caller. */
 export function stillRunning(id: string): GrpcFailure {
-  return new GrpcFailure(status.DEADLINE_EXCEEDED, STILL_RUNNING, stillRunningMessage(id));
+  const fields = { details: { runningInvocation: id } };
+  return new GrpcFailure(status.DEADLINE_EXCEEDED, STILL_RUNNING, stillRunningMessage(id), fields);
 }
 
 /** Whether the failure is that of {@link stillRunning}. */
@@ -62,8 +63,9 @@ export function methodResponder(
 }
 
 function failureFor(call: DataCall, id: string, cause: GrpcFailure): GrpcFailure {
-  const { code, message } = cause;
-  if (code === STILL_RUNNING) return new GrpcFailure(cause.status, "DEADLINE_EXCEEDED", message);
+  const { code, message, details } = cause;
+  if (code === STILL_RUNNING)
+    return new GrpcFailure(cause.status, "DEADLINE_EXCEEDED", message, { details });
   if (code !== "OUTCOME_UNKNOWN" && code !== "LINK_LOST") return cause;
   if (call.identity === undefined) {
     const text = `${message}; repeat the call with the idempotency key "${id}"`;

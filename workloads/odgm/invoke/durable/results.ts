@@ -12,6 +12,7 @@ import {
 } from "#api/gen/oprc-invoke_pb.ts";
 import { REPORT_HEADER } from "#api/workload/oaas/calls/attempts.ts";
 import { STILL_RUNNING_HEADER } from "#api/workload/oaas/calls/durable.ts";
+import { detailsOfText } from "#api/workload/older-texts.ts";
 import type { Invocation, InvocationResult } from "#workloads/core/grid/invocations/index.ts";
 import { limitResultSize } from "#workloads/core/grid/invocations/index.ts";
 import { FUNCTION_HEADER, INVOCATION_STATE_HEADER } from "#workloads/core/net/rest/index.ts";
@@ -73,7 +74,9 @@ export function replayResult(result: InvocationResult): Uint8Array | GrpcFailure
     case "answered":
       return result.response;
     case "failed":
-      return new GrpcFailure(result.code, result.reason, result.message);
+      return new GrpcFailure(result.code, result.reason, result.message, {
+        details: detailsOfText(result.reason, result.message),
+      });
     case "too-large": {
       const text = `the function has answered; its ${result.bytes} bytes are too large to be kept`;
       return refuse("RESULT_NOT_KEPT", text);

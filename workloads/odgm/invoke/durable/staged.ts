@@ -128,7 +128,8 @@ export class StagedCall implements ObjectView {
     const bytes = estimateBytes(write);
     if (this.#bytes + bytes > this.#limits.bytesMax) {
       const text = EFFECT_TOO_LARGE.replace(`${EFFECT_BYTES_MAX}`, `${this.#limits.bytesMax}`);
-      return { kind: "refused", failure: refuse("INVALID_REQUEST", text) };
+      const details = { isWriteTooLarge: this.#limits.bytesMax === EFFECT_BYTES_MAX };
+      return { kind: "refused", failure: refuse("INVALID_REQUEST", text, { details }) };
     }
     const plan = planWrite(objectReader(this.#layer), write, this.#source.nowMs);
     this.isOutdated =

@@ -3,14 +3,8 @@ import { backoffMs } from "#api/base/index.ts";
 import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
 import { chainOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Conflict } from "#workloads/core/grid/turns/index.ts";
-import {
-  isNested,
-  Line,
-  parentOf,
-  parseConflict,
-  renderConflict,
-} from "#workloads/core/grid/turns/index.ts";
-import type { GrpcFailure } from "#workloads/platform/index.ts";
+import { isNested, Line, parentOf, conflictOf } from "#workloads/core/grid/turns/index.ts";
+import { type GrpcFailure, lockConflict } from "#workloads/platform/index.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 
 import type { DataCall } from "../../base/call.ts";
@@ -249,15 +243,14 @@ export class ObjectTurns {
   /** Passes a conflict on while it names a turn above this one. Otherwise restarts the call. */
   #giveWay(claim: Claim, turn: string, failure: GrpcFailure): GrpcFailure | undefined {
     const { headers, fn } = claim.request;
-    const conflict = parseConflict(failure.message);
+    const conflict = conflictOf(failure);
     const releases = conflict.releases.filter((release) => release.turn !== turn);
     claim.hasEffects ||= conflict.hasEffects || !conflict.isReported;
     const goesOn = fn.durable || isStored(claim);
     const isForCaller = conflict.releases.length === 0 ? !goesOn : releases.length > 0;
     if (isForCaller && (goesOn ? this.#hasNestedCaller(claim) : isNested(headers))) {
       const hasEffects = claim.hasEffects || goesOn;
-      const passed = { text: conflict.text, releases, hasEffects, isReported: false };
-      return refuse("LOCK_CONFLICT", renderConflict(passed));
+      return lockConflict({ text: conflict.text, releases, hasEffects, isReported: false });
     }
     this.#logRestart(claim, conflict);
     this.#restart(claim, conflict);

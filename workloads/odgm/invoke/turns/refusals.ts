@@ -1,7 +1,6 @@
 // The failures of calls that leave the queue of an object without a turn.
 import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
-import { lateMessagePrefix, renderConflict } from "#workloads/core/grid/turns/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/index.ts";
+import { GrpcFailure, lockConflict, status } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import type { Holder, TurnPlace } from "./request.ts";
@@ -20,8 +19,7 @@ export function cycleRefusal(
   if (turn === "") return refuse("CALL_CYCLE", `${waits}: use send to call it back`);
   const last = classes.length > CLASSES_MAX ? "..." : classes[0];
   const text = `${waits} (${[...classes.slice(0, CLASSES_MAX), last].join(" -> ")})`;
-  const conflict = { text, releases: [{ turn, admit }], hasEffects, isReported: false };
-  return refuse("LOCK_CONFLICT", renderConflict(conflict));
+  return lockConflict({ text, releases: [{ turn, admit }], hasEffects, isReported: false });
 }
 
 /** Refuses the younger call where probes cannot tell whether there is a cycle. */
@@ -40,8 +38,17 @@ export function lateRefusal(
   const command = `oaas calls list ${collection.name}/${object}`;
   const why =
     holder === undefined ? busy : `a durable call of "${holder.fn}" holds it; see ${command}`;
-  const text = lateMessagePrefix(object) + why;
-  return new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text);
+  return noTurnInTime(object, `: ${why}`);
+}
+
+/**
+ * The failure of a call whose deadline has passed before it could run on the object. Gateways show
+ * the message to every caller of that object, so `suffix` may name only the class and a function.
+ */
+export function noTurnInTime(object: string, suffix = ""): GrpcFailure {
+  const text = `the call has waited for "${object}" until its deadline${suffix}`;
+  const details = { awaitedObject: object };
+  return new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text, { details });
 }
 
 /** The reason why this shard does not run the object's calls any more; undefined if it does. */

@@ -2,9 +2,9 @@ import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals
 
 import { assert } from "#api/base/index.ts";
 import { withChain, withLockName } from "#workloads/core/grid/call-metadata/index.ts";
-import { givingWayMessage, parseConflict } from "#workloads/core/grid/turns/index.ts";
+import { conflictOf, givingWayConflict } from "#workloads/core/grid/turns/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
-import { silentLogger } from "#workloads/platform/index.ts";
+import { lockConflict, silentLogger } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import { nodeTime } from "../../base/timers.ts";
@@ -113,8 +113,8 @@ class Bed {
 
   /** Ends a run in the way that a runner does after its nested call was refused. */
   giveWay(call: string, refused: string, hasEffects = false): void {
-    const message = givingWayMessage([this.failure(refused).message], hasEffects);
-    const passed = this.run(call).turn.giveWay(refuse("LOCK_CONFLICT", message));
+    const conflict = givingWayConflict([this.failure(refused)], hasEffects);
+    const passed = this.run(call).turn.giveWay(lockConflict(conflict));
     if (passed !== undefined) this.#refused(call, passed);
   }
 
@@ -280,7 +280,7 @@ describe("a cycle", () => {
     bed.take("b.in", { by: "a.1" });
     bed.after();
     bed.giveWay("c.1", "a.in", hasEffects);
-    expect(parseConflict(bed.failure("c.1").message).hasEffects).toBe(hasEffects);
+    expect(conflictOf(bed.failure("c.1")).hasEffects).toBe(hasEffects);
     bed.giveWay("b.1", "c.1");
     bed.end("b.in");
     expect(bed.after()).toEqual(["c.1 LOCK_CONFLICT", "b.in", "b.1"]);
@@ -315,7 +315,7 @@ describe("a cycle", () => {
     bed.hold("a.in", { by: "b.1", isStored: true });
     bed.take("b.in", { by: "a.1" });
     expect(bed.after()).toEqual(["caller of a.in LOCK_CONFLICT"]);
-    expect(parseConflict(bed.failure("caller of a.in").message).hasEffects).toBe(true);
+    expect(conflictOf(bed.failure("caller of a.in")).hasEffects).toBe(true);
     bed.end("a.1");
     expect(bed.after()).toEqual(["a.in"]);
   });

@@ -26,7 +26,6 @@ import {
   ObjectInvocationRequestSchema,
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
-import { stillRunningMessage } from "#api/workload/oaas/calls/durable.ts";
 import type { ZenohFault } from "#api/workload/oaas/calls/zenoh.ts";
 import { FAULT_HEADER } from "#api/workload/oaas/calls/zenoh.ts";
 import { withNumbers } from "#workloads/core/grid/store/index.ts";
@@ -163,8 +162,7 @@ export function failedInvocation(failure: GrpcFailure, idempotencyKey = ""): Uin
 
 function faultOf(failure: GrpcFailure, idempotencyKey: string): ZenohFault {
   const { code: reason, message } = failure;
-  if (message.endsWith(stillRunningMessage(idempotencyKey)))
-    return { status: 202, code: "RUNNING" };
+  if (failure.details.runningInvocation === idempotencyKey) return { status: 202, code: "RUNNING" };
   const { status, code, retryAfterSeconds } = restFromCall({
     code: failure.status,
     reason,

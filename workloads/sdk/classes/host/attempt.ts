@@ -4,7 +4,6 @@
 import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import type { WorkflowTerms } from "#api/workload/oaas/calls/workflows.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
-import { EFFECT_TOO_LARGE } from "#api/workload/oaas/calls/write-limits.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { FunctionError, isLockConflict, notNow, ObjectError } from "../../errors.ts";
@@ -327,9 +326,9 @@ function isFinalError(error: unknown): boolean {
   return isOaaSError(error) || (error instanceof FunctionError && error.code !== "SYSTEM_ERROR");
 }
 
-/** Compares the message, because the limit of a write has no reason code of its own. */
 function isWriteTooLarge(error: unknown): boolean {
-  return error instanceof ObjectError && error.message === EFFECT_TOO_LARGE;
+  const failure = error instanceof ObjectError ? error.cause : undefined;
+  return failure instanceof GrpcFailure && failure.details.isWriteTooLarge;
 }
 
 /**

@@ -18,6 +18,7 @@ import {
 } from "#workloads/core/grid/call-metadata/index.ts";
 import {
   addService,
+  type FailureFields,
   GrpcFailure,
   startGrpcServer,
   status,
@@ -54,7 +55,7 @@ it("a method waits for its object while no data pod answers", async () => {
 async function against(
   reasons: readonly string[],
   use: (world: GridWorld) => Promise<unknown>,
-  message = "no",
+  details?: FailureFields["details"],
 ) {
   const requests: { key: unknown; seal: unknown }[] = [];
   const invokeObj = (_request: unknown, call: { header(name: string): unknown }) => {
@@ -63,7 +64,7 @@ async function against(
     const answer = create(InvocationResponseSchema, { payload: Buffer.from("7") });
     if (reason === undefined) return Promise.resolve(answer);
     const code = reasonRow(reason)?.code ?? status.DEADLINE_EXCEEDED;
-    return Promise.reject(new GrpcFailure(code, reason, message));
+    return Promise.reject(new GrpcFailure(code, reason, "no", { details }));
   };
   const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
     addService(server, OprcFunction, { invokeObj } as never),
@@ -105,12 +106,12 @@ it.each([
 });
 
 it.each([
-  ["add", "sealed"],
-  ["seal of add", "unsupported"],
-])("a seal that is refused for the missing function %j is %s", async (name, want) => {
+  [false, "sealed"],
+  [true, "unsupported"],
+])("a seal with NO_FUNCTION and isSealIgnored %j is %s", async (isSealIgnored, want) => {
   const seal = (world: GridWorld) =>
     world.seal(BILL, "add", 1, "k", { reason: "NO_FUNCTION", message: "no" });
-  expect((await against(["NO_FUNCTION"], seal, `no function "${name}"`)).outcome).toBe(want);
+  expect((await against(["NO_FUNCTION"], seal, { isSealIgnored })).outcome).toBe(want);
 });
 
 it.each([

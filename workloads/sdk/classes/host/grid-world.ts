@@ -23,7 +23,7 @@ import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
 import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import { CANCEL_POLL_MS } from "#api/workload/oaas/calls/attempts.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
-import { RETRIED_BY_HEADER, STILL_RUNNING_TEXT } from "#api/workload/oaas/calls/durable.ts";
+import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { GrpcCode, isNotDone } from "#api/workload/reasons.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
@@ -33,7 +33,6 @@ import {
   PREFER_HEADER,
   renderSeal,
   SEAL_HEADER,
-  SEALED_PREFIX,
 } from "#workloads/core/grid/call-metadata/index.ts";
 import type { ChunkBatch } from "#workloads/core/grid/streams/index.ts";
 import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
@@ -313,8 +312,7 @@ export class GridWorld implements HostWorld {
     } catch (cause: unknown) {
       if (!(cause instanceof GrpcFailure)) throw cause;
       if (cause.code === "LOCK_CONFLICT") return "taken";
-      if (cause.code === "NO_FUNCTION" && cause.message.includes(SEALED_PREFIX))
-        return "unsupported";
+      if (cause.details.isSealIgnored) return "unsupported";
       if (sealFor(cause) !== undefined || outcomeOf(cause) === "failed") return "sealed";
       if (outcomeOf(cause) === "refused") return "unsupported";
       throw cause;
@@ -363,7 +361,7 @@ export class GridWorld implements HostWorld {
           headers = plain;
           continue;
         }
-        if (cause.message.endsWith(STILL_RUNNING_TEXT)) reportStored();
+        if (cause.details.runningInvocation !== undefined) reportStored();
         const outcome = outcomeOf(cause);
         if (outcome === "refused" && mayHaveRun && sealFor(cause) === undefined) {
           const text = `${method} on ${ref} may have run before it was refused: ${cause.message}`;

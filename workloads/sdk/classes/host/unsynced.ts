@@ -20,7 +20,7 @@ export async function runUnsynced<T>(
   let synced: Promise<void> | undefined;
   const awaitSync = (): Promise<void> =>
     (synced ??= sync(ref).catch((cause: unknown) => {
-      throw notNow(`its object may have lost a write: ${errorMessage(cause)}`, cause);
+      throw notNow(`its object may have lost a write: ${errorMessage(cause)}`, { cause });
     }));
   if (call.carried?.isIsolated === true) holdRequests(awaitSync);
   else await awaitSync();

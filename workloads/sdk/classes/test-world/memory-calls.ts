@@ -7,13 +7,8 @@ import { WORKFLOWS_MAX } from "#api/workload/oaas/calls/workflows.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Conflict, Parent, Waiter } from "#workloads/core/grid/turns/index.ts";
-import {
-  findVictims,
-  Line,
-  parseConflict,
-  renderConflict,
-} from "#workloads/core/grid/turns/index.ts";
-import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
+import { findVictims, Line, conflictOf } from "#workloads/core/grid/turns/index.ts";
+import { GrpcFailure, lockConflict } from "#workloads/platform/grpc/index.ts";
 
 import { isLockConflict, isUndecided } from "../../errors.ts";
 import type { Answer } from "../../serve.ts";
@@ -275,7 +270,7 @@ export class MemoryCalls {
     if (durable?.holdsAfter(error) === true) at.holders.add(call);
     const pauseMs =
       "error" in outcome && !isLockConflict(error) ? durable?.retryAfter(error) : undefined;
-    if (isLockConflict(error)) this.#giveWay(call, turn, parseConflict(error.message));
+    if (isLockConflict(error)) this.#giveWay(call, turn, conflictOf(error));
     else if (pauseMs !== undefined) this.#retry(call, pauseMs);
     else {
       if (durable !== undefined || !isUndecided(error)) at.results.set(call.id, outcome);
@@ -300,7 +295,7 @@ export class MemoryCalls {
     const above = conflict.releases.filter((release) => release.turn !== turn);
     const callers = above.length === 0 ? [] : nestedCallersOf(call);
     for (const caller of callers)
-      this.#refuse(call, caller, conflictOf(call, conflict.text, above));
+      this.#refuse(call, caller, conflictFailure(call, conflict.text, above));
     if (callers.length > 0) {
       if (call.durable !== undefined) this.#retry(call, 0);
       return;
@@ -321,7 +316,7 @@ export class MemoryCalls {
       const error =
         victim.release === undefined
           ? new GrpcFailure(GrpcCode.failedPrecondition, "CALL_CYCLE", text)
-          : conflictOf(call, text, [victim.release]);
+          : conflictFailure(call, text, [victim.release]);
       this.#refuse(call, caller, error);
     }
   }
@@ -399,8 +394,7 @@ function nestedCallersOf({ callers }: Call): readonly Caller[] {
   return [...callers].filter(({ from }) => from?.turn !== undefined);
 }
 
-function conflictOf(call: Call, text: string, releases: Conflict["releases"]): GrpcFailure {
+function conflictFailure(call: Call, text: string, releases: Conflict["releases"]): GrpcFailure {
   const hasEffects = call.hasEffects || call.durable?.hasBegun === true;
-  const message = renderConflict({ text, releases, hasEffects, isReported: false });
-  return new GrpcFailure(GrpcCode.aborted, "LOCK_CONFLICT", message);
+  return lockConflict({ text, releases, hasEffects, isReported: false });
 }

@@ -6,6 +6,7 @@ import {
   LATER_MAX,
 } from "#api/workload/oaas/calls/write-limits.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";
+import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 
 import { ObjectError } from "../../errors.ts";
 import type { Batch, EntryPage, EntryRange, EntryState, ObjectState } from "../../object-client.ts";
@@ -148,5 +149,12 @@ function assertWithinLimits(batch: Batch): void {
     throw new ObjectError("INVALID_ARGUMENT", `one write queues at most ${LATER_MAX} calls`, {});
   }
   if (batch.expectedVersion === undefined || batchBytes(batch) <= EFFECT_BYTES_MAX) return;
-  throw new ObjectError("INVALID_ARGUMENT", EFFECT_TOO_LARGE, {});
+  const fields = { details: { isWriteTooLarge: true } };
+  const cause = new GrpcFailure(
+    status.INVALID_ARGUMENT,
+    "INVALID_REQUEST",
+    EFFECT_TOO_LARGE,
+    fields,
+  );
+  throw new ObjectError("INVALID_ARGUMENT", EFFECT_TOO_LARGE, { cause });
 }

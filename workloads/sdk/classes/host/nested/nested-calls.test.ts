@@ -3,8 +3,8 @@ import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals
 
 import type { Reason } from "#api/workload/reasons.ts";
 import { REASON_ROWS } from "#api/workload/reasons.ts";
-import { parseConflict, renderConflict } from "#workloads/core/grid/turns/index.ts";
-import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
+import { conflictOf } from "#workloads/core/grid/turns/index.ts";
+import { GrpcFailure, lockConflict } from "#workloads/platform/grpc/index.ts";
 
 import { isLockConflict } from "../../../errors.ts";
 import { FailedCall } from "../../errors.ts";
@@ -28,15 +28,12 @@ const refusal = (reason: Reason, text = "no") =>
   new GrpcFailure(REASON_ROWS[reason].code, reason, text);
 const conflict = (hasEffects = false) => {
   const releases = [{ turn: "a", admit: "b" }];
-  return refusal(
-    "LOCK_CONFLICT",
-    renderConflict({ text: "cycle", releases, hasEffects, isReported: false }),
-  );
+  return lockConflict({ text: "cycle", releases, hasEffects, isReported: false });
 };
 
 function outcomeOf({ error }: Ended): string {
   if (!isLockConflict(error)) return error === undefined ? "returns" : "fails";
-  return parseConflict(error.message).hasEffects ? "gives way after effects" : "gives way";
+  return conflictOf(error).hasEffects ? "gives way after effects" : "gives way";
 }
 
 const transfer: Body = async ({ call }) => {

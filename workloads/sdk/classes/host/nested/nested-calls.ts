@@ -5,8 +5,8 @@
 // records the refusal in its steps, or else in its notes.
 import { GrpcCode } from "#api/workload/reasons.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
-import { givingWayMessage, parseConflict } from "#workloads/core/grid/turns/index.ts";
-import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
+import { conflictOf, givingWayConflict } from "#workloads/core/grid/turns/index.ts";
+import { GrpcFailure, lockConflict } from "#workloads/platform/grpc/index.ts";
 
 import { isLockConflict, notNow } from "../../../errors.ts";
 import type { ObjectRef } from "../../api/object-ref.ts";
@@ -210,9 +210,7 @@ export class NestedCalls {
       const text = `${name} gives way in a cycle of calls after its ${effect}`;
       world.log("warn", `${text}, and runs again, when its fields may differ: ${fix}`, ref);
     }
-    const messages = this.#conflicts().map(({ message }) => message);
-    const message = givingWayMessage(messages, this.#effects > 0);
-    return new GrpcFailure(GrpcCode.aborted, "LOCK_CONFLICT", message);
+    return lockConflict(givingWayConflict(this.#conflicts(), this.#effects > 0));
   }
 
   async #call(call: NestedCall): Promise<unknown> {
@@ -243,7 +241,7 @@ export class NestedCalls {
         const text = `${method} on ${target} may have run in an earlier attempt, and is refused`;
         throw this.#run.abandon(new Error(`${text}: ${error.message}`, { cause: error }));
       }
-      const { hasEffects, releases } = parseConflict(error.message);
+      const { hasEffects, releases } = conflictOf(error);
       if (error.code === "LOCK_CONFLICT" && hasEffects && releases.length > 0) this.#made(call);
       else this.#effects -= 1;
       const seal = sealFor(error);
@@ -293,7 +291,7 @@ export class NestedCalls {
     run.assertAlive(true);
     // An older member reports a conflict without naming the cycle, and expects the whole chain to
     // restart.
-    if (isConflict && parseConflict(error.message).releases.length === 0) throw run.abandon(error);
+    if (isConflict && conflictOf(error).releases.length === 0) throw run.abandon(error);
     const sealed =
       seal === undefined
         ? "unsupported"
@@ -304,7 +302,7 @@ export class NestedCalls {
     if (isConflict && sealed !== "sealed") throw run.abandon(error);
     if (sealed === "taken") {
       const text = `the refused call of ${method} on ${target} has run after all`;
-      throw run.abandon(notNow(text, error));
+      throw run.abandon(notNow(text, { cause: error }));
     }
     if (sealed === "sealed") await call.onSealed?.(error);
     // After the end of the method no note is needed: only the commit follows, and no rerun follows

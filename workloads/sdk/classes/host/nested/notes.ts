@@ -2,6 +2,7 @@
 // on any runner: the refusals that no target can seal, and its effects before it gave way.
 import { cutText } from "#api/base/index.ts";
 import { countOf, parseFields, textOf } from "#api/workload/oaas/calls/json-fields.ts";
+import { detailsOfText } from "#api/workload/older-texts.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
@@ -29,7 +30,8 @@ export class Notes {
     const fields = parseFields(this.journal.get(key)?.json);
     if (fields === undefined) return undefined;
     const status = countOf(fields["status"]) ?? GrpcCode.unknown;
-    return new GrpcFailure(status, textOf(fields["code"]) ?? "", textOf(fields["message"]) ?? "");
+    const [code = "", message = ""] = [textOf(fields["code"]), textOf(fields["message"])];
+    return new GrpcFailure(status, code, message, { details: detailsOfText(code, message) });
   }
 
   /** Stores a refusal, so that every later run gets it again. Resolves when it is durable. */

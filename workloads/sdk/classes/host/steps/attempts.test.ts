@@ -5,7 +5,7 @@ import { ATTEMPT_MS_MAX } from "#api/workload/oaas/calls/attempts.ts";
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { STEP_BYTES_MAX, STEPS_BYTES_MAX, STEPS_MAX } from "#api/workload/oaas/calls/durable.ts";
 import { parseStepRecord } from "#api/workload/oaas/calls/step-records.ts";
-import { EFFECT_TOO_LARGE } from "#api/workload/oaas/calls/write-limits.ts";
+import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { ObjectError } from "../../../errors.ts";
 import { FailedCall, OaaSError } from "../../errors.ts";
@@ -381,7 +381,10 @@ it("an exhausted step that cannot reach another object is fatal, also in a repla
 
 it("changes that exceed the limit of a write are fatal", async () => {
   const job = durable(() => null);
-  job.world.write = () => Promise.reject(new ObjectError("INVALID_ARGUMENT", EFFECT_TOO_LARGE, {}));
+  const fields = { details: { isWriteTooLarge: true } };
+  const cause = new GrpcFailure(3, "INVALID_REQUEST", "any words", fields);
+  job.world.write = () =>
+    Promise.reject(new ObjectError("INVALID_ARGUMENT", "too much", { cause }));
   expect((await job.attempt()).report?.isFatal).toBe(true);
 });
 
