@@ -10,7 +10,12 @@ permissions:
 
 jobs:
   all:
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
     uses: ./.github/workflows/suites.yml
     with:
-      options: --all --fresh
-      minutes: 360
+      options: --all --fresh --shard ${{ matrix.shard }}/4
+      minutes: 150
+      label: shard-${{ matrix.shard }}

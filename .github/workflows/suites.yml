@@ -12,6 +12,10 @@ on:
         description: The time limit of the job
         type: number
         required: true
+      label:
+        description: Keeps apart the records and logs of the jobs of one run
+        type: string
+        default: whole
 
 permissions:
   contents: read
@@ -45,7 +49,7 @@ jobs:
         uses: actions/cache/restore@v4
         with:
           path: ${{ env.OAAS_CACHE_DIR }}/test-record
-          key: record-${{ github.run_id }}-${{ github.run_attempt }}
+          key: record-${{ github.run_id }}-${{ github.run_attempt }}-${{ inputs.label }}
           restore-keys: record-
       - name: Test
         env:
@@ -67,6 +71,6 @@ jobs:
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: logs
+          name: logs-${{ inputs.label }}
           path: .build/logs
           include-hidden-files: true

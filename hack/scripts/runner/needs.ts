@@ -78,7 +78,7 @@ export function withoutUnmet(
   suites: readonly Selected[],
   unmet: Unmet,
   graph: Graph,
-): Omit<Selection, "reused"> {
+): Pick<Selection, "selected" | "skips"> {
   const selected: Selected[] = [];
   const skips: Skip[] = [];
   for (const suite of suites) {

@@ -15,6 +15,7 @@ describe("the command line", () => {
     { line: "--changed --list", want: { form: "changed", minutes: 50, isList: true } },
     { line: "--changed HEAD~2 --minutes 30", want: { since: "HEAD~2", minutes: 30 } },
     { line: "--all --minutes 5 --fresh", want: { form: "all", minutes: 5, isFresh: true } },
+    { line: "--all --shard 2/4", want: { form: "all", shard: { index: 2, count: 4 } } },
     { line: "--all --only unit", want: { form: "all", steps: ["unit"], minutes: Infinity } },
   ])("accepts '$line'", ({ line, want }) => {
     expect(parse(line)).toMatchObject(want);
@@ -23,6 +24,7 @@ describe("the command line", () => {
   it.each([
     ...["--only unit,e2e", "--only", "--only unit lint", "--fast"],
     ...["--all --changed", "--minutes 5", "--changed --minutes soon"],
+    ...["--shard 0/4", "--shard 5/4", "--shard 1", "--shard 1.5/2", "--shard 1/1000"],
   ])("refuses '%s'", (line) => {
     expect(() => parse(line)).toThrow(/^error: /);
   });

@@ -7,12 +7,20 @@ import { Command, InvalidArgumentError, Option } from "commander";
  */
 export type Form = "quick" | "changed" | "all" | "steps";
 
+/** The part `index` of `count`, counted from 1. */
+export interface Shard {
+  readonly index: number;
+  readonly count: number;
+}
+
 /** A parsed command line. */
 export interface Options {
   readonly form: Form;
   /** The revision to compare with; absent for the default. */
   readonly since?: string;
   readonly steps: readonly string[];
+  /** The part of all suites that this run considers; absent for all. */
+  readonly shard?: Shard;
   /** The time budget. It never cuts a required suite. */
   readonly minutes: number;
   /** The record of passes is not read. It is still written. */
@@ -24,6 +32,7 @@ interface Flags {
   readonly changed?: string | true;
   readonly all?: true;
   readonly only?: readonly string[];
+  readonly shard?: Shard;
   readonly minutes?: number;
   readonly fresh?: true;
   readonly list?: true;
@@ -48,11 +57,12 @@ export function parseOptions(
   );
   const command = new Command("npm test --")
     .description("Without options: the quick suites. See docs/testing.md.")
-    .option("--changed [revision]", "also unproven suites, those that have waited longest first")
+    .option("--changed [revision]", "also unproven suites, first those that the change concerns")
     .addOption(new Option("--all", "every unproven suite, and new seeds").conflicts("changed"))
     .option("--only <steps>", `out of ${available.join(",")}`, (text) =>
       parseSteps(available, text),
     )
+    .option("--shard <I/N>", "only the Ith of N parts of all suites", parseShard)
     .addOption(minutes.argParser(parseMinutes))
     .option("--fresh", "ignore the record of passes")
     .option("--list", "print what would run and what would be skipped")
@@ -71,6 +81,7 @@ export function parseOptions(
     form,
     ...(typeof flags.changed === "string" ? { since: flags.changed } : {}),
     steps: flags.only ?? available,
+    ...(flags.shard === undefined ? {} : { shard: flags.shard }),
     minutes: flags.minutes ?? BUDGET_MINUTES[form],
     isFresh: flags.fresh === true,
     isList: flags.list === true,
@@ -89,6 +100,12 @@ function parseSteps(available: readonly string[], text: string): readonly string
     throw new InvalidArgumentError(`The steps are ${available.join(", ")}.`);
   }
   return available.filter((name) => names.includes(name));
+}
+
+function parseShard(text: string): Shard {
+  const [, index = 0, count = 0] = (/^(\d{1,2})\/(\d{1,2})$/.exec(text) ?? []).map(Number);
+  if (index < 1 || index > count) throw new InvalidArgumentError("I/N needs 1 <= I <= N <= 99.");
+  return { index, count };
 }
 
 function parseMinutes(text: string): number {

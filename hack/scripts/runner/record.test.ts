@@ -65,20 +65,19 @@ it.each([
   expect(select([suite("a")], "v1").selected).toHaveLength(1);
 });
 
-it("orders by failure, time unproven, the change, and data", () => {
-  const want = [
-    ...["failed", "never", "older", "newer"].map((name) => suite(name)),
-    suite("both", { about: ["a.ts"], guardsData: true }),
-    suite("concerned", { about: ["a.ts"] }),
-    suite("data", { guardsData: true }),
-    suite("other"),
-  ];
-  for (const { name } of want.slice(2)) record.add(name, PASS, "v1", 1);
-  record.markOutdated("other", "v1", 2);
-  record.markOutdated("older", "v2", 2);
-  record.markOutdated("newer", "v3", 3);
-  record.markOutdated("older", "v4", 4);
-  record.add("failed", { ...PASS, failed: 1 }, "v4", 4);
+it("orders by the change, and then by failure, time unproven, and data", () => {
+  const ranks = ["failed", "never", "older", "newer", "data", "other"];
+  const want = [["a.ts"], []].flatMap((about) =>
+    ranks.map((rank) => suite(`${rank}${about.length}`, { about, guardsData: rank === "data" })),
+  );
+  for (const group of [0, 1]) {
+    for (const rank of ranks.slice(2)) record.add(`${rank}${group}`, PASS, "v1", 1);
+    record.markOutdated(`other${group}`, "v1", 2);
+    record.markOutdated(`older${group}`, "v2", 2);
+    record.markOutdated(`newer${group}`, "v3", 3);
+    record.markOutdated(`older${group}`, "v4", 4);
+    record.add(`failed${group}`, { ...PASS, failed: 1 }, "v4", 4);
+  }
   const { selected } = select(want.toReversed(), "v5");
   expect(selected.map(({ name }) => name)).toEqual(want.map(({ name }) => name));
 });

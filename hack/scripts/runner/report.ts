@@ -11,11 +11,14 @@ export function summaryLines(run: {
   readonly results: readonly StepResult[];
   readonly rest: Counts;
   readonly reused: readonly Reused[];
+  /** The suites that the change concerns, and that this machine could have run. */
+  readonly concerned: readonly string[];
   readonly seconds: number;
   readonly budgetSeconds: number;
   readonly logFolders: readonly string[];
 }): readonly string[] {
   const counts = [...run.results, run.rest];
+  const skips = counts.flatMap((one) => one.skips);
   const failures = counts.flatMap((one) => one.failures).map((failure) => `  ${failure}`);
   const logs = run.logFolders.map((folder) => `logs: ${folder}`);
   const steps = [...Map.groupBy(run.results, ({ step }) => step)].map(([step, results]) => {
@@ -28,9 +31,10 @@ export function summaryLines(run: {
     `  ${"step".padEnd(16)}${"took".padStart(8)}${"expected".padStart(10)}`,
     ...steps,
     timeRow("total, budget", run.seconds, run.budgetSeconds),
-    ...skipLines(counts.flatMap(({ skips }) => skips)),
+    ...skipLines(skips),
     ...(failures.length === 0 ? [] : ["", "failed:", ...failures, ...logs]),
     "",
+    ...incompleteLines(run.concerned, skips),
     ...reusedLines(run.reused),
     closingLine(counts),
   ];
@@ -38,7 +42,7 @@ export function summaryLines(run: {
 
 /** Every suite by name, with the reason why it would run or be skipped. */
 export function listLines(
-  { selected, reused, skips }: Selection,
+  { selected, reused, skips, concerned }: Selection,
   budgetSeconds: number,
 ): readonly string[] {
   const { run, skips: cut, seconds } = forecast(selected, budgetSeconds);
@@ -51,6 +55,7 @@ export function listLines(
     ...reused.map(({ name }) => row("reuse", { name, reason: "passed with the same inputs" })),
     ...skipped.map((skip) => row("skip", skip)),
     "",
+    ...incompleteLines(concerned, cut),
     `${run.length} suites to run in about ${minutes} minutes, ` +
       `${reused.length} to reuse, ${skipped.length} to skip`,
   ];
@@ -69,6 +74,17 @@ export function skipLines(skips: readonly Skip[]): readonly string[] {
     return [`  ${String(some.length).padStart(3)}  ${reason}`, `       ${parts.join(", ")}`];
   });
   return ["", "skipped:", ...entries];
+}
+
+/** A run without failures does not prove the change while one of its suites has no result. */
+function incompleteLines(concerned: readonly string[], skips: readonly Skip[]): readonly string[] {
+  const cut = concerned.filter((name) => skips.some((skip) => skip.name === name));
+  if (cut.length === 0) return [];
+  return [
+    `incomplete: ${cut.length} of the ${concerned.length} unproven suites ` +
+      "that the change concerns are left for the next run:",
+    `  ${cut.join(", ")}`,
+  ];
 }
 
 function reusedLines(reused: readonly Reused[]): readonly string[] {

@@ -23,6 +23,7 @@ import { runPhases } from "./phases.ts";
 import { PassRecord } from "./record.ts";
 import { listLines, summaryLines } from "./report.ts";
 import { selectSuites, type Evidence, type Selection } from "./select.ts";
+import { suitesOfShard } from "./shard.ts";
 import { listSuites } from "./suites.ts";
 import { readTree, ROOT } from "./tree.ts";
 
@@ -95,7 +96,8 @@ function makePlan(available: readonly string[], options: Options, changed: Chang
     inputsOf: inputHasher(tree, graph),
   };
   const offered = suites.filter(({ step }) => available.includes(step));
-  return { ...selectSuites(offered, options, evidence), options, evidence, record };
+  const own = options.shard === undefined ? offered : suitesOfShard(offered, options.shard);
+  return { ...selectSuites(own, options, evidence), options, evidence, record };
 }
 
 /** Notes which passes are outdated, and returns the function that records each verdict. */
@@ -146,6 +148,10 @@ async function runPlan(plan: Plan, signals: Signals): Promise<number> {
     ? readdirSync(logs).map((one) => join(FAILURE_LOGS, one))
     : [];
   const seconds = elapsedSeconds();
-  say(summaryLines({ results, rest, reused, seconds, budgetSeconds, logFolders }).join("\n"));
+  const concerned = plan.concerned.filter(
+    (one) => !possible.skips.some(({ name }) => name === one),
+  );
+  const summary = { results, rest, reused, concerned, seconds, budgetSeconds, logFolders };
+  say(summaryLines(summary).join("\n"));
   return [...results, rest].some(({ failed }) => failed > 0) ? 1 : 0;
 }

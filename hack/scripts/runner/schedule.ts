@@ -3,6 +3,7 @@
 // time that is promised to a later phase, or to a suite of its lane that ranks before it.
 import type { Selected } from "./select.ts";
 import { PHASES } from "./steps.ts";
+import type { Suite } from "./suite.ts";
 import type { Skip } from "./tally.ts";
 
 /** Expected time to build the images, start the shared cluster and install the system. */
@@ -148,23 +149,23 @@ function canJoin({ suites: [first], seconds }: Batch, suite: Selected): boolean 
   return isFile && seconds + suite.seconds <= BATCH_SECONDS;
 }
 
-function inSteps<One extends Selected>(suites: readonly One[], steps: readonly string[]): One[] {
+function inSteps<One extends Suite>(suites: readonly One[], steps: readonly string[]): One[] {
   return suites.filter(({ step }) => steps.includes(step));
 }
 
-/** Each phase takes as long as its longest lane. */
-function runSeconds(suites: readonly Selected[]): number {
+/** The expected time of a run of these suites. Each phase takes as long as its longest lane. */
+export function runSeconds(suites: readonly Suite[]): number {
   const secondsOf = (steps: readonly string[]): number => laneSeconds(inSteps(suites, steps));
   return sum(PHASES.map((lanes) => Math.max(...lanes.map(secondsOf))));
 }
 
-function laneSeconds(lane: readonly Selected[]): number {
+function laneSeconds(lane: readonly Suite[]): number {
   const setUp = lane.some(({ cluster }) => cluster === "shared") ? CLUSTER_UP_SECONDS : 0;
   return setUp + workSeconds(lane);
 }
 
 /** The total time of the suites run in sequence, except that namespaced ones run in parallel. */
-function workSeconds(suites: readonly Selected[]): number {
+function workSeconds(suites: readonly Suite[]): number {
   const secondsOf = (isNamespaced: boolean): number[] =>
     suites.filter((one) => (one.isNamespaced === true) === isNamespaced).map((one) => one.seconds);
   const together = secondsOf(true);

@@ -16,6 +16,7 @@ import { USED_BY_ALL } from "./inputs.ts";
 import { failuresOfUnmet, NEED_MARKERS, withoutUnmet, type Unmet } from "./needs.ts";
 import type { Form } from "./options.ts";
 import type { Entry } from "./record.ts";
+import { listLines } from "./report.ts";
 import { forecast } from "./schedule.ts";
 import { selectSuites, type Selection } from "./select.ts";
 import { ALL_STEPS } from "./steps.ts";
@@ -167,6 +168,28 @@ describe("the forms", () => {
     expect(
       names(suites.filter(({ name, tier }) => tier !== "random" && !lastRun.has(name))),
     ).toEqual([]);
+  });
+
+  it("changed gives the budget to the suites that the change concerns, and names those it cuts", () => {
+    const selection = select("changed", ["workloads/csi-driver/node/growth.ts"]);
+    const { selected, concerned } = selection;
+    const optional = names(selected.filter(({ isRequired }) => !isRequired));
+    expect(optional.slice(0, concerned.length)).toEqual(concerned);
+    const cut = names(forecast(selected, 30 * 60).skips).filter((name) => concerned.includes(name));
+    expect(cut).not.toEqual([]);
+    const [heading, list] = listLines(selection, 30 * 60).slice(-3);
+    expect(heading).toMatch(/^incomplete: /);
+    expect(list?.trim().split(", ").toSorted()).toEqual(cut.toSorted());
+    expect(listLines(selection, 100 * 60).join()).not.toContain("incomplete");
+  });
+
+  it("changed keeps its budget with an empty record when every file has changed", () => {
+    const { selected } = select("changed", tree.files);
+    const required = selected.filter(({ isRequired }) => isRequired);
+    expect(names(required)).toContain("e2e/upgrade");
+    // The rest of the budget is for installing, and for building the programs of the cluster.
+    expect(forecast(required, 0).seconds).toBeLessThanOrEqual(35 * 60);
+    expect(forecast(selected, 50 * 60).seconds).toBeLessThanOrEqual(50 * 60);
   });
 
   it("all skips nothing and draws new seeds for every simulation", () => {

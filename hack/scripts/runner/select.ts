@@ -23,12 +23,14 @@ export interface Reused {
   readonly tests: number;
 }
 
-/** Every suite is in exactly one of the lists. */
+/** Every suite is either selected, reused or skipped. */
 export interface Selection {
   /** The selected suites, most urgent first. */
   readonly selected: readonly Selected[];
   readonly reused: readonly Reused[];
   readonly skips: readonly Skip[];
+  /** The names of the selected suites that the change concerns. */
+  readonly concerned: readonly string[];
 }
 
 /** The facts that are known when a run begins, from which suites are selected. */
@@ -45,8 +47,9 @@ export interface Evidence {
 const EXPECTED_SECONDS_MAX = 20 * 60;
 
 /**
- * The suite that has been unproven longest is the most urgent. Among equals, those that the change
- * concerns come first, then those that guard data, and then the order of `suites` holds.
+ * The suites that the change concerns come before the other unproven ones. Within each group, one
+ * that failed is the most urgent, and then the one that has been unproven longest, so that repeated
+ * runs finish the set. Among equals, those that guard data come first; else the given order holds.
  */
 export function selectSuites(
   suites: readonly Suite[],
@@ -54,7 +57,8 @@ export function selectSuites(
   evidence: Evidence,
 ): Selection {
   const { changed, graph, runStartMs } = evidence;
-  const wanted: { suite: Selected; sinceMs: number; weight: number }[] = [];
+  const always: Selected[] = [];
+  const unproven: { suite: Selected; isConcerned: boolean; sinceMs: number }[] = [];
   const reused: Reused[] = [];
   const skips: Skip[] = [];
   for (const suite of suites) {
@@ -62,27 +66,34 @@ export function selectSuites(
     const entry = evidence.entryOf(suite);
     const seconds = Math.min(Math.ceil(entry.seconds ?? suite.seconds), EXPECTED_SECONDS_MAX);
     const skip = (reason: string): void => void skips.push({ name, reason });
-    const want = (reason: string, isRequired: boolean, sinceMs = -2, weight = 0): void =>
-      void wanted.push({ suite: { ...suite, seconds, reason, isRequired }, sinceMs, weight });
+    const want = (reason: string): void =>
+      void always.push({ ...suite, seconds, reason, isRequired: true });
     if (!steps.includes(step)) skip("not named by --only");
-    else if (tier === "quick" && form !== "all") want("part of every run", true);
+    else if (tier === "quick" && form !== "all") want("part of every run");
     else if (tier === "random" && form !== "all") skip("only --all draws new seeds");
     else if (form === "quick") skip("not a quick suite; use --changed or --all");
-    else if (form === "steps" && tier === "regular") want("--only", true);
-    else if (entry.pass?.inputs === evidence.inputsOf(suite)) {
+    else if (form === "steps" && tier === "regular") want("--only");
+    else if (entry.pass !== undefined && entry.pass.inputs === evidence.inputsOf(suite)) {
       reused.push({ name, tests: entry.pass.tests });
     } else {
       const format = findFormatChange(suite, changed);
       const change = format ?? findChange(suite, changed, graph);
       const sinceMs = unprovenSinceOf(entry, runStartMs);
-      const weight = (change === undefined ? 0 : 2) + (suite.guardsData === true ? 1 : 0);
       const reason = [describeAge(sinceMs), change ?? []].flat().join("; ");
+      const selected = { ...suite, seconds, reason, isRequired: format !== undefined };
       if (form === "steps" && change === undefined) skip("its code has not changed");
-      else want(reason, format !== undefined, sinceMs, weight);
+      else unproven.push({ suite: selected, isConcerned: change !== undefined, sinceMs });
     }
   }
-  wanted.sort((a, b) => a.sinceMs - b.sinceMs || b.weight - a.weight);
-  return { selected: wanted.map(({ suite }) => suite), reused, skips };
+  unproven.sort(
+    (a, b) =>
+      Number(b.isConcerned) - Number(a.isConcerned) ||
+      a.sinceMs - b.sinceMs ||
+      Number(b.suite.guardsData === true) - Number(a.suite.guardsData === true),
+  );
+  const selected = [...always, ...unproven.map(({ suite }) => suite)];
+  const concerned = unproven.filter((one) => one.isConcerned).map(({ suite }) => suite.name);
+  return { selected, reused, skips, concerned };
 }
 
 function describeAge(sinceMs: number): string {

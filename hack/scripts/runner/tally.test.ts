@@ -65,6 +65,7 @@ it("ends a run with times, grouped skips, failures and the sums", () => {
       { name: "e2e/raft", tests: 3 },
       { name: "e2e/mst", tests: 4 },
     ],
+    concerned: ["sim/quick", "e2e/grid"],
     seconds: 64,
     budgetSeconds: 1200,
     logFolders: ["logs/e2e"],
@@ -89,6 +90,8 @@ it("ends a run with times, grouped skips, failures and the sums", () => {
     "  no engine",
     "logs: logs/e2e",
     "",
+    "incomplete: 1 of the 2 unproven suites that the change concerns are left for the next run:",
+    "  e2e/grid",
     "7 reused from 2 suites with unchanged inputs; --fresh runs them",
     "2 passed, 4 failed, 6 skipped",
   ]);

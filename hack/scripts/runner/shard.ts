@@ -1,0 +1,30 @@
+// Divides all suites among machines. Each machine computes the division by itself, so it depends
+// only on the tree: on declared durations, never on a record of passes or on what was selected.
+import type { Shard } from "./options.ts";
+import { runSeconds } from "./schedule.ts";
+import type { Suite } from "./suite.ts";
+
+/**
+ * Returns the suites of one shard, in the given order. Longest first, each suite goes to the shard
+ * that then ends soonest. Every shard with a suite of the shared cluster has to start that cluster,
+ * so these suites go to as few shards as can hold them.
+ */
+export function suitesOfShard(suites: readonly Suite[], { index, count }: Shard): readonly Suite[] {
+  const shards = Array.from({ length: count }, (): Suite[] => []);
+  const shared = suites.filter(({ cluster }) => cluster === "shared");
+  const withCluster = Math.ceil((count * runSeconds(shared)) / runSeconds(suites));
+  // Namespaced suites run at the same time, which they can do only on one machine.
+  const namespaced = shared.filter(({ isNamespaced }) => isNamespaced === true);
+  const alone = (some: readonly Suite[], without: readonly Suite[]): Suite[][] =>
+    some.filter((suite) => !without.includes(suite)).map((suite) => [suite]);
+  distribute([namespaced, ...alone(shared, namespaced)], shards.slice(0, withCluster));
+  distribute(alone(suites, shared), shards);
+  return suites.filter((suite) => shards[index - 1]?.includes(suite));
+}
+
+function distribute(groups: readonly (readonly Suite[])[], shards: readonly Suite[][]): void {
+  for (const group of groups.toSorted((a, b) => runSeconds(b) - runSeconds(a))) {
+    const ends = shards.map((shard) => runSeconds([...shard, ...group]));
+    shards[ends.indexOf(Math.min(...ends))]?.push(...group);
+  }
+}
