@@ -17,8 +17,8 @@ export const COMMITS_MUTANTS: readonly Mutant[] = [
     id: "id-without-object",
     breaks: "One key on two objects of a partition is refused.",
     file: "workloads/core/grid/invocations/call-ids.ts",
-    find: '!hasCallFormat || object === ""',
-    replace: "true",
+    find: 'if (object === "") return key;',
+    replace: "return key;",
     killers: [story("one-key-on-three-objects")],
   },
   {

@@ -47,7 +47,9 @@ export interface Origin extends Presented {
 
 /** The guard's decision. `open`: the class has no rules, or does not exist. */
 export type Admission =
-  { readonly kind: "open" } | Pass | { readonly kind: "refused"; readonly fault: CallFault };
+  | { readonly kind: "open" }
+  | Pass
+  | { readonly kind: "refused"; readonly fault: CallFault };
 
 type Refusal = Extract<Admission, { kind: "refused" }>;
 

@@ -3,7 +3,7 @@ import { expect, it } from "@jest/globals";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { EFFECT_TOO_LARGE } from "#api/workload/oaas/calls/write-limits.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { runExclusive } from "#workloads/odgm/invoke/exclusive-call.ts";
+import { ExclusiveRun } from "#workloads/odgm/invoke/exclusive-run.ts";
 import type { TurnRequest } from "#workloads/odgm/invoke/turns/request.ts";
 import { type FailureFields, GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
@@ -61,11 +61,9 @@ it("an outside caller is told that its exclusive call got its turn too late", ()
   const turns = { take: (_: unknown, request: TurnRequest) => request.begin(turn as never) };
   const shard = { issueToken: (_: string, done: (token: object) => void) => done({}) };
   const faults: CallFault[] = [];
-  runExclusive(
-    { turns } as never,
-    { call: { timeoutMs: 0, headers: {} } } as never,
-    { shard, object: "own" } as never,
-    { ok: () => undefined, fail: (failure) => void faults.push(...shown(failure)) },
-  );
+  const call = { shard, object: "own", waitMs: 0 };
+  new ExclusiveRun({ turns } as never, call as never, {} as never, (failure) => {
+    faults.push(...shown(failure as GrpcFailure));
+  }).start();
   expect(faults).toMatchObject([{ message: 'the call has waited for "own" until its deadline' }]);
 });

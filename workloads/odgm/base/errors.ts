@@ -23,3 +23,17 @@ export function toFailure(cause: unknown): GrpcFailure {
   if (cause instanceof StoreError) return refuse(cause.code, cause.message, { cause });
   return new GrpcFailure(status.INTERNAL, "INTERNAL", errorMessage(cause), { cause });
 }
+
+/** Wraps a callback, so that its exception becomes the failure of its call. */
+export function guarded<Args extends unknown[]>(
+  run: (...args: Args) => void,
+  fail: (failure: GrpcFailure) => void,
+): (...args: Args) => void {
+  return (...args) => {
+    try {
+      run(...args);
+    } catch (cause: unknown) {
+      fail(toFailure(cause));
+    }
+  };
+}

@@ -42,7 +42,8 @@ export type Found =
 
 /** A call that can be changed, or a durable call that has ended. */
 export type Listed =
-  Found | { readonly kind: "finished"; readonly id: string; readonly call: Invocation };
+  | Found
+  | { readonly kind: "finished"; readonly id: string; readonly call: Invocation };
 
 const SOURCES = {
   keyed: "c",
@@ -154,7 +155,7 @@ function readRecord(
 ): Listed | undefined {
   const name = key.toString();
   if (source === SOURCES.keyed || source === SOURCES.finished) {
-    const id = storedIdOf(reader, { object, key: name }, true, nowMs);
+    const id = storedIdOf(reader, { object, key: name }, nowMs);
     if (source === SOURCES.keyed) return foundPending(reader, id);
     const call = findInvocation(reader, id, nowMs);
     return call?.endedAtMs === undefined ? undefined : { kind: "finished", id, call };

@@ -3,7 +3,7 @@
 import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
 import { renderAttemptTerms, TERMS_HEADER } from "#api/workload/oaas/calls/attempts.ts";
-import { FORMER_KEY_HEADER, hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
+import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
 import {
   DURABLE_HEADER,
@@ -16,6 +16,7 @@ import { isFromTrustedTurn } from "#workloads/core/grid/turns/index.ts";
 
 import type { DataCall } from "../base/call.ts";
 import { principalIn, withPrincipal } from "../meta/principals.ts";
+import { allows } from "../shards/call-format.ts";
 import { inheritedOwner } from "./sends/call-origin.ts";
 
 /** A call of a function, as far as its headers depend on it. */
@@ -56,7 +57,7 @@ export function termsOf(
 ): AttemptTerms {
   return {
     holds: false,
-    hasScopedKeys: hasCallFormat(spec),
+    hasScopedKeys: allows(spec, "scopedKeys"),
     isNested: isFromTrustedTurn(headers),
     notes,
   };

@@ -17,7 +17,7 @@ import { DamageGuard } from "../storage/damage-guard.ts";
 import { timeLimitMsOf } from "./call-checks.ts";
 import { failureText, LOGGED_MAX } from "./durable/dead-call.ts";
 import type { DurableHost } from "./durable/durable-call.ts";
-import { runUnkeyed } from "./method-run.ts";
+import { MethodRun } from "./method-run.ts";
 import type { LedPartition } from "./schedule/due-call.ts";
 import { chained } from "./turns/chain.ts";
 
@@ -87,7 +87,7 @@ export class IndexMigrations {
     const progress = this.#progress.get(shard) ?? { ...START };
     this.#progress.set(shard, progress);
     if (progress.running > 0 || clock.monotonicMs() < progress.nextAtMs) return;
-    if (!(shard.hasRoom ?? this.#host.member.mayGrow) || !invocations.hasCallFormat()) return;
+    if (!(shard.hasRoom ?? this.#host.member.mayGrow) || !invocations.format.has("indexes")) return;
     const { after } = progress;
     const ids = nextBatch(at, after);
     progress.after = ids[BATCH - 1] ?? "";
@@ -135,10 +135,7 @@ export class IndexMigrations {
       timeLimitMs: timeLimitMsOf(fn, this.#parts),
       waitMs: TURN_WAIT_MS,
     };
-    runUnkeyed(this.#host, call, {
-      ok: ([answer = new Uint8Array(0)]) => done(answer),
-      fail: done,
-    });
+    new MethodRun(this.#host, call, undefined, done).start();
   }
 
   #warn(progress: Progress, fields: object, result: Uint8Array | GrpcFailure): void {

@@ -1,11 +1,14 @@
-// Routes a function call to the member that must run it, and runs it there. A call takes one of
-// these paths:
+// Routes a function call to the member that must run it, and runs it there.
+//
+// Recording every call on its leader would give all of them the strongest guarantee, but a read or
+// a stateless function would then wait for syncs that it does not need. So a call takes the cheapest
+// of these paths that keeps its contract. All but the first share the lifecycle of run.ts.
 //
 // - Plain (plain-call.ts): any replica of the partition calls the function at once. For a call on
 //   the class, the member that received it does.
 // - One commit (method-run.ts): the leader runs a writing method in its object's turn, and stores
 //   its writes and, if it has a key, its result together.
-// - Exclusive (exclusive-call.ts): any other exclusive function without a key writes by itself.
+// - Exclusive (exclusive-run.ts): any other exclusive function without a key writes by itself.
 // - Logged (durable/): the leader records the start and the result of asynchronous calls, macros
 //   and other keyed calls. Calls of durable functions are also retried until they have a final
 //   result.
@@ -29,9 +32,10 @@ import { calledCollection } from "../member/called-collection.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
 import { isProtected } from "../meta/class-settings.ts";
+import { storageFull } from "../shards/invocations.ts";
 import type { StoredObject } from "../shards/shard.ts";
 import type { DurableHost, NewDurableCall } from "./durable/durable-call.ts";
-import { findStored, newDurableCall } from "./durable/durable-call.ts";
+import { answering, findStored, newDurableCall } from "./durable/durable-call.ts";
 import { DurableInvocations } from "./durable/durable-invocations.ts";
 import { DurableMethods } from "./durable/durable-methods.ts";
 import { METHOD_HEADERS, methodResponder } from "./durable/method-answers.ts";
@@ -43,7 +47,7 @@ import type { CallingHost, Job } from "./function-call.ts";
 import { needsObjectLock, refuseUnmet } from "./function-call.ts";
 import { IndexMigrations } from "./index-migrations.ts";
 import { objectForFlow, withRun } from "./inner/macro.ts";
-import { commitsOnce, runUnkeyed } from "./method-run.ts";
+import { commitsOnce, MethodRun } from "./method-run.ts";
 import { isPrimaryOnly, replicaFor, runnerAmong } from "./placement.ts";
 import { answerSeal } from "./seal.ts";
 import { findActive } from "./standby.ts";
@@ -56,7 +60,7 @@ import {
   timeLimitMsOf,
 } from "./call-checks.ts";
 import { prepareQueued } from "./durable/queued-call.ts";
-import { runExclusive } from "./exclusive-call.ts";
+import { ExclusiveRun } from "./exclusive-run.ts";
 import type { LocalPartition, PlacedJob } from "./plain-call.ts";
 import { runPlain } from "./plain-call.ts";
 import { chained } from "./turns/chain.ts";
@@ -227,7 +231,7 @@ export class Invocations {
       return runPlain(
         this.#host,
         { ...job, call: withFlow(job, collection, () => undefined) },
-        respond,
+        answering(respond),
       );
     }
     const object = onObject
@@ -245,7 +249,7 @@ export class Invocations {
     const isLeaderRequired = isPrimaryOnly(collection, fn) && shard.lead.kind === "elsewhere";
     if (runsOnAnyReplica(call, fn, collection) && !isLeaderRequired) {
       const refusal = object === undefined ? undefined : collection.refusalAt(shard, object);
-      if (refusal === undefined) return runPlain(this.#host, objectJob, respond);
+      if (refusal === undefined) return runPlain(this.#host, objectJob, answering(respond));
       // A follower may lag behind a move or a restore, so it asks a leader that may run the call.
       if (shard.lead.kind === "here" || fn.standby || collection.functions.isPartial(fn.name)) {
         respond.fail(refusal);
@@ -269,7 +273,7 @@ export class Invocations {
     // A call that has committed in an earlier run of its caller gets its stored result instead of
     // CALL_CYCLE.
     if (turn !== undefined && !hasResult(given, at))
-      return runReentrant(host, given, turn, respond);
+      return runReentrant(host, given, turn, answering(respond));
     // The destination of a slot move cannot detect by itself that it lacks the object, its holder
     // and its receipts.
     const elsewhere = at.collection.refusalAt(at.shard, at.object ?? at.key);
@@ -284,22 +288,14 @@ export class Invocations {
     if (at.key !== "") return this.#runDurable(job, at, respond);
     const { collection, shard, object = "" } = at;
     const { invocations } = shard;
-    if (invocations === undefined || !commitsOnce(host, { fn, invocations })) {
-      return runExclusive(host, job, { collection, shard, object }, respond);
-    }
     const { request, timeoutMs: waitMs } = call;
-    const led = {
-      collection,
-      shard,
-      invocations,
-      fn,
-      object,
-      request,
-      headers,
-      timeLimitMs,
-      waitMs,
-    };
-    return runUnkeyed(host, led, respond);
+    const led = { collection, shard, fn, object, request, headers, timeLimitMs, waitMs };
+    const run =
+      invocations !== undefined && commitsOnce(host, { fn, invocations })
+        ? new MethodRun(host, { ...led, invocations }, undefined, answering(respond))
+        : new ExclusiveRun(host, led, job, answering(respond));
+    run.start();
+    return () => run.abandon();
   }
 
   /**
@@ -322,9 +318,8 @@ export class Invocations {
     const durable = newDurableCall(job, { ...at, invocations });
     const isFull = collection.spec.shardType === "Basic" && !this.#host.member.mayGrow;
     // A caller may compensate after this refusal, so a call that has already begun must not get it.
-    if (isFull && (findStored(durable) ?? this.durable.runningFingerprint(durable)) === undefined) {
-      throw refuse("STORAGE_FULL", "the disk of this partition is full: only deletes are accepted");
-    }
+    if (isFull && (findStored(durable) ?? this.durable.runningFingerprint(durable)) === undefined)
+      throw storageFull();
     if (this.queue.deliver(durable, call.timeoutMs, respond)) return undefined;
     if (call.respondAsync === true) {
       this.#accept(durable, respond);

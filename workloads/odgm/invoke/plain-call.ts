@@ -1,6 +1,5 @@
 // A call of a function whose result is not recorded.
-import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure } from "#workloads/platform/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { EndedCall } from "../events/events.ts";
 import type { ServedCollection } from "../member/collection.ts";
@@ -21,34 +20,20 @@ export interface LocalPartition {
 }
 
 /**
- * Calls the function, records its end for triggers, and then responds. A lock conflict is not
+ * Calls the function, records its end for triggers, and then calls `done`. A lock conflict is not
  * recorded, because the call will be restarted. Returns a function that cancels the call.
  */
-export function runPlain(host: CallingHost, job: PlacedJob, respond: Responder): () => void {
+export function runPlain(
+  host: CallingHost,
+  job: PlacedJob,
+  done: (result: Uint8Array | GrpcFailure) => void,
+): () => void {
   const { at, fn, call } = job;
   return callFunction(host, job, (result) => {
-    if (isLockConflict(result)) {
-      respond.fail(result);
-      return;
-    }
-    host.events.recordEnd({ ...at, fn: fn.name, call, result }, (recordFailure) => {
-      if (recordFailure !== undefined) respond.fail(recordFailure);
-      else if (result instanceof GrpcFailure) respond.fail(result);
-      else respond.ok([result]);
-    });
+    if (isLockConflict(result)) done(result);
+    else
+      host.events.recordEnd({ ...at, fn: fn.name, call, result }, (failure) =>
+        done(failure ?? result),
+      );
   });
-}
-
-/** Returns a responder that releases the lock and then responds. */
-export function releaseBeforeResponse(respond: Responder, releaseLock: () => void): Responder {
-  return {
-    ok: (responses) => {
-      releaseLock();
-      respond.ok(responses);
-    },
-    fail: (failure) => {
-      releaseLock();
-      respond.fail(failure);
-    },
-  };
 }

@@ -1,6 +1,9 @@
-// A call of a class's method in one round trip (api/proto/oaas-runner.proto). The member reads the
-// object and commits the write as requests to its own data service, with the headers that the
-// runner would send. So they pass every check that the runner's own requests pass.
+// A call of a class's method in one round trip (api/proto/oaas-runner.proto).
+//
+// A runner that reads and writes its object by itself needs three round trips per call. So the
+// object travels with the call, and the write with the answer. Handing that write straight to the
+// shard would skip the checks of a request. The member therefore reads and commits through its own
+// data service, with the headers that the runner would send.
 import { create, toBinary } from "@bufbuild/protobuf";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";

@@ -52,7 +52,7 @@ export function answerSeal(
   const { lead, invocations } = shard;
   if (lead.kind !== "here")
     return toLeader(host.member, { call, collection, partition, lead }, respond);
-  if (invocations?.hasCallFormat() !== true) {
+  if (invocations?.format.has("seals") !== true) {
     throw refuse("UNSUPPORTED", `class ${collection.name} does not store seals`);
   }
   const elsewhere = collection.refusalAt(shard, object ?? key);

@@ -734,7 +734,7 @@ it("holders and receipts move with their objects, and none that has ended during
     return outcome;
   };
   const idOf = (object: string): string =>
-    storedIdOf(source.slots.reader, { object, key: "same" }, true, 0);
+    storedIdOf(source.slots.reader, { object, key: "same" }, 0);
   const work = { onObject: true, request: utf8Encode("call") };
   for (const object of IDS) {
     const head = {

@@ -394,7 +394,7 @@ class MoveAttempt {
   async #discardLeftBehind(): Promise<void> {
     const { slots, shard } = this.#context;
     const { invocations } = shard;
-    if (invocations?.hasCallFormat() !== true) return;
+    if (invocations?.format.has("mirroring") !== true) return;
     for (let start: Uint8Array | undefined; ;) {
       this.#assertActive();
       const { records, next } = leftBehindFrom(slots.reader, slots.ledger, start);

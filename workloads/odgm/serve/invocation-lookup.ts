@@ -41,7 +41,7 @@ export function answerLookup(
   }
   // Only the leader knows about a method that is still running.
   const { partition, lead } = shard;
-  if (lead.kind === "elsewhere" && objectId !== "" && invocations.hasCallFormat()) {
+  if (lead.kind === "elsewhere" && objectId !== "" && invocations.format.has("leases")) {
     return toLeader(member, { call, collection, partition, lead }, respond);
   }
   // An invocation that was just accepted must be found by the next lookup, on any replica.
@@ -51,7 +51,7 @@ export function answerLookup(
     const named = { object: objectId === "" ? "" : place, key: id };
     const found = findByKey(invocations.reader, named, memberClock.nowMs());
     if (found !== undefined) return [statusMessage(id, found.call)];
-    const storedId = storedIdOf(invocations.reader, named, true, memberClock.nowMs());
+    const storedId = storedIdOf(invocations.reader, named, memberClock.nowMs());
     const running = durable.findRunning({ collection, shard, id: storedId });
     if (running !== undefined) return [runningStatusMessage(id, running)];
     throw refuse("NO_INVOCATION", `there is no invocation "${id}" here, or its record has expired`);

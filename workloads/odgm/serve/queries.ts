@@ -2,7 +2,6 @@
 // files of listings then read and merge its pages.
 import { utf8Encode } from "#api/base/index.ts";
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
-import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 import { contentOf, parseQuery, shapeOf } from "#api/workload/oaas/classes/indexes.ts";
 import type { HiddenEntries } from "#workloads/core/grid/entries/index.ts";
 import { hiddenAccess } from "#workloads/core/grid/entries/index.ts";
@@ -13,6 +12,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { refuse } from "../base/errors.ts";
 import type { ServedCollection } from "../member/collection.ts";
+import { allows } from "../shards/call-format.ts";
 import { indexesOf } from "../shards/indexes.ts";
 import { refuseHidden } from "./class-state.ts";
 
@@ -35,7 +35,7 @@ export function prepareQuery(
   if (spec.shardType === "Mst" || !isHashed) {
     throw refuse("UNSUPPORTED", "queries need Hashed partitioning on Basic or Raft shards");
   }
-  if (!hasCallFormat(spec)) {
+  if (!allows(spec, "indexes")) {
     throw refuse("UNSUPPORTED", `class ${name} has no indexes while it defers new formats`);
   }
   const { index, shape } = query;

@@ -5,9 +5,8 @@ import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
-import { refuse } from "../base/errors.ts";
+import { guarded, refuse } from "../base/errors.ts";
 import { tokenOf } from "../base/request-identity.ts";
-import { guarded } from "../invoke/admission.ts";
 import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";
 import { toLeader } from "../member/forward.ts";
 import type { Member } from "../member/member.ts";

@@ -1,5 +1,4 @@
 // The interface between a shard that stores invocations and the code that runs their functions.
-import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type {
@@ -14,6 +13,7 @@ import { recordAsOf } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
+import type { CallFormat } from "./call-format.ts";
 
 /** The writes of a call, which are applied atomically with its end. */
 export interface CallEffects {
@@ -67,6 +67,7 @@ export interface ObjectLease {
 export interface ShardInvocations {
   /** Reads the shard's currently visible records. */
   readonly reader: RecordReader;
+  readonly format: CallFormat;
   /** Whether every replica can store durable calls. Asking raises a group's feature level. */
   mayStoreDurable(): boolean;
   /**
@@ -74,8 +75,6 @@ export interface ShardInvocations {
    * raises a group's feature level.
    */
   maySteer(): boolean;
-  /** Whether leases and the commands and fields of call format 2 may be used. Never turns false. */
-  hasCallFormat(): boolean;
   /**
    * Leases an object whose turn the caller has, which makes its earlier tokens stale. `done` is
    * called synchronously unless the leader is new, or cannot predict the state after a predecessor.
@@ -116,15 +115,6 @@ export function storageFull(): GrpcFailure {
 /** The run has lost its lease or its token, so it can commit nothing. */
 export function tokenStale(object: string): GrpcFailure {
   return refuse("TOKEN_STALE", `a later exclusive call of "${object}" has begun`);
-}
-
-/** The refusal of records that the generation does not allow. */
-export function callFormatDeferred(partition: number): GrpcFailure {
-  const text = `partition ${partition} does not store call format ${CALL_FORMAT} yet`;
-  return refuse(
-    "SHARD_NOT_READY",
-    `${text}: finish the upgrade of its class, and do not defer the format`,
-  );
 }
 
 /**

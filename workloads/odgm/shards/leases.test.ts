@@ -207,7 +207,7 @@ describe.each([
     bed.shard.invocations.run({ command: { kind: "finish" }, place: "o" }, bed.hear);
     bed.shard.slots.run(TAKE, bed.hear);
     expect(await bed.outcomes()).toEqual(Array(3).fill("SHARD_NOT_READY"));
-    expect(bed.shard.invocations.hasCallFormat()).toBe(false);
+    expect(bed.shard.invocations.format.has("leases")).toBe(false);
   });
 });
 
@@ -226,7 +226,7 @@ it("a Basic shard keeps a held logged token while 11,000 other objects are calle
 it("a Basic shard that has used the format keeps it after a restart", async () => {
   const { bed, open } = await basic();
   bed.shard.slots.run(TAKE, bed.hear);
-  expect([await bed.outcomes(), open().invocations.hasCallFormat()]).toEqual([["done"], true]);
+  expect([await bed.outcomes(), open().invocations.format.has("leases")]).toEqual([["done"], true]);
 });
 
 it("a Basic shard starts no alarm whose cancellation awaits its sync", async () => {

@@ -119,8 +119,6 @@ export interface ShardSlots extends SlotPlaces {
    * removes calls. Asking raises the group's feature level.
    */
   mayReplace(): boolean;
-  /** Why no command may bring records of call format 2. Asking raises the level, if it may rise. */
-  refusalOfCallFormat(): GrpcFailure | undefined;
   /** Sets the listener for changes. */
   watch(watcher: SlotWatcher | undefined): void;
   /** Calls back once all changes that were reported to watchers can be read. */

@@ -61,7 +61,7 @@ class Partition {
   }
 
   idOf(object: string, key: string): string {
-    return storedIdOf(this.records, { object, key }, true, this.nowMs);
+    return storedIdOf(this.records, { object, key }, this.nowMs);
   }
 
   get holder() {

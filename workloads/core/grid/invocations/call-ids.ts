@@ -26,13 +26,8 @@ export interface CallKey {
 }
 
 /** The id for all commands and readers of this call. A record under the key alone keeps that id. */
-export function storedIdOf(
-  reader: RecordReader,
-  { object, key }: CallKey,
-  hasCallFormat: boolean,
-  nowMs: number,
-): string {
-  if (!hasCallFormat || object === "") return key;
+export function storedIdOf(reader: RecordReader, { object, key }: CallKey, nowMs: number): string {
+  if (object === "") return key;
   const id = `${key}\n${escapeId(object)}`;
   return !isScopedId(id) || findInvocation(reader, key, nowMs)?.object === object ? key : id;
 }

@@ -1,5 +1,12 @@
-// The part of a partition's state machine that tracks recorded invocations. It is deterministic: it
-// uses only its arguments and the stored records. keys.ts lists the records.
+// The part of a partition's state machine that tracks recorded invocations.
+//
+// A call must take effect once although its caller retries and its leader changes. A leader cannot
+// decide that from its own view, because it may already be deposed, or an earlier command may still
+// be on its way. So it only proposes, and each command is decided here, in the order of the log:
+// every attempt gets a number, and a command of an older attempt changes nothing.
+//
+// All replicas must decide alike, so this code uses only its arguments and the stored records.
+// keys.ts lists the records.
 import { assertNever } from "#api/base/index.ts";
 import { REASON_ROWS } from "#api/workload/reasons.ts";
 import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";

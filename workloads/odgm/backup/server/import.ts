@@ -151,7 +151,7 @@ class Target {
       ledger.outgoing.some(({ state }) => state !== "cleaned");
     if (isMoving) throw refuseAt(this.#place, "SLOT_MOVING", "its slots are moving");
     if (!replace) requireEmpty(this.#place, this.#shard.objects);
-    const refusal = withCallFormat ? this.#slots.refusalOfCallFormat() : undefined;
+    const refusal = withCallFormat ? this.#shard.invocations?.format.refusal() : undefined;
     if (refusal !== undefined) throw refusal;
     const mayHaveCalls = new CallRemovals().next(this.#slots.reader)?.length !== 0;
     if (replace || withCalls || mayHaveCalls) this.#requireLevel();
@@ -183,7 +183,7 @@ class Target {
     const floor = Number(request.versionFloor);
     // Storing a version floor would prevent the rollback that a class keeps possible by deferring
     // new formats.
-    if (floor === 0 || this.#shard.invocations?.hasCallFormat() !== true) {
+    if (floor === 0 || this.#shard.invocations?.format.has("purge") !== true) {
       return { done: false, parts };
     }
     await this.take(parts + 1, [{ kind: "put", ...versionFloorRecord(floor) }]);

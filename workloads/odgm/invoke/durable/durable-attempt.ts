@@ -20,7 +20,6 @@ import { traceFields } from "#workloads/platform/tracing/index.ts";
 import { refuse } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";
 import { mustStayPending } from "./letter-room.ts";
-import { guarded } from "../admission.ts";
 import type { CallFate, Job } from "../function-call.ts";
 import { callFunction } from "../function-call.ts";
 import { durableOwner } from "../sends/call-origin.ts";
@@ -29,12 +28,12 @@ import type { Blame } from "./attempt-plan.ts";
 import { isExhausted, planNextAttempt } from "./attempt-plan.ts";
 import { cancelled } from "./cancel.ts";
 import { failureText, LOGGED_MAX } from "./dead-call.ts";
-import { endCommands, superseded } from "./durable-call.ts";
+import { endCommands, propose, superseded } from "./durable-call.ts";
 import { giveUp } from "./give-up.ts";
 import { letterReasonOf, pendingReasonOf } from "./letter-rules.ts";
 import { stillRunning } from "./method-answers.ts";
 import type { BegunAttempt } from "./ordinary-attempt.ts";
-import { attemptJob, effectsOf, endCommand, openStage } from "./ordinary-attempt.ts";
+import { attemptJob, effectsOf, endCommand, finishing, openStage } from "./ordinary-attempt.ts";
 import { splitReport, withInvocationId } from "./results.ts";
 import type { RunningAttempt, Stage } from "./stages.ts";
 import { orphaned, parkedUntilMs, workflowTermsOf } from "./workflow-rules.ts";
@@ -56,9 +55,13 @@ const LETTERS_FULL_MS = 300_000;
 type Result = Uint8Array | GrpcFailure;
 
 /**
- * One attempt of a durable function. A final response is committed with the staged writes and the
- * triggers. Anything else discards the writes, and stores the next due time or the dead letter. The
- * attempt of a workflow has no writes, and can also end in a suspension.
+ * One attempt of a durable function.
+ *
+ * Such a function has effects outside, such as a payment, so a failure can neither be the call's
+ * result nor be forgotten: the call must go on, or leave a dead letter that a person sees. Each
+ * attempt therefore ends in one command that says what comes next. A final response is committed
+ * with the staged writes and the triggers. Anything else discards the writes, and stores the next
+ * due time or the dead letter. The attempt of a workflow has no writes, and can also suspend.
  */
 export class DurableAttempt implements RunningAttempt {
   readonly id: string;
@@ -86,7 +89,7 @@ export class DurableAttempt implements RunningAttempt {
     this.id = begun.call.id;
     this.number = begun.stored.attempt;
     this.secret = begun.stored.workflow === true ? randomUUID() : undefined;
-    this.isCancellable = begun.exclusive?.isLeased === true || this.secret !== undefined;
+    this.isCancellable = begun.run.lease !== undefined || this.secret !== undefined;
   }
 
   get isCancelled(): boolean {
@@ -94,7 +97,7 @@ export class DurableAttempt implements RunningAttempt {
   }
 
   start(): void {
-    const { host, call, stored, finish } = this.#begun;
+    const { host, call, stored, run } = this.#begun;
     const { refusal, fn } = call;
     if (stored.lastError !== undefined && isExhausted(stored, fn.attempts)) {
       const { why, report } = stored.lastError;
@@ -111,7 +114,7 @@ export class DurableAttempt implements RunningAttempt {
       this.#stage = openStage(this.#begun, this);
       if (this.secret !== undefined) this.#unregister = host.stages.openWorkflow(call, this);
       const onEnd = (answer: Result, fate: CallFate): void => this.#onEnd(answer, fate);
-      this.#abort = callFunction(host, this.#job(), guarded(onEnd, finish));
+      this.#abort = callFunction(host, this.#job(), run.guard(onEnd));
     }
   }
 
@@ -126,7 +129,7 @@ export class DurableAttempt implements RunningAttempt {
     if (!this.isCancellable || (shard.lead.kind === "here" && !hasMoved)) return;
     this.#abort?.();
     this.#close();
-    this.#begun.finish(superseded(this.id));
+    this.#begun.run.finish(superseded(this.id));
   }
 
   #job(): Job {
@@ -176,7 +179,7 @@ export class DurableAttempt implements RunningAttempt {
       const response = withInvocationId(answer, keyOfId(this.id));
       if (isFinalStatus(responseStatus(answer))) this.#commit(response);
       else this.#fail(response, "function");
-    } else if (answer.code === "LOCK_CONFLICT" && this.#begun.restarts < RESTARTS_MAX)
+    } else if (answer.code === "LOCK_CONFLICT" && this.#begun.run.timesGivenWay < RESTARTS_MAX)
       this.#giveWay(answer);
     else this.#fail(answer, fate === "undone" || isPlatformFault(answer) ? "workload" : "function");
   }
@@ -186,23 +189,17 @@ export class DurableAttempt implements RunningAttempt {
    * second payment, could start.
    */
   #giveWay(conflict: GrpcFailure): void {
-    const passed = this.#begun.giveWay(conflict);
-    if (passed !== undefined) this.#retry({ dueMs: memberClock.nowMs() + GIVEN_WAY_MS }, passed);
+    this.#begun.run.giveWay(conflict, (passed) =>
+      this.#retry({ dueMs: memberClock.nowMs() + GIVEN_WAY_MS }, passed),
+    );
   }
 
   #suspend(suspension: Suspension): void {
-    const { invocations, fn } = this.#begun.call;
+    const { call } = this.#begun;
     const { id, number: attempt } = this;
-    const command = {
-      kind: "suspend" as const,
-      id,
-      attempt,
-      suspension,
-      revision: fn.codeRevision,
-    };
-    invocations.run({ command, place: this.#place }, (outcome) =>
-      this.#finishWith(stillRunning(keyOfId(id)), outcome),
-    );
+    const revision = call.fn.codeRevision;
+    const command = { kind: "suspend" as const, id, attempt, suspension, revision };
+    propose(call, { command }, finishing(this.#begun, stillRunning(keyOfId(id))));
   }
 
   /** Keeps a workflow pending until other code runs it. It is never given up meanwhile. */
@@ -228,12 +225,12 @@ export class DurableAttempt implements RunningAttempt {
       outbox: endCommands(host, call, response),
     };
     const onEnded = (outcome: InvocationOutcome | GrpcFailure): void => {
-      if (!(outcome instanceof GrpcFailure)) this.#finishWith(response, outcome);
+      if (!(outcome instanceof GrpcFailure)) finishing(this.#begun, response)(outcome);
       else if (isNotDone(outcome.code) || outcome.code === "OUTCOME_UNKNOWN")
         this.#fail(outcome, "platform");
       else this.#fail(outcome, "workload");
     };
-    if (why === undefined) call.invocations.run({ ...proposal, place: this.#place }, onEnded);
+    if (why === undefined) propose(call, proposal, onEnded);
     else
       giveUp(
         host,
@@ -289,7 +286,7 @@ export class DurableAttempt implements RunningAttempt {
       why,
       forget: this.#report?.forget,
     };
-    giveUp(host, call, last, (outcome) => this.#finishWith(result, outcome));
+    giveUp(host, call, last, finishing(this.#begun, result));
   }
 
   /** Keeps the call pending if there is no room for its dead letter. */
@@ -310,13 +307,13 @@ export class DurableAttempt implements RunningAttempt {
       failure: this.#failureOf(failureText(failure)),
     };
     const onEnded = (outcome: InvocationOutcome | GrpcFailure): void => {
-      this.#finishWith(failure, outcome);
+      finishing(this.#begun, failure)(outcome);
       for (const done of this.#cancellers ?? []) done();
     };
     const hasEffects =
       this.#mayHaveEffects || (stored.heldSince ?? this.number) < this.number || this.#hasSteps();
     if (hasEffects) giveUp(host, call, { command, failure, forget: this.#report?.forget }, onEnded);
-    else call.invocations.run({ command, place: this.#place }, onEnded);
+    else propose(call, { command }, onEnded);
   }
 
   #retry(
@@ -337,28 +334,15 @@ export class DurableAttempt implements RunningAttempt {
       releases,
       revision: stored.workflow === true ? call.fn.codeRevision : undefined,
     };
-    call.invocations.run({ command, place: this.#place }, (outcome) =>
-      this.#finishWith(result, outcome),
-    );
-  }
-
-  #finishWith(result: Result, outcome: InvocationOutcome | GrpcFailure): void {
-    if (outcome instanceof GrpcFailure) this.#begun.finish(outcome);
-    else this.#begun.finish(outcome.kind === "done" ? result : superseded(this.id));
+    propose(call, { command }, finishing(this.#begun, result));
   }
 
   #failureOf(why: string, counts = true): AttemptFailure | undefined {
-    return this.#begun.call.invocations.hasCallFormat()
-      ? { why, report: this.#reportText, counts }
-      : undefined;
+    return this.#begun.call.invocations.format.keep({ why, report: this.#reportText, counts });
   }
 
   #hasSteps(): boolean {
     return readSteps(this.#begun.call.invocations.reader, this.id).length > 0;
-  }
-
-  get #place(): string {
-    return this.#begun.call.object ?? this.id;
   }
 }
 

@@ -1,12 +1,11 @@
 // A call on the leader of its partition, and the code that all ways of running it share.
 import type { Logger } from "#api/base/index.ts";
-import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import { WORKFLOWS_MAX } from "#api/workload/oaas/calls/workflows.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
-import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
-import { findInvocation, keyOfId, storedIdOf } from "#workloads/core/grid/invocations/index.ts";
+import type { Invocation, InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
+import { findInvocation, keyOfId } from "#workloads/core/grid/invocations/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
@@ -16,9 +15,9 @@ import { refuse } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";
 import type { EndedCall } from "../../events/events.ts";
 import type { ServedCollection } from "../../member/collection.ts";
-import type { ShardInvocations } from "../../shards/invocations.ts";
-import type { Shard } from "../../shards/shard.ts";
+import type { InvocationProposal, ShardInvocations } from "../../shards/invocations.ts";
 import type { CallingHost, Job } from "../function-call.ts";
+import type { RunEnd, TurnCall } from "../run.ts";
 import type { Turns } from "../turns/turns.ts";
 import type { FailedAttempts } from "./failed-attempts.ts";
 import { resultTtlMsOf } from "./result-ttl.ts";
@@ -26,24 +25,12 @@ import { invocationFingerprint } from "./results.ts";
 import type { Stages } from "./stages.ts";
 
 /** A call on the leader of a partition that records calls. */
-export interface LedCall {
+export interface LedCall extends TurnCall {
   readonly collection: ServedCollection;
-  readonly shard: Shard;
   readonly invocations: ShardInvocations;
-  readonly fn: CollectionFunction;
-  /**
-   * The id of the call's record, if the call has a key. Callers and functions know only
-   * `keyOfId(id)`.
-   */
-  readonly id?: string | undefined;
-  /** The object that the function is called on; undefined for a call on the class. */
-  readonly object: string | undefined;
   readonly request: Uint8Array;
-  readonly headers: DataCall["headers"];
   /** The longest duration of one call of the function, from the start of its turn. */
   readonly timeLimitMs: number;
-  /** How long the call waits for its turn, unless it is stored. */
-  readonly waitMs?: number | undefined;
   readonly sending?: Job["sending"];
 }
 
@@ -84,19 +71,6 @@ export interface DurableHost extends CallingHost {
   };
 }
 
-/**
- * Receives the result of a run. `repeated` is true if the result comes from a run that an earlier
- * request started.
- */
-export type DurableEnd = (result: Uint8Array | GrpcFailure, repeated: boolean) => void;
-
-/** The work of this member on one call, from its wait for the turn until its answer. */
-export interface Run {
-  start(): void;
-  /** Ends the run with this failure if it waits for its turn. Otherwise returns false. */
-  withdraw(failure: GrpcFailure): boolean;
-}
-
 /** Describes a received call under the id of its record. */
 export function newDurableCall(
   { call, fn, timeLimitMs }: Pick<Job, "call" | "fn" | "timeLimitMs">,
@@ -132,12 +106,7 @@ function recordIdOf(
   { object, key }: { readonly object: string; readonly key: string },
 ): string {
   const idOf = (key: string): string =>
-    storedIdOf(
-      invocations.reader,
-      { object, key },
-      invocations.hasCallFormat(),
-      memberClock.nowMs(),
-    );
+    invocations.format.idOf(invocations.reader, { object, key }, memberClock.nowMs());
   const id = idOf(key);
   const formerKey = headers[FORMER_KEY_HEADER];
   if (formerKey === undefined) return id;
@@ -191,18 +160,29 @@ export function endCommands(
   return command === undefined ? [] : [command];
 }
 
+/** Runs a command on the record of a call. `done` is called when the command is durable. */
+export function propose(
+  { invocations, object, id }: Pick<DurableCall, "invocations" | "object" | "id">,
+  proposal: Omit<InvocationProposal, "place">,
+  done: (outcome: InvocationOutcome | GrpcFailure) => void,
+): void {
+  invocations.run({ ...proposal, place: object ?? id }, done);
+}
+
+/** Why the command that was to create or start the record of a call has not done so. */
+export function refusalOf(call: DurableCall, { kind }: InvocationOutcome): GrpcFailure {
+  if (kind !== "workflows-full")
+    return kind === "reused" ? keyReused(call.id) : superseded(call.id);
+  const text = `object "${call.object ?? ""}" has ${WORKFLOWS_MAX} pending workflows, which is the limit`;
+  return refuse("FUNCTION_BUSY", `${text}: spread the workflows over more objects`);
+}
+
 /** The failure for a request whose idempotency key was already used for a different request. */
 export function keyReused(id: string): GrpcFailure {
   return refuse(
     "KEY_REUSED",
     `idempotency key "${keyOfId(id)}" was already used for another request`,
   );
-}
-
-/** The failure for a workflow that its object has no room for. */
-export function tooManyWorkflows({ object = "" }: Pick<LedCall, "object">): GrpcFailure {
-  const text = `object "${object}" has ${WORKFLOWS_MAX} pending workflows, which is the limit`;
-  return refuse("FUNCTION_BUSY", `${text}: spread the workflows over more objects`);
 }
 
 /**
@@ -213,12 +193,8 @@ export function superseded(id: string): GrpcFailure {
   return refuse("NO_LEADER", `another member is running invocation "${keyOfId(id)}"`);
 }
 
-/** Passes the result of a run to its caller. */
-export function respondWith(
-  respond: Responder,
-  result: Uint8Array | GrpcFailure,
-  repeated: boolean,
-): void {
-  if (result instanceof GrpcFailure) respond.fail(result);
-  else respond.ok([result], { repeated });
+/** Returns the callback that passes the result of a run to its caller. */
+export function answering(respond: Responder): RunEnd {
+  return (result, repeated) =>
+    result instanceof GrpcFailure ? respond.fail(result) : respond.ok([result], { repeated });
 }

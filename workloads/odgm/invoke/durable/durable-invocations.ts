@@ -9,20 +9,21 @@ import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel } from "../../base/call.ts";
-import { refuse } from "../../base/errors.ts";
+import { guarded, refuse } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";
-import { guarded } from "../admission.ts";
 import { needsObjectLock } from "../function-call.ts";
 import { commitsOnce, MethodRun } from "../method-run.ts";
+import type { Run, RunEnd } from "../run.ts";
 import type { CancelledCall } from "./cancel.ts";
 import { cancelCall, cancelled } from "./cancel.ts";
-import type { DurableCall, DurableEnd, DurableHost, NewDurableCall, Run } from "./durable-call.ts";
+import type { DurableCall, DurableHost, NewDurableCall } from "./durable-call.ts";
 import {
+  answering,
   findStored,
   keyReused,
-  respondWith,
+  propose,
+  refusalOf,
   superseded,
-  tooManyWorkflows,
 } from "./durable-call.ts";
 import { DurableRun } from "./durable-run.ts";
 import { acceptCommand, headOf, queueCommand } from "./first-commands.ts";
@@ -37,14 +38,17 @@ interface ActiveRun {
   readonly fn: string;
   /** When the run was started. Epoch milliseconds. */
   readonly atMs: number;
-  readonly run: Run;
-  readonly waiters: Set<DurableEnd>;
+  readonly run: Pick<Run, "start" | "withdraw">;
+  readonly waiters: Set<RunEnd>;
 }
 
 /**
- * Runs recorded invocations on the leader of their partition, at most one run per invocation id. A
- * duplicate request that arrives during the run waits for the same result. One that arrives later
- * gets the stored result.
+ * Runs recorded invocations on the leader of their partition, at most one run per invocation id.
+ *
+ * The stored result alone cannot stop duplicates, because a retry often arrives while the first
+ * request still runs, and a method has no record until it ends. So the leader also keeps its runs
+ * in memory. A duplicate that arrives during the run waits for the same result, and one that
+ * arrives later gets the stored result.
  */
 export class DurableInvocations {
   readonly #host: DurableHost;
@@ -69,7 +73,7 @@ export class DurableInvocations {
       return undefined;
     }
     if (stored?.result !== undefined) {
-      respondWith(respond, replayResult(stored.result), true);
+      answering(respond)(replayResult(stored.result), true);
       return undefined;
     }
     // Leaving only removes the waiter. The function keeps running, so a retry finds its result.
@@ -79,12 +83,12 @@ export class DurableInvocations {
     };
     const waiter = (result: Uint8Array | GrpcFailure, repeated = false): void => {
       leave();
-      respondWith(respond, result, repeated);
+      answering(respond)(result, repeated);
     };
     const detach = needsObjectLock(call.fn)
       ? host.turns.attach(call, call.id, call.headers, waiter)
       : undefined;
-    const runOf = (onEnd: DurableEnd): Run =>
+    const runOf = (onEnd: RunEnd): ActiveRun["run"] =>
       stored === undefined && commitsOnce(host, call)
         ? new MethodRun(host, call, head, onEnd)
         : new DurableRun(host, call, { ...head, kind: "open", work: undefined }, onEnd);
@@ -98,7 +102,7 @@ export class DurableInvocations {
    * function. Calls `onAccepted` after a successful response.
    */
   accept(call: NewDurableCall, respond: Responder, onAccepted?: () => void): void {
-    const { invocations, id, object } = call;
+    const { id } = call;
     const fail = (failure: GrpcFailure): void => respond.fail(failure);
     let command = call.fn.durable ? acceptCommand(call) : queueCommand(call);
     const known = findStored(call);
@@ -119,26 +123,25 @@ export class DurableInvocations {
     // The record of an abandoned synchronous attempt would keep this call out of the queue.
     if (running === undefined && known?.state === "running" && known.work === undefined) {
       const drop = { kind: "drop" as const, id, attempt: known.attempt };
-      invocations.run({ command: drop, place: object ?? id }, () => undefined);
+      propose(call, { command: drop }, () => undefined);
       command = { ...command, origin: known.origin };
     }
     const onOutcome = (outcome: InvocationOutcome | GrpcFailure): void => {
       if (outcome instanceof GrpcFailure) throw outcome;
-      if (outcome.kind === "superseded") throw superseded(id);
-      if (outcome.kind === "workflows-full") throw tooManyWorkflows(call);
+      if (outcome.kind !== "queued" && outcome.kind !== "known") throw refusalOf(call, outcome);
       const stored = findStored(call);
-      if (outcome.kind === "reused" || stored === undefined) throw keyReused(id);
+      if (stored === undefined) throw keyReused(id);
       respond.ok([acceptedResponse(keyOfId(id), stored)], { repeated: outcome.kind === "known" });
       onAccepted?.();
     };
-    invocations.run({ command, place: object ?? id }, guarded(onOutcome, fail));
+    propose(call, { command }, guarded(onOutcome, fail));
   }
 
   /**
    * Starts an attempt with `first`, a `start` or `accept` command; `onEnd` gets the result.
    * Returns false and does nothing if this member is already running the invocation.
    */
-  start(call: DurableCall, first: InvocationCommand, onEnd: DurableEnd): boolean {
+  start(call: DurableCall, first: InvocationCommand, onEnd: RunEnd): boolean {
     const name = runKey(call);
     if (this.#running.has(name)) return false;
     const fingerprint = "fingerprint" in first ? first.fingerprint : "";
@@ -172,7 +175,7 @@ export class DurableInvocations {
       return result === undefined ? goesOn : replayResult(result);
     };
     // The seal counts as the run of its key, so that a late duplicate joins it and runs nothing.
-    const runOf = (onEnd: DurableEnd): Run => {
+    const runOf = (onEnd: RunEnd): ActiveRun["run"] => {
       const end = (outcome: InvocationOutcome | GrpcFailure): void => {
         onEnd(resultOf(outcome), false);
         this.#host.turns.wake(call);
@@ -181,7 +184,7 @@ export class DurableInvocations {
         proposeSeal(this.#host, { call, stored, refusal }, guarded(end, end));
       return { start, withdraw: () => false };
     };
-    this.#run(name, head, runOf, (result) => respondWith(respond, result, false));
+    this.#run(name, head, runOf, answering(respond));
     return undefined;
   }
 
@@ -222,13 +225,13 @@ export class DurableInvocations {
   #run(
     name: string,
     { fingerprint, fn }: Pick<ActiveRun, "fingerprint" | "fn">,
-    runOf: (onEnd: DurableEnd) => Run,
-    first: DurableEnd,
+    runOf: (onEnd: RunEnd) => ActiveRun["run"],
+    first: RunEnd,
   ): void {
     const waiters = new Set([first]);
     const run = runOf((result, repeated) => {
       this.#running.delete(name);
-      for (const waiter of waiters) waiter(result, repeated || waiter !== first);
+      for (const waiter of waiters) waiter(result, repeated === true || waiter !== first);
     });
     this.#running.set(name, { fingerprint, fn, atMs: memberClock.nowMs(), run, waiters });
     run.start();

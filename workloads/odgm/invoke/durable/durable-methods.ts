@@ -18,11 +18,12 @@ import { GrpcFailure, status } from "#workloads/platform/index.ts";
 import type { Cancel } from "../../base/call.ts";
 import { refuse, toFailure } from "../../base/errors.ts";
 import type { Time } from "../../base/timers.ts";
-import { holderAt } from "../admission.ts";
+import type { RunEnd } from "../run.ts";
+import { holderAt } from "../run.ts";
 import { systemError } from "../runner-call.ts";
 import { GIVEN_WAY_MS } from "./durable-attempt.ts";
-import type { DurableCall, DurableEnd, DurableHost, NewDurableCall } from "./durable-call.ts";
-import { keyReused, superseded, tooManyWorkflows } from "./durable-call.ts";
+import type { DurableCall, DurableHost, NewDurableCall } from "./durable-call.ts";
+import { answering, keyReused, refusalOf } from "./durable-call.ts";
 import type { DurableInvocations } from "./durable-invocations.ts";
 import { runKey } from "./durable-invocations.ts";
 import { acceptCommand } from "./first-commands.ts";
@@ -71,9 +72,12 @@ interface Waiter {
 }
 
 /**
- * Calls of functions that are declared durable, on the leader of their partition. Each call is
- * stored before it starts. Its callers wait for the final result across attempts, which the queue
- * starts after the first.
+ * Calls of functions that are declared durable, on the leader of their partition.
+ *
+ * A caller cannot simply wait for the run that it has started: that attempt may fail, and the queue
+ * may start the next one a day later or on another leader. So each call is stored before it starts,
+ * and its callers wait here for the final result across attempts. They are told that the call goes
+ * on when their deadline nears or this member stops leading.
  */
 export class DurableMethods {
   readonly #host: MethodsHost;
@@ -148,7 +152,7 @@ export class DurableMethods {
    * Starts an attempt with this command, and passes a final result to the waiting callers. Returns
    * false and does nothing if this member is already running the call.
    */
-  start(call: DurableCall, first: InvocationCommand, onEnd: DurableEnd): boolean {
+  start(call: DurableCall, first: InvocationCommand, onEnd: RunEnd): boolean {
     const hasNestedCaller = [...(this.#waiters.get(runKey(call)) ?? [])].some((waiter) =>
       isFromTrustedTurn(waiter.call.headers),
     );
@@ -163,8 +167,8 @@ export class DurableMethods {
     const { call } = waiter;
     const onStored = (outcome: InvocationOutcome | GrpcFailure): void => {
       if (outcome instanceof GrpcFailure) this.#answer(waiter, outcome);
-      else if (outcome.kind === "superseded") this.#answer(waiter, superseded(call.id));
-      else if (outcome.kind === "workflows-full") this.#answer(waiter, tooManyWorkflows(call));
+      else if (outcome.kind === "superseded" || outcome.kind === "workflows-full")
+        this.#answer(waiter, refusalOf(call, outcome));
       else this.#check(runKey(call));
     };
     this.#host.queue.checkOwner(call, (failure) => {
@@ -250,9 +254,7 @@ export class DurableMethods {
   }
 
   #answer(waiter: Waiter, result: Uint8Array | GrpcFailure, repeated = false): void {
-    if (!this.#leave(waiter)) return;
-    if (result instanceof GrpcFailure) waiter.respond.fail(result);
-    else waiter.respond.ok([result], { repeated: repeated || waiter.repeated });
+    if (this.#leave(waiter)) answering(waiter.respond)(result, repeated || waiter.repeated);
   }
 
   /** Returns false if the caller has left before. */
@@ -273,7 +275,7 @@ export class DurableMethods {
 
 interface EndedAttempt {
   readonly result: Uint8Array | GrpcFailure;
-  readonly repeated: boolean;
+  readonly repeated: boolean | undefined;
 }
 
 /**

@@ -22,6 +22,7 @@ import {
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { refuse } from "../../base/errors.ts";
+import { BasicFormat } from "../../shards/basic/format-gate.ts";
 import type { ShardInvocations } from "../../shards/invocations.ts";
 import type { CallEnded, Job } from "../function-call.ts";
 import { KEY_OPTION } from "../inner/send.ts";
@@ -67,7 +68,11 @@ class Partition {
     const call = {
       collection: { name: "shop.Cart", spec: {} },
       shard: { partition: 0 },
-      invocations: { reader: this.records, run: this.#run, hasCallFormat: () => false },
+      invocations: {
+        reader: this.records,
+        run: this.#run,
+        format: new BasicFormat(0, false, undefined),
+      },
       fn: create(CollectionFunctionSchema, { name: SEND_FUNCTION, builtin: "Send" }),
       id: ID,
       object: "cart",

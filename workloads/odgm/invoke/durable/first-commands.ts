@@ -19,7 +19,7 @@ import { decodedRequestOf } from "./stored-request.ts";
  */
 export function headOf(call: NewDurableCall): InvocationHead & { readonly id: string } {
   const { id, object, fn, request, ttlMs, method, headers } = call;
-  const hasFormat = call.invocations.hasCallFormat();
+  const { format } = call.invocations;
   return {
     id,
     fingerprint: invocationFingerprint(method, request),
@@ -27,8 +27,8 @@ export function headOf(call: NewDurableCall): InvocationHead & { readonly id: st
     fn: fn.name,
     object: object ?? "",
     ttlMs,
-    origin: hasFormat ? originOf(headers) : undefined,
-    owner: hasFormat ? ownerOf(headers) : undefined,
+    origin: format.keep(originOf(headers)),
+    owner: format.keep(ownerOf(headers)),
   };
 }
 
@@ -53,7 +53,7 @@ export function queueCommand(call: NewDurableCall) {
 export function acceptCommand(call: NewDurableCall) {
   const depth = eventDepth(call.headers);
   const { workflow } = call.fn;
-  const hold = call.fn.hold && !workflow && call.invocations.hasCallFormat() ? true : undefined;
+  const hold = call.fn.hold && !workflow ? call.invocations.format.keep(true) : undefined;
   const queued = queueCommand(call);
   const origin = queued.origin === "client" && isOlderEvent(call) ? "event" : queued.origin;
   return { ...queued, kind: "accept" as const, origin, depth, hold, workflow, begins: false };

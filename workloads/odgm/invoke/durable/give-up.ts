@@ -98,7 +98,7 @@ export function giveUp(
     }
     done(outcome);
   };
-  if (invocations.hasCallFormat()) {
+  if (invocations.format.has("letters")) {
     invocations.run({ ...end, command: { ...command, letter } }, onEnded);
     return;
   }

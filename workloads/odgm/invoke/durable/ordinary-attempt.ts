@@ -3,7 +3,6 @@
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
-import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { eventDepth } from "#workloads/core/grid/events/index.ts";
 import type { Invocation, InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import {
@@ -23,40 +22,33 @@ import { mustStayPending } from "./letter-room.ts";
 import { withPrincipal } from "../../meta/principals.ts";
 import type { CallEffects } from "../../shards/invocations.ts";
 import { effectsOutdated } from "../../shards/invocations.ts";
-import { guarded } from "../admission.ts";
 import { CallNotes } from "../call-notes.ts";
 import type { CallFate, Job } from "../function-call.ts";
 import { callFunction, needsObjectLock } from "../function-call.ts";
+import type { Run } from "../run.ts";
 import { isLockConflict } from "../turns/chain.ts";
-import type { Turn } from "../turns/turn.ts";
 import { failureText } from "./dead-call.ts";
 import type { DurableCall, DurableHost } from "./durable-call.ts";
-import { endedCallOf, jobOf, superseded } from "./durable-call.ts";
+import { endedCallOf, jobOf, propose, superseded } from "./durable-call.ts";
 import { giveUp } from "./give-up.ts";
 import { isGivenUp } from "./letter-rules.ts";
 import { toStoredResult, withInvocationId } from "./results.ts";
 import type { Stage } from "./stages.ts";
 
-/** An attempt whose start is committed. It must end by `finish`, or by a restart of `giveWay`. */
+/** An attempt whose start is committed. It must finish its run, or make the run give way. */
 export interface BegunAttempt {
   readonly host: DurableHost;
   readonly call: DurableCall;
   /** The call's record at the start of the attempt, which has the attempt's number. */
   readonly stored: Invocation;
-  readonly exclusive:
-    { readonly turn: Turn; readonly token: ExclusiveToken; readonly isLeased: boolean } | undefined;
+  readonly run: Run;
   /** True if the attempt starts from the stored call, and not for a waiting caller. */
   readonly isFromQueue: boolean;
-  /** How often the run has given way. */
-  readonly restarts: number;
-  /** See `Turn.giveWay`. */
-  readonly giveWay: (conflict: GrpcFailure) => GrpcFailure | undefined;
-  readonly finish: (result: Uint8Array | GrpcFailure) => void;
 }
 
 /** Calls the function, records its end for triggers, and commits its result. */
 export function runOrdinaryAttempt(begun: BegunAttempt): void {
-  const { host, call, stored, finish } = begun;
+  const { host, call, stored, run } = begun;
   if (call.refusal !== undefined) {
     commitResult(begun, undefined, call.refusal);
     return;
@@ -66,16 +58,10 @@ export function runOrdinaryAttempt(begun: BegunAttempt): void {
     stage?.close();
     if (isLockConflict(answer)) {
       dropAttempt(begun);
-      const passed = begun.giveWay(answer);
-      if (passed !== undefined) finish(passed);
+      run.giveWay(answer);
       return;
     }
-    // The result of a send has no reader, so its sender must be able to repeat it.
-    if (
-      stage?.staged.isOutdated === true &&
-      isFault(answer) &&
-      (stored.origin ?? "client") !== "client"
-    ) {
+    if (isOutrun(stage, answer, stored.origin)) {
       failAttempt(begun, effectsOutdated());
       return;
     }
@@ -89,19 +75,19 @@ export function runOrdinaryAttempt(begun: BegunAttempt): void {
       else failAttempt(begun, answer);
     });
   };
-  callFunction(host, attemptJob(begun, stage), guarded(onEnd, finish));
+  callFunction(host, attemptJob(begun, stage), run.guard(onEnd));
 }
 
 /** Starts staging the writes of an exclusive call, over the committed object. */
 export function openStage(
-  { host, call, stored, exclusive }: BegunAttempt,
+  { host, call, stored, run: { lease, token } }: BegunAttempt,
   attempt?: Stage["attempt"],
 ): Stage | undefined {
   const { id, invocations } = call;
   const { reader } = invocations;
-  const keepsNotes = attempt === undefined && exclusive?.isLeased === true;
+  const keepsNotes = attempt === undefined && lease !== undefined;
   const notes = keepsNotes ? new CallNotes(invocations, { ...stored, id }) : undefined;
-  return exclusive && host.stages.open(call, { token: exclusive.token, reader, attempt, notes });
+  return token && host.stages.open(call, { token, reader, attempt, notes });
 }
 
 /**
@@ -109,7 +95,7 @@ export function openStage(
  * that every attempt runs the same flow on the same input for one caller.
  */
 export function attemptJob(
-  { call, stored, exclusive }: BegunAttempt,
+  { call, stored, run: { turn } }: BegunAttempt,
   stage: Stage | undefined,
   { methodMs, workflow }: Pick<AttemptTerms, "methodMs" | "workflow"> = {},
 ): Job {
@@ -117,7 +103,7 @@ export function attemptJob(
   const { attempt, origin, hold } = stored;
   const queued = call.fn.macro === "" ? undefined : queuedRequestOf(stored);
   const own = queued === undefined ? call.headers : withPrincipal(call.headers, queued.principal);
-  const headers = exclusive && stage ? exclusive.turn.headers(own, stage.tokenText) : own;
+  const headers = turn && stage ? turn.headers(own, stage.tokenText) : own;
   const isNested = call.hasNestedCaller === true || isFromTrustedTurn(call.headers);
   return jobOf(
     { ...call, request: withPresentPartition(call, queued?.request ?? call.request) },
@@ -160,30 +146,32 @@ export function effectsOf(
 }
 
 /** The command that stores the result of the attempt. */
-export function endCommand(
-  { call, stored, exclusive }: BegunAttempt,
-  result: Uint8Array | GrpcFailure,
-) {
-  const admittedBy = exclusive?.turn.admittedBy;
+export function endCommand({ call, stored, run }: BegunAttempt, result: Uint8Array | GrpcFailure) {
   return {
     kind: "end" as const,
     id: call.id,
     attempt: stored.attempt,
     result: toStoredResult(result),
-    admittedBy,
+    admittedBy: run.turn?.admittedBy,
+  };
+}
+
+/** Returns the callback for the last command of an attempt, which answers with `result`. */
+export function finishing({ call, run }: BegunAttempt, result: Uint8Array | GrpcFailure) {
+  return (outcome: InvocationOutcome | GrpcFailure): void => {
+    if (outcome instanceof GrpcFailure) run.finish(outcome);
+    else run.finish(outcome.kind === "done" ? result : superseded(call.id));
   };
 }
 
 /** Abandons the attempt without a result. A queued call keeps `cause` as its last error. */
 export function dropAttempt({ call, stored }: BegunAttempt, cause?: GrpcFailure): void {
-  const { invocations, object, id } = call;
   // A record of call format 1 tells a retry under format 2 which keys its nested calls have used.
   if (stored.origin === undefined && stored.work === undefined) return;
-  const isKept = cause !== undefined && stored.work !== undefined && invocations.hasCallFormat();
-  const failure = isKept ? { why: failureText(cause) } : undefined;
-  const command = { kind: "drop" as const, id, attempt: stored.attempt, failure };
+  const failure = stored.work && cause && call.invocations.format.keep({ why: failureText(cause) });
+  const command = { kind: "drop" as const, id: call.id, attempt: stored.attempt, failure };
   // A failure is harmless: the record stays `running`, and a retry begins a new attempt anyway.
-  invocations.run({ command, place: object ?? id }, () => undefined);
+  propose(call, { command }, () => undefined);
 }
 
 /**
@@ -193,9 +181,21 @@ export function isFault(answer: Uint8Array | GrpcFailure): boolean {
   return answer instanceof GrpcFailure || responseStatus(answer) === ResponseStatus.SYSTEM_ERROR;
 }
 
+/**
+ * Whether the function has failed after another writer changed its object. The result of a send has
+ * no reader, so such a failure is not stored, and the sender repeats the call.
+ */
+export function isOutrun(
+  stage: Stage | undefined,
+  answer: Uint8Array | GrpcFailure,
+  origin: Invocation["origin"] = "client",
+): boolean {
+  return stage?.staged.isOutdated === true && isFault(answer) && origin !== "client";
+}
+
 function failAttempt(begun: BegunAttempt, failure: GrpcFailure): void {
   dropAttempt(begun, failure);
-  begun.finish(failure);
+  begun.run.finish(failure);
 }
 
 /** Commits the result together with the staged writes, unless a later attempt has begun. */
@@ -204,19 +204,14 @@ function commitResult(
   stage: Stage | undefined,
   result: Uint8Array | GrpcFailure,
 ): void {
-  const { host, call, stored, finish } = begun;
-  const { invocations, id, object } = call;
+  const { host, call, stored, run } = begun;
   // A method that fails changes nothing. Any other function keeps its writes.
-  const isDiscarded = begun.exclusive?.isLeased === true && isFault(result);
+  const isDiscarded = run.lease !== undefined && isFault(result);
   const effects = isDiscarded ? undefined : effectsOf(call, stage);
   const proposal = { command: endCommand(begun, result), effects };
-  const onEnded = (outcome: InvocationOutcome | GrpcFailure): void => {
-    if (outcome instanceof GrpcFailure) finish(outcome);
-    else finish(outcome.kind === "done" ? result : superseded(id));
-  };
-  if (!begun.isFromQueue || !isGivenUp(stored, result)) {
-    invocations.run({ ...proposal, place: object ?? id }, onEnded);
-  } else if (mustStayPending(call, stored)) {
+  const onEnded = finishing(begun, result);
+  if (!begun.isFromQueue || !isGivenUp(stored, result)) propose(call, proposal, onEnded);
+  else if (mustStayPending(call, stored)) {
     const text = "the dead letters of the partition are full: retry or cancel some";
     failAttempt(
       begun,

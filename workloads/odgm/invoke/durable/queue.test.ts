@@ -27,9 +27,9 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import { nodeTimers } from "../../base/timers.ts";
+import type { RunEnd } from "../run.ts";
 import { PAGE_MAX } from "../schedule/due-index.ts";
 import type { Sending } from "../sends/call-origin.ts";
-import type { DurableEnd } from "./durable-call.ts";
 import type { QueueHost } from "./queue.ts";
 import { InvocationQueue } from "./queue.ts";
 import { storedRequestOf } from "./stored-request.ts";
@@ -120,7 +120,7 @@ interface Started {
 class Bed {
   readonly shards = [new Partition(), new Partition()] as const;
   readonly started: string[] = [];
-  readonly running = new Map<string, Started & { attempt: number; onEnd: DurableEnd }>();
+  readonly running = new Map<string, Started & { attempt: number; onEnd: RunEnd }>();
   readonly options: Record<string, string> = {};
   fn: object | undefined = { concurrency: "Exclusive", codeRevision: "" };
   queue = this.#open();
@@ -184,7 +184,7 @@ class Bed {
       partitionOf: () => 0,
       ownerOf: () => ({ kind: "local", shard: this.shards[0] }),
     };
-    const start = (call: Started, command: InvocationCommand, onEnd: DurableEnd): boolean => {
+    const start = (call: Started, command: InvocationCommand, onEnd: RunEnd): boolean => {
       const outcome = call.shard.run({ command });
       if (outcome.kind !== "begun") throw new Error(`${call.label} is ${outcome.kind}`);
       this.started.push(call.label);

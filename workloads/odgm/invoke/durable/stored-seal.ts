@@ -5,6 +5,7 @@ import { readSteps } from "#workloads/core/grid/invocations/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { DurableHost, NewDurableCall } from "./durable-call.ts";
+import { propose } from "./durable-call.ts";
 import { headOf } from "./first-commands.ts";
 import { giveUp } from "./give-up.ts";
 
@@ -36,16 +37,15 @@ export function proposeSeal(
   { call, stored, refusal }: Sealing,
   done: (outcome: InvocationOutcome | GrpcFailure) => void,
 ): void {
-  const { invocations, id, object: place = id } = call;
   const { status: code, code: reason, message } = refusal;
   const result = { kind: "failed" as const, code, reason, message };
   if (stored?.work === undefined) {
-    invocations.run({ command: { ...headOf(call), kind: "seal", result }, place }, done);
+    propose(call, { command: { ...headOf(call), kind: "seal", result } }, done);
     return;
   }
   const { attempt, atMs, state, lastError } = stored;
-  const command = { kind: "cancel" as const, id, attempt, atMs, refusal: result };
+  const command = { kind: "cancel" as const, id: call.id, attempt, atMs, refusal: result };
   if (attempt <= 1 && state === "queued" && lastError === undefined)
-    invocations.run({ command, place }, done);
+    propose(call, { command }, done);
   else giveUp(host, call, { command, failure: refusal }, done);
 }

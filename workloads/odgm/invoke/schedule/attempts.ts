@@ -131,7 +131,7 @@ function asOwner(
   headers: DurableCall["headers"],
 ): DurableCall["headers"] {
   const { object } = stored;
-  if (object === "" || !at.invocations.hasCallFormat()) return headers;
+  if (object === "" || !at.invocations.format.has("details")) return headers;
   return { ...headers, [OWNER_HEADER]: sendOwner({ ...at, object }, stored, callers?.namespace) };
 }
 

@@ -45,8 +45,12 @@ export interface SchedulerHost extends Omit<BacklogHost, "lanes" | "wake"> {
 }
 
 /**
- * Decides which stored calls start next. Partitions are served round-robin, an object uses one run
- * slot at a time, and the calls of a held object wait without a slot.
+ * Decides which stored calls start next.
+ *
+ * Run slots are limited. Starting calls in the order of their due times would let one busy object
+ * fill all slots with calls that only wait for its turn, and starve the other objects. So
+ * partitions are served round-robin, an object uses one run slot at a time, and the calls of a held
+ * object wait without a slot.
  */
 export class Scheduler {
   readonly #host: SchedulerHost;

@@ -115,7 +115,7 @@ export class Acknowledgements {
  */
 function isStoredWithoutTurn(call: NewDurableCall, stored: Invocation | undefined): boolean {
   if (stored !== undefined || needsObjectLock(call.fn)) return false;
-  return call.invocations.hasCallFormat() && !areLettersFull(call);
+  return call.invocations.format.has("details") && !areLettersFull(call);
 }
 
 function mayBeFollowed({ durable, workflow, hold, state, attempt }: Invocation): boolean {

@@ -35,7 +35,7 @@ function bedOf(days: number) {
   runInvocation({ kind: "seal", ...head, origin: "send", owner: OWNER, result }, reader, 1);
   const run = ({ command }: { command: InvocationCommand }) =>
     runInvocation(command, reader, nowMs);
-  const invocations = { reader, run, hasCallFormat: () => true };
+  const invocations = { reader, run, format: { has: () => true } };
   const at = { collection: {}, shard: {}, invocations } as unknown as LedPartition;
   const questions: ((states: readonly OwnerState[]) => void)[] = [];
   const time = { clock: { nowMs: () => nowMs, monotonicMs: () => 0 }, timers: nodeTimers };

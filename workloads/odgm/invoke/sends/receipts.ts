@@ -66,7 +66,7 @@ export class Receipts {
     // An ordinary method may return before its nested calls arrive, and an object skips an alarm
     // that has run. So of the calls that a send owns, only the send itself is checked.
     const isChecked = owner?.kind === "durable" || isSend(headers);
-    if (owner === undefined || !isChecked || !invocations.hasCallFormat()) {
+    if (owner === undefined || !isChecked || !invocations.format.has("details")) {
       done();
       return;
     }

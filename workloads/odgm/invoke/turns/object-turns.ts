@@ -57,7 +57,15 @@ interface Claim {
   stopPause?: CancelTimer | undefined;
 }
 
-/** The running turn of one object, and the calls that wait for theirs. */
+/**
+ * The running turn of one object, and the calls that wait for theirs.
+ *
+ * A plain queue would hang when two objects call each other, and would let other calls in between
+ * the attempts of a durable call. A timeout would end the hang, but only by failing healthy calls
+ * after a long wait. So the queue knows the callers of its calls (nested-callers.ts), and in a real
+ * cycle one call gives way: it returns to the front, and admits only the calls of that cycle. While
+ * a durable call holds the object, only that call and those that it admits get a turn.
+ */
 export class ObjectTurns {
   readonly callers: NestedCallers;
   readonly #host: TurnsHost;

@@ -1,5 +1,9 @@
-// One search for cycles through a running turn. It walks the wait-for graph backwards, with one
-// question per partition and level, however many calls wait.
+// One search for cycles through a running turn.
+//
+// Calls wait for each other across partitions and classes, so no member sees the whole wait-for
+// graph. Refusing the younger of two calls needs no graph, but restarts many calls that are in no
+// cycle. A probe asks the other leaders instead. It walks the graph backwards, with one question
+// per partition and level, however many calls wait.
 import { create, toBinary } from "@bufbuild/protobuf";
 
 import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";

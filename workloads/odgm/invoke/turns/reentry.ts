@@ -1,6 +1,6 @@
 // Calls that come back to an object which one of their own callers has locked.
 import { EXCLUSIVE_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
-import type { Responder } from "#workloads/platform/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../../base/call.ts";
 import { refuse } from "../../base/errors.ts";
@@ -8,7 +8,7 @@ import { tokenOf } from "../../base/request-identity.ts";
 import type { CallingHost } from "../function-call.ts";
 import { isDurableCall } from "../call-checks.ts";
 import type { LocalPartition, PlacedJob } from "../plain-call.ts";
-import { releaseBeforeResponse, runPlain } from "../plain-call.ts";
+import { runPlain } from "../plain-call.ts";
 import type { Turn } from "./turn.ts";
 import type { Turns } from "./turns.ts";
 
@@ -39,7 +39,7 @@ export function runReentrant(
   host: CallingHost,
   job: PlacedJob & { readonly call: DataCall },
   turn: Turn,
-  respond: Responder,
+  done: (result: Uint8Array | GrpcFailure) => void,
 ): Cancel {
   const { call, fn, at } = job;
   const text = `"${at.object ?? ""}" is in a call that waits for this one`;
@@ -57,11 +57,10 @@ export function runReentrant(
   }
   const releaseLock = turn.enter();
   const headers = { ...call.headers, [EXCLUSIVE_HEADER]: token };
-  const cancel = runPlain(
-    host,
-    { ...job, call: { ...call, headers } },
-    releaseBeforeResponse(respond, releaseLock),
-  );
+  const cancel = runPlain(host, { ...job, call: { ...call, headers } }, (result) => {
+    releaseLock();
+    done(result);
+  });
   return () => {
     cancel();
     releaseLock();

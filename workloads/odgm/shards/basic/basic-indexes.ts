@@ -13,7 +13,7 @@ import { scanSource } from "../indexes.ts";
 import type { ObjectSource } from "../objects.ts";
 import type { ObjectPage, ShardIndexes } from "../shard.ts";
 import type { BasicSlots } from "./basic-slots.ts";
-import type { CallFormatGate } from "./format-gate.ts";
+import type { BasicFormat } from "./format-gate.ts";
 import type { WriteGate } from "./write-gate.ts";
 
 type Write = Omit<StoreWrite, "index">;
@@ -21,7 +21,7 @@ type Write = Omit<StoreWrite, "index">;
 /** The parts of a shard that its indexes need. */
 export interface BasicIndexHost {
   readonly gate: Pick<WriteGate, "isClosed">;
-  readonly callFormat: CallFormatGate;
+  readonly callFormat: BasicFormat;
   readonly committer: Pick<Committer, "whenDurable">;
   readonly slots: Pick<BasicSlots, "serialize">;
   /** The newest state of the objects, including pending writes. */
@@ -46,7 +46,7 @@ export class BasicIndexes implements ShardIndexes {
 
   needsStep(wanted: readonly string[], hasRoom = true): boolean {
     const { callFormat, gate } = this.#host;
-    return callFormat.isEnabled && !gate.isClosed && this.#indexes.needsStep(wanted, hasRoom);
+    return callFormat.has("indexes") && !gate.isClosed && this.#indexes.needsStep(wanted, hasRoom);
   }
 
   /**
@@ -60,7 +60,7 @@ export class BasicIndexes implements ShardIndexes {
       callFormat.isUsed = true;
       this.#write((records) => guard.run(() => this.#indexes.step(wanted, { records, objects })));
     };
-    callFormat.pass(true, () => slots.serialize(change, done), done);
+    callFormat.pass(() => slots.serialize(change, done), done);
   }
 
   scan(scan: IndexScan, page: IndexPage): ObjectPage | string {

@@ -27,11 +27,11 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { memberClock } from "../../base/member-clock.ts";
 import type { Committer } from "../../storage/committer.ts";
 import type { InvocationProposal, ObjectLease, ShardInvocations } from "../invocations.ts";
-import { callFormatDeferred, effectsOutdated, runAcrossSlots, tokenStale } from "../invocations.ts";
+import { effectsOutdated, runAcrossSlots, tokenStale } from "../invocations.ts";
 import type { SlotWatcher } from "../slots.ts";
 import { stillMoving } from "../slots.ts";
 import { BasicLease } from "./basic-lease.ts";
-import type { CallFormatGate, FormatGate } from "./format-gate.ts";
+import type { BasicFormat, FormatGate } from "./format-gate.ts";
 import type { WriteGate } from "./write-gate.ts";
 
 /**
@@ -82,7 +82,7 @@ export interface BasicInvocationHost {
   /** Applies the command as part of the next commit. */
   runOutbox(command: OutboxCommand): void;
   readonly format: FormatGate;
-  readonly callFormat: CallFormatGate;
+  readonly callFormat: BasicFormat;
   /** Reports a written record that may have to move with its slot. */
   readonly recordWritten: SlotWatcher["recordWritten"];
 }
@@ -93,6 +93,7 @@ export interface BasicInvocationHost {
  */
 export class BasicInvocations implements ShardInvocations {
   readonly reader: RecordReader;
+  readonly format: BasicFormat;
   readonly #host: BasicInvocationHost;
   readonly #newest: RecordLayer;
   /** The newest lease of each object, until it is released. */
@@ -103,6 +104,7 @@ export class BasicInvocations implements ShardInvocations {
 
   constructor(reader: RecordReader, host: BasicInvocationHost) {
     this.reader = reader;
+    this.format = host.callFormat;
     this.#host = host;
     this.#newest = new RecordLayer(reader);
   }
@@ -110,18 +112,13 @@ export class BasicInvocations implements ShardInvocations {
   run(ask: InvocationProposal, done: (outcome: InvocationOutcome | GrpcFailure) => void): void {
     const { command } = ask;
     const isDurable = command.kind === "accept" || (command.kind === "revive" && command.isDurable);
-    const { format, callFormat } = this.#host;
     const isNewFormat = isCallFormatCommand(command);
     const commit = (): void => {
-      callFormat.isUsed ||= isNewFormat;
+      this.format.isUsed ||= isNewFormat;
       this.#commit(ask, done);
     };
-    if (isNewFormat) this.#withCallFormat(commit, done);
-    else format.pass(isDurable, commit, done);
-  }
-
-  hasCallFormat(): boolean {
-    return this.#host.callFormat.isEnabled;
+    if (isNewFormat) this.format.pass(commit, done);
+    else this.#host.format.pass(isDurable, commit, done);
   }
 
   lease(object: string, done: (lease: ObjectLease | GrpcFailure) => void): void {
@@ -129,7 +126,7 @@ export class BasicInvocations implements ShardInvocations {
     const { isHeld, end } = newHold();
     const onToken = (token: ExclusiveToken | GrpcFailure): void =>
       done("code" in token ? token : this.#newLease(object, token, end));
-    this.#withCallFormat(() => this.#host.leaseToken(object, isHeld, onToken), done);
+    this.format.pass(() => this.#host.leaseToken(object, isHeld, onToken), done);
   }
 
   /** Tells the queue of its new entries among these durable records. */
@@ -137,12 +134,6 @@ export class BasicInvocations implements ShardInvocations {
     for (const { key, value } of writes) {
       if (value !== undefined && isQueueKey(key)) this.onQueued?.(key);
     }
-  }
-
-  #withCallFormat(run: () => void, fail: (failure: GrpcFailure) => void): void {
-    const { callFormat, partition } = this.#host;
-    if (callFormat.isEnabled) callFormat.pass(true, run, fail);
-    else fail(callFormatDeferred(partition));
   }
 
   #newLease(object: string, token: ExclusiveToken, endHold: () => void): BasicLease {

@@ -5,13 +5,13 @@ import { purgeTombstones } from "#workloads/core/grid/store/index.ts";
 
 import { isMoving, Purge, tombstoneBatches } from "../purge.ts";
 import type { BasicSlots } from "./basic-slots.ts";
-import type { CallFormatGate } from "./format-gate.ts";
+import type { BasicFormat } from "./format-gate.ts";
 import type { WriteGate } from "./write-gate.ts";
 
 /** The parts of a shard that its purge needs. */
 export interface BasicPurgeHost {
   readonly gate: Pick<WriteGate, "isClosed">;
-  readonly callFormat: CallFormatGate;
+  readonly callFormat: BasicFormat;
   readonly slots: Pick<BasicSlots, "ledger" | "reader" | "serialize">;
   appliedIndex(): number;
   /** Whether the object has a write that the store does not show yet. */
@@ -24,13 +24,13 @@ export interface BasicPurgeHost {
 export function basicPurge(host: BasicPurgeHost): Purge {
   const { gate, callFormat, slots } = host;
   return new Purge({
-    isAllowed: () => callFormat.isEnabled && !gate.isClosed,
+    isAllowed: () => callFormat.has("purge") && !gate.isClosed,
     ledger: () => slots.ledger,
     appliedIndex: () => host.appliedIndex(),
     pass: () => tombstoneBatches(slots.reader),
     run: ({ tombstones }, done) => {
       // A move also raises the floor, so serialize with moves to read the floor that they stored.
-      callFormat.pass(true, () => slots.serialize(() => commit(host, tombstones), done), done);
+      callFormat.pass(() => slots.serialize(() => commit(host, tombstones), done), done);
     },
   });
 }

@@ -68,7 +68,7 @@ import {
 import { BasicSlots } from "./basic-slots.ts";
 import { sourceOf } from "./basic-source.ts";
 import { ExclusiveTokens } from "./exclusive.ts";
-import { CallFormatGate, FormatGate } from "./format-gate.ts";
+import { BasicFormat, FormatGate } from "./format-gate.ts";
 import type { DecidedOutcome, KeyedIdentity, IdempotencyRecord } from "./idempotency-records.ts";
 import { IdempotencyRecords } from "./idempotency-records.ts";
 import { WriteGate } from "./write-gate.ts";
@@ -110,7 +110,7 @@ export class BasicShard implements Shard, CommitMember {
   conversion: { readonly state: ConversionState; readonly message: string } | undefined;
   /** Set by that conversion before the shard's first write after a restart, and never reset. */
   converter: ShardConverter | undefined;
-  readonly callFormat: CallFormatGate;
+  readonly callFormat: BasicFormat;
   readonly slots: BasicSlots;
   readonly events: LocalEvents;
   readonly invocations: BasicInvocations;
@@ -168,8 +168,11 @@ export class BasicShard implements Shard, CommitMember {
       recordWritten: (key, value) => this.slots.watcher?.recordWritten(key, value, this.#source),
     });
     const format = new FormatGate(options.allowExtendedFormat);
-    this.callFormat = new CallFormatGate(options.allowCallFormat);
-    this.callFormat.isUsed = counters.usesCallFormat;
+    this.callFormat = new BasicFormat(
+      this.partition,
+      counters.usesCallFormat,
+      options.allowCallFormat,
+    );
     this.slots = this.#makeSlots(format);
     this.invocations = this.#makeInvocations(format);
     this.purge = this.#makePurge();

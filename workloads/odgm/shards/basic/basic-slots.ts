@@ -22,11 +22,10 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { memberClock } from "../../base/member-clock.ts";
-import { callFormatDeferred } from "../invocations.ts";
 import type { LocalEvents } from "../local-events.ts";
 import type { ShardSlots, SlotWatcher } from "../slots.ts";
 import { bringsVersionFloor, DERIVED_KINDS, SWEPT_CALLS } from "../slots.ts";
-import type { CallFormatGate, FormatGate } from "./format-gate.ts";
+import type { BasicFormat, FormatGate } from "./format-gate.ts";
 import {
   isIdempotencyRecord,
   IDEMPOTENCY_TTL_MS,
@@ -48,7 +47,7 @@ export interface BasicSlotHost {
   readonly events: Pick<LocalEvents, "noteImported" | "onMoveCommand">;
   readonly partition: number;
   readonly format: FormatGate;
-  readonly callFormat: CallFormatGate;
+  readonly callFormat: BasicFormat;
 }
 
 /**
@@ -102,11 +101,6 @@ export class BasicSlots implements ShardSlots {
     return this.#host.callFormat.isUsed ? "on" : "deferred";
   }
 
-  refusalOfCallFormat(): GrpcFailure | undefined {
-    const { callFormat, partition } = this.#host;
-    return callFormat.isEnabled ? undefined : callFormatDeferred(partition);
-  }
-
   markOf(id: string): SlotMark {
     return this.#moves.markOf(id);
   }
@@ -125,17 +119,16 @@ export class BasicSlots implements ShardSlots {
   }
 
   run(command: MoveCommand, done: (outcome: MoveOutcome | GrpcFailure) => void): void {
-    const { format, callFormat, partition } = this.#host;
+    const { format, callFormat } = this.#host;
     // An older release must not continue a move that has mirrored calls.
-    const startsMirroring = command.kind === "begin" && callFormat.isEnabled;
+    const startsMirroring = command.kind === "begin" && callFormat.has("mirroring");
     const isNewFormat = startsMirroring || bringsCallFormat(command) || bringsVersionFloor(command);
     const enqueue = (): void => {
       callFormat.isUsed ||= isNewFormat;
       this.serialize(() => this.#host.gate.refusal ?? this.#run(command), done);
     };
-    if (!isNewFormat) format.pass(bringsDurableCalls(command), enqueue, done);
-    else if (callFormat.isEnabled) callFormat.pass(true, enqueue, done);
-    else done(callFormatDeferred(partition));
+    if (isNewFormat) callFormat.pass(enqueue, done);
+    else format.pass(bringsDurableCalls(command), enqueue, done);
   }
 
   /** Runs `change` once all earlier commands are durable, and `done` once its writes are. */

@@ -2,6 +2,7 @@
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { toFailure } from "../../base/errors.ts";
+import { CallFormat } from "../call-format.ts";
 
 /**
  * Delays the first writes that older releases would misread, until the store's format makes those
@@ -32,14 +33,21 @@ export class FormatGate {
   }
 }
 
-/** The gate of call format 2. */
-export class CallFormatGate extends FormatGate {
-  /** Set by the collection once its generation allows the format, and never reset. */
-  isAllowed = false;
+/** The call format of a Basic partition, which its counters and its store record. */
+export class BasicFormat extends CallFormat {
   /** Set before the shard's first write in the format, stored with its counters, never reset. */
-  isUsed = false;
+  isUsed: boolean;
+  readonly #gate: FormatGate;
 
-  get isEnabled(): boolean {
-    return this.isAllowed || this.isUsed;
+  constructor(partition: number, isUsed: boolean, raise: (() => Promise<void>) | undefined) {
+    super(partition);
+    this.isUsed = isUsed;
+    this.#gate = new FormatGate(raise);
+  }
+
+  pass(write: () => void, fail: (failure: GrpcFailure) => void): void {
+    const refusal = this.refusal();
+    if (refusal === undefined) this.#gate.pass(true, write, fail);
+    else fail(refusal);
   }
 }

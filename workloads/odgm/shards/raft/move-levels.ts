@@ -15,7 +15,7 @@ import { notUpgraded } from "./raft-refusals.ts";
 export interface MoveLevelHost {
   readonly partition: number;
   readonly group: Pick<Group, "level" | "reaches">;
-  readonly invocations: Pick<RaftInvocations, "hasCallFormat" | "refusalOfCallFormat">;
+  readonly invocations: Pick<RaftInvocations, "format">;
   readonly slots: Pick<ShardSlots, "mirroring">;
 }
 
@@ -23,10 +23,9 @@ export interface MoveLevelHost {
 export function refusalOfMove(command: MoveCommand, host: MoveLevelHost): GrpcFailure | undefined {
   const { group, invocations, partition, slots } = host;
   if (group.level < COMMAND_LEVELS.move) return notUpgraded(partition, "slots move");
-  const refusal = bringsCallFormat(command) ? invocations.refusalOfCallFormat() : undefined;
+  const refusal = bringsCallFormat(command) ? invocations.format.refusal() : undefined;
   if (refusal !== undefined) return refusal;
-  const takesFloor = () => invocations.hasCallFormat() && group.reaches(PURGE_LEVEL, true);
-  if (bringsVersionFloor(command) && !takesFloor()) {
+  if (bringsVersionFloor(command) && !invocations.format.reaches(PURGE_LEVEL)) {
     return notUpgraded(partition, "slots with purged objects are rejected");
   }
   if (bringsDurableCalls(command) && !group.reaches(DURABLE_LEVEL)) {

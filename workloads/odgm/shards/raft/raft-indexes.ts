@@ -11,9 +11,9 @@ import type { RaftMachine } from "./raft-machine.ts";
 
 /** The parts of a shard that its indexes need. */
 export interface RaftIndexHost {
-  readonly group: Pick<Group, "isLeading" | "propose" | "reaches" | "stateDamaged">;
+  readonly group: Pick<Group, "isLeading" | "propose" | "stateDamaged">;
   readonly machine: Pick<RaftMachine, "indexes">;
-  readonly invocations: Pick<RaftInvocations, "hasCallFormat">;
+  readonly invocations: Pick<RaftInvocations, "format">;
   readonly source: ObjectSource;
 }
 
@@ -23,9 +23,7 @@ export function raftIndexes({ group, machine, invocations, source }: RaftIndexHo
     needsStep: (wanted, hasRoom = true) =>
       group.isLeading &&
       machine.indexes.needsStep(wanted, hasRoom) &&
-      invocations.hasCallFormat() &&
-      // A generation allows call format 2 only after every member has confirmed its release.
-      group.reaches(COMMAND_LEVELS.index, true),
+      invocations.format.reaches(COMMAND_LEVELS.index),
     step: (wanted, done) => group.propose(encodeCommand({ kind: "index", wanted }), done),
     scan: (scan, page) => reportingDamage(group, () => scanSource(source, scan, page)),
   };

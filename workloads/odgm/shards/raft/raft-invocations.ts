@@ -12,7 +12,7 @@ import type {
   ObjectLease,
   ShardInvocations,
 } from "../invocations.ts";
-import { callFormatDeferred, storageFull, tokenStale } from "../invocations.ts";
+import { storageFull, tokenStale } from "../invocations.ts";
 import { mayGrow } from "../objects.ts";
 import { damageReportingReader } from "./damage-reports.ts";
 import type { LeaseFence } from "./raft-commands.ts";
@@ -24,14 +24,11 @@ import {
   STEERING_LEVEL,
 } from "./raft-commands.ts";
 import type { RaftEvents } from "./raft-events.ts";
+import { RaftFormat } from "./raft-format.ts";
 import { isLeaseToken, RaftLeases } from "./raft-leases.ts";
 import type { RaftMachine } from "./raft-machine.ts";
 import { notUpgraded } from "./raft-refusals.ts";
 import type { StartFence } from "./start-fence.ts";
-
-/** How long a call waits for a new or upgraded group to log the level of call format 2. */
-const LEVEL_WAIT_MS = 1_000;
-const LEVEL_WAITERS_MAX = 10_000;
 
 type Done = (outcome: InvocationOutcome | GrpcFailure) => void;
 
@@ -49,17 +46,15 @@ export interface RaftInvocationHost {
 /** The invocations of a Raft shard: proposed by the leader, and decided when they are applied. */
 export class RaftInvocations implements ShardInvocations {
   readonly reader: RecordReader;
+  readonly format: RaftFormat;
   readonly leases: RaftLeases;
   onQueued: ShardInvocations["onQueued"];
-  /** Set by the shard once its generation allows call format 2, and never reset. */
-  isCallFormatAllowed = false;
   readonly #host: RaftInvocationHost;
-  /** Added by `#withCallFormat`. Each removes itself when `endLevelWaits` or its timer calls it. */
-  readonly #levelWaiters = new Set<() => void>();
 
   constructor(host: RaftInvocationHost) {
     this.#host = host;
     this.reader = damageReportingReader(host.group);
+    this.format = new RaftFormat(host);
     this.leases = new RaftLeases({ ...host, reader: this.reader });
     host.machine.onQueued = (key) => this.onQueued?.(key);
   }
@@ -72,52 +67,16 @@ export class RaftInvocations implements ShardInvocations {
     return this.#host.group.reaches(STEERING_LEVEL);
   }
 
-  hasCallFormat(): boolean {
-    return this.isCallFormatAllowed || this.#host.group.level >= CALL_FORMAT_LEVEL;
-  }
-
-  /**
-   * Why records of call format 2 cannot be proposed now. Asking raises the level if it may rise.
-   */
-  refusalOfCallFormat(): GrpcFailure | undefined {
-    const { group, partition } = this.#host;
-    if (!this.hasCallFormat()) return callFormatDeferred(partition);
-    // A generation allows the format only after every member has confirmed its support.
-    if (group.reaches(CALL_FORMAT_LEVEL, true)) return undefined;
-    return notUpgraded(partition, "such calls are rejected");
-  }
-
-  /** Continues the calls that wait for the level, or refuses them if it has not been reached. */
-  endLevelWaits(): void {
-    if (this.#levelWaiters.size > 0) for (const resume of [...this.#levelWaiters]) resume();
-  }
-
   lease(object: string, done: (lease: ObjectLease | GrpcFailure) => void): void {
-    this.#withCallFormat(() => this.leases.take(object, done), done);
+    this.format.pass(() => this.leases.take(object, done), done);
   }
 
   run(ask: InvocationProposal, done: Done): void {
     const { group, partition } = this.#host;
     const level = levelOfProposal(ask);
-    if (level === CALL_FORMAT_LEVEL) this.#withCallFormat(() => this.#admit(ask, done), done);
+    if (level === CALL_FORMAT_LEVEL) this.format.pass(() => this.#admit(ask, done), done);
     else if (group.reaches(level)) this.#admit(ask, done);
     else done(notUpgraded(partition, "such calls are rejected"));
-  }
-
-  #withCallFormat(run: () => void, fail: (failure: GrpcFailure) => void): void {
-    const refusal = this.refusalOfCallFormat();
-    if (refusal === undefined) run();
-    else if (!this.hasCallFormat() || this.#levelWaiters.size >= LEVEL_WAITERS_MAX) fail(refusal);
-    else {
-      const resume = (): void => {
-        this.#levelWaiters.delete(resume);
-        stop();
-        if (this.#host.group.level >= CALL_FORMAT_LEVEL) run();
-        else fail(refusal);
-      };
-      const stop = this.#host.timers.schedule(LEVEL_WAIT_MS, resume);
-      this.#levelWaiters.add(resume);
-    }
   }
 
   #admit(ask: InvocationProposal, done: Done): void {

@@ -15,17 +15,17 @@ import { tokensAfter } from "./raft-records.ts";
 
 /** The parts of a shard that its purge needs. */
 export interface RaftPurgeHost {
-  readonly group: Pick<Group, "appliedIndex" | "isLeading" | "propose" | "reaches">;
+  readonly group: Pick<Group, "appliedIndex" | "isLeading" | "propose">;
   readonly machine: Pick<RaftMachine, "moves" | "storedKeys" | "tokenFloor">;
-  readonly invocations: Pick<RaftInvocations, "hasCallFormat" | "leases" | "reader">;
+  readonly invocations: Pick<RaftInvocations, "format" | "leases" | "reader">;
 }
 
 /** The group's feature level rises only when there is a record to purge. */
 export function raftPurge(host: RaftPurgeHost): Purge {
   const { group, machine, invocations } = host;
-  const { reader, leases } = invocations;
+  const { format, reader, leases } = invocations;
   return new Purge({
-    isAllowed: () => group.isLeading && invocations.hasCallFormat(),
+    isAllowed: () => group.isLeading && format.has("purge"),
     ledger: () => machine.moves.ledger,
     appliedIndex: () => group.appliedIndex,
     *pass() {
@@ -34,8 +34,7 @@ export function raftPurge(host: RaftPurgeHost): Purge {
       yield* machine.storedKeys?.batches(reader) ?? [];
     },
     run: (batch, done) => {
-      // A generation allows call format 2 only after every member has confirmed its release.
-      if (!group.reaches(PURGE_LEVEL, true)) {
+      if (!format.reaches(PURGE_LEVEL)) {
         done();
         return;
       }

@@ -179,8 +179,8 @@ export class RaftShard implements Shard {
   /** A class with functions raises its level at once, so that its first call does not wait. */
   private allowCallFormat({ hasCallFormat, hasFunctions }: RaftShardSettings): void {
     if (hasCallFormat !== true) return;
-    this.invocations.isCallFormatAllowed = true;
-    if (hasFunctions === true) this.group.reaches(CALL_FORMAT_LEVEL, true);
+    this.invocations.format.isAllowed = true;
+    if (hasFunctions === true) this.invocations.format.reaches(CALL_FORMAT_LEVEL);
   }
 
   private invocationOutcome(logged: CommandOutcome): InvocationOutcome | GrpcFailure {
@@ -202,15 +202,14 @@ export class RaftShard implements Shard {
         return group.level >= COMMAND_LEVELS.move;
       },
       mayReplace: () => group.reaches(REPLACE_LEVEL),
-      refusalOfCallFormat: () => this.invocations.refusalOfCallFormat(),
       // An expired key stays behind, because at the target it could hide a later use of its name.
       slotOfRecord: (key, value) =>
         machine.storedKeys?.isExpired(key, value) === true ? undefined : slotOfRecord(key, value),
       earlyKinds: EARLY_KINDS,
       mirroring: () => {
-        if (!this.invocations.hasCallFormat()) return "deferred";
-        // A generation allows call format 2 only after every member has confirmed its release.
-        return group.reaches(MIRROR_LEVEL, true) ? "on" : "awaited";
+        const { format } = this.invocations;
+        if (!format.has("mirroring")) return "deferred";
+        return format.reaches(MIRROR_LEVEL) ? "on" : "awaited";
       },
       get tokenTerm() {
         return machine.tokenFloor;
@@ -393,7 +392,7 @@ export class RaftShard implements Shard {
 
   private caughtUp(index: LogIndex): void {
     this.events.releaseHeldWrites();
-    if (this.group.level >= CALL_FORMAT_LEVEL) this.invocations.endLevelWaits();
+    if (this.invocations.format.isUsed) this.invocations.format.endWaits();
     for (const behind of this.behind) {
       if (behind.index > index) continue;
       this.behind.delete(behind);
@@ -556,7 +555,7 @@ export class RaftShard implements Shard {
   private failBehind(): void {
     this.events.close();
     this.invocations.leases.noteChange();
-    this.invocations.endLevelWaits();
+    this.invocations.format.endWaits();
     for (const { stop, done } of this.behind) {
       stop();
       done(refuse("SHUTTING_DOWN", `partition ${this.partition} is being closed here`));

@@ -15,7 +15,7 @@ import { STORED_KEYS_MIN } from "./stored-keys.ts";
 export interface RaftSweepHost {
   readonly group: Group;
   readonly machine: Pick<RaftMachine, "latestMs" | "loadedKeys" | "moves" | "nowMs">;
-  readonly invocations: Pick<RaftInvocations, "isCallFormatAllowed">;
+  readonly invocations: Pick<RaftInvocations, "format">;
 }
 
 /** Proposes one command at a time. */
@@ -58,7 +58,7 @@ export class RaftSweep {
    */
   #mayPropose(kind: PartitionCommand["kind"]): boolean {
     const { group, invocations } = this.#host;
-    return invocations.isCallFormatAllowed && group.reaches(COMMAND_LEVELS[kind]);
+    return invocations.format.isAllowed && group.reaches(COMMAND_LEVELS[kind]);
   }
 
   #propose(command: PartitionCommand): void {
