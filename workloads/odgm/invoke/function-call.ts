@@ -1,8 +1,8 @@
 // Makes one call of a function, and counts it.
 //
-// A lost answer looks like a lost request, so retrying every failure could repeat a write. A call is
-// retried here only if it certainly did not arrive, or if the function changes no state. Otherwise
-// its `CallFate` says what is known, and the run decides with the help of the call's key.
+// A lost answer looks like a lost request, so retrying every failure could repeat a write. A call
+// is retried here only if it certainly did not arrive, or if the function changes no state.
+// Otherwise its `CallFate` says what is known, and the run decides with the help of the call's key.
 import { backoffMs } from "#api/base/index.ts";
 import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";

@@ -1,8 +1,8 @@
 // Routes a function call to the member that must run it, and runs it there.
 //
 // Recording every call on its leader would give all of them the strongest guarantee, but a read or
-// a stateless function would then wait for syncs that it does not need. So a call takes the cheapest
-// of these paths that keeps its contract. All but the first share the lifecycle of run.ts.
+// a stateless function would then wait for syncs that it does not need. So a call takes the
+// cheapest of these paths that keeps its contract. All but the first share the lifecycle of run.ts.
 //
 // - Plain (plain-call.ts): any replica of the partition calls the function at once. For a call on
 //   the class, the member that received it does.

@@ -6,7 +6,7 @@
 // hold the object that the other waits for. One must then free its object and run again.
 //
 //   waiting ---> fenced ---> running ---> finished
-//      ^-----------+-----------+   a holder has appeared, the call gives way, or a commit is refused
+//      ^-----------+-----------+   a holder appears, the call gives way, or its commit is refused
 //
 // - Waiting: the call is in the queue of its object (turns/), and can still be withdrawn.
 // - Fenced: it has the turn, and gets a lease if it is a method, or else a logged token. Both make

@@ -170,10 +170,13 @@ export function propose(
 }
 
 /** Why the command that was to create or start the record of a call has not done so. */
-export function refusalOf(call: DurableCall, { kind }: InvocationOutcome): GrpcFailure {
-  if (kind !== "workflows-full")
-    return kind === "reused" ? keyReused(call.id) : superseded(call.id);
-  const text = `object "${call.object ?? ""}" has ${WORKFLOWS_MAX} pending workflows, which is the limit`;
+export function refusalOf(
+  { id, object = "" }: DurableCall,
+  outcome: InvocationOutcome,
+): GrpcFailure {
+  if (outcome.kind === "reused") return keyReused(id);
+  if (outcome.kind !== "workflows-full") return superseded(id);
+  const text = `object "${object}" has ${WORKFLOWS_MAX} pending workflows, which is the limit`;
   return refuse("FUNCTION_BUSY", `${text}: spread the workflows over more objects`);
 }
 

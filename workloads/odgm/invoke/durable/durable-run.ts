@@ -22,7 +22,8 @@ import { replayResult } from "./results.ts";
  * a method.
  *
  * After a change of the leader, two members can run the same call, and a turn in memory cannot tell
- * them apart. So each attempt first commits a number, and only the newest number may store a result:
+ * them apart. So each attempt first commits a number, and only the newest number may store a
+ * result:
  *
  *   1. If the function is exclusive, take the object's turn.
  *   2. If the call has no record, check that its owner may still repeat it.

@@ -168,11 +168,8 @@ export class BasicShard implements Shard, CommitMember {
       recordWritten: (key, value) => this.slots.watcher?.recordWritten(key, value, this.#source),
     });
     const format = new FormatGate(options.allowExtendedFormat);
-    this.callFormat = new BasicFormat(
-      this.partition,
-      counters.usesCallFormat,
-      options.allowCallFormat,
-    );
+    const { partition, allowCallFormat } = options;
+    this.callFormat = new BasicFormat(partition, counters.usesCallFormat, allowCallFormat);
     this.slots = this.#makeSlots(format);
     this.invocations = this.#makeInvocations(format);
     this.purge = this.#makePurge();

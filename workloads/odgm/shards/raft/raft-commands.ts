@@ -94,7 +94,11 @@ export type PartitionOutcome =
   /** Not executed; {@link RequestOutcome} explains the reasons. */
   | {
       readonly kind:
-        "session-expired" | "request-settled" | "key-reused" | "window-full" | "token-stale";
+        | "session-expired"
+        | "request-settled"
+        | "key-reused"
+        | "window-full"
+        | "token-stale";
     };
 
 /** The feature level required for purges and for the part of a move with the version floor. */

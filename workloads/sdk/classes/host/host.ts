@@ -1,8 +1,8 @@
 // Runs the methods of a class.
 //
 // An author treats fields as plain properties. Storing each assignment would cost a request, and a
-// method that throws would leave half of its changes behind. So the host reads the object, fills the
-// fields, calls the method, and then writes all that has changed, at the version that was read.
+// method that throws would leave half of its changes behind. So the host reads the object, fills
+// the fields, calls the method, and then writes all that has changed, at the version that was read.
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 import type { WorkflowTerms } from "#api/workload/oaas/calls/workflows.ts";
 import { MIGRATE_FUNCTION } from "#api/workload/oaas/classes/indexes.ts";
