@@ -1,6 +1,6 @@
-// `npm run bench -- classes`: one counter class in `oaas dev`, workerd and Restate. JSON lines on
-// stdout, progress on stderr; docs/benchmarks/classes.md has the method. Exit code 1 if a target
-// was missed.
+// `npm run bench -- classes`: one counter class in our servers, workerd and Restate. JSON lines on
+// stdout, progress and tables on stderr; docs/benchmarks/classes.md has the method. Exit code 1 if
+// a target was missed.
 import { parseArgs } from "node:util";
 
 import { hostRunner } from "#hack/cluster/run-host.ts";
@@ -9,33 +9,48 @@ import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 import { Reporter } from "#test/bench/odgm/report.ts";
 import { WRK } from "#test/bench/odgm/surface.ts";
 import { clearAll, scratch } from "#test/conformance/odgm/support/odgm-process.ts";
+import { ROOT } from "#test/integration/cli/project-folder.ts";
+import { sourcesAt } from "#test/support/release-at.ts";
 
-import { startOursOnRaft } from "./raft-class.ts";
-import { measureRounds } from "./rounds.ts";
+import { Probes } from "./counts.ts";
+import type { NamedLoad } from "./loads.ts";
+import { LOADS } from "./loads.ts";
+import { oursOnRaft } from "./raft-class.ts";
+import { report, tablesOf } from "./report.ts";
+import type { Results } from "./rounds.ts";
+import { measure } from "./rounds.ts";
 import type { Server } from "./server.ts";
-import { installPeers, PEER_VERSIONS, restateWith, startOurs, startWorkerd } from "./subjects.ts";
+import { installPeers, oursInDev, PEER_VERSIONS, restateWith, startWorkerd } from "./subjects.ts";
+
+const LOAD_NAMES = [...new Set(LOADS.map(({ name }) => name))];
 
 const USAGE = `npm run bench -- classes [OPTIONS]
 
-  --rounds N    runs of each server, per load (5)
-  --seconds N   length of a run (3)
-  --warm-up N   seconds of writes to each server before the first run (20)
-  --members N   only the servers with 1 or with 3 members (both)
-  --alone       measures only ours, and installs nothing
+  --beside REVISION  also runs this commit of ours, as a further server
+  --load NAME        only this load; may be repeated (all)
+  --members N        only the servers with 1 or with 3 members (both)
+  --rounds N         runs of each server, per load (4)
+  --seconds N        length of a run (2)
+  --warm-up N        seconds of calls to each server before the first run of a method (15)
+  --alone            leaves out workerd and Restate, and installs nothing
+
+The loads are ${LOAD_NAMES.join(", ")}.
 `;
 
-/** The servers that run side by side, ours first. */
+/** The servers that run side by side. */
 const GROUPS = [
-  { members: 1, starts: [startOurs, startWorkerd, restateWith(1)] },
-  { members: 3, starts: [startOursOnRaft, restateWith(3)] },
+  { members: 1, ours: oursInDev, peers: [startWorkerd, restateWith(1)] },
+  { members: 3, ours: oursOnRaft, peers: [restateWith(3)] },
 ];
 
 const { values } = parseArgs({
   options: {
-    rounds: { type: "string", default: "5" },
-    seconds: { type: "string", default: "3" },
-    "warm-up": { type: "string", default: "20" },
+    beside: { type: "string" },
+    load: { type: "string", multiple: true, default: LOAD_NAMES },
     members: { type: "string" },
+    rounds: { type: "string", default: "4" },
+    seconds: { type: "string", default: "2" },
+    "warm-up": { type: "string", default: "15" },
     alone: { type: "boolean", default: false },
     help: { type: "boolean", default: false },
   },
@@ -49,28 +64,56 @@ function count(option: "rounds" | "seconds" | "warm-up"): number {
   return Number(text);
 }
 
+function chosenLoads(): readonly NamedLoad[] {
+  const unknown = values.load.find((name) => !LOAD_NAMES.includes(name));
+  if (unknown !== undefined)
+    throw new Error(`--load ${unknown}: give one of ${LOAD_NAMES.join(", ")}`);
+  const loads = LOADS.filter(
+    ({ name, members }) =>
+      values.load.includes(name) && [undefined, `${members}`].includes(values.members),
+  );
+  if (loads.length === 0) throw new Error(`--members ${values.members}: there is no such load`);
+  return loads;
+}
+
 async function run(): Promise<void> {
   const [rounds, seconds, warmUpSeconds] = [count("rounds"), count("seconds"), count("warm-up")];
-  const groups = GROUPS.filter(({ members }) => [undefined, `${members}`].includes(values.members));
-  if (groups.length === 0) throw new Error(`--members ${values.members}: give 1 or 3`);
+  const chosen = chosenLoads();
+  const { beside, alone } = values;
   await ensureHostPrograms(hostRunner, say, [WRK]);
-  if (!values.alone) await installPeers(say);
+  if (!alone) await installPeers(say);
+  const roots = new Map([["ours", ROOT]]);
+  if (beside !== undefined) roots.set(beside, await sourcesAt(beside));
   const commit = await check(hostRunner, ["git", "rev-parse", "--short=10", "HEAD"]);
   const own = { ours: commit.stdout.trim(), node: process.versions.node };
-  const versions = values.alone ? own : { ...own, ...PEER_VERSIONS };
+  const versions = alone ? own : { ...own, ...PEER_VERSIONS };
   const reporter = new Reporter({ name: "classes", write: (text) => console.log(text), versions });
-  for (const { members, starts } of groups) {
+  const all: Results[] = [];
+  for (const { members, ours, peers } of GROUPS) {
+    const loads = chosen.filter((load) => load.members === members);
+    if (loads.length === 0) continue;
+    const probes = new Probes(scratch());
+    const starts = [...roots].map(([name, root]) => ours({ name, root, env: probes.envFor(root) }));
     const servers: Server[] = [];
     try {
-      for (const start of values.alone ? starts.slice(0, 1) : starts) {
+      for (const start of alone ? starts : [...starts, ...peers]) {
         await start(scratch(), (server) => servers.push(server));
       }
-      await measureRounds(servers, { members, rounds, seconds, warmUpSeconds, say }, reporter);
+      const results = await measure(servers, loads, {
+        rounds,
+        seconds,
+        warmUpSeconds,
+        probes,
+        say,
+      });
+      report(results, reporter);
+      all.push(results);
     } finally {
       await Promise.all(servers.map((server) => server.stop()));
       await clearAll();
     }
   }
+  process.stderr.write(tablesOf(new Map(all.flatMap((results) => [...results]))));
   if (reporter.missed > 0) process.exitCode = 1;
 }
 

@@ -9,9 +9,16 @@ import { cpuSeconds } from "#test/bench/operator/proc.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 /**
- * `add` increments a counter, `steps` does so after three steps, and all methods return its value.
+ * `add` increments a counter, `steps` does so after three steps, and `read` only reads it. These
+ * return its value. `order` is a workflow of three steps, each of which uses the previous result.
  */
-export type CounterMethod = "add" | "steps" | "read";
+export type CounterMethod = "add" | "steps" | "read" | "order";
+
+/** A process of a server. The figures of processes with the same name are added up. */
+export interface NamedProcess {
+  readonly name: string;
+  readonly pid: number;
+}
 
 const START_MS = 180_000;
 const STOP_MS = 10_000;
@@ -23,8 +30,7 @@ export class Server {
   /** The path of a call. */
   readonly pathOf: (object: string, method: CounterMethod) => string;
   readonly #children: ChildProcess[] = [];
-  /** The ids of the server's processes that were started by other processes. */
-  readonly #otherPids: number[] = [];
+  readonly #processes: NamedProcess[] = [];
   /** The most recent output of the processes. */
   #output = "";
 
@@ -35,7 +41,12 @@ export class Server {
   }
 
   /** Starts one of the server's processes. */
-  spawn(argv: readonly string[], cwd: string, env: NodeJS.ProcessEnv = process.env): void {
+  spawn(
+    name: string,
+    argv: readonly string[],
+    cwd: string,
+    env: NodeJS.ProcessEnv = process.env,
+  ): void {
     const [program = "", ...args] = argv;
     const child = spawn(program, args, { cwd, env, stdio: ["ignore", "pipe", "pipe"] });
     const note = (text: unknown): void => {
@@ -44,11 +55,20 @@ export class Server {
     child.on("error", note);
     for (const stream of [child.stdout, child.stderr]) stream.on("data", note);
     this.#children.push(child);
+    this.include(name, child.pid ?? 0);
   }
 
-  /** Includes a process in {@link cpuSeconds} that `spawn` has not started. */
-  countCpuOf(pid: number): void {
-    this.#otherPids.push(pid);
+  /** Includes a process in {@link processes} that `spawn` has not started. */
+  include(name: string, pid: number): void {
+    this.#processes.push({ name, pid });
+  }
+
+  /** All processes. Only `oaas dev` has children, and they run its classes. */
+  processes(): readonly NamedProcess[] {
+    return this.#processes.flatMap((parent) => [
+      parent,
+      ...childrenOf(parent.pid).map((pid) => ({ name: "runner", pid })),
+    ]);
   }
 
   /** Repeats a request until it succeeds. Throws with the server's output if it never does. */
@@ -81,10 +101,13 @@ export class Server {
     return sum;
   }
 
-  /** CPU seconds of each process so far, each followed by those of its children. */
-  cpuSeconds(): readonly number[] {
-    const own = this.#children.flatMap(({ pid = 0 }) => [pid, ...childrenOf(pid)]);
-    return [...own, ...this.#otherPids].map(cpuSeconds);
+  /** CPU seconds so far, by the name of the process. */
+  cpuSeconds(): ReadonlyMap<string, number> {
+    const used = new Map<string, number>();
+    for (const { name, pid } of this.processes()) {
+      used.set(name, (used.get(name) ?? 0) + cpuSeconds(pid));
+    }
+    return used;
   }
 
   async stop(): Promise<void> {

@@ -37,8 +37,7 @@ export async function installPeers(say: Say): Promise<void> {
   await writeFiles(PEERS, { installed: "" });
 }
 
-/** The source of our class. */
-export const OUR_COUNTER = `import { method, OaaSObject } from "oaas";
+const counterWith = (methods: string): string => `import { method, OaaSObject } from "oaas";
 
 export default class Counter extends OaaSObject {
   count = 0;
@@ -58,31 +57,53 @@ export default class Counter extends OaaSObject {
   read() {
     return this.count;
   }
-}
+${methods}}
 `;
 
+/** The source of our class, without the workflow, which the commits of `tracing` do not know. */
+export const OUR_COUNTER = counterWith("");
+
+/** The source of our class with the workflow. */
+export const OUR_COUNTER_WITH_ORDER = counterWith(`
+  @method({ workflow: true })
+  async order({ number }: { number: number }) {
+    const a = await this.step("a", () => number + 1);
+    const b = await this.step("b", () => a * 2);
+    return await this.step("c", () => b + 3);
+  }
+`);
+
+/** One version of our server. */
+export interface Ours {
+  readonly name: string;
+  /** The root of its repository. */
+  readonly root: string;
+  /** Added to the environment of its processes. */
+  readonly env: Readonly<Record<string, string>>;
+}
+
 /** `oaas dev`: gateway and data service in one process, the class in another. */
-export const startOurs: Start = async (folder, started) => {
-  const manifest = {
-    apiVersion: "oaas.io/v1alpha1",
-    kind: "OPackage",
-    spec: { durableCalls: "Hold" },
+export const oursInDev =
+  ({ name, root, env }: Ours): Start =>
+  async (folder, started) => {
+    const spec = { durableCalls: "Hold" };
+    const manifest = { apiVersion: "oaas.io/v1alpha1", kind: "OPackage", spec };
+    await writeFiles(folder, { "oaas.yaml": JSON.stringify(manifest) });
+    await oursAt(root, { ...process.env, ...env }, OUR_COUNTER, name)(folder, started);
   };
-  await writeFiles(folder, { "oaas.yaml": JSON.stringify(manifest) });
-  await oursAt(ROOT, process.env)(folder, started);
-};
 
 /** Starts our server from the sources in `root`. The class must be a `Counter` with `read`. */
 export const oursAt =
-  (root: string, env: NodeJS.ProcessEnv, source = OUR_COUNTER): Start =>
+  (root: string, env: NodeJS.ProcessEnv, source = OUR_COUNTER, name = "ours"): Start =>
   async (folder, started) => {
     const manifest = JSON.stringify({ name: "bench", private: true, type: "module" });
     await writeFiles(folder, { "package.json": manifest, "counter.ts": source });
     const port = await freePort();
     const base = "/api/class/bench.Counter/objects";
-    const server = new Server("ours", port, (id, method) => `${base}/${id}/invokes/${method}`);
+    const server = new Server(name, port, (id, method) => `${base}/${id}/invokes/${method}`);
     started(server);
     server.spawn(
+      "dev",
       [process.execPath, join(root, "bin/oaas.mjs"), "dev", "--port", `${port}`],
       folder,
       env,
@@ -140,11 +161,11 @@ export const startWorkerd: Start = async (folder, started) => {
   const server = new Server("workerd", port, (id, method) => `/${id}/${method}`);
   started(server);
   const { default: program } = peers("workerd") as { readonly default: string };
-  server.spawn([program, "serve", "config.capnp"], folder);
+  server.spawn("workerd", [program, "serve", "config.capnp"], folder);
   await server.waitFor(server.url + server.pathOf("o1", "read"));
 };
 
-function restateService(port: number, further: readonly string[]): string {
+function restateService(port: number): string {
   const sdk = pathToFileURL(peers.resolve("@restatedev/restate-sdk")).href;
   return `import { createServer } from "node:http2";
 import * as restate from ${JSON.stringify(sdk)};
@@ -160,7 +181,15 @@ const steps = async (context) => {
   return await add(context);
 };
 const handlers = { add, steps, read: restate.handlers.object.shared((context) => read(context)) };
-const services = [restate.object({ name: "Counter", handlers }), ${further.join(", ")}];
+const run = async (context, { number }) => {
+  const a = await context.run("a", () => number + 1);
+  const b = await context.run("b", () => a * 2);
+  return await context.run("c", () => b + 3);
+};
+const services = [
+  restate.object({ name: "Counter", handlers }),
+  restate.workflow({ name: "Order", handlers: { run } }),
+];
 createServer(restate.createEndpointHandler({ services })).listen(${port}, "127.0.0.1");
 `;
 }
@@ -190,11 +219,11 @@ function restateConfig(
 type RestatePorts = Readonly<Record<"node" | "ingress" | "admin", number>>;
 
 /**
- * A virtual object in a Node process, which this many Restate servers call. `partitions` applies to
- * a cluster, and `services` are the expressions of further services.
+ * A virtual object and a workflow in a Node process, which this many Restate servers call.
+ * `partitions` applies to a cluster.
  */
 export const restateWith =
-  (count: number, partitions = 1, services: readonly string[] = []): Start =>
+  (count: number, partitions = 1): Start =>
   async (folder, started) => {
     const [service = 0, ...ports] = await freePorts(1 + 3 * count);
     const nodes = Array.from({ length: count }, (_, at): RestatePorts => {
@@ -202,7 +231,9 @@ export const restateWith =
       return { node, ingress, admin };
     });
     const { ingress = 0, admin = 0 } = nodes[0] ?? {};
-    const server = new Server("Restate", ingress, (id, method) => `/Counter/${id}/${method}`);
+    const server = new Server("Restate", ingress, (id, method) =>
+      method === "order" ? `/Order/${id}/run` : `/Counter/${id}/${method}`,
+    );
     started(server);
     const platform = `${process.platform}-${process.arch}`;
     const program = peers.resolve(`@restatedev/restate-server-${platform}/bin/restate-server`);
@@ -210,10 +241,10 @@ export const restateWith =
     for (const own of nodes) {
       const file = `restate-${own.node}.toml`;
       await writeFiles(folder, { [file]: restateConfig(nodes, own, partitions) });
-      server.spawn([program, "--config-file", file], folder, env);
+      server.spawn("servers", [program, "--config-file", file], folder, env);
     }
-    await writeFiles(folder, { "service.mjs": restateService(service, services) });
-    server.spawn([process.execPath, "service.mjs"], folder, env);
+    await writeFiles(folder, { "service.mjs": restateService(service) });
+    server.spawn("service", [process.execPath, "service.mjs"], folder, env);
     await server.waitFor(`http://127.0.0.1:${admin}/deployments`, {
       method: "POST",
       headers: { "content-type": "application/json" },

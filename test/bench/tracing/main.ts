@@ -11,7 +11,7 @@ import { parseArgs } from "node:util";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
 import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
-import { runLoad } from "#test/bench/classes/rounds.ts";
+import { runLoad } from "#test/bench/classes/loads.ts";
 import type { Server } from "#test/bench/classes/server.ts";
 import { oursAt } from "#test/bench/classes/subjects.ts";
 import type { Target } from "#test/bench/odgm/report.ts";
@@ -55,7 +55,9 @@ async function firstCommit(): Promise<string> {
 /** Calls per CPU second of each server, while all of them are loaded. */
 async function measure(servers: readonly Server[], seconds: number): Promise<readonly number[]> {
   const runs = await Promise.all(servers.map((server) => runLoad(server, LOAD, seconds)));
-  return runs.map(({ cpuMicros }) => 1e6 / cpuMicros.reduce((sum, used) => sum + used, 0));
+  return runs.map(
+    ({ cpuMicros }) => 1e6 / [...cpuMicros.values()].reduce((sum, used) => sum + used, 0),
+  );
 }
 
 /** Starts the servers in this order, and returns the mean calls per CPU second of each. */

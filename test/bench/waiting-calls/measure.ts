@@ -86,6 +86,7 @@ export async function measure(folder: string, load: Load): Promise<Seen & { seco
       "job.ts": classOf(`http://127.0.0.1:${providerPort}`),
     });
     server.spawn(
+      "dev",
       [process.execPath, join(ROOT, "bin/oaas.mjs"), "dev", "--port", `${port}`],
       folder,
     );

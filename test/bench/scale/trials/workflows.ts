@@ -1,7 +1,13 @@
 // The rate at which workflows start and finish, beside the same workflow in Restate.
 import { ROOT } from "#test/integration/cli/project-folder.ts";
 
-import { installPeers, oursAt, PEER_VERSIONS, restateWith } from "../../classes/subjects.ts";
+import {
+  installPeers,
+  OUR_COUNTER_WITH_ORDER,
+  oursAt,
+  PEER_VERSIONS,
+  restateWith,
+} from "../../classes/subjects.ts";
 import { ORDINALS } from "../cluster.ts";
 import type { GatewayRequest } from "../gateway-client.ts";
 import { GatewayClient } from "../gateway-client.ts";
@@ -15,46 +21,18 @@ import { alternate, CALLERS, comparisonOf, rateOf, rounded } from "./rounds.ts";
 const RATIO_MIN = 2;
 const WARM_UP_ROUNDS = 4;
 
-const OUR_WORKFLOW = `import { method, OaaSObject } from "oaas";
-
-export default class Counter extends OaaSObject {
-  @method({ workflow: true })
-  async order({ number }: { number: number }) {
-    const a = await this.step("a", () => number + 1);
-    const b = await this.step("b", () => a * 2);
-    return await this.step("c", () => b + 3);
-  }
-
-  @method({ readonly: true })
-  read() {
-    return 0;
-  }
-}
-`;
-
-const RESTATE_WORKFLOW = `restate.workflow({
-  name: "Order",
-  handlers: {
-    run: async (context, { number }) => {
-      const a = await context.run("a", () => number + 1);
-      const b = await context.run("b", () => a * 2);
-      return await context.run("c", () => b + 3);
-    },
-  },
-})`;
-
 type Address = (id: string) => Pick<GatewayRequest, "path" | "key">;
 
 /** Compares the rates with three members on each side, and with one. */
 export async function workflows(bed: Bed, faults: Faults): Promise<Findings> {
   const { isAlone, partitions, roundMs, say } = bed.options;
   if (!isAlone) await installPeers(say);
-  const session = await bed.open(OUR_WORKFLOW);
+  const session = await bed.open(OUR_COUNTER_WITH_ORDER);
   const onRaft = sideOf(session.cluster.gateway, ourAddress(OBJECTS_PATH), faults);
   if (isAlone) return { figures: { perSecond: rounded(await onRaft(roundMs)) }, aims: {} };
   const threeMembers = await besideRestate(bed, onRaft, ORDINALS.length, faults);
   await bed.close(session);
-  const dev = new GatewayClient(await bed.serve(oursAt(ROOT, process.env, OUR_WORKFLOW)));
+  const dev = new GatewayClient(await bed.serve(oursAt(ROOT, process.env, OUR_COUNTER_WITH_ORDER)));
   const alone = sideOf(dev, ourAddress("/api/class/bench.Counter/objects"), faults);
   const oneMember = await besideRestate(bed, alone, 1, faults);
   await dev.close();
@@ -79,7 +57,7 @@ async function besideRestate(
   members: number,
   faults: Faults,
 ): Promise<Comparison> {
-  const start = restateWith(members, bed.options.partitions, [RESTATE_WORKFLOW]);
+  const start = restateWith(members, bed.options.partitions);
   const client = new GatewayClient(await bed.serve(start));
   const theirs = sideOf(client, (id) => ({ path: `/Order/${id}/run` }), faults);
   const pairs = await alternate([ours, theirs], bed.options, WARM_UP_ROUNDS);
