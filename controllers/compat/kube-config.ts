@@ -40,7 +40,7 @@ export class SharingKubeConfig extends KubeConfig {
       this.#shared?.dispatcher.close().catch(() => undefined);
       // Connections are unlimited, because some requests may be watches, which never end. The cast
       // is needed because client-node's type allows `undefined` where undici's requires absence.
-      // oxlint-disable-next-line typescript/no-unnecessary-type-assertion -- TypeScript 5.9 needs it
+      // oxlint-disable-next-line typescript/no-unnecessary-type-assertion -- for TypeScript 5.9
       const dispatcher = new Agent({ connect: connect as buildConnector.BuildOptions });
       this.#shared = { fingerprint, dispatcher };
     }

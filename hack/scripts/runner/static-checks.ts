@@ -8,6 +8,7 @@ interface StaticCheck {
   readonly args: readonly string[];
 }
 
+/** Each check is a step of its own. */
 export const STATIC_CHECKS: readonly StaticCheck[] = [
   { step: "format", seconds: 5, args: ["node_modules/oxfmt/bin/oxfmt", "--check"] },
   { step: "lint", seconds: 30, args: ["hack/scripts/lint.ts"] },
