@@ -13,11 +13,13 @@ import type { Recipe } from "./sources.ts";
 const BUILD_DEADLINE_MS = 40 * 60_000;
 /**
  * All builds use the same settings, so that they share Go's cache. Debugging data is not generated,
- * because the linker would drop it.
+ * because the linker would drop it. The compiler collects garbage less often while it has memory.
  */
 const GO_ENV = {
   CGO_ENABLED: "0",
   GOFLAGS: "-mod=mod -trimpath -buildvcs=false -gcflags=all=-dwarf=false",
+  GOGC: "400",
+  GOMEMLIMIT: "2GiB",
   GOWORK: "off",
 };
 
