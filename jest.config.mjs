@@ -2,7 +2,7 @@
 const base = {
   extensionsToTreatAsEsm: [".ts"],
   transform: { "\\.ts$": "<rootDir>/hack/jest-strip-types.mjs" },
-  testEnvironment: "node",
+  testEnvironment: "<rootDir>/hack/jest-environment.mjs",
   rootDir: import.meta.dirname,
   modulePathIgnorePatterns: ["<rootDir>/.build/"],
 };

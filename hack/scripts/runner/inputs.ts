@@ -13,6 +13,7 @@ export const USED_BY_ALL: readonly string[] = [
   "package-lock.json",
   "bin/node.mjs",
   "jest.config.mjs",
+  "hack/jest-environment.mjs",
   "hack/jest-strip-types.mjs",
 ];
 
