@@ -1,4 +1,6 @@
 // Tests whole runs with a fake clock and fake programs.
+import { setImmediate } from "node:timers/promises";
+
 import { describe, expect, it } from "@jest/globals";
 
 import { runPhases, type Outcome } from "./phases.ts";
@@ -42,6 +44,7 @@ async function play(
       if (name === scene.interruptedIn) stop.abort();
       return Promise.resolve(tallyCheck(name, name === scene.failing ? 1 : 0));
     },
+    possible: Promise.resolve(suites),
     elapsedSeconds: () => clock,
     say: () => undefined,
     ended: stop.signal,
@@ -128,4 +131,25 @@ it("an interrupted run starts nothing more, and the running suite has no result"
 it("a suite whose cluster did not start is skipped", async () => {
   const run = await play([suite("a", "e2e", 1, { cluster: "shared" })], { isClusterBroken: true });
   expect(run).toMatchObject({ skipped: ["a"], results: [] });
+});
+
+it("runs unit tests while needs are provided, and then the suites whose needs are met", async () => {
+  const suites = ["lint", "integration", "conformance", "unit"].map((step) => suite(step, step, 1));
+  const started: string[] = [];
+  const { promise: possible, resolve } = Promise.withResolvers<readonly Selected[]>();
+  const outcome = runPhases(suites, Infinity, {
+    run({ suites: [{ name }] }) {
+      started.push(name);
+      return Promise.resolve(tallyCheck(name, 0));
+    },
+    possible,
+    elapsedSeconds: () => 0,
+    say: () => undefined,
+    ended: new AbortController().signal,
+  });
+  await setImmediate();
+  expect(started).toEqual(["unit"]);
+  resolve(suites.filter(({ name }) => name !== "integration"));
+  await outcome;
+  expect(started).toEqual(["unit", "conformance", "lint"]);
 });

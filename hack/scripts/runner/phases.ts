@@ -10,6 +10,8 @@ export interface RunPorts {
   elapsedSeconds(): number;
   /** Undefined if the shared cluster did not start. Quiet output is printed at the end. */
   run(batch: Batch, isQuiet: boolean): Promise<Counts | undefined>;
+  /** The suites whose needs the machine meets. Only the first phase does not wait for it. */
+  readonly possible: Promise<readonly Selected[]>;
   say(line: string): void;
   /** Once it aborts, nothing more starts and the running batches have no result. */
   readonly ended: AbortSignal;
@@ -45,7 +47,8 @@ export async function runPhases(
     ports.say(`== ${step}: ${closingLine([counts])}, ${seconds.toFixed(1)} s ==`);
   };
   const budgetLeft = (): number => budgetSeconds - ports.elapsedSeconds();
-  for (const { lanes, reservedSeconds } of inPhases(suites, budgetLeft)) {
+  let possible = suites;
+  for (const { lanes, reservedSeconds } of inPhases(() => possible, budgetLeft)) {
     const secondsLeft = (): number => budgetLeft() - reservedSeconds;
     const runLane = async (lane: readonly Planned[], at: number): Promise<void> => {
       for (const batch of batchesOf(lane, secondsLeft, (skip) => void skips.push(skip))) {
@@ -54,7 +57,7 @@ export async function runPhases(
         await runBatch(batch, at > 0);
       }
     };
-    await Promise.all(lanes.map(runLane));
+    [possible] = await Promise.all([ports.possible, ...lanes.map(runLane)]);
   }
   return { results, skips };
 }

@@ -122,15 +122,16 @@ async function runPlan(plan: Plan, signals: Signals): Promise<number> {
   rmSync(logs, { recursive: true, force: true });
   const e2e = selected.filter(({ cluster }) => cluster === "shared");
   const executor = new Executor(ended, sharedImagesOf(e2e.map(({ name }) => e2eSuiteOf(name))));
-  const unmet = await executor.provide([
-    ...new Set(selected.flatMap((one) => needsOf(one, graph))),
-  ]);
-  for (const [need, why] of Object.entries(unmet)) {
-    say(`skipping the tests that need ${NEEDS[need as Need]}: ${why}`);
-  }
-  const possible = withoutUnmet(selected, unmet, graph);
+  const needs = [...new Set(selected.flatMap((one) => needsOf(one, graph)))];
+  const provided = executor.provide(needs).then((unmet) => {
+    for (const [need, why] of Object.entries(unmet)) {
+      say(`skipping the tests that need ${NEEDS[need as Need]}: ${why}`);
+    }
+    return { unmet, possible: withoutUnmet(selected, unmet, graph) };
+  });
   const budgetSeconds = plan.options.minutes * 60;
-  const { results, skips } = await runPhases(possible.selected, budgetSeconds, {
+  const { results, skips } = await runPhases(selected, budgetSeconds, {
+    possible: provided.then(({ possible }) => possible.selected),
     elapsedSeconds,
     run: (batch, isQuiet) => executor.run(batch, isQuiet, report),
     say,
@@ -141,6 +142,7 @@ async function runPlan(plan: Plan, signals: Signals): Promise<number> {
     say(`\nended by ${signals.first}: this run has no result; finished suites are recorded`);
     return exitCodeOf(signals.first);
   }
+  const { unmet, possible } = await provided;
   const failures = [...failuresOfUnmet(unmet, process.env["CI"] === "true"), ...executor.failures];
   const skipped = [...possible.skips, ...skips, ...plan.skips];
   const rest = { passed: 0, failed: failures.length, failures, skips: skipped };

@@ -42,14 +42,14 @@ export interface Batch {
 
 /**
  * The phases of these suites, which are given most urgent first. The caller runs each phase before
- * it asks for the next, so that each is planned by the clock.
+ * it asks for the next, so that each is planned by the clock and with the suites that can run.
  */
 export function* inPhases(
-  suites: readonly Selected[],
+  suites: () => readonly Selected[],
   secondsLeft: () => number,
 ): Generator<Phase> {
   for (const [at, phase] of PHASES.entries()) {
-    const planned = promise(inSteps(suites, PHASES.slice(at).flat(2)), secondsLeft());
+    const planned = promise(inSteps(suites(), PHASES.slice(at).flat(2)), secondsLeft());
     const lanes = phase.map((steps) => inRunningOrder(inSteps(planned, steps)));
     const later = inSteps(planned, PHASES.slice(at + 1).flat(2));
     yield {
@@ -127,7 +127,8 @@ export function forecast(
   const run: Selected[] = [];
   const skips: Skip[] = [];
   let seconds = 0;
-  for (const { lanes, reservedSeconds } of inPhases(suites, () => budgetSeconds - seconds)) {
+  const budgetLeft = (): number => budgetSeconds - seconds;
+  for (const { lanes, reservedSeconds } of inPhases(() => suites, budgetLeft)) {
     const startSeconds = seconds;
     for (const lane of lanes) {
       let clock = startSeconds;

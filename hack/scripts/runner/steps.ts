@@ -8,9 +8,8 @@ export const CHECK_STEPS: readonly string[] = ["format", "lint", "types", "tidy"
  * nothing and leave a core free. The steps of a lane run one after the other.
  */
 export const PHASES: readonly (readonly (readonly string[])[])[] = [
-  [["lint"], ["format", "types", "tidy", "gen"]],
-  [["unit"]],
-  [["simulation"]],
+  // These need nothing from the machine, and run while the needs of the others are provided.
+  [["unit", "simulation"]],
   [
     ["data-plane", "mutation"],
     ["conformance", "integration", "docs"],
@@ -18,6 +17,8 @@ export const PHASES: readonly (readonly (readonly string[])[])[] = [
   [
     ["e2e"],
     [
+      // The static checks use every core, so they run while the cluster starts and no test waits.
+      ...["format", "lint", "types", "tidy", "gen"],
       ...["sim-volume", "sim-odgm", "sim-calls", "sim-s3", "sim-operators"],
       ...["mutants-volume", "mutants-odgm", "mutants-calls", "mutants"],
     ],

@@ -34,6 +34,7 @@ await runPhases(suites, Infinity, {
     console.log(`step ${name} ended with ${code}`);
     return tallyCheck(name, code);
   },
+  possible: Promise.resolve(suites),
   elapsedSeconds: () => 0,
   say: () => undefined,
   ended,
