@@ -1,13 +1,10 @@
 // A client of the gateway's REST API. Requests that are safe to repeat are retried while the
 // gateway or the class is briefly unavailable.
 import { randomUUID } from "node:crypto";
-import type { IncomingMessage } from "node:http";
-import { request as httpRequest } from "node:http";
-import { request as httpsRequest } from "node:https";
-import { text as readText } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 
 import { errorMessage } from "#api/base/index.ts";
+import { requestText } from "#api/node/index.ts";
 import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
 import { IDEMPOTENCY_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { STATUS_HEADER } from "#workloads/core/net/rest/headers.ts";
@@ -186,11 +183,11 @@ export class GatewayClient {
   }
 
   async #sendWithRetries(request: GatewayRequest): Promise<GatewayAnswer> {
-    const { path, isRepeatable, isInvocation = false } = request;
+    const { method, path, body, isRepeatable, isInvocation = false } = request;
     const cls = /\/class\/([^/?]+)/.exec(path)?.[1];
     const headers = {
       accept: "application/json",
-      ...(request.body === undefined ? {} : { "content-type": "text/plain;charset=UTF-8" }),
+      ...(body === undefined ? {} : { "content-type": "text/plain;charset=UTF-8" }),
       ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }),
       ...this.#headers,
       ...request.headers,
@@ -198,9 +195,9 @@ export class GatewayClient {
     for (let tries = 1; ; tries += 1) {
       const isLast = !isRepeatable || tries === (request.tries ?? TRIES);
       try {
-        const response = await exchange(this.url + path, request, headers);
-        const { statusCode: status = 0 } = response;
-        const text = await readText(response);
+        // There is no time limit, because a method may run for a quarter of an hour.
+        const response = await requestText(this.url + path, { method, headers, body });
+        const { status, text } = response;
         const mayHaveRun = status === TIMED_OUT || STATUS_HEADER in response.headers;
         const isFinal = !PASSING.has(status) || (isInvocation && mayHaveRun);
         const isUnauthenticated =
@@ -214,18 +211,6 @@ export class GatewayClient {
       await delay(PAUSE_MS * tries);
     }
   }
-}
-
-/** Has no time limit of its own, unlike fetch: a method may run for a quarter of an hour. */
-function exchange(
-  url: string,
-  { method, body }: GatewayRequest,
-  headers: Readonly<Record<string, string>>,
-): Promise<IncomingMessage> {
-  const start = url.startsWith("https:") ? httpsRequest : httpRequest;
-  return new Promise((resolve, reject) => {
-    start(url, { method, headers }, resolve).on("error", reject).end(body);
-  });
 }
 
 /** Path of an object, or of a class if it has no id. */

@@ -2,9 +2,7 @@
 // the process before a crash, a failed check of the source, and the error of a version that was
 // rolled back. Pods that are starting or gone do not fail the command.
 import type { IncomingMessage } from "node:http";
-import { get as httpGet } from "node:http";
 import type { RequestOptions } from "node:https";
-import { get as httpsGet } from "node:https";
 import { createInterface } from "node:readline";
 import { text as readText } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
@@ -13,6 +11,7 @@ import type { KubeConfig, V1ContainerStatus, V1Pod } from "@kubernetes/client-no
 import { ApiException, CoreV1Api } from "@kubernetes/client-node";
 
 import { LABELS, labelValue } from "#api/meta/index.ts";
+import { sendRequest } from "#api/node/index.ts";
 import { RUNNER_PATHS } from "#api/workload/oaas/programs/runner.ts";
 import { codeFunctionName } from "#controllers/opackage/plan/code.ts";
 
@@ -246,8 +245,5 @@ async function request(config: KubeConfig, path: string): Promise<IncomingMessag
   const url = `${config.getCurrentCluster()?.server ?? ""}${path}`;
   const options: RequestOptions = {};
   await config.applyToHTTPSOptions(options);
-  const get = url.startsWith("https:") ? httpsGet : httpGet;
-  return await new Promise(
-    (resolve, reject) => void get(url, options, resolve).on("error", reject),
-  );
+  return await sendRequest(url, options);
 }

@@ -3,6 +3,8 @@
 import { readFile } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
 
+import { sendRequest } from "#api/node/index.ts";
+
 import type { CredentialOptions } from "../calls/credential.ts";
 import { chosenToken } from "../calls/credential.ts";
 import { consoleFile } from "../dev/state.ts";
@@ -30,7 +32,8 @@ export function devBackend(project: Project, url: string, options: CredentialOpt
 async function openResources(folder: string): Promise<AsyncIterable<Uint8Array>> {
   const { origin, hash } = new URL(await readFile(consoleFile(folder), "utf8"));
   const headers = { [TOKEN_HEADER]: new URLSearchParams(hash.slice(1)).get("token") ?? "" };
-  const { ok, status, body } = await fetch(origin + CONSOLE_PATHS.resources, { headers });
-  if (!ok || body === null) throw new Error(`status ${status}`);
-  return body;
+  const response = await sendRequest(origin + CONSOLE_PATHS.resources, { headers });
+  if (response.statusCode === 200) return response;
+  response.destroy();
+  throw new Error(`status ${response.statusCode}`);
 }

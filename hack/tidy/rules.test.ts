@@ -23,6 +23,8 @@ function tidy(files: Readonly<Record<string, string>>): readonly string[] {
 describe("layers", () => {
   it.each([
     ["api/meta/a.ts", "api/base/index.ts"],
+    ["operators/oaas/main.ts", "api/node/index.ts"],
+    ["workloads/platform/a.ts", "api/node/index.ts"],
     ["controllers/objects/a.ts", "api/meta/b.ts"],
     ["controllers/opackage/render.ts", "controllers/objects/b.ts"],
     ["controllers/opackage/plan/a.ts", "controllers/opackage/status.ts"],
@@ -51,6 +53,10 @@ describe("layers", () => {
 
   it.each([
     ["api/base/a.ts", "api/meta/b.ts"],
+    ["api/meta/a.ts", "api/node/index.ts"],
+    ["workloads/core/grid/a.ts", "api/node/index.ts"],
+    ["controllers/opackage/render.ts", "api/node/index.ts"],
+    ["console/client/a.ts", "api/node/index.ts"],
     ["console/pages/a.tsx", "cli/console/server.ts"],
     ["cli/console/a.ts", "console/model/b.ts"],
     ["api/meta/a.ts", "controllers/objects/b.ts"],

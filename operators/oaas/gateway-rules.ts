@@ -5,6 +5,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 import { LABELS } from "#api/meta/index.ts";
+import { requestText } from "#api/node/index.ts";
 import type { RulesReport } from "#api/workload/oaas/access/class-access.ts";
 import {
   parseRulesReport,
@@ -20,8 +21,6 @@ import { awaitsRoute } from "#controllers/class-runtime/status/route.ts";
 import { readySinceMs } from "#controllers/class-runtime/status/workload.ts";
 import type { CacheView, Manager, ObjectKey, Timers } from "#controllers/runtime/index.ts";
 import { KINDS, sleep, whenAborted } from "#controllers/runtime/index.ts";
-
-import { readText } from "./goals/prometheus.ts";
 
 const POLL_MS = 1_000;
 const TIMEOUT_MS = 3_000;
@@ -42,15 +41,13 @@ export interface GatewayRulesOptions {
 
 /** The report of the gateway at this host:port. Throws if it gives none. */
 export async function askGateway(address: string): Promise<RulesReport> {
-  const answer = await fetch(`http://${address}${RULES_PATH}`, {
-    redirect: "error",
-    signal: AbortSignal.timeout(TIMEOUT_MS),
-  });
-  const text = await readText(answer, REPORT_BYTES_MAX);
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const url = `http://${address}${RULES_PATH}`;
+  const { status, text } = await requestText(url, { signal }, REPORT_BYTES_MAX);
   // A gateway without this page enforces no rules.
-  if (answer.status === 404) return { digests: [] };
-  const report = answer.ok ? parseRulesReport(JSON.parse(text)) : undefined;
-  if (report === undefined) throw new Error(`HTTP status ${answer.status} without a report`);
+  if (status === 404) return { digests: [] };
+  const report = status === 200 ? parseRulesReport(JSON.parse(text)) : undefined;
+  if (report === undefined) throw new Error(`HTTP status ${status} without a report`);
   return report;
 }
 

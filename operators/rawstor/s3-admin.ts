@@ -1,10 +1,9 @@
 // The operator's client of the gateways' admin API: JSON over mutual TLS.
-import type { IncomingMessage } from "node:http";
-import { request } from "node:https";
 import { isIPv6 } from "node:net";
-import { text } from "node:stream/consumers";
 
 import { assertNever, errorMessage, PlatformError } from "#api/base/index.ts";
+import type { TextResponse } from "#api/node/index.ts";
+import { HandshakeTimeout, requestText } from "#api/node/index.ts";
 import { s3Ports } from "#api/workload/s3/s3.ts";
 import type {
   S3BucketReport,
@@ -14,10 +13,11 @@ import type {
   S3StoreReport,
 } from "#api/workload/s3/s3-admin.ts";
 import { s3AdminPaths } from "#api/workload/s3/s3-admin.ts";
-import { uriNames } from "#controllers/certificates/peer-names.ts";
 import type { LeafFiles } from "#controllers/certificates/secret-data.ts";
 import type { AdminCall } from "#controllers/s3/plan/model.ts";
 import type { AdminPort } from "#controllers/s3/port.ts";
+
+import { mutualTlsOf } from "./mutual-tls.ts";
 
 /** The timeout of each request, which is longer than a leader election of the index. */
 const REQUEST_TIMEOUT_MS = 15_000;
@@ -27,9 +27,6 @@ const REQUEST_TIMEOUT_MS = 15_000;
  */
 const CONNECT_TIMEOUT_MS = 1_500;
 const CONNECT_ATTEMPTS = 8;
-
-/** A connection was not established in time, so the request was not sent. */
-class ConnectTimeout extends Error {}
 
 /** A gateway did not answer, or refused. */
 class S3AdminError extends PlatformError {
@@ -52,11 +49,6 @@ interface AdminRequest {
   readonly body?: object;
 }
 
-interface Answer {
-  readonly status: number;
-  readonly body: string;
-}
-
 /** The admin port's implementation over HTTPS. Throws S3_ADMIN. */
 export class HttpsAdminPort implements AdminPort {
   readonly #parts: AdminParts;
@@ -72,7 +64,7 @@ export class HttpsAdminPort implements AdminPort {
   ): Promise<S3GatewayReport> {
     const origin = `https://${isIPv6(address) ? `[${address}]` : address}:${port}`;
     const sent = { method: "GET", path: s3AdminPaths.gateway } as const;
-    const { status, body } = await this.#attempt(
+    const { status, text } = await this.#attempt(
       origin,
       sent,
       bounded(signal),
@@ -80,8 +72,8 @@ export class HttpsAdminPort implements AdminPort {
     ).catch((cause: unknown) => {
       throw new S3AdminError(`it does not answer: ${errorMessage(cause)}`, { cause });
     });
-    if (status !== 200) throw new S3AdminError(`GET ${sent.path}: HTTP ${status}: ${body.trim()}`);
-    return JSON.parse(body) as S3GatewayReport;
+    if (status !== 200) throw new S3AdminError(`GET ${sent.path}: HTTP ${status}: ${text.trim()}`);
+    return JSON.parse(text) as S3GatewayReport;
   }
 
   async status(store: string, signal: AbortSignal): Promise<S3StoreReport> {
@@ -117,22 +109,22 @@ export class HttpsAdminPort implements AdminPort {
   /** The body of the answer; undefined if a bucket or key that was asked for does not exist. */
   async #send(store: string, sent: AdminRequest, signal: AbortSignal): Promise<string | undefined> {
     const what = `${sent.method} ${sent.path} at a gateway of S3Store ${store}`;
-    const { status, body } = await this.#exchange(store, sent, signal).catch((cause: unknown) => {
+    const { status, text } = await this.#exchange(store, sent, signal).catch((cause: unknown) => {
       throw new S3AdminError(`${what}: ${errorMessage(cause)}`, { cause });
     });
-    if (status >= 200 && status < 300) return body;
+    if (status >= 200 && status < 300) return text;
     const isItem = [bucketPath(""), keyPath("")].some((start) => sent.path.startsWith(start));
     if (status === 404 && sent.method === "GET" && isItem) return undefined;
-    throw new S3AdminError(`${what}: HTTP ${status}: ${body.trim()}`);
+    throw new S3AdminError(`${what}: HTTP ${status}: ${text.trim()}`);
   }
 
-  async #exchange(store: string, sent: AdminRequest, signal: AbortSignal): Promise<Answer> {
+  async #exchange(store: string, sent: AdminRequest, signal: AbortSignal): Promise<TextResponse> {
     const [origin, deadline] = [this.#parts.originOf(store), bounded(signal)];
     for (let attempt = 1; attempt < CONNECT_ATTEMPTS; attempt += 1) {
       try {
         return await this.#attempt(origin, sent, deadline, CONNECT_TIMEOUT_MS);
       } catch (cause: unknown) {
-        if (!(cause instanceof ConnectTimeout)) throw cause;
+        if (!(cause instanceof HandshakeTimeout)) throw cause;
       }
     }
     return await this.#attempt(origin, sent, deadline, REQUEST_TIMEOUT_MS);
@@ -142,33 +134,19 @@ export class HttpsAdminPort implements AdminPort {
     origin: string,
     { method, path, body }: AdminRequest,
     signal: AbortSignal,
-    connectMs: number,
-  ): Promise<Answer> {
+    handshakeMs: number,
+  ): Promise<TextResponse> {
     const { ownLeaf, gatewayIdentity } = this.#parts;
     const leaf = ownLeaf();
     if (leaf === undefined) throw new Error("the operator has no certificate yet");
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const sent = request(origin + path, {
-        method,
-        // Use a new connection, so that the Service chooses a gateway that is ready now.
-        agent: false,
-        headers: body === undefined ? {} : { "content-type": "application/json" },
-        ca: leaf.caPem,
-        cert: leaf.certificatePem,
-        key: leaf.privateKeyPem,
-        checkServerIdentity: (_host, { subjectaltname = "" }) =>
-          uriNames(subjectaltname).includes(gatewayIdentity)
-            ? undefined
-            : new Error(`the server is not ${gatewayIdentity} but ${subjectaltname}`),
-        signal,
-      });
-      const timer = setTimeout(() => sent.destroy(new ConnectTimeout("no connection")), connectMs);
-      sent.on("socket", (socket) => socket.once("secureConnect", () => clearTimeout(timer)));
-      sent.on("close", () => clearTimeout(timer));
-      sent.on("response", resolve).on("error", reject);
-      sent.end(body === undefined ? undefined : JSON.stringify(body));
+    return await requestText(origin + path, {
+      ...mutualTlsOf(leaf, gatewayIdentity),
+      method,
+      headers: body === undefined ? {} : { "content-type": "application/json" },
+      body: body && JSON.stringify(body),
+      handshakeMs,
+      signal,
     });
-    return { status: response.statusCode ?? 0, body: await text(response) };
   }
 }
 

@@ -3,16 +3,15 @@
 // The status of a program says where it accepts commands: on its admin port over mutual TLS, or,
 // for an older pod or image, on its health port. A command that fails over TLS is never sent in
 // plain text.
-import type { IncomingMessage } from "node:http";
-import { request } from "node:https";
-import { text } from "node:stream/consumers";
-
 import { errorMessage, PlatformError } from "#api/base/index.ts";
+import type { HttpOptions, TextResponse } from "#api/node/index.ts";
+import { requestText } from "#api/node/index.ts";
 import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 import { ostHealthPaths, ostTls } from "#api/workload/rawstor/ost.ts";
-import { uriNames } from "#controllers/certificates/peer-names.ts";
 import type { LeafFiles } from "#controllers/certificates/secret-data.ts";
 import type { CloseDisk, OpenDisk, OstSeen } from "#controllers/ost-target/plan/plan.ts";
+
+import { mutualTlsOf } from "./mutual-tls.ts";
 
 /** The timeout of each request. */
 export const REQUEST_TIMEOUT_MS = 3_000;
@@ -30,19 +29,12 @@ export interface TargetTls {
   readonly targetIdentity: string;
 }
 
-interface Reply {
-  readonly status: number;
-  readonly body: string;
-}
-
 /** Asks a program for its status; never rejects. */
 export async function askTarget(url: string): Promise<OstSeen> {
   try {
-    const response = await fetch(url, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) });
-    if (!response.ok) {
-      return { kind: "unreachable", message: `${url}: HTTP ${response.status}` };
-    }
-    return { kind: "known", status: (await response.json()) as OstStatus };
+    const { status, text } = await send(url);
+    if (status !== 200) return { kind: "unreachable", message: `${url}: HTTP ${status}` };
+    return { kind: "known", status: JSON.parse(text) as OstStatus };
   } catch (cause) {
     return { kind: "unreachable", message: `${url}: ${errorMessage(cause)}` };
   }
@@ -65,39 +57,22 @@ export async function tellTarget(
     url.port = String(adminPort);
   }
   const method = kind === "close-disk" ? "PUT" : "DELETE";
-  const sent = adminPort === undefined ? sendPlain(url, method) : sendOverTls(url, method, tls);
-  const { status, body } = await sent.catch((cause: unknown) => {
+  const sent = adminPort === undefined ? send(url, { method }) : sendOverTls(url, method, tls);
+  const { status, text } = await sent.catch((cause: unknown) => {
     throw new OstOrderError(`${method} ${url.href}: ${errorMessage(cause)}`, { cause });
   });
   // If the disk was closed for another holder in the meantime, its status reports that.
   if (status === 204 || (kind === "open-disk" && status === 409)) return;
-  const why = status === 405 ? "its image is too old for this request" : body.trim();
+  const why = status === 405 ? "its image is too old for this request" : text.trim();
   throw new OstOrderError(`${method} ${url.href}: HTTP ${status}: ${why}`);
 }
 
-async function sendPlain(url: URL, method: string): Promise<Reply> {
-  const response = await fetch(url, { method, signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) });
-  return { status: response.status, body: await response.text() };
+function send(url: string | URL, options: HttpOptions = {}): Promise<TextResponse> {
+  return requestText(url, { ...options, signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) });
 }
 
-async function sendOverTls(url: URL, method: string, tls: TargetTls): Promise<Reply> {
-  const { targetIdentity } = tls;
+async function sendOverTls(url: URL, method: string, tls: TargetTls): Promise<TextResponse> {
   const leaf = tls.ownLeaf();
   if (leaf === undefined) throw new Error(`Secret ${ostTls.clientSecret} has no certificate yet`);
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const sent = request(url, {
-      method,
-      agent: false,
-      ca: leaf.caPem,
-      cert: leaf.certificatePem,
-      key: leaf.privateKeyPem,
-      checkServerIdentity: (_host, { subjectaltname = "" }) =>
-        uriNames(subjectaltname).includes(targetIdentity)
-          ? undefined
-          : new Error(`the server is not ${targetIdentity} but ${subjectaltname}`),
-      signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
-    });
-    sent.on("response", resolve).on("error", reject).end();
-  });
-  return { status: response.statusCode ?? 0, body: await text(response) };
+  return await send(url, { ...mutualTlsOf(leaf, tls.targetIdentity), method });
 }

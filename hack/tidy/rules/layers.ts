@@ -18,6 +18,7 @@ export type Layer =
   | "2c objects"
   | "2c pure kind"
   | "2d core"
+  | "3 node"
   | "3c runtime"
   | "3c compat"
   | "3d platform"
@@ -32,7 +33,7 @@ export type Layer =
   | "6 tools";
 
 const BELOW_CONTROL: readonly Layer[] = ["0 base", "1 api", "2c objects"];
-const BELOW_DATA: readonly Layer[] = ["0 base", "1 api", "2d core"];
+const BELOW_DATA: readonly Layer[] = ["0 base", "1 api", "2d core", "3 node"];
 
 /** The layers that each layer may import besides its own unit. */
 const ALLOWED: Readonly<Record<Layer, readonly Layer[]>> = {
@@ -41,6 +42,7 @@ const ALLOWED: Readonly<Record<Layer, readonly Layer[]>> = {
   "2c objects": ["0 base", "1 api"],
   "2c pure kind": BELOW_CONTROL,
   "2d core": ["0 base", "1 api"],
+  "3 node": [],
   "3c runtime": BELOW_CONTROL,
   "3c compat": [...BELOW_CONTROL, "3c runtime"],
   "3d platform": BELOW_DATA,
@@ -48,7 +50,7 @@ const ALLOWED: Readonly<Record<Layer, readonly Layer[]>> = {
   "3d sdk": [...BELOW_DATA, "3d platform"],
   "4c kind": [...BELOW_CONTROL, "3c runtime"],
   "4d image": [...BELOW_DATA, "3d platform", "3d rawstor", "3d sdk"],
-  "5 operator": [...BELOW_CONTROL, "2c pure kind", "3c runtime", "4c kind"],
+  "5 operator": [...BELOW_CONTROL, "2c pure kind", "3 node", "3c runtime", "4c kind"],
   // `oaas dev` serves the same code as the images, and binds methods as a cluster does. Login
   // plugins are run by the operators' client.
   "5 command": [...BELOW_DATA, "2c pure kind", "3c runtime", "3d platform", "3d sdk", "4d image"],
@@ -113,6 +115,7 @@ export function placeOf(path: string): Place | undefined {
   if (top === "test" || top === "hack" || isTestOnly(path)) return { layer: "6 tools", unit: top };
   switch (top) {
     case "api":
+      if (second === "node") return { layer: "3 node", unit: "api/node" };
       return second === "base"
         ? { layer: "0 base", unit: "api/base" }
         : { layer: "1 api", unit: "api" };

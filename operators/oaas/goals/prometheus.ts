@@ -1,11 +1,8 @@
 // A client for Prometheus's instant queries (/api/v1/query). Every failure becomes a
 // PrometheusError whose message names the server's URL and the cause.
 
-import type { IncomingMessage } from "node:http";
-import { get as httpGet } from "node:http";
-import { get as httpsGet } from "node:https";
-
 import { errorMessage, PlatformError } from "#api/base/index.ts";
+import { requestText } from "#api/node/index.ts";
 
 /** The labels of one time series and its current value. */
 export interface Sample {
@@ -45,13 +42,15 @@ export function queryOf(
   limits: QueryLimits = LIMITS,
 ): Query {
   const base = url.replace(/\/+$/, "");
+  const headers = { accept: "application/json", ...login.headers };
+  const options = { headers, ca: login.ca, agent: false };
   return async (expression, signal) => {
     const address = `${base}/api/v1/query?${new URLSearchParams({ query: expression }).toString()}`;
     const timeout = AbortSignal.timeout(limits.timeoutMs);
     try {
-      const answer = await get(address, login, AbortSignal.any([signal, timeout]));
-      const text = await readText({ body: answer }, limits.bytesMax);
-      return parseAnswer(answer.statusCode ?? 0, text, answer.headers.location);
+      const limited = AbortSignal.any([signal, timeout]);
+      const answer = await requestText(address, { ...options, signal: limited }, limits.bytesMax);
+      return parseAnswer(answer.status, answer.text, answer.headers.location);
     } catch (cause) {
       if (signal.aborted) throw cause;
       const why = timeout.aborted ? `no answer within ${limits.timeoutMs} ms` : reasonOf(cause);
@@ -60,45 +59,9 @@ export function queryOf(
   };
 }
 
-/** Sends a GET and follows no redirect, so that credentials reach only the configured URL. */
-export function get(
-  address: string,
-  { headers, ca }: Login,
-  signal: AbortSignal,
-): Promise<IncomingMessage> {
-  const start = address.startsWith("https:") ? httpsGet : httpGet;
-  const options = { headers: { accept: "application/json", ...headers }, ca, signal, agent: false };
-  return new Promise(
-    (resolve, reject) => void start(address, options, resolve).on("error", reject),
-  );
-}
-
-/** Reads a response body as UTF-8 text. Throws if the body is larger than `bytesMax`. */
-export async function readText(
-  answer: { readonly body: AsyncIterable<unknown> | null },
-  bytesMax: number,
-): Promise<string> {
-  const decoder = new TextDecoder();
-  let text = "";
-  let bytes = 0;
-  for await (const chunk of answer.body ?? []) {
-    const part = chunk as Uint8Array; // A response without an encoding yields bytes.
-    bytes += part.byteLength;
-    if (bytes > bytesMax) throw new Error(`the answer is larger than ${bytesMax} bytes`);
-    text += decoder.decode(part, { stream: true });
-  }
-  return text + decoder.decode();
-}
-
-/**
- * The message of a failed request. If a host name has several addresses, Node reports one error per
- * address; the first one is used.
- */
 function reasonOf(cause: unknown): string {
-  const inner: unknown =
-    isRecord(cause) && Array.isArray(cause["errors"]) ? cause["errors"][0] : cause;
-  const message = isRecord(inner) ? inner["message"] : undefined;
-  return (typeof message === "string" ? message : errorMessage(inner)).slice(0, MESSAGE_LENGTH_MAX);
+  const message = isRecord(cause) ? cause["message"] : undefined;
+  return (typeof message === "string" ? message : errorMessage(cause)).slice(0, MESSAGE_LENGTH_MAX);
 }
 
 /** Parses a query response into samples. Throws for any other response, quoting its error text. */

@@ -1,10 +1,10 @@
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
+import { requestText } from "#api/node/index.ts";
 import type { UseReport } from "#api/workload/oaas/programs/function-use.ts";
 import { parseUseReport, USE_HOLD_MS, USE_PATH } from "#api/workload/oaas/programs/function-use.ts";
 import { sleep, systemTimers } from "#controllers/runtime/index.ts";
 
-import { readText } from "../goals/prometheus.ts";
 import type { Caller } from "./step.ts";
 
 const TIMEOUT_MS = USE_HOLD_MS + 3_000;
@@ -69,13 +69,11 @@ export class UseWatch {
     const seen = this.#last?.waits;
     const askedAtMs = nowMs();
     const query = seen === undefined ? "" : `?seen=${seen}`;
-    const answer = await fetch(`http://${address}${USE_PATH}${query}`, {
-      redirect: "error",
-      signal: AbortSignal.timeout(TIMEOUT_MS),
-    });
-    const text = await readText(answer, REPORT_BYTES_MAX);
-    const report = answer.ok ? parseUseReport(JSON.parse(text)) : undefined;
-    if (report === undefined) throw new Error(`HTTP status ${answer.status} without a report`);
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const url = `http://${address}${USE_PATH}${query}`;
+    const { status, text } = await requestText(url, { signal }, REPORT_BYTES_MAX);
+    const report = status === 200 ? parseUseReport(JSON.parse(text)) : undefined;
+    if (report === undefined) throw new Error(`HTTP status ${status} without a report`);
     this.#last = { ...report, askedAtMs, gotAtMs: nowMs() };
     this.#failingSinceMs = undefined;
     if (report.waits !== seen) onWait();

@@ -1,12 +1,11 @@
 // The driver's side of the keeper.
-import { request } from "node:http";
-
+import { requestText } from "#api/node/index.ts";
 import { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 
 import type { Held } from "./held.ts";
 import { HELD_PATH } from "./held.ts";
 
-const ANSWER_MS = 5000;
+const SILENCE = { ms: 5000, message: "the keeper does not answer" };
 
 /**
  * The keeper's client. Calls reject if the keeper is unreachable or refuses. Changes of one volume
@@ -36,23 +35,10 @@ export class KeeperClient {
     await this.#changes.run(name, () => this.#ask("DELETE", path));
   }
 
-  #ask(method: string, path: string, body?: string): Promise<string> {
-    return new Promise((resolve, reject) => {
-      const asked = request(
-        { socketPath: this.#socket, method, path, timeout: ANSWER_MS },
-        (response) => {
-          let text = "";
-          response.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
-          response.on("error", reject);
-          response.on("end", () => {
-            if ((response.statusCode ?? 500) < 300) resolve(text);
-            else reject(new Error(`keeper: ${text.trim()}`));
-          });
-        },
-      );
-      asked.on("timeout", () => asked.destroy(new Error("the keeper does not answer")));
-      asked.on("error", reject);
-      asked.end(body);
-    });
+  async #ask(method: string, path: string, body?: string): Promise<string> {
+    const options = { socketPath: this.#socket, method, path, body, silence: SILENCE };
+    const { status, text } = await requestText("http://localhost", options);
+    if (status >= 300) throw new Error(`keeper: ${text.trim()}`);
+    return text;
   }
 }

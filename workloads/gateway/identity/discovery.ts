@@ -2,14 +2,19 @@
 // the document names (OpenID Connect Discovery 1.0, section 4). Redirects are not followed, and
 // size and time are limited, so that a faulty provider cannot exhaust the gateway.
 import { cutText, errorMessage, PlatformError } from "#api/base/index.ts";
+import { readText, sendRequest } from "#api/node/index.ts";
+import type { ProviderAddress, Variables } from "#api/workload/oaas/access/issuer-provider.ts";
 import {
   discoveryUrlOf,
   isAllowedKeysUrl,
+  proxyOf,
   proxyProblemOf,
 } from "#api/workload/oaas/access/issuer-provider.ts";
 
-import type { Provider } from "./provider-request.ts";
-import { getFromProvider } from "./provider-request.ts";
+/** A provider, and the gateway's proxy variables. */
+export interface Provider extends ProviderAddress {
+  readonly proxyVariables: Variables;
+}
 
 /** ISSUER_KEYS: the keys of an issuer cannot be fetched or read. */
 export class IssuerKeysError extends PlatformError {
@@ -21,6 +26,7 @@ export class IssuerKeysError extends PlatformError {
 export const DOCUMENT_BYTES_MAX = 256 * 1024;
 /** The maximum length of a provider's text that an error message quotes. */
 const QUOTE_MAX = 200;
+const HEADERS = { accept: "application/json", "user-agent": "oaas-gateway" };
 
 /** The provider's key set as JSON text. Throws {@link IssuerKeysError}, also when aborted. */
 export async function fetchKeySet(provider: Provider, signal: AbortSignal): Promise<string> {
@@ -51,13 +57,25 @@ function parseDocument(text: string): Readonly<Record<string, unknown>> {
 
 async function getText(address: string, provider: Provider, signal: AbortSignal): Promise<string> {
   try {
-    const response = await getFromProvider(new URL(address), provider, signal);
+    const url = new URL(address);
+    const proxy = proxyOf(provider, url.protocol === "https:", provider.proxyVariables);
+    if (proxy.kind === "invalid") throw new Error(proxy.message);
+    const proxyEnv = proxy.kind === "proxy" ? proxy.variables : undefined;
+    const ca = provider.caBundle === "" ? undefined : provider.caBundle;
+    const response = await sendRequest(url, {
+      agent: false,
+      proxyEnv,
+      ca,
+      headers: HEADERS,
+      signal,
+    });
     if (response.statusCode !== 200) {
       response.destroy();
       const note = response.headers.location === undefined ? "" : "; redirects are not followed";
       throw new Error(`status ${response.statusCode}${note}`);
     }
-    return await readText(response);
+    const tooLarge = `the body exceeds ${DOCUMENT_BYTES_MAX} bytes`;
+    return await readText(response, DOCUMENT_BYTES_MAX, tooLarge);
   } catch (cause: unknown) {
     const problem = signal.aborted
       ? errorMessage(signal.reason)
@@ -65,15 +83,4 @@ async function getText(address: string, provider: Provider, signal: AbortSignal)
     // The cause is not attached, because its message may contain the proxy's password.
     throw new IssuerKeysError(`GET ${cutText(address, QUOTE_MAX)}: ${problem}`);
   }
-}
-
-async function readText(response: AsyncIterable<Buffer>): Promise<string> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of response) {
-    bytes += chunk.length;
-    if (bytes > DOCUMENT_BYTES_MAX) throw new Error(`the body exceeds ${DOCUMENT_BYTES_MAX} bytes`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString();
 }

@@ -1,5 +1,6 @@
 // The S3 requests with which unused blobs are deleted. They are sent to presigned URLs, so a data
 // pod needs no S3 client for them.
+import { readText, sendRequest } from "#api/node/index.ts";
 import type { FileStore } from "#api/oaas/v1alpha1/index.ts";
 
 import type { AccessKeys } from "./secrets.ts";
@@ -39,6 +40,7 @@ export interface FolderPlace {
 const REQUEST_MS = 60_000;
 /** A page has 1,000 keys of at most 1,024 bytes. */
 const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
+const HEADERS = { "user-agent": "oaas-odgm" };
 const PAGES_MAX = 10_000;
 
 /** The folder in the bucket of a class. */
@@ -93,17 +95,11 @@ async function send(
   const { method } = request;
   const url = signedUrlOf(store, keys(), { ...request, headers: {}, nowMs: nowMs() });
   const limited = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_MS)]);
-  const response = await fetch(url, { method, redirect: "error", signal: limited });
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
-    bytes += chunk.byteLength;
-    if (bytes > ANSWER_BYTES_MAX) throw new Error("the answer of the bucket is too long");
-    chunks.push(chunk);
-  }
-  const text = Buffer.concat(chunks).toString();
-  if (response.ok) return text;
+  const response = await sendRequest(url, { method, headers: HEADERS, signal: limited });
+  const { statusCode: status = 0 } = response;
+  const text = await readText(response, ANSWER_BYTES_MAX, "the answer of the bucket is too long");
+  if (status >= 200 && status < 300) return text;
   const [code = ""] = textsOf(text, "Code");
-  const answer = `${response.status} ${code.slice(0, 64)}`.trimEnd();
+  const answer = `${status} ${code.slice(0, 64)}`.trimEnd();
   throw new Error(`bucket ${store.bucket} has answered ${method} with ${answer}`);
 }

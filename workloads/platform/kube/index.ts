@@ -2,12 +2,13 @@
 // account's token. No caches and no watches: code that needs them is a controller and belongs in
 // the control plane.
 import { readFile } from "node:fs/promises";
-import { request } from "node:https";
 
-import { PlatformError } from "#api/base/index.ts";
+import { errorMessage, PlatformError } from "#api/base/index.ts";
+import { requestText } from "#api/node/index.ts";
+import { formatHostPort } from "#api/workload/host-port.ts";
 
 const FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount";
-const ANSWER_MS = 10_000;
+const SILENCE = { ms: 10_000, message: "no answer in time" };
 
 /**
  * KUBE_AWAY means that the API server did not answer. KUBE_REFUSED means that it gave an unexpected
@@ -48,46 +49,24 @@ export function podKubeClient(
 ): KubeClient | undefined {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = env;
   if (host === undefined || port === undefined) return undefined;
-  return async (wanted) => {
+  const origin = `https://${formatHostPort({ host, port: Number(port) })}`;
+  return async ({ method, path, body }) => {
     // The token is read for every request, because the kubelet renews it.
-    const [token, ca] = await Promise.all(
+    const [token = "", ca] = await Promise.all(
       ["token", "ca.crt"].map((name) => readFile(`${folder}/${name}`, "utf8")),
     );
-    return await ask({ host, port, ca }, token?.trim() ?? "", wanted);
-  };
-}
-
-function ask(
-  server: { readonly host: string; readonly port: string; readonly ca: string | undefined },
-  token: string,
-  { method, path, body }: KubeRequest,
-): Promise<unknown> {
-  const what = `${method} ${path}`;
-  const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
-  const headers = { authorization: `Bearer ${token}`, accept: "application/json" };
-  return new Promise((resolve, reject) => {
-    const asked = request(
-      { ...server, method, path, headers: { ...headers, "content-type": type } },
-      (response) => {
-        let text = "";
-        response.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
-        response.on("end", () => {
-          const status = response.statusCode ?? 0;
-          const value = parsed(text);
-          if (status >= 200 && status < 300) resolve(value);
-          else reject(new KubeError("KUBE_REFUSED", `${what}: ${messageOf(value)}`, status));
-        });
-      },
-    );
-    asked.setTimeout(ANSWER_MS, () => asked.destroy(new Error("no answer in time")));
-    asked.on("error", (cause) => {
-      reject(new KubeError("KUBE_AWAY", `${what}: ${cause.message}`, 0, cause));
+    const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
+    const authorization = `Bearer ${token.trim()}`;
+    const headers = { authorization, accept: "application/json", "content-type": type };
+    const json = body === undefined ? undefined : JSON.stringify(body);
+    const options = { method, path, headers, body: json, ca, silence: SILENCE };
+    const { status, text } = await requestText(origin, options).catch((cause: unknown) => {
+      throw new KubeError("KUBE_AWAY", `${method} ${path}: ${errorMessage(cause)}`, 0, cause);
     });
-    const text = body === undefined ? undefined : JSON.stringify(body);
-    // Node sets no length for DELETE, and the server would then ignore its preconditions.
-    if (text !== undefined) asked.setHeader("content-length", Buffer.byteLength(text));
-    asked.end(text);
-  });
+    const value = parsed(text);
+    if (status >= 200 && status < 300) return value;
+    throw new KubeError("KUBE_REFUSED", `${method} ${path}: ${messageOf(value)}`, status);
+  };
 }
 
 function parsed(text: string): unknown {
