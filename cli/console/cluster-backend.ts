@@ -10,8 +10,8 @@ import { chosenToken } from "../calls/credential.ts";
 import type { TargetOptions } from "../calls/target.ts";
 import { clusterProblem } from "../cluster/connection.ts";
 import { gatewayAgents } from "../cluster/gateway-agent.ts";
-import { ReadTransport } from "../cluster/read-transport.ts";
 import { ClusterSession } from "../cluster/session.ts";
+import { sessionTransport } from "../cluster/session-transport.ts";
 import { requestToken } from "../cluster/token.ts";
 import { Problem } from "../problem.ts";
 import { ResourceFeed } from "./feed.ts";
@@ -22,7 +22,7 @@ import { watchCluster } from "./watches.ts";
 /** Watches the cluster until the process ends. Throws Problem if it cannot be read at the start. */
 export async function clusterBackend(options: TargetOptions): Promise<Backend> {
   const session = new ClusterSession(options.context);
-  const transport = new ReadTransport(session);
+  const transport = sessionTransport(session);
   const fallback = (await maySeeAll(session, transport)) ? undefined : session.namespace;
   const namespace = options.namespace ?? fallback;
   const feed = new ResourceFeed();

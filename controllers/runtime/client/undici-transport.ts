@@ -23,6 +23,10 @@ import type { ApiRequest, ApiResponse, Transport, WatchLine, WatchResponse } fro
 export interface UndiciTransportOptions {
   readonly credentials: Credentials;
   readonly userAgent: string;
+  /** Further headers of every request. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Replaces the transport's own connections and TLS settings. `close` leaves it open. */
+  readonly dispatcher?: Dispatcher | undefined;
 }
 
 /** The maximum number of connections for calls, not counting watches. */
@@ -56,7 +60,11 @@ export class UndiciTransport implements Transport {
     try {
       const { access, connections } = await this.#connect();
       const options = this.#compose(access, connections, request);
-      const response = await exchange(connections.calls, options, limit);
+      const response = await exchange(
+        this.#options.dispatcher ?? connections.calls,
+        options,
+        limit,
+      );
       const bytes = response.body;
       if (response.statusCode === 401) this.#options.credentials.invalidate("Refused");
       return {
@@ -79,7 +87,11 @@ export class UndiciTransport implements Transport {
     try {
       const { access, connections } = await this.#connect();
       const options = this.#compose(access, connections, request);
-      const response = await stream(connections.watches, options, limit);
+      const response = await stream(
+        this.#options.dispatcher ?? connections.watches,
+        options,
+        limit,
+      );
       if (response.statusCode !== 200) {
         const bytes = await whole(response.chunks);
         limit.end();
@@ -194,6 +206,7 @@ export class UndiciTransport implements Transport {
       headers: {
         accept: request.accept ?? "application/json",
         "user-agent": this.#options.userAgent,
+        ...this.#options.headers,
         ...traceHeaders(),
         ...(access.authorization === undefined ? {} : { authorization: access.authorization }),
         ...(request.body === undefined
@@ -257,7 +270,10 @@ class Limit implements StopSignal {
 
   explain(cause: unknown, what: string): TransportError {
     if (cause instanceof TransportError) return cause;
-    if (this.#timedOut) return new TransportError(`${what}: no answer in time`, { cause });
+    if (this.#timedOut) {
+      const late = new Error("no answer in time", { cause });
+      return new TransportError(`${what}: ${late.message}`, { cause: late });
+    }
     const aborted = this.#caller?.aborted === true || this.#closed;
     return new TransportError(`${what}: ${aborted ? "aborted" : errorMessage(cause)}`, {
       cause,
