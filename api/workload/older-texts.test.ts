@@ -5,6 +5,8 @@ import { joined } from "#api/base/index.ts";
 import { FailureDetailsSchema } from "#api/gen/oaas-stream_pb.ts";
 import { NO_PRINCIPAL_MESSAGE } from "#api/workload/oaas/access/principal.ts";
 import { EFFECT_TOO_LARGE, LATER_MAX } from "#api/workload/oaas/calls/write-limits.ts";
+import { IO_WAITS } from "#api/workload/rawstor/volume/volume-map.ts";
+import { NO_ROOM } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { refuse } from "#workloads/odgm/base/errors.ts";
 import { stillRunning } from "#workloads/odgm/invoke/durable/method-answers.ts";
 import { replayResult, toStoredResult } from "#workloads/odgm/invoke/durable/results.ts";
@@ -17,7 +19,14 @@ import { replyFailure } from "#workloads/platform/stream/client.ts";
 import { decodeReplies, encodeReplies, failedReply } from "#workloads/platform/stream/codec.ts";
 import { needsRollout } from "#workloads/sdk/errors.ts";
 
-import { quotedLimitOf } from "./older-texts.ts";
+import {
+  namesInFailure,
+  parseDeploymentMessage,
+  parseSnapshotFailure,
+  parseStoredError,
+  parseVolumeTrouble,
+  quotedLimitOf,
+} from "./older-texts.ts";
 
 const NONE = create(FailureDetailsSchema);
 const CYCLE = '"x [release=a:b effects=no]" waits';
@@ -130,3 +139,30 @@ it.each([EFFECT_TOO_LARGE, `one write queues at most ${LATER_MAX} calls`])(
     expect(quotedLimitOf(`at 10.0.0.1: ${limit} (cart.ts:3)`)).toBe(limit);
   },
 );
+
+const RESERVED = "layer x: 4096 bytes must be reserved, 10 are free";
+
+it.each<[string, (text: string) => unknown, unknown]>([
+  ["OKAY: done", parseStoredError, { code: "OKAY", message: "done" }],
+  ["no code: here", parseStoredError, { message: "no code: here" }],
+  [
+    "CALL_CANCELLED: the call ends when the running steps of attempt 12 have ended",
+    (why) => parseStoredError(why).cancelledAttempt,
+    12,
+  ],
+  [
+    `${NO_ROOM}t1: ${RESERVED}`,
+    parseSnapshotFailure,
+    { isNoRoom: true, shortage: { target: "t1", neededBytes: 4096 } },
+  ],
+  [`${NO_ROOM}t1: the disk is full`, parseSnapshotFailure, { isNoRoom: true }],
+  [`t1: ${RESERVED}`, parseSnapshotFailure, { isNoRoom: false }],
+  ["no room: t1: x", namesInFailure, ["no", "room", "t1", "x"]],
+  [`t1: ${RESERVED}`, parseVolumeTrouble, { isNoRoom: true }],
+  ["object x: 9 bytes wanted, 1 are free", parseVolumeTrouble, { isNoRoom: true }],
+  [`${IO_WAITS}t1 is down`, parseVolumeTrouble, { isNoRoom: false, whyIoWaits: "t1 is down" }],
+  ["cart in eu: a: b", parseDeploymentMessage, { name: "cart", environment: "eu", text: "a: b" }],
+  ["the spec is invalid: a", parseDeploymentMessage, undefined],
+])("the stored text %j is parsed", (text, parse, want) => {
+  expect(parse(text)).toEqual(want);
+});

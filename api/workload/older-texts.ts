@@ -1,6 +1,6 @@
 // The only module that reads the wording of the project's own messages. Code decides from typed
-// details, but releases up to 0.2.0 send none, and stored results hold none. The receiver of such a
-// failure derives its details here, once.
+// details, but releases up to 0.2.0 send none, and stored results, volume maps and conditions hold
+// only a text. The receiver of such a text derives its details here.
 //
 // The patterns are copies of what those releases wrote, and never change. A detail that a later
 // release adds needs no pattern. Source: docs/design/protocols.md, "Errors".
@@ -74,4 +74,54 @@ export function parseStoredError(why: string): StoredError {
   const attempt = CANCELLING.exec(why)?.[1];
   const cancelledAttempt = attempt === undefined ? undefined : Number(attempt);
   return { code, message: why.slice(head.length), cancelledAttempt };
+}
+
+/** What the `failure` of a snapshot in a volume's map says. */
+export interface SnapshotFailure {
+  /** A target has too little free space. */
+  readonly isNoRoom: boolean;
+  /** That target and the free bytes that it needs, if it has said how many. */
+  readonly shortage: { readonly target: string; readonly neededBytes: number } | undefined;
+}
+
+/** Parses the `failure` of a snapshot. */
+export function parseSnapshotFailure(failure = ""): SnapshotFailure {
+  const [, target, bytes] =
+    /^no room: ([^:]+): .*?(\d+) bytes must be reserved/.exec(failure) ?? [];
+  const shortage = target === undefined ? undefined : { target, neededBytes: Number(bytes) };
+  return { isNoRoom: failure.startsWith("no room: "), shortage };
+}
+
+/** The words of a text that quotes the `failure` of a snapshot. Its targets are among them. */
+export function namesInFailure(text: string): readonly string[] {
+  return text.split(/[\s:;,]+/);
+}
+
+/** What `status.work.trouble` of a volume's map says. */
+export interface VolumeTrouble {
+  /** A target has refused an object or a layer for lack of space. */
+  readonly isNoRoom: boolean;
+  /** Why the client's I/O waits; undefined if it does not. */
+  readonly whyIoWaits: string | undefined;
+}
+
+/** Parses the trouble that the lease holder of a volume has reported. */
+export function parseVolumeTrouble(trouble = ""): VolumeTrouble {
+  return {
+    isNoRoom: /\d bytes (wanted|must be reserved)/.test(trouble),
+    whyIoWaits: /^I\/O waits: (.*)/s.exec(trouble)?.[1],
+  };
+}
+
+/** Splits the message of an OPackage's condition; undefined if it concerns no single deployment. */
+export function parseDeploymentMessage(
+  message: string,
+): { readonly name: string; readonly environment: string; readonly text: string } | undefined {
+  const [, name, environment = "", text = ""] = /^(\S+) in (\S+): (.*)/s.exec(message) ?? [];
+  return name === undefined ? undefined : { name, environment, text };
+}
+
+/** The namespaces that have a class, as the NO_CLASS of an older gateway lists them. */
+export function namespacesOfText(message: string): readonly string[] {
+  return message.match(/(?<=\/api\/namespaces\/)[^/]+/g) ?? [];
 }

@@ -2,6 +2,7 @@
 // advice for a failure.
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { ConditionDraft } from "#api/meta/index.ts";
+import { parseDeploymentMessage } from "#api/workload/older-texts.ts";
 
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";
@@ -108,9 +109,9 @@ function entryOf({ reason }: ConditionDraft): string {
 
 /** The operator begins a message with "DEPLOYMENT in ENVIRONMENT", which reads like a namespace. */
 function plainMessage({ status }: PackageObject, { message }: ConditionDraft): string {
-  const [start, name, environment] = /^(\S+) in (\S+): /.exec(message) ?? [];
+  const { name, environment, text } = parseDeploymentMessage(message) ?? {};
   const row = status?.deployments?.find((one) => one.name === name);
-  if (start === undefined || row === undefined) return message;
+  if (row === undefined) return message;
   const where = (row.environments?.length ?? 0) > 1 ? ` in environment ${environment}` : "";
-  return `deployment ${name}${where}: ${message.slice(start.length)}`;
+  return `deployment ${name}${where}: ${text}`;
 }

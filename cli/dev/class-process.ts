@@ -5,13 +5,13 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 
-import { FUNCTION_ENV } from "#api/workload/oaas/programs/function.ts";
+import { FUNCTION_ENV, SERVED_MESSAGE } from "#api/workload/oaas/programs/function.ts";
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 
 import type { ClassOrder, ClassReport } from "./class/messages.ts";
-import { ENDING_MESSAGES, SERVED_MESSAGE } from "./class/messages.ts";
+import { ENDING_MESSAGES } from "./class/messages.ts";
 
 /** The timeout for starting the process, generous enough for a very busy machine. */
 const START_MS = 120_000;

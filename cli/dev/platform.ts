@@ -19,6 +19,7 @@ import { startGateway } from "#workloads/gateway/program.ts";
 import { RouteTable } from "#workloads/gateway/routing/table.ts";
 import type { RunningOdgm } from "#workloads/odgm/process/odgm.ts";
 import { startOdgm } from "#workloads/odgm/process/odgm.ts";
+import { DataDirInUseError } from "#workloads/odgm/storage/data-dir.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 import type { ShutdownStep } from "#workloads/platform/shutdown/index.ts";
 
@@ -98,9 +99,10 @@ export async function startPlatform(options: {
     isHeld: (cls) => !isResumed || !loaded.has(cls),
     onStoreFailure,
   }).catch((cause: unknown) => {
-    const advice = errorMessage(cause).includes("in use by another process")
-      ? `end the other "${command("dev")}" of this project`
-      : `check the permissions and the free space of ${dataDir}`;
+    const advice =
+      cause instanceof DataDirInUseError
+        ? `end the other "${command("dev")}" of this project`
+        : `check the permissions and the free space of ${dataDir}`;
     throw new Problem(`the state cannot be opened: ${errorMessage(cause)}`, advice, { cause });
   });
   const routes = new Routes(odgm, new RouteTable(log));

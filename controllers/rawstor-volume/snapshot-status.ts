@@ -2,7 +2,8 @@
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { MapSource, VolumeSnapshotStatus } from "#api/rawstor/v1alpha1/index.ts";
-import { isNoRoomFailure, snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { parseSnapshotFailure } from "#api/workload/older-texts.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { present } from "#controllers/objects/index.ts";
 
 import { sizeText } from "./plan/placement.ts";
@@ -80,7 +81,8 @@ function fillCauseOf({ map, source: origin }: Observed, source: MapSource): Caus
   const reason = REASONS.Progressing;
   if (snapshot.state === "Pending") {
     const message = `waiting for snapshot ${snapshotId} to be taken${failure}`;
-    return { reason: isNoRoomFailure(snapshot.failure) ? REASONS.StorageFull : reason, message };
+    const { isNoRoom } = parseSnapshotFailure(snapshot.failure);
+    return { reason: isNoRoom ? REASONS.StorageFull : reason, message };
   }
   const trouble = map?.status?.work?.trouble;
   const progress =

@@ -7,10 +7,11 @@ import type {
   RawstorMapSpec,
   RawstorVolumeStatus,
 } from "#api/rawstor/v1alpha1/index.ts";
+import { parseVolumeTrouble } from "#api/workload/older-texts.ts";
 import { isDataDeleted } from "#api/workload/rawstor/claim-volume.ts";
 import { isImmutable, isSealed } from "#api/workload/rawstor/volume/immutable-volume.ts";
 import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
-import { copiesIn, IO_WAITS } from "#api/workload/rawstor/volume/volume-map.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { PAUSED_MESSAGE } from "#api/workload/rawstor/volume/volume-pause.ts";
 import { snapshotsMissingOn } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type { Warning } from "#controllers/objects/index.ts";
@@ -285,9 +286,9 @@ function useWord(node: string | undefined, observed: Observed): Word {
     observed.node?.kind === "deleted" && observed.map?.spec.attachment === undefined;
   if (observed.node === undefined || observed.node.kind === "ready" || isForeign) {
     // Only the client knows whether it reaches targets that the operator reaches.
-    const trouble = observed.map?.status?.work?.trouble ?? "";
-    if (trouble.startsWith(IO_WAITS)) {
-      const message = `I/O on node ${node} waits: ${trouble.slice(IO_WAITS.length)}`;
+    const { whyIoWaits } = parseVolumeTrouble(observed.map?.status?.work?.trouble);
+    if (whyIoWaits !== undefined) {
+      const message = `I/O on node ${node} waits: ${whyIoWaits}`;
       return { status: "False", reason: REASONS.Unreachable, message };
     }
     return { status: "True", reason: REASONS.Available, message: `node ${node} uses it` };

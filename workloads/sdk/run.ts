@@ -2,7 +2,11 @@
 // SIGTERM.
 import { errorReasons } from "#api/base/index.ts";
 import type { FunctionConfig } from "#api/workload/oaas/programs/function.ts";
-import { FUNCTION_ENV, parseFunctionEnv } from "#api/workload/oaas/programs/function.ts";
+import {
+  FUNCTION_ENV,
+  parseFunctionEnv,
+  SERVED_MESSAGE,
+} from "#api/workload/oaas/programs/function.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
@@ -119,7 +123,7 @@ export async function runFunctions(
       log,
     });
     const server = await starting;
-    log.info("functions are served", { port: server.port });
+    log.info(SERVED_MESSAGE, { port: server.port });
   } catch (cause: unknown) {
     log.error("the functions did not start", { error: errorReasons(cause) });
     process.exit(1);

@@ -28,7 +28,5 @@ export type ClassOrder =
   /** Listen for a debugger on this loopback port. Without a port, stop listening. */
   | { readonly kind: "inspect"; readonly port?: number };
 
-/** The log message that signals that the class can be called. Its line includes the port. */
-export const SERVED_MESSAGE = "functions are served";
 /** The last lines of a class process; `oaas dev` does not print them. */
 export const ENDING_MESSAGES: readonly string[] = ["shutting down", "shut down"];

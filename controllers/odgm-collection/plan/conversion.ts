@@ -12,6 +12,7 @@ import { REASONS } from "#api/meta/index.ts";
 
 import type { IdentityRecord, Observed } from "./observed.ts";
 import type { PlacedPartition } from "./placement.ts";
+import type { Refusal } from "./refusal.ts";
 import { slotsLeft } from "./slots.ts";
 
 /**
@@ -54,7 +55,7 @@ export function unaskedConversionRefusal(
   { collection: { metadata, spec, status } }: Pick<Observed, "collection">,
   record: Pick<IdentityRecord, "identity"> | undefined,
   committed: CollectionSpec | undefined,
-): { readonly reason: string; readonly path: string; readonly message: string } | undefined {
+): Refusal | undefined {
   if (committed?.shardType !== "Basic" || spec.shardType !== "Raft") return undefined;
   const isEdited = record?.identity === metadata.uid || status?.adoptedAsBasic === true;
   const isConfirmed = metadata.annotations?.[CONVERT_TO_RAFT] === "true";
@@ -62,7 +63,7 @@ export function unaskedConversionRefusal(
   const message =
     "the retained data is of type Basic; to convert it to Raft, which cannot be undone, set the " +
     `annotation ${CONVERT_TO_RAFT}=true on the OdgmCollection`;
-  return { reason: REASONS.Unsupported, path: "spec.shardType", message };
+  return { reason: REASONS.Unsupported, path: "spec.shardType", message, needsAnnotation: true };
 }
 
 /**

@@ -25,6 +25,7 @@ import { wentWithItsPod } from "./in-memory.ts";
 import type { MetaSeen } from "./meta.ts";
 import { knowsExactIds, planObjectIds } from "./object-ids.ts";
 import type { IdentityRecord, Observed } from "./observed.ts";
+import type { Refusal } from "./refusal.ts";
 import { slotsSeen } from "./slots.ts";
 
 /**
@@ -51,7 +52,7 @@ export interface GenerationInput {
 /** The calls that propose and distribute a generation, or the reason why there are none. */
 export interface GenerationPlan {
   readonly calls: readonly CollectionCall[];
-  readonly refusal?: { readonly reason: string; readonly path?: string; readonly message: string };
+  readonly refusal?: Refusal;
   readonly progress?: { readonly reason: string; readonly message: string };
   /** The class waits for pods of a newer image. Unlike `progress`, this holds up no restart. */
   readonly waiting?: { readonly reason: string; readonly message: string };
@@ -93,9 +94,13 @@ function planWanted(
   const next = nextGeneration(committed, { ...wanted, ...ids });
   if (next.kind === "refused") {
     const { path, message } = next;
-    const refusal =
+    const refusal: Refusal =
       path === undefined
-        ? { reason: REASONS.EmptyDisk, message: `${message} (annotation ${ACCEPT_DATA_LOSS})` }
+        ? {
+            reason: REASONS.EmptyDisk,
+            message: `${message} (annotation ${ACCEPT_DATA_LOSS})`,
+            needsAnnotation: true,
+          }
         : { reason: REASONS.Unsupported, path: `spec.${path}`, message };
     return { calls: [], refusal };
   }

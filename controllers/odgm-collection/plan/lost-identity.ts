@@ -9,6 +9,7 @@ import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 import { withObjectIds } from "./object-ids.ts";
 import type { IdentityRecord, MemberRecord, Observed, ObservedClaim } from "./observed.ts";
 import { firstOrdinal, isOwnOrdinal } from "./ordinals.ts";
+import type { Refusal } from "./refusal.ts";
 
 /**
  * Annotation with which a user asks for a lost identity record to be rebuilt: `true` rebuilds it
@@ -17,9 +18,7 @@ import { firstOrdinal, isOwnOrdinal } from "./ordinals.ts";
 export const ADOPT_IDENTITY = "oaas.io/adopt-identity";
 
 /** Refuses all changes if the record is lost, is malformed, or belongs to another collection. */
-export function identityRefusal(
-  observed: Observed,
-): { readonly reason: string; readonly message: string; readonly path?: string } | undefined {
+export function identityRefusal(observed: Observed): Refusal | undefined {
   const { identity, collection } = observed;
   const name = collectionNames(collection.metadata.namespace, collection.metadata.name).identity;
   if (identity === undefined) {
@@ -30,13 +29,13 @@ export function identityRefusal(
         `ConfigMap ${name} is lost and no store is formatted any more, so there is nothing to ` +
         `rebuild it from: bring a volume back, or set the annotation ${ADOPT_IDENTITY}=empty to ` +
         `begin with empty stores`;
-      return { reason: REASONS.IdentityLost, message };
+      return { reason: REASONS.IdentityLost, message, needsAnnotation: true };
     }
     if (adopting(observed) !== undefined) return undefined;
     const message =
       `claim ${first.name} exists but ConfigMap ${name} does not: bring it back, or set the ` +
       `annotation ${ADOPT_IDENTITY}=true to rebuild it from the stores`;
-    return { reason: REASONS.IdentityLost, message };
+    return { reason: REASONS.IdentityLost, message, needsAnnotation: true };
   }
   if ("malformed" in identity) {
     return { reason: REASONS.IdentityLost, message: `ConfigMap ${name}: ${identity.malformed}` };

@@ -12,13 +12,12 @@ import { podInMemory, wentWithItsPod } from "./in-memory.ts";
 import type { MetaSeen } from "./meta.ts";
 import type { IdentityRecord, MemberRecord, Observed, SeenTarget } from "./observed.ts";
 import { wantedOrdinals } from "./ordinals.ts";
+import type { Refusal } from "./refusal.ts";
 import { awaitsOrdinals } from "./site/refusal.ts";
 
 /** A problem of one member that only an administrator can resolve. */
-export interface MemberTrouble {
+export interface MemberTrouble extends Refusal {
   readonly ordinal: number;
-  readonly reason: string;
-  readonly message: string;
 }
 
 /** The updated record, and the calls and problems that concern stores. */
@@ -85,7 +84,7 @@ function formattingMessage({ collection }: Observed, formatted: number, nodes: n
 interface MemberStep {
   readonly record?: MemberRecord;
   readonly call?: CollectionCall;
-  readonly trouble?: { readonly reason: string; readonly message: string };
+  readonly trouble?: Refusal;
 }
 
 function planMember(
@@ -154,7 +153,7 @@ function emptyStore(
   const message =
     `its store is empty but held incarnation ${incarnation}: bring the volume back, or set the ` +
     `annotation ${ACCEPT_DATA_LOSS}=${incarnation} to start it empty`;
-  return { trouble: { reason: REASONS.EmptyDisk, message } };
+  return { trouble: { reason: REASONS.EmptyDisk, message, needsAnnotation: true } };
 }
 
 /**

@@ -39,6 +39,7 @@ import { planNodes } from "./nodes.ts";
 import { withObjectIds } from "./object-ids.ts";
 import type { IdentityRecord, Observed } from "./observed.ts";
 import { ownSite } from "./ordinals.ts";
+import type { Refusal } from "./refusal.ts";
 import { LOOK_AGAIN_MS } from "./restart.ts";
 import { retainedVolumesRefusal } from "./retained-volumes.ts";
 import { siteRefusal } from "./site/refusal.ts";
@@ -49,7 +50,7 @@ const RESOLVED = "spec.resolvedClass";
 /** The decisions of one reconciliation pass. */
 export interface CollectionPlan {
   /** Set if the collection must not be changed: the reason, and the spec field that causes it. */
-  readonly refusal?: { readonly reason: string; readonly message: string; readonly path?: string };
+  readonly refusal?: Refusal;
   /** Whether the user has paused the collection. */
   readonly suspended: boolean;
   readonly nodes: number;
@@ -72,8 +73,6 @@ export interface CollectionPlan {
   /** The time of the next pass: when a certificate is due, or when a wait must be polled. */
   readonly wakeAtMs?: number;
 }
-
-type Refusal = NonNullable<CollectionPlan["refusal"]>;
 
 /** The steps of a plan that a grid, its classes and a site replace (`grid/`, `site/`). */
 export interface PlanSteps {

@@ -49,8 +49,7 @@ function outdatedMember(observed: Observed): string | undefined {
 function unconfirmed(observed: Observed, { committed }: CollectionPlan): string | undefined {
   const waiting = "waiting for the data pods to take up the rules";
   if (committed === undefined || !hasRules(committed)) {
-    const states = observed.pods.map(({ ordinal }) => podState(observed, ordinal));
-    return `${waiting}: ${summarized(states)}`;
+    return `${waiting}: ${summarized(observed, observed.pods)}`;
   }
   const behind = committed.members.filter(({ ordinal }) => {
     if (!isOwnOrdinal(observed, ordinal)) return false;
@@ -58,30 +57,30 @@ function unconfirmed(observed: Observed, { committed }: CollectionPlan): string 
     return seen?.kind !== "known" || seen.status.generation < committed.generation;
   });
   if (behind.length === 0) return undefined;
-  return `${waiting}: ${summarized(behind.map(({ ordinal }) => podState(observed, ordinal)))}`;
+  return `${waiting}: ${summarized(observed, behind)}`;
 }
 
-const RUNNING = " is running";
 const NAMED_PODS_MAX = 3;
 
 /** Summarizes the states, starting with the pods that are not running. */
-function summarized(states: readonly string[]): string {
-  if (states.length === 0) return "none exists yet";
-  const sorted = states.toSorted(
-    (a, b) => Number(a.endsWith(RUNNING)) - Number(b.endsWith(RUNNING)),
-  );
-  const more = states.length > NAMED_PODS_MAX ? [`${states.length - NAMED_PODS_MAX} more`] : [];
+function summarized(observed: Observed, pods: readonly { readonly ordinal: number }[]): string {
+  if (pods.length === 0) return "none exists yet";
+  const sorted = pods
+    .map(({ ordinal }) => ({ name: podName(observed, ordinal), lack: lackOf(observed, ordinal) }))
+    .toSorted((a, b) => Number(a.lack === undefined) - Number(b.lack === undefined))
+    .map(({ name, lack = "is running" }) => `pod ${name} ${lack}`);
+  const more = pods.length > NAMED_PODS_MAX ? [`${pods.length - NAMED_PODS_MAX} more`] : [];
   return [...sorted.slice(0, NAMED_PODS_MAX), ...more].join(", ");
 }
 
-function podState(observed: Observed, ordinal: number): string {
+/** Why the pod is not running; undefined if it is. */
+function lackOf(observed: Observed, ordinal: number): string | undefined {
   const pod = observed.pods.find((one) => one.ordinal === ordinal);
-  const name = `pod ${podName(observed, ordinal)}`;
-  if (pod === undefined) return `${name} does not exist`;
-  if (pod.deleting) return `${name} is terminating`;
-  if (pod.trouble !== undefined) return `${name} does not run (${pod.trouble.reason})`;
-  if (observed.members.get(ordinal)?.kind === "known") return name + RUNNING;
-  return pod.ready ? `${name} does not answer` : `${name} is starting`;
+  if (pod === undefined) return "does not exist";
+  if (pod.deleting) return "is terminating";
+  if (pod.trouble !== undefined) return `does not run (${pod.trouble.reason})`;
+  if (observed.members.get(ordinal)?.kind === "known") return undefined;
+  return pod.ready ? "does not answer" : "is starting";
 }
 
 function podName({ pods }: Observed, ordinal: number): string {

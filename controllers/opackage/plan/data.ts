@@ -85,6 +85,8 @@ export interface DataPlan {
   /** Probability that a majority of the replicas in `running` is up, once they all exist. */
   readonly availability: number;
   readonly why: readonly string[];
+  /** The entry of `why` that explains `shardType`. */
+  readonly whyShardType: string;
   readonly problems: readonly Problem[];
 }
 
@@ -124,6 +126,7 @@ export function planData(input: DataInput): DataPlan {
     running: { partitions: running.partitions.value, replicas: running.replicas.value },
     availability,
     why: [running.partitions.why, running.replicas.why, shard.why, ...missed],
+    whyShardType: shard.why,
     problems: problemsOf(input, asked.value, shard),
   };
 }

@@ -72,7 +72,9 @@ export function planSharedDeployments(observed: ObservedPackage): readonly Deplo
     const { grid = "", shardType } = plan.deployment;
     if (shardType === alone[i]?.deployment.shardType) return plan;
     const why = plan.why.map((text) =>
-      text.startsWith("shardType ") ? `shardType ${shardType ?? ""}: that of grid ${grid}` : text,
+      text === plan.data?.whyShardType
+        ? `shardType ${shardType ?? ""}: that of grid ${grid}`
+        : text,
     );
     return { ...plan, why };
   });

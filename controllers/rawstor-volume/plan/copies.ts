@@ -1,6 +1,7 @@
 // Keeps the copies of one map on targets that serve, whether a RawstorVolume owns the map or its
 // data is retained. Pure.
 import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { parseVolumeTrouble } from "#api/workload/older-texts.ts";
 import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
 import type { WantedChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { changeMap, copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
@@ -25,8 +26,6 @@ export type { Copies, CopiesPlan };
  * and its claim is waiting.
  */
 const REPLACE_NEW_AFTER_MS = 60_000;
-/** Matches a target's refusal of an object or a layer. Other errors may date from a past outage. */
-const NO_ROOM_REFUSAL = /\d bytes (wanted|must be reserved)/;
 
 /** Follows disks and addresses of the targets, then adds and retires copies. */
 export function planCopies(copies: Copies, places: readonly Place[], timing: Timing): CopiesPlan {
@@ -72,7 +71,8 @@ function lacksRoom(given: Copies, { state, disk }: MapCopy, at: Place): boolean 
   const { spec, work, snapshots } = given;
   if (state === "Current" || at.downSinceMs !== undefined) return false;
   if (at.isFull === true) return true;
-  const hasFailed = NO_ROOM_REFUSAL.test(work?.trouble ?? "");
+  // Any other trouble may date from a past outage.
+  const hasFailed = parseVolumeTrouble(work?.trouble).isNoRoom;
   if (disk !== undefined || (state === "Syncing" && !hasFailed)) return false;
   const neededBytes = copyBytesOf(spec, snapshots) + (hasFailed ? reserveBytesOf(spec) : 0);
   return (at.availableBytes ?? Infinity) < neededBytes;

@@ -161,7 +161,7 @@ function shortage(wanted: Placing, all: readonly Place[]): string {
   const selected = all.filter(({ labels }) => selects(wanted.selector, labels));
   const others = selected.flatMap((one) => {
     const why = obstacle(wanted, one);
-    return why === undefined || why === "has a copy" ? [] : [`${one.target} ${why}`];
+    return why === undefined || wanted.taken.includes(one.target) ? [] : [`${one.target} ${why}`];
   });
   if (all.length === 0) return `${need} wanted; there is no OstTarget`;
   const rest = others.length > REASONS_MAX ? [`${others.length - REASONS_MAX} more`] : [];

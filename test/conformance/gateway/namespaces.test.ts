@@ -166,7 +166,8 @@ it("once the owner is gone its address names the others, and stays free", async 
   counts();
   const answer = await remove(SHORT);
   const where = `there is /api/namespaces/prod/class/${CLASS}`;
-  expect([answer.status, await answer.text()]).toEqual([404, expect.stringContaining(where)]);
+  const error = { code: "NO_CLASS", message: expect.stringContaining(where), namespaces: ["prod"] };
+  expect([answer.status, await answer.json()]).toEqual([404, { error }]);
   expect(counts()).toEqual([0, 0]);
   expect((await remove(pathIn("prod"))).status).toBe(204);
   await writeRoutes(routesFile, [owner(), other()]);

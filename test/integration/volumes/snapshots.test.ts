@@ -2,7 +2,8 @@
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
 import type { MapSnapshot, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { isNoRoomFailure, snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { parseSnapshotFailure } from "#api/workload/older-texts.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { MAP } from "#controllers/rawstor-volume/observe.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { openVolume } from "#workloads/rawstor/index.ts";
@@ -75,7 +76,10 @@ it("mds takes a snapshot, and the map shows the space that it takes", async () =
 });
 
 it("a snapshot without room says so, and is taken once an older one is deleted", async () => {
-  await until("the failure", async () => isNoRoomFailure((await entry("b"))?.failure));
+  await until(
+    "the failure",
+    async () => parseSnapshotFailure((await entry("b"))?.failure).isNoRoom,
+  );
   expect(await entry("b")).toMatchObject({ state: "Pending" });
   await mds.change({ kind: "delete-snapshot", id: "a" });
   await until("the snapshot", async () => (await entry("b"))?.state === "Ready");

@@ -40,7 +40,7 @@ export const REBUILD_MUTANTS: readonly Mutant[] = [
     id: "snapshot-retried-without-room",
     breaks: "a snapshot without room pauses I/O and raises the epoch at every retry",
     file: `${CLIENT}/room-wait.ts`,
-    find: "< Number(neededBytes)",
+    find: "< shortage.neededBytes",
     replace: "< 0",
     killers: [
       testsOf("test/simulation/volume/snapshots/limits.test.ts")(

@@ -10,9 +10,10 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { MapSnapshot, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { parseSnapshotFailure } from "#api/workload/older-texts.ts";
 import { parseVolumeHandle } from "#api/workload/rawstor/claim-volume.ts";
 import type { SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
-import { isNoRoomFailure, snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
@@ -111,7 +112,7 @@ async function taken(
     const cause = obstacleOf(map, entry, isLate) ?? (await observeAbandonment(kube, wanted));
     if (cause !== undefined && (await withdraw(kube, key))) {
       const failure = notNow(`the snapshot was not taken: ${cause}`);
-      if (isNoRoomFailure(cause)) await refusals.remember(wanted.name, failure);
+      if (parseSnapshotFailure(cause).isNoRoom) await refusals.remember(wanted.name, failure);
       throw failure;
     }
     if (cause === undefined && isLate) {
@@ -130,7 +131,7 @@ function obstacleOf(
   isLate: boolean,
 ): string | undefined {
   if (state === "Lost") return `it is lost: ${failure ?? "no copy has it"}`;
-  if (failure !== undefined && (isLate || isNoRoomFailure(failure))) return failure;
+  if (failure !== undefined && (isLate || parseSnapshotFailure(failure).isNoRoom)) return failure;
   // The map's targets may be lost for good, and the request would keep the map forever.
   const isOrphan = isLate && metadata.deletionTimestamp !== undefined;
   return isOrphan ? "its volume has been deleted" : undefined;

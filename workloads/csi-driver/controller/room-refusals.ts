@@ -3,6 +3,7 @@
 // repeated from memory until that target reports more room. A restart costs one more attempt.
 import { LRUCache } from "lru-cache";
 
+import { namesInFailure } from "#api/workload/older-texts.ts";
 import type { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
@@ -50,10 +51,10 @@ export class RoomRefusals {
   }
 
   async #observeFreeBytes({ message }: GrpcFailure): Promise<ReadonlyMap<string, number>> {
-    const words = message.split(/[\s:;,]+/);
+    const names = namesInFailure(message);
     return new Map(
       (await listTargets(this.#kube))
-        .filter(({ metadata }) => words.includes(metadata.name))
+        .filter(({ metadata }) => names.includes(metadata.name))
         .map(({ metadata, status }) => [metadata.name, status?.capacity?.availableBytes ?? 0]),
     );
   }

@@ -1,5 +1,8 @@
 // Determines which class a call refers to when several namespaces have a class of the same name.
 // Pure.
+import { create } from "@bufbuild/protobuf";
+
+import { FailureDetailsSchema } from "#api/gen/oaas-stream_pb.ts";
 import { classPath } from "#api/workload/oaas/classes/class-address.ts";
 import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
@@ -66,15 +69,16 @@ export function noClass(routes: Routes, subject: ClassSubject): CallFault {
   const { cls, namespace, caller } = subject;
   const reason = "NO_CLASS";
   const code = GrpcCode.notFound;
-  const addresses = [...routes.all()]
+  const namespaces = [...routes.all()]
     .filter((route) => route.cls === cls && route.namespace !== "" && route.rules === undefined)
-    .map((route) => classPath(cls, route.namespace))
-    .sort();
+    .map((route) => route.namespace)
+    .sort((a, b) => (classPath(cls, a) < classPath(cls, b) ? -1 : 1));
   const from = namespace ?? (caller?.namespace === "" ? undefined : caller?.namespace);
   const where = from === undefined ? "here" : `in namespace "${from}"`;
   const message = `class "${cls}" is not served ${where}`;
-  if (addresses.length === 0) return { code, reason, message };
-  const named = addresses.slice(0, ADDRESSES_MAX).join(", ");
-  const more = addresses.length > ADDRESSES_MAX ? ", ..." : "";
-  return { code, reason, message: `${message}; there is ${named}${more}` };
+  if (namespaces.length === 0) return { code, reason, message };
+  const details = create(FailureDetailsSchema, { namespaces: namespaces.slice(0, ADDRESSES_MAX) });
+  const named = details.namespaces.map((one) => classPath(cls, one)).join(", ");
+  const more = namespaces.length > ADDRESSES_MAX ? ", ..." : "";
+  return { code, reason, message: `${message}; there is ${named}${more}`, details };
 }

@@ -92,6 +92,9 @@ export class DataDirError extends PlatformError {
   override readonly code = "ODGM_DATA_DIR";
 }
 
+/** Another process holds the lock of the folder. */
+export class DataDirInUseError extends DataDirError {}
+
 const FORMAT_FILE = "format.json";
 const STORE_FILE = CHECKPOINT_FILE;
 const SUSPECT_FILE = "SUSPECT";
@@ -131,7 +134,7 @@ export class DataDir {
     }
     if (!lockExclusive(fd)) {
       closeSync(fd);
-      throw new DataDirError(`data folder ${path} is in use by another process`);
+      throw new DataDirInUseError(`data folder ${path} is in use by another process`);
     }
     return new DataDir(path, fd, log, networkTypeOf(path));
   }

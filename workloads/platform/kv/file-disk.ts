@@ -76,7 +76,7 @@ function reserve(fd: number, bytes: number): void {
   try {
     reserveSpace(fd, 0, bytes);
   } catch (cause: unknown) {
-    if (!(cause instanceof FilesError) || !cause.message.includes("EOPNOTSUPP")) throw cause;
+    if (!(cause instanceof FilesError) || cause.code !== "FILES_UNSUPPORTED") throw cause;
   }
 }
 

@@ -139,6 +139,9 @@ function readTrust(
   return { namespace: env[namespace] ?? "", caFile: env[callerCaFile] ?? "", signers };
 }
 
+/** The log message that signals that the functions can be called. Its line includes the port. */
+export const SERVED_MESSAGE = "functions are served";
+
 /**
  * Prefix of the FUNCTION_UNAVAILABLE message with which a class refuses a call that needs another
  * version of its code or data pods. The method has not run.

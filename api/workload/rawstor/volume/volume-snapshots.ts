@@ -65,11 +65,6 @@ interface TakenSnapshot {
   readonly isFollower?: boolean;
 }
 
-/** Whether the `failure` of a snapshot says that a target has too little free space. */
-export function isNoRoomFailure(failure: string | undefined): boolean {
-  return failure?.startsWith(NO_ROOM) === true;
-}
-
 /** The entry of a snapshot. */
 export function snapshotOf(
   { snapshots }: Pick<RawstorMapSpec, "snapshots">,

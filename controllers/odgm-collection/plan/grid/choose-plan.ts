@@ -3,6 +3,7 @@ import type { Observed } from "../observed.ts";
 import { openRefusal } from "../open-collections.ts";
 import type { CollectionPlan } from "../plan.ts";
 import { plan } from "../plan.ts";
+import type { Refusal } from "../refusal.ts";
 import { retainedVolumesRefusal } from "../retained-volumes.ts";
 import { withOwnHistory } from "../site/history.ts";
 import { SITE_STEPS } from "../site/steps.ts";
@@ -20,8 +21,8 @@ export interface SharedPlan extends CollectionPlan {
  * Names the grid in a message about an annotation. An annotation that accepts a loss affects all
  * classes, so it counts only on the grid.
  */
-function namingGrid<Told extends { readonly message: string }>(grid: string, told: Told): Told {
-  if (!told.message.includes("annotation ")) return told;
+function namingGrid<Told extends Refusal>(grid: string, told: Told): Told {
+  if (told.needsAnnotation !== true) return told;
   return { ...told, message: `${told.message}; annotate OdgmCollection ${grid}` };
 }
 

@@ -11,13 +11,13 @@ import { ADOPT_IDENTITY } from "../lost-identity.ts";
 import type { Observed } from "../observed.ts";
 import type { CollectionPlan } from "../plan.ts";
 import { OWN_STEPS, plan } from "../plan.ts";
+import type { Refusal } from "../refusal.ts";
 import type { ObservedClass } from "./observed.ts";
 import { ownerOf } from "./observed.ts";
 import { growthBytes, roomBytes } from "./size.ts";
 import type { GridSeen } from "./view.ts";
 import { classMeta, classView } from "./view.ts";
 
-type Refusal = NonNullable<CollectionPlan["refusal"]>;
 type Progress = NonNullable<CollectionPlan["progress"]>;
 
 /** The result of {@link planClass}. */

@@ -279,3 +279,17 @@ describe("a class of a grid", () => {
     expect(planShared(inGrid(classOf("A"), committed), now).refusal?.path).toBe("spec.grid");
   });
 });
+
+it("a class names its grid in a trouble that asks for an annotation, and in no other", () => {
+  const self = classOf("A");
+  const storeMessage = "an annotation is off";
+  const troubleWith = (storeState: StoreState): string | undefined => {
+    const status = create(MemberStatusSchema, { storeState, isGrid: true, storeMessage });
+    const { classes: _classes, ...grid } = gridOf([]);
+    const members = new Map([[0, { kind: "known" as const, status }]]);
+    const observed = { ...inGrid(self), inGrid: { self, grid: { ...grid, members } } };
+    return planShared(observed, now).troubles[0]?.message;
+  };
+  expect(troubleWith(StoreState.EMPTY)).toMatch(/; annotate OdgmCollection main$/);
+  expect(troubleWith(StoreState.FOREIGN)).not.toMatch(/annotate OdgmCollection/);
+});

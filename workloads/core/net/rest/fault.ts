@@ -13,6 +13,8 @@ export interface RestFault {
   readonly retryAfterSeconds?: number;
   /** The methods that a known path allows, for a 405 response. */
   readonly allow?: string;
+  /** With NO_CLASS: namespaces that have the class. */
+  readonly namespaces?: readonly string[];
 }
 
 /**
@@ -30,14 +32,14 @@ export function restFault(
   status: number,
   code: string,
   message: string,
-  extra: Pick<RestFault, "retryAfterSeconds" | "allow"> = {},
+  extra: Pick<RestFault, "retryAfterSeconds" | "allow" | "namespaces"> = {},
 ): RestFault {
   return { status, code, message, ...extra };
 }
 
 /** Body of a failed call: upstream's `{"error":{"code","message"}}`. */
-export function renderFault(fault: RestFault): string {
-  return JSON.stringify({ error: { code: fault.code, message: fault.message } });
+export function renderFault({ code, message, namespaces }: RestFault): string {
+  return JSON.stringify({ error: { code, message, namespaces } });
 }
 
 const RETRY_SOON_SECONDS = 1;
@@ -74,12 +76,11 @@ const BY_CODE: Readonly<Record<number, Row>> = {
 export function restFromCall(fault: CallFault): RestFault {
   const row = rowOfReason(fault.reason) ??
     BY_CODE[fault.code] ?? { status: 502, code: "GRPC_ERROR" };
-  return restFault(
-    row.status,
-    row.code,
-    fault.message,
-    row.retry === true ? { retryAfterSeconds: RETRY_SOON_SECONDS } : {},
-  );
+  const { namespaces = [] } = fault.details ?? {};
+  return restFault(row.status, row.code, fault.message, {
+    ...(row.retry === true ? { retryAfterSeconds: RETRY_SOON_SECONDS } : {}),
+    ...(namespaces.length > 0 ? { namespaces } : {}),
+  });
 }
 
 /** The HTTP error for a reason, which is more precise than the gRPC code and takes precedence. */
