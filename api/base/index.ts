@@ -16,4 +16,5 @@ export { copyTo, joined, References, ropeBytes } from "./rope.ts";
 export { shortLivedBytes, shortLivedCopy } from "./short-lived.ts";
 export { cutText, cutUtf8, utf8Decode, utf8Encode } from "./utf8.ts";
 export { VERSION } from "./version.ts";
+export { VirtualClock } from "./virtual-clock.ts";
 export { yamlSafeJson } from "./yaml-safe-json.ts";

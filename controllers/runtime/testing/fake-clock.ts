@@ -2,15 +2,10 @@
 // pending promises settle between two timers.
 
 import type { Clock } from "#api/base/index.ts";
+import { VirtualClock } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
 import type { CancelTimer, Timers, World } from "../base/timers.ts";
-
-interface Entry {
-  readonly atMs: number;
-  readonly order: number;
-  run: (() => void) | undefined;
-}
 
 /** The number of event loop turns after which pending work counts as done. */
 const SETTLE_TURNS = 20;
@@ -18,12 +13,9 @@ const SETTLE_TURNS = 20;
 /** Clock and timers in one. Starts at 2030-01-01T00:00:00Z. */
 export class FakeClock implements Clock, Timers {
   #nowMs = Date.UTC(2030, 0, 1);
-  #elapsedMs = 0;
-  #order = 0;
-  #waiting = 0;
+  /** Its time is the monotonic one. */
+  readonly #elapsed = new VirtualClock();
   readonly #settleTurns: number;
-  /** A binary heap by due time, then by order; cancelled entries stay until they come up. */
-  readonly #heap: Entry[] = [];
 
   /**
    * `settleTurns`: turns of the event loop after each timer. One drains every promise; more are
@@ -38,41 +30,25 @@ export class FakeClock implements Clock, Timers {
   }
 
   monotonicMs(): number {
-    return this.#elapsedMs;
+    return this.#elapsed.nowMs;
   }
 
   schedule(delayMs: number, run: () => void): CancelTimer {
-    const entry: Entry = {
-      atMs: this.#elapsedMs + Math.max(0, delayMs),
-      order: this.#order++,
-      run,
-    };
-    this.#waiting += 1;
-    push(this.#heap, entry);
-    return () => {
-      if (entry.run === undefined) return;
-      entry.run = undefined;
-      this.#waiting -= 1;
-    };
+    return this.#elapsed.after(Math.max(0, delayMs), run);
   }
 
   /** The number of pending timers, for finding leaks. */
   get waiting(): number {
-    return this.#waiting;
+    return this.#elapsed.waiting;
   }
 
   /** Advances the time and runs the timers that become due. Promises settle before and after. */
   async advance(ms: number): Promise<void> {
     await settle(this.#settleTurns);
-    const untilMs = this.#elapsedMs + ms;
-    for (;;) {
-      const next = this.#next(untilMs);
-      if (next?.run === undefined) break;
-      const { run } = next;
-      next.run = undefined;
-      this.#waiting -= 1;
+    const untilMs = this.#elapsed.nowMs + ms;
+    for (let next = this.#elapsed.next(untilMs); next; next = this.#elapsed.next(untilMs)) {
       this.#move(next.atMs);
-      run();
+      this.#elapsed.fire(untilMs);
       await settle(this.#settleTurns);
     }
     this.#move(untilMs);
@@ -81,62 +57,14 @@ export class FakeClock implements Clock, Timers {
 
   /** Simulates a suspended process: advances the time without firing any timer. */
   freezeProcess(ms: number): void {
-    this.#move(this.#elapsedMs + ms);
-  }
-
-  /** Removes and returns the first timer that is due by `untilMs`. */
-  #next(untilMs: number): Entry | undefined {
-    for (;;) {
-      const first = this.#heap[0];
-      if (first === undefined) return undefined;
-      if (first.run !== undefined && first.atMs > untilMs) return undefined;
-      pop(this.#heap);
-      if (first.run !== undefined) return first;
-    }
+    this.#move(this.#elapsed.nowMs + ms);
   }
 
   #move(toMs: number): void {
-    if (toMs <= this.#elapsedMs) return;
-    this.#nowMs += toMs - this.#elapsedMs;
-    this.#elapsedMs = toMs;
+    if (toMs <= this.#elapsed.nowMs) return;
+    this.#nowMs += toMs - this.#elapsed.nowMs;
+    this.#elapsed.nowMs = toMs;
   }
-}
-
-function isBefore(a: Entry, b: Entry): boolean {
-  return a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order);
-}
-
-function push(heap: Entry[], entry: Entry): void {
-  let at = heap.length;
-  heap.push(entry);
-  while (at > 0) {
-    const up = (at - 1) >> 1;
-    const parent = heap[up];
-    if (parent === undefined || !isBefore(entry, parent)) break;
-    heap[at] = parent;
-    at = up;
-  }
-  heap[at] = entry;
-}
-
-function pop(heap: Entry[]): void {
-  const last = heap.pop();
-  if (last === undefined || heap.length === 0) return;
-  let at = 0;
-  for (;;) {
-    let down = 2 * at + 1;
-    let child = heap[down];
-    const right = heap[down + 1];
-    if (child === undefined) break;
-    if (right !== undefined && isBefore(right, child)) {
-      child = right;
-      down += 1;
-    }
-    if (!isBefore(child, last)) break;
-    heap[at] = child;
-    at = down;
-  }
-  heap[at] = last;
 }
 
 /** Lets all promises and immediates run that can run without a timer or a socket. */

@@ -1,4 +1,4 @@
-import { assert, joined } from "#api/base/index.ts";
+import { assert, joined, VirtualClock } from "#api/base/index.ts";
 import type { CancelTimer, Logger, Rng } from "#api/base/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import type {
@@ -24,37 +24,15 @@ export interface GridDelays {
 
 const FAST: GridDelays = { linkMs: 1, diskMs: 1 };
 
-interface Event {
-  readonly atMs: number;
-  readonly order: number;
-  readonly run: () => void;
-}
-
 /** A virtual clock that advances only on request. */
-export class VirtualTime {
-  nowMs = 0;
-  private events: Event[] = [];
-  private order = 0;
-
+export class VirtualTime extends VirtualClock {
   at(ms: number, run: () => void): CancelTimer {
-    this.order += 1;
-    const event = { atMs: this.nowMs + ms, order: this.order, run };
-    this.events.push(event);
-    return () => {
-      this.events = this.events.filter((other) => other !== event);
-    };
+    return this.after(ms, run);
   }
 
   /** Runs the next event and the promise callbacks that it triggers. */
   async step(): Promise<void> {
-    const next = this.events.reduce<Event | undefined>((best, event) => {
-      if (best === undefined || event.atMs < best.atMs) return event;
-      return event.atMs === best.atMs && event.order < best.order ? event : best;
-    }, undefined);
-    assert(next !== undefined, "something is always going to happen");
-    this.events = this.events.filter((event) => event !== next);
-    this.nowMs = Math.max(this.nowMs, next.atMs);
-    next.run();
+    assert(this.fire(Infinity) !== undefined, "something is always going to happen");
     // Let the event's promises settle. They depend only on other events.
     for (let turn = 0; turn < 8; turn += 1) await Promise.resolve();
   }

@@ -1,35 +1,27 @@
 // Virtual time, which advances only when a test advances it.
+import { VirtualClock } from "#api/base/index.ts";
 import type { Timers } from "#workloads/core/grid/store/index.ts";
 
 /** The turns of the event loop are real, but the test controls clocks and timers. */
 export class VirtualTimers implements Timers {
-  #nowMs = 1_000_000;
-  #timers: { readonly atMs: number; readonly run: () => void }[] = [];
+  readonly #clock = new VirtualClock();
 
-  readonly nowMs = (): number => this.#nowMs;
-  readonly monotonicMs = (): number => this.#nowMs;
-  readonly cpuMs = (): number => this.#nowMs;
+  constructor() {
+    this.#clock.nowMs = 1_000_000;
+  }
+
+  readonly nowMs = (): number => this.#clock.nowMs;
+  readonly monotonicMs = this.nowMs;
+  readonly cpuMs = this.nowMs;
   readonly soon = (run: () => void): void => void setImmediate(run);
-  readonly schedule = (ms: number, run: () => void): (() => void) => {
-    const timer = { atMs: this.#nowMs + ms, run };
-    this.#timers.push(timer);
-    return () => {
-      this.#timers = this.#timers.filter((each) => each !== timer);
-    };
-  };
+  readonly schedule = (ms: number, run: () => void): (() => void) => this.#clock.after(ms, run);
 
   /** Advances the time by `ms`, and runs the due timers in order. */
   async pass(ms: number): Promise<void> {
-    const untilMs = this.#nowMs + ms;
-    for (;;) {
-      await this.settle();
-      const next = this.#timers.toSorted((a, b) => a.atMs - b.atMs)[0];
-      if (next === undefined || next.atMs > untilMs) break;
-      this.#timers = this.#timers.filter((each) => each !== next);
-      this.#nowMs = Math.max(this.#nowMs, next.atMs);
-      next.run();
-    }
-    this.#nowMs = untilMs;
+    const untilMs = this.#clock.nowMs + ms;
+    do await this.settle();
+    while (this.#clock.fire(untilMs) !== undefined);
+    this.#clock.nowMs = untilMs;
     await this.settle();
   }
 

@@ -1,21 +1,19 @@
 // The virtual time of a TestWorld. It advances only while the test waits and all methods are
 // blocked, so a test sees the same order of sends, alarms and retries in every run.
-
-interface Timer {
-  readonly atMs: number;
-  readonly fire: () => void;
-}
+import type { CancelTimer } from "#api/base/index.ts";
+import { VirtualClock } from "#api/base/index.ts";
 
 /**
  * Timers that fire one at a time, each once the work of the previous one has ended or is blocked.
  */
 export class MemoryClock {
   readonly #isIdle: () => boolean;
-  readonly #timers = new Map<unknown, Timer>();
+  readonly #time = new VirtualClock();
+  /** The pending timers by name. */
+  readonly #timers = new Map<unknown, CancelTimer>();
   /** Failures of calls without a caller. One is thrown before the next timer fires. */
   readonly #failures: unknown[] = [];
   readonly #sleepers: (() => void)[] = [];
-  #passedMs = 0;
 
   /** The owner calls {@link changed} whenever the answer of `isIdle` may have changed. */
   constructor(isIdle: () => boolean) {
@@ -23,16 +21,22 @@ export class MemoryClock {
   }
 
   get passedMs(): number {
-    return this.#passedMs;
+    return this.#time.nowMs;
   }
 
   /** Replaces the timer with this name. Timers of one time fire in the order of setting. */
   set(name: unknown, afterMs: number, fire: () => void): void {
-    this.#timers.delete(name);
-    this.#timers.set(name, { atMs: this.#passedMs + afterMs, fire });
+    const run = (): void => {
+      this.#timers.delete(name);
+      fire();
+      this.changed();
+    };
+    this.cancel(name);
+    this.#timers.set(name, this.#time.after(afterMs, run));
   }
 
   cancel(name: unknown): void {
+    this.#timers.get(name)?.();
     this.#timers.delete(name);
   }
 
@@ -47,17 +51,19 @@ export class MemoryClock {
 
   /** Fires the timers of the next `ms`, including those that they cause. */
   async pass(ms: number): Promise<void> {
-    const untilMs = this.#passedMs + ms;
-    for (let hasMore = this.#next(untilMs) !== undefined; hasMore; hasMore = this.#fire(untilMs)) {
+    const untilMs = this.#time.nowMs + ms;
+    const isDue = this.#time.next(untilMs) !== undefined;
+    for (let hasMore = isDue; hasMore; hasMore = this.#fire(untilMs)) {
       while (!this.#isIdle()) await this.#change();
     }
     this.#throwFailure();
-    this.#passedMs = Math.max(this.#passedMs, untilMs);
+    this.#time.nowMs = Math.max(this.#time.nowMs, untilMs);
   }
 
   /** Advances the time until `isOver` returns true. */
   async until(isOver: () => boolean): Promise<void> {
-    while (!isOver()) if (!this.#isIdle() || !this.#fire(Infinity)) await this.#change();
+    // A timer with an infinite delay never fires.
+    while (!isOver()) if (!this.#isIdle() || !this.#fire(Number.MAX_VALUE)) await this.#change();
   }
 
   #change(): Promise<void> {
@@ -66,20 +72,7 @@ export class MemoryClock {
 
   #fire(untilMs: number): boolean {
     this.#throwFailure();
-    const [name, timer] = this.#next(untilMs) ?? [];
-    if (timer === undefined) return false;
-    this.#timers.delete(name);
-    this.#passedMs = Math.max(this.#passedMs, timer.atMs);
-    timer.fire();
-    this.changed();
-    return true;
-  }
-
-  #next(untilMs: number): readonly [unknown, Timer] | undefined {
-    let next: readonly [unknown, Timer] | undefined;
-    for (const entry of this.#timers)
-      if (entry[1].atMs < (next?.[1].atMs ?? Infinity)) next = entry;
-    return next !== undefined && next[1].atMs <= untilMs ? next : undefined;
+    return this.#time.fire(untilMs) !== undefined;
   }
 
   #throwFailure(): void {
