@@ -2,7 +2,7 @@
 // running one, and replaces it once it can be called. A broken version replaces nothing.
 import type { ChildProcess } from "node:child_process";
 
-import { errorMessage } from "#api/base/index.ts";
+import { backoffMs, errorMessage } from "#api/base/index.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
@@ -15,8 +15,7 @@ import { withModuleFile } from "./module-file.ts";
 
 /** A process that ends sooner than this after its start is restarted after a growing pause. */
 const SETTLED_MS = 2000;
-const PAUSE_MS = 250;
-const PAUSE_MS_MAX = 10_000;
+const PAUSE = { baseMs: 250, maxMs: 10_000 };
 
 /** The settings and services that all class files of a project share. */
 export interface FileHost {
@@ -52,7 +51,8 @@ export class ServedFile {
    */
   #inputs: Inputs | undefined;
   #restart: NodeJS.Timeout | undefined;
-  #pauseMs = 0;
+  /** Restarts since a process last ran for {@link SETTLED_MS}. The first has no pause. */
+  #restarts = 0;
   #problem: string | undefined;
 
   constructor(host: FileHost, file: string, inspectPort: number | undefined) {
@@ -195,17 +195,18 @@ export class ServedFile {
       this.#host.tell(
         `${this.#file}: the process of ${process.name} has ended (${by}); it starts again`,
       );
-      if (performance.now() - startedAt > SETTLED_MS) this.#pauseMs = 0;
+      if (performance.now() - startedAt > SETTLED_MS) this.#restarts = 0;
       this.#restartLater();
     });
   }
 
   #restartLater(): void {
     clearTimeout(this.#restart);
+    const pauseMs = this.#restarts === 0 ? 0 : backoffMs(PAUSE, this.#restarts - 1);
     this.#restart = setTimeout(() => {
       if (this.#current === undefined) this.#host.restart(this.#file);
-    }, this.#pauseMs);
-    this.#pauseMs = Math.min(Math.max(PAUSE_MS, 2 * this.#pauseMs), PAUSE_MS_MAX);
+    }, pauseMs);
+    this.#restarts += 1;
   }
 
   #tellServed(seconds: string): void {

@@ -2,7 +2,7 @@
 // token names an unknown key. Anyone can send such a token, so these fetches are rate-limited. The
 // last good keys stay in use while the provider is unreachable.
 import type { Clock, CancelTimer, Logger, Scheduler } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { backoffMs, errorMessage } from "#api/base/index.ts";
 import type { ProviderAddress, Variables } from "#api/workload/oaas/access/issuer-provider.ts";
 
 import { fetchKeySet } from "./discovery.ts";
@@ -15,7 +15,7 @@ export const FETCH_TIMEOUT_MS = 5_000;
 /** The rate limit for fetches on demand: a burst, then one fetch per interval. */
 export const ON_DEMAND = { burst: 3, intervalMs: 5_000 } as const;
 /** The delay after a failed fetch doubles from the first value to the second. */
-const RETRY_MS = { first: 1_000, max: 30_000 } as const;
+const RETRY = { baseMs: 1_000, maxMs: 30_000 };
 
 /** Where keys come from: `jwksJson` if it is not empty, else the provider. */
 export interface KeySource extends ProviderAddress {
@@ -114,8 +114,7 @@ export class IssuerKeys {
       this.#fetching = undefined;
       this.#cancelTimer?.();
       if (this.#isClosed) return;
-      const retryMs = Math.min(RETRY_MS.first * 2 ** (this.#failures - 1), RETRY_MS.max);
-      const delayMs = this.#failures === 0 ? REFRESH_MS : retryMs;
+      const delayMs = this.#failures === 0 ? REFRESH_MS : backoffMs(RETRY, this.#failures - 1);
       this.#cancelTimer = scheduler.schedule(delayMs, () => void this.#start());
     });
     this.#fetching = { done, abort };

@@ -3,10 +3,8 @@
 // pod.
 import { WAITING_SHARE } from "./line.ts";
 
-/** The timeout of the first attempt. It doubles with each retry, since the network may be slow. */
-export const CONNECT_MS = 1_500;
-/** The upper limit of the timeout of any attempt. */
-export const CONNECT_MS_MAX = 20_000;
+/** The timeout of an attempt. It doubles with each retry, since the network may be slow. */
+export const CONNECT_TIMEOUT = { baseMs: 1_500, maxMs: 20_000 } as const;
 /** The upper limit for all attempts of one call together. */
 const CONNECTING_MS_MAX = 30_000;
 
@@ -15,5 +13,5 @@ const CONNECTING_MS_MAX = 30_000;
  * deadline, unless the deadline is too short for one attempt and so says nothing of the function.
  */
 export function connectingMsOf(timeoutMs: number): number {
-  return Math.max(CONNECT_MS, Math.min(timeoutMs * WAITING_SHARE, CONNECTING_MS_MAX));
+  return Math.max(CONNECT_TIMEOUT.baseMs, Math.min(timeoutMs * WAITING_SHARE, CONNECTING_MS_MAX));
 }

@@ -3,13 +3,13 @@ import type { ClientRequest, IncomingMessage } from "node:http";
 import { Agent as TlsAgent, request as startTlsRequest } from "node:https";
 import type { LookupFunction } from "node:net";
 
-import { errorMessage } from "#api/base/index.ts";
+import { backoffMs, errorMessage } from "#api/base/index.ts";
 import { httpFunctionAnswer, httpFunctionRequest } from "#workloads/core/net/rest/index.ts";
 
 import { GrpcFailure, inflateInTurn, status } from "../grpc/index.ts";
 import type { Confinement } from "./confinement.ts";
 import { confinedLookup, confinementKey } from "./confinement.ts";
-import { CONNECT_MS, CONNECT_MS_MAX, connectingMsOf } from "./connect-time.ts";
+import { CONNECT_TIMEOUT, connectingMsOf } from "./connect-time.ts";
 
 /** One call of a function that speaks plain HTTP. */
 export interface HttpFunctionCall {
@@ -110,14 +110,14 @@ class HttpCall {
       "the function has not answered in time",
     );
     this.#timer = setTimeout(() => this.#end(late), this.#call.timeoutMs);
-    this.#send(agents, CONNECT_MS);
+    this.#send(agents, 0);
   }
 
   cancel(): void {
     this.#end(new GrpcFailure(status.CANCELLED, "CANCELLED", "the call was cancelled"));
   }
 
-  #send(agents: Agents, connectMs: number): void {
+  #send(agents: Agents, attempt: number): void {
     const { url, request: encoded, headers: handedOn, timeoutMs } = this.#call;
     try {
       const { headers, payload } = httpFunctionRequest(encoded, handedOn, timeoutMs);
@@ -134,14 +134,14 @@ class HttpCall {
       request.on("socket", (socket) => {
         if (!socket.connecting) return;
         const leftMs = Math.max(1, this.#connectByMs - performance.now());
-        const attemptMs = Math.min(connectMs, leftMs);
+        const attemptMs = Math.min(backoffMs(CONNECT_TIMEOUT, attempt), leftMs);
         // The request has not been sent yet, so it is safe to connect again.
         const again = setTimeout(() => {
           if (this.#hasEnded) return;
           this.#request = undefined;
           request.destroy();
           if (attemptMs === leftMs) this.#lost("no connection in time");
-          else this.#send(agents, Math.min(connectMs * 2, CONNECT_MS_MAX));
+          else this.#send(agents, attempt + 1);
         }, attemptMs);
         for (const event of ["connect", "close"]) socket.once(event, () => clearTimeout(again));
       });

@@ -5,6 +5,7 @@
 // whether the call may have been sent. Only a call that waits for a first pod is sent again here.
 import type { LookupFunction } from "node:net";
 
+import { backoffMs } from "#api/base/index.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { Runner } from "#api/gen/oaas-runner_pb.ts";
 import { HTTP_CONNECTION_SECONDS } from "#api/workload/oaas/programs/function.ts";
@@ -18,7 +19,7 @@ import type { BreakerSettings } from "./breaker.ts";
 import { Breaker, BREAKER_SETTINGS } from "./breaker.ts";
 import type { Confinement } from "./confinement.ts";
 import { confinedLookup, confinementKey, refusalOfHost } from "./confinement.ts";
-import { CONNECT_MS, CONNECT_MS_MAX, connectingMsOf } from "./connect-time.ts";
+import { CONNECT_TIMEOUT, connectingMsOf } from "./connect-time.ts";
 import { functionFailure } from "./failure.ts";
 import { HttpCalls } from "./http-calls.ts";
 import { Line, WAITING_SHARE } from "./line.ts";
@@ -94,8 +95,8 @@ interface Upstream {
   places: Place[];
   inflight: number;
   usedAtMs: number;
-  /** The timeout of the next connection attempt. */
-  connectMs: number;
+  /** Rounds of connection attempts that have timed out since one last succeeded. */
+  timeouts: number;
   /** Moving average of the duration of calls. */
   callMs: number;
   /** Whether the latest answer came from a runner. Set by `noteRunner`. */
@@ -353,7 +354,7 @@ export class FunctionPool {
       places: [],
       inflight: 0,
       usedAtMs: performance.now(),
-      connectMs: CONNECT_MS,
+      timeouts: 0,
       // Calls count as slow until some have ended quickly.
       callMs: FAST_CALL_MS,
       isRunner: false,
@@ -385,7 +386,7 @@ export class FunctionPool {
     return connection;
   }
 
-  #connect({ address, lookup: confined, connectMs }: Upstream): ClientConnection {
+  #connect({ address, lookup: confined, timeouts }: Upstream): ClientConnection {
     const lookup: LookupFunction | undefined =
       confined &&
       ((host, options, callback) =>
@@ -393,6 +394,7 @@ export class FunctionPool {
           if (error instanceof GrpcFailure) this.#refused.set(connection, error);
           callback(error, ...found);
         }));
+    const connectMs = backoffMs(CONNECT_TIMEOUT, timeouts);
     const connection = new ClientConnection({ address, lookup }, undefined, connectMs);
     return connection;
   }
@@ -432,9 +434,9 @@ function retire(upstream: Upstream, nowMs: number): void {
     retireAtMs <= nowMs || !connection.isOpen;
   if (!upstream.places.some(isOver)) return;
   if (upstream.places.some(({ connection }) => connection.isLate)) {
-    upstream.connectMs = Math.min(CONNECT_MS_MAX, upstream.connectMs * 2);
+    upstream.timeouts += 1;
   } else if (upstream.places.some(({ connection }) => connection.isReady)) {
-    upstream.connectMs = CONNECT_MS;
+    upstream.timeouts = 0;
   }
   for (const place of upstream.places) if (isOver(place)) place.connection.close();
   upstream.places = upstream.places.filter((place) => !isOver(place));

@@ -1,14 +1,15 @@
 import { setTimeout as delay } from "node:timers/promises";
 
+import { backoffMs } from "#api/base/index.ts";
+
 import type { DialTarget } from "../http2/index.ts";
 import type { AnswerListener } from "./client-call.ts";
 import { ClientCall } from "./client-call.ts";
 import type { ClientRequest } from "./client-connection.ts";
 import { ClientConnection } from "./client-connection.ts";
 
-/** The first delay between connection attempts. It doubles after each failure. */
-const RETRY_MS = 100;
-const RETRY_MS_MAX = 1_000;
+/** The delay between connection attempts. It doubles after each failure. */
+const RETRY = { baseMs: 100, maxMs: 1_000 };
 /** How often a call that waits for the first connection checks it. */
 const CHECK_MS = 5;
 
@@ -22,7 +23,8 @@ export class ClientChannel {
   readonly #target: DialTarget;
   #connection: ClientConnection | undefined;
   #triedAtMs = Number.NEGATIVE_INFINITY;
-  #retryMs = RETRY_MS;
+  /** Connection attempts in a row that failed before the latest one. */
+  #failures = 0;
   #isClosed = false;
   /** The end of the wait for the first connection. `untilConnected` clears it when that is over. */
   #waitEndsAtMs: number | undefined;
@@ -72,9 +74,9 @@ export class ClientChannel {
     const last = this.#connection;
     if (last?.isOpen === true) return last;
     const nowMs = performance.now();
-    if (last === undefined || last.isReady) this.#retryMs = RETRY_MS;
-    else if (nowMs < this.#triedAtMs + this.#retryMs) return last;
-    else this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS_MAX);
+    if (last === undefined || last.isReady) this.#failures = 0;
+    else if (nowMs < this.#triedAtMs + backoffMs(RETRY, this.#failures)) return last;
+    else this.#failures += 1;
     this.#triedAtMs = nowMs;
     // Calls in flight may still be answered.
     last?.close();

@@ -1,5 +1,5 @@
 import type { Logger, Rope } from "#api/base/index.ts";
-import { assertNever, errorMessage, joined, ropeBytes } from "#api/base/index.ts";
+import { assertNever, backoffMs, errorMessage, joined, ropeBytes } from "#api/base/index.ts";
 import { DataStream, Link, Method } from "#api/gen/oaas-stream_pb.ts";
 
 import { Pulse } from "../clock/index.ts";
@@ -108,8 +108,8 @@ export class StreamLane {
   #lostAtMs = Number.NEGATIVE_INFINITY;
   /** Start time of the latest connection attempt; in the future while that attempt is delayed. */
   #dialAtMs = Number.NEGATIVE_INFINITY;
-  /** Timeout of the last connection attempt. Grows with each attempt; `#openStream` resets it. */
-  #connectMs = 0;
+  /** Connection attempts since `#openStream` last ran. Each doubles the timeout of the next. */
+  #dials = 0;
   /** The current stream. Set by `#ensureStream` and cleared by `#dropStream`. */
   #stream: ActiveStream | undefined;
   #assemblies = new Assemblies();
@@ -258,8 +258,8 @@ export class StreamLane {
     const delayMs = Math.max(0, this.#dialAtMs + DIAL_INTERVAL_MS_MIN - nowMs);
     this.#dialAtMs = nowMs + delayMs;
     const { reconnectMs } = limitsOf(this.#target);
-    const connectMs = Math.min(RECONNECT_MS_MAX, Math.max(reconnectMs, this.#connectMs * 2));
-    this.#connectMs = connectMs;
+    const connectMs = backoffMs({ baseMs: reconnectMs, maxMs: RECONNECT_MS_MAX }, this.#dials);
+    this.#dials += 1;
     const options = { target: this.#target, path: this.#path, delayMs, connectMs };
     const channel: Channel = new Channel(options, {
       ready: () => {
@@ -285,7 +285,7 @@ export class StreamLane {
   #openStream(stream: ActiveStream): void {
     stream.state = "open";
     stream.pulse.heard();
-    this.#connectMs = 0;
+    this.#dials = 0;
     this.#unconnectedSinceMs = undefined;
     stream.sink = stream.channel.open(this.#metadata);
     this.#outbox.attach(stream.sink);

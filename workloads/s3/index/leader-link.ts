@@ -3,7 +3,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { Logger } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, backoffMs } from "#api/base/index.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import type { DialTarget } from "#workloads/platform/http2/index.ts";
 import type { StreamCall } from "#workloads/platform/index.ts";
@@ -11,8 +11,7 @@ import { GrpcFailure, StreamClient } from "#workloads/platform/index.ts";
 
 /** If a member has not answered within this time, another one is tried. */
 const ATTEMPT_MS_MAX = 5000;
-const PAUSE_MS_MIN = 5;
-const PAUSE_MS_MAX = 250;
+const PAUSE = { baseMs: 5, maxMs: 250 };
 /** Links to former leaders are closed when there are more than this. */
 const LINKS_MAX = 16;
 
@@ -69,7 +68,7 @@ export class LeaderLink {
   /** Makes at least one attempt. `endsAtMs` is a time of `performance.now()`. */
   async call(call: LeaderCall, endsAtMs: number): Promise<LeaderAnswer> {
     let mayHaveRun = false;
-    for (let pauseMs = PAUSE_MS_MIN; ; pauseMs = Math.min(pauseMs * 2, PAUSE_MS_MAX)) {
+    for (let attempt = 0; ; attempt += 1) {
       const address = this.#address;
       const result = await this.#attempt(address, call, endsAtMs);
       if (!(result instanceof GrpcFailure)) return { kind: "answered", responses: result };
@@ -77,6 +76,7 @@ export class LeaderLink {
       mayHaveRun ||= !(isNotDone(code) || FINAL.has(code) || BUSY.has(code));
       const isFinal = FINAL.has(code) || this.#isClosed;
       if (!isFinal && !BUSY.has(code)) this.#leave(address, result.leader?.address);
+      const pauseMs = backoffMs(PAUSE, attempt);
       if (isFinal || performance.now() + pauseMs >= endsAtMs) {
         return { kind: "failed", failure: result, mayHaveRun };
       }

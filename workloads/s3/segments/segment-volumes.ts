@@ -3,6 +3,7 @@
 // not.
 import { setTimeout as delay } from "node:timers/promises";
 
+import { backoffMs } from "#api/base/index.ts";
 import { conditions, LABELS, REASONS } from "#api/meta/index.ts";
 import type { OstTarget, RawstorVolume, StoragePolicy } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
@@ -16,8 +17,7 @@ import { computeRoom } from "./target-room.ts";
 import { assertName } from "./writers.ts";
 
 const PAGE_ITEMS = 250;
-const POLL_MIN_MS = 50;
-const POLL_MAX_MS = 500;
+const POLL = { baseMs: 50, maxMs: 500 };
 
 /** A RawstorVolume with the metadata that the API server adds. */
 export type SegmentVolume = RawstorVolume & {
@@ -82,8 +82,8 @@ export class SegmentVolumes {
   /** Waits until the targets have the volume. Throws NO_SPACE, or UNAVAILABLE with the reason. */
   async allocated(name: string, timeoutMs: number, signal: AbortSignal): Promise<SegmentVolume> {
     const untilMs = performance.now() + timeoutMs;
-    for (let waitMs = POLL_MIN_MS; ; waitMs = Math.min(POLL_MAX_MS, waitMs * 2)) {
-      await delay(waitMs, undefined, { signal });
+    for (let polls = 0; ; polls += 1) {
+      await delay(backoffMs(POLL, polls), undefined, { signal });
       const volume = await this.get(name);
       const conditionOf = (wanted: string) =>
         volume?.status?.conditions?.find(({ type }) => type === wanted);

@@ -7,6 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
 
 import type { Logger } from "#api/base/index.ts";
+import { backoffMs } from "#api/base/index.ts";
 import type { EmitRequest, EmitResponse, RecordStepRequest } from "#api/gen/oaas-steps_pb.ts";
 import {
   EmitRequestSchema,
@@ -69,8 +70,7 @@ const CALL_MS = 30_000;
 const EMIT_MS = 2_000;
 /** Each batch of chunks wakes a data pod and a gateway, which costs more than its chunks do. */
 const EMIT_INTERVAL_MS = 15;
-const PAUSE_MS = 50;
-const PAUSE_MS_MAX = 500;
+const PAUSE = { baseMs: 50, maxMs: 500 };
 /**
  * Requests time out this long before the call's deadline, so that their error still reaches the
  * caller.
@@ -219,7 +219,7 @@ export class GridWorld implements HostWorld {
     });
     const options = { headers: handedOn(), timeoutMs: CANCEL_POLL_MS + CALL_MS, signal };
     const poll = () => this.#steps.listSteps(request, options).catch(throwAsObjectError);
-    while (!(await withRetries(poll)).cancelled) await delay(PAUSE_MS_MAX, undefined, { signal });
+    while (!(await withRetries(poll)).cancelled) await delay(PAUSE.maxMs, undefined, { signal });
   }
 
   async reportOpen(ref: ObjectRef, callId: string, open: readonly OpenStep[]): Promise<void> {
@@ -347,7 +347,7 @@ export class GridWorld implements HostWorld {
     const endMs = performance.now() + callMs;
     const aborting = signal === undefined ? {} : { signal };
     let mayHaveRun = false;
-    for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+    for (let attempt = 0; ; attempt += 1) {
       signal?.throwIfAborted();
       const timeoutMs = Math.max(1, endMs - performance.now());
       try {
@@ -368,6 +368,7 @@ export class GridWorld implements HostWorld {
           throw new GrpcFailure(GrpcCode.unknown, "OUTCOME_UNKNOWN", text, { cause });
         }
         const isRepeated = outcome === "passing" || outcome === "overloaded";
+        const pauseMs = backoffMs(PAUSE, attempt);
         if (!isRepeated || performance.now() + pauseMs > endMs) throw cause;
         mayHaveRun ||= outcome === "passing" && !isNotDone(cause.code);
         await delay(pauseMs);
@@ -403,11 +404,12 @@ export class GridWorld implements HostWorld {
 async function withRetries<T>(call: () => Promise<T>, limitMs = Infinity): Promise<T> {
   await requestHold();
   const endMs = performance.now() + Math.min(timeLeftMs() ?? CALL_MS, limitMs) - ANSWER_MS;
-  for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+  for (let attempt = 0; ; attempt += 1) {
     try {
       return await call();
     } catch (cause: unknown) {
       const isPassing = cause instanceof ObjectError && cause.retry.kind !== "never";
+      const pauseMs = backoffMs(PAUSE, attempt);
       if (!isPassing || performance.now() + pauseMs > endMs) throw cause;
       await delay(pauseMs);
     }

@@ -4,7 +4,7 @@
 // The first run that reaches the end of the method is a rehearsal: its writes are discarded, as if
 // the pod had crashed just before storing them, and the method runs again with the recorded steps.
 // So an effect outside a step happens twice in every test, and a change inside a step is lost.
-import { errorMessage } from "#api/base/index.ts";
+import { backoffMs, errorMessage } from "#api/base/index.ts";
 import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import { parseAttemptReport, REPORT_HEADER } from "#api/workload/oaas/calls/attempts.ts";
 import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
@@ -16,8 +16,7 @@ import { FunctionError } from "../../errors.ts";
 import type { Answer } from "../../serve.ts";
 import type { LogLevel } from "../api/world.ts";
 
-const FIRST_PAUSE_MS = 1_000;
-const PAUSE_MS_MAX = 300_000;
+const PAUSE = { baseMs: 1_000, maxMs: 300_000 };
 
 /** One run of a durable method. */
 export interface DurableRun {
@@ -125,7 +124,6 @@ export class MemoryDurableCall {
     if (error instanceof FunctionError && error.code !== "SYSTEM_ERROR") return undefined;
     const { method, log } = this.#host;
     const report = reportOf(error);
-    const backoffMs = Math.min(FIRST_PAUSE_MS * 2 ** this.#failures, PAUSE_MS_MAX);
     this.#failures += 1;
     // A data pod would park the workflow until a deploy, which a test never gets.
     const isFatal = report?.isFatal === true || report?.isCodeChanged === true;
@@ -134,7 +132,7 @@ export class MemoryDurableCall {
       log("error", `${method} ${why} and is a dead letter: ${errorMessage(error)}`);
       return undefined;
     }
-    const pauseMs = report?.retryDelayMs ?? backoffMs;
+    const pauseMs = report?.retryDelayMs ?? backoffMs(PAUSE, this.#failures - 1);
     log("warn", `${method} failed and is retried in ${pauseMs} ms: ${errorMessage(error)}`);
     return pauseMs;
   }
