@@ -1,5 +1,8 @@
 // Installs a former release from its own commit, fills it and puts it under write load. Then
 // upgrades to this release with the commands of the guide, rolls back, and upgrades again.
+// If the former release has the new call format, some classes take it before the operator begins to
+// defer new formats. So both formats go through the upgrade and the rollback, and the deferred
+// classes switch in the second upgrade.
 // OAAS_UPGRADE_FROM names another commit to start from.
 import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
@@ -10,7 +13,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { parseAllDocuments } from "yaml";
 
-import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { deploymentsIn, substituteImages } from "#hack/scripts/deploy/deploy.ts";
@@ -51,6 +54,10 @@ const PAUSE_MS = { traffic: 300, listing: 3_000 };
 const READERS = 8;
 /** One class of each shard type. */
 const CLASSES = { Basic: "quickstart.Counter", Raft: "kept.Agreed", Mst: "kept.Merged" } as const;
+/** The classes that are deployed before the operator defers new formats, and those after. */
+const EARLY = [CLASSES.Raft, CLASSES.Mst, "north.Account"];
+const DEFERRED = [CLASSES.Basic, "south.Account", "east.Account"];
+const DEFER = "--defer-new-formats";
 const TARGET = { name: "one", nodeName: "node-1", path: "/var/lib/rawstor/disks/disk-1" };
 const OST_OBJECT = "0190aaaa-bbbb-7ccc-8ddd-000000000001" as ObjectId;
 const BYTES = Buffer.from(Array.from({ length: 100_000 }, (_, at) => (at * 31) % 251));
@@ -58,6 +65,8 @@ const BYTES = Buffer.from(Array.from({ length: 100_000 }, (_, at) => (at * 31) %
 let cluster: Cluster;
 let folder: string;
 let former: ReleaseAt;
+/** True if the former release has the new call format, and with it the flag that defers it. */
+let canDefer: boolean;
 let world: World;
 let gateway: GatewayClient;
 let traffic: Traffic | undefined;
@@ -75,6 +84,7 @@ beforeAll(async () => {
   await loadAsVersion(images, FORMER_VERSION);
   await loadAsVersion(current, VERSION);
   former = { root, images: images.map((image) => ({ ...image, tag: FORMER_VERSION })) };
+  canDefer = existsSync(join(root, "api/workload/oaas/calls/call-format.ts"));
 }, 1_200_000);
 
 /** The images of a release share one tag: an operator derives the other images from its own. */
@@ -106,11 +116,22 @@ async function rolledOut(manifests: string): Promise<void> {
   }
 }
 
-async function installFormer(): Promise<void> {
+/** The manifests with these further flags of the operator. */
+function withFlags(manifests: string, flags: readonly string[]): string {
+  const documents = parseAllDocuments(manifests);
+  const container = ["spec", "template", "spec", "containers", 0];
+  const operator = documents.find((one) =>
+    String(one.getIn([...container, "image"])).includes("/operator-oaas:"),
+  );
+  for (const flag of flags) operator?.addIn([...container, "args"], flag);
+  return documents.map((one) => one.toString({ directives: true })).join("");
+}
+
+async function installFormer(flags: readonly string[]): Promise<void> {
   await apply(await kustomize(former.root, "crds"));
   await waitForCrds(cluster);
   const rendered = await kustomize(former.root, "config/overlays/production");
-  const manifests = substituteImages(rendered, former.images);
+  const manifests = withFlags(substituteImages(rendered, former.images), flags);
   await apply(manifests);
   await rolledOut(manifests);
 }
@@ -140,6 +161,31 @@ async function settled(images: readonly Pick<BuiltImage, "name" | "tag">[]): Pro
     return true;
   };
   await eventually("every pod replaced and every object Ready", MINUTES_8, isSettled, table);
+}
+
+/** Waits until the collections of these classes have this format of calls in `part`. */
+async function hasCallFormat(
+  classes: readonly string[],
+  format: number,
+  part: "spec" | "status" = "status",
+): Promise<void> {
+  const deployed = classes.filter((cls) => transfers !== undefined || !cls.endsWith(".Account"));
+  await eventually(`format ${format} in the ${part} of ${deployed.join()}`, MINUTES_8, async () => {
+    await delay(PAUSE_MS.listing);
+    const collections = await world.kube.list("odgmcollections");
+    const found = collections.map((one) => [one.spec?.["collection"], one[part]?.["callFormat"]]);
+    expect(found).toEqual(expect.arrayContaining(deployed.map((cls) => [cls, format])));
+    return true;
+  });
+}
+
+/** Lets the former release give the early classes the new format, and defer it for all others. */
+async function deferFromNowOn(): Promise<void> {
+  await hasCallFormat(EARLY, CALL_FORMAT);
+  await installFormer([DEFER]);
+  // This request for the first format shows that an operator with the flag leads. The data keeps
+  // its format.
+  await hasCallFormat(["north.Account"], FIRST_CALL_FORMAT, "spec");
 }
 
 /** Checks that every client makes progress, and that all failed calls succeeded on a retry. */
@@ -198,12 +244,10 @@ async function hasEverything(): Promise<void> {
 
 it("the former release is installed, filled and put under load", async () => {
   await orLogs(cluster, async () => {
-    await installFormer();
+    await installFormer([]);
     await apply(await readFile(join(ROOT, "config/overlays/local/gateway-node-port.yaml"), "utf8"));
     world = await openWorld("shop", cluster);
     gateway = new GatewayClient(world.gateway.url, undefined, 5_000);
-    const sample = await readFile(join(former.root, "config/samples/quickstart.yaml"), "utf8");
-    await world.kube.apply(substituteImages(sample, former.images));
     const common = { partitions: 2, storage: { size: "128Mi" } };
     await new Collection(world, "agreed").apply({
       ...common,
@@ -223,7 +267,11 @@ it("the former release is installed, filled and put under load", async () => {
     await addTargets(world.kube, [TARGET]);
     if (existsSync(pathInRelease(former.root, "api/workload/oaas/calls/durable.ts")))
       transfers = new PendingTransfers(world);
-    await transfers?.deploy();
+    await transfers?.deploy("north");
+    if (canDefer) await deferFromNowOn();
+    const sample = await readFile(join(former.root, "config/samples/quickstart.yaml"), "utf8");
+    await world.kube.apply(substituteImages(sample, former.images));
+    await transfers?.deploy("south", "east");
     await settled(former.images);
     await transfers?.begin();
 
@@ -258,40 +306,20 @@ async function upgrade(flags: readonly string[]): Promise<void> {
   await rm(out, { recursive: true, force: true });
   await writeRelease(ROOT, { version: VERSION, registry: REPOSITORY_HOST, out });
   const path = join(out, "install.yaml");
-  const documents = parseAllDocuments(await readFile(path, "utf8"));
-  const container = ["spec", "template", "spec", "containers", 0];
-  const operator = documents.find((one) =>
-    String(one.getIn([...container, "image"])).includes("/operator-oaas:"),
-  );
-  for (const flag of flags) operator?.addIn([...container, "args"], flag);
-  const manifests = documents.map((one) => one.toString({ directives: true })).join("");
+  const manifests = withFlags(await readFile(path, "utf8"), flags);
   await writeFile(path, manifests);
   await (await openGuide("upgrade", cluster, folder)).run("kubectl apply");
   await rolledOut(manifests);
   await settled(["odgm", "ost"].map((name) => ({ name, tag: VERSION })));
 }
 
-/** Waits until the collections of all packages report this format of calls. */
-async function hasCallFormat(format: number): Promise<void> {
-  await eventually(`format ${format} of calls`, MINUTES_8, async () => {
-    await delay(PAUSE_MS.listing);
-    const collections = await world.kube.list("odgmcollections");
-    const ofPackages = collections.filter(
-      ({ metadata }) => !["agreed", "merged"].includes(metadata.name),
-    );
-    expect(new Set(ofPackages.map(({ status }) => status?.["callFormat"]))).toEqual(
-      new Set([format]),
-    );
-    return true;
-  });
-}
-
 it("this release goes over it by the commands of the guide, and defers new formats", async () => {
   await orLogs(cluster, async () => {
-    await upgrade(["--defer-new-formats"]);
+    await upgrade([DEFER]);
     await served("upgraded");
     await transfers?.begin();
-    await hasCallFormat(1);
+    await hasCallFormat(EARLY, canDefer ? CALL_FORMAT : FIRST_CALL_FORMAT);
+    await hasCallFormat(DEFERRED, FIRST_CALL_FORMAT);
     await hasEverything();
     say(`\n${await world.kube.run("get", "oaas,rawstor", "-A")}`);
   });
@@ -299,7 +327,7 @@ it("this release goes over it by the commands of the guide, and defers new forma
 
 it("the former release comes back", async () => {
   await orLogs(cluster, async () => {
-    await installFormer();
+    await installFormer(canDefer ? [DEFER] : []);
     await settled(former.images);
     await served("rolled back");
   });
@@ -308,7 +336,8 @@ it("the former release comes back", async () => {
 it("a second upgrade takes the new formats, and the pending calls of both releases end once", async () => {
   await orLogs(cluster, async () => {
     await upgrade([]);
-    await hasCallFormat(CALL_FORMAT);
+    // The other early classes are hand-written collections, which switch only on request.
+    await hasCallFormat(["north.Account", ...DEFERRED], CALL_FORMAT);
     await served("new formats");
     await transfers?.begin();
     await transfers?.finish();

@@ -73,6 +73,8 @@ export interface BankPackage {
   readonly provider: Readonly<Record<string, string>>;
   readonly shardType: "Basic" | "Raft";
   readonly partitions: number;
+  /** Default: 3 for Raft, and 1 for Basic. */
+  readonly replicas?: number;
   readonly durableCalls?: "Hold";
 }
 
@@ -80,7 +82,7 @@ export interface BankPackage {
 export function bankPackage(bank: BankPackage): string {
   const { name, provider, shardType, partitions, durableCalls } = bank;
   const env = Object.entries(provider).map(([name, value]) => ({ name, value }));
-  const replicas = shardType === "Raft" ? 3 : 1;
+  const replicas = bank.replicas ?? (shardType === "Raft" ? 3 : 1);
   const data = { shardType, partitions, replicas, deletionPolicy: "Delete" };
   const spec = {
     durableCalls,

@@ -13,35 +13,42 @@ import type { World } from "./world.ts";
 import { hostAddress } from "./world.ts";
 
 const WAIT_MS = 180_000;
-const PACKAGES = [
-  { name: "north", shardType: "Raft", other: "south" },
-  { name: "south", shardType: "Basic", other: "north" },
-] as const;
+const PACKAGES = {
+  north: { shardType: "Raft", replicas: 3, other: "south" },
+  south: { shardType: "Basic", replicas: 1, other: "north" },
+  east: { shardType: "Raft", replicas: 1, other: "north" },
+} as const;
 
-/** Transfers between a Raft and a Basic package, each from an account of its own. */
+/** Transfers between Raft and Basic packages, each from an account of its own. */
 export class PendingTransfers {
   readonly #world: World;
   readonly #provider = new MockProvider();
+  /** The variables of the provider. The first `deploy` starts it. */
+  #variables: Readonly<Record<string, string>> | undefined;
   readonly #begun: { readonly cls: string; readonly transfer: Transfer }[] = [];
 
   constructor(world: World) {
     this.#world = world;
   }
 
-  async deploy(): Promise<void> {
-    const provider = await this.#provider.listen(0, hostAddress(this.#world));
+  /** Applies these packages. {@link begin} needs all three. */
+  async deploy(...names: readonly (keyof typeof PACKAGES)[]): Promise<void> {
+    const provider = (this.#variables ??= await this.#provider.listen(0, hostAddress(this.#world)));
     this.#provider.afterCharge = (key) => {
       if ((this.#provider.charges.get(key)?.cents ?? 0) < 0)
         throw new Error("confirmations are down");
     };
-    for (const { name, shardType } of PACKAGES) {
-      await this.#world.kube.apply(bankPackage({ name, shardType, provider, partitions: 1 }));
+    for (const name of names) {
+      const { shardType, replicas } = PACKAGES[name];
+      await this.#world.kube.apply(
+        bankPackage({ name, shardType, replicas, provider, partitions: 1 }),
+      );
     }
   }
 
-  /** Begins four more, and waits until each has failed at its last step. */
+  /** Begins two more in each package, and waits until each has failed at its last step. */
   async begin(): Promise<void> {
-    for (const { name, other } of PACKAGES) {
+    for (const [name, { other }] of Object.entries(PACKAGES)) {
       for (const by of ["invoke", "send"] as const) {
         const [cls, id] = [`${name}.Account`, this.#begun.length + 1];
         const transfer = { id, to: `${other}.Account/0/to-${id}`, cents: id, by, confirms: true };
