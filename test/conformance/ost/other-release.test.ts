@@ -1,5 +1,5 @@
-// A disk goes back to an older release, which knows neither deferred writes nor checkpoints, and
-// then returns to this one.
+// A disk goes back to an older release, and then returns to this one. 28b0dd5a knows neither
+// deferred writes nor checkpoints; the later releases know both.
 import { join } from "node:path";
 
 import { afterEach, beforeAll, describe, expect, it, jest } from "@jest/globals";
@@ -18,21 +18,21 @@ const scratch = new Scratch();
 
 afterEach(() => scratch.clear());
 
-describe.each(LATER_RELEASES)("a disk that release %s serves in between", (release) => {
+async function started() {
+  const [dataDir, disk] = [scratch.folder(), new SimulatedDisk()];
+  const options = { dataDir, args: ["--key-file", keyFile(scratch.folder())] };
+  const ost = await startOst({ ...options, disk });
+  const copy = await openCopy(ost.port, at(64));
+  await enableDeferring(copy.object, dataDir);
+  return { ...copy, ost, disk, options };
+}
+
+describe("a disk that release 28b0dd5a serves in between", () => {
   let main: string;
 
   beforeAll(async () => {
-    main = join(await sourcesAt(release), "workloads", "ost", "main.ts");
+    main = join(await sourcesAt("28b0dd5a"), "workloads", "ost", "main.ts");
   });
-
-  async function started() {
-    const [dataDir, disk] = [scratch.folder(), new SimulatedDisk()];
-    const options = { dataDir, args: ["--key-file", keyFile(scratch.folder())] };
-    const ost = await startOst({ ...options, disk });
-    const copy = await openCopy(ost.port, at(64));
-    await enableDeferring(copy.object, dataDir);
-    return { ...copy, ost, disk, options };
-  }
 
   it("keeps its incarnation after an orderly stop, and loses its checkpoints", async () => {
     const { object, target, ost, options } = await started();
@@ -66,3 +66,24 @@ describe.each(LATER_RELEASES)("a disk that release %s serves in between", (relea
     expect(await byteOf(after.object, 10)).toBe(8);
   });
 });
+
+it.each(LATER_RELEASES.slice(1))(
+  "a disk that release %s serves in between keeps its incarnation and its checkpoints",
+  async (release) => {
+    const main = join(await sourcesAt(release), "workloads", "ost", "main.ts");
+    const { object, target, ost, options } = await started();
+    await object.takeCheckpoint("before");
+    await object.write(at(10), block(7));
+    await stopOst(ost);
+    const older = await startOst({ ...options, main });
+    const between = await openCopy(older.port);
+    expect(await byteOf(between.object, 10)).toBe(7);
+    await between.object.takeCheckpoint("between");
+    await between.object.write(at(10), block(8));
+    await stopOst(older);
+    const after = await openCopy((await startOst(options)).port);
+    expect(after.target.hello.incarnation).toEqual(target.hello.incarnation);
+    expect(await byteOf(after.object, 10)).toBe(8);
+    expect([...(await after.object.checkpoints())].sort()).toEqual(["before", "between"]);
+  },
+);

@@ -20,11 +20,11 @@ export function unpack(release: Release, name: string, parent: string): string {
 }
 
 /**
- * An option for Node that sets a program's clock to five minutes after the unpacked store was
- * written. Stored calls and results expire, so with the real clock a test would depend on its date.
+ * An option for Node that sets a program's clock to `laterMs` after the unpacked store was written.
+ * Stored calls and results expire, so with the real clock a test would depend on its date.
  */
-export function clockAfter(dataDir: string): string {
-  const offsetMs = Math.round(statSync(join(dataDir, "store.mdb")).mtimeMs) + 300_000 - Date.now();
+export function clockAfter(dataDir: string, laterMs = 300_000): string {
+  const offsetMs = Math.round(statSync(join(dataDir, "store.mdb")).mtimeMs) + laterMs - Date.now();
   const source = `const now = Date.now; Date.now = () => now() + ${offsetMs};`;
   return `--import=data:text/javascript,${encodeURIComponent(source)}`;
 }

@@ -1,4 +1,5 @@
-// Released images leave a pending durable call untouched, and this release then continues it.
+// A release that lacks the format of a pending durable call leaves it untouched, and one that has
+// the format continues it. Either way, this release then continues it.
 import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
@@ -59,6 +60,27 @@ describe.each(["Basic", "Raft"] as const)("a %s partition with a durable call", 
     },
     120_000,
   );
+
+  it("is continued by 7ae96462, and then by this release", async () => {
+    const former = join(await sourcesAt("7ae96462"), "workloads", "odgm", "main.ts");
+    const program = { main: ODGM_MAIN };
+    const shop = await DurableBed.start({ shardType, ...ONE, callFormat: CALL_FORMAT }, program);
+    try {
+      await shop.call("cart", { key: "r-1", headers: ASYNC });
+      await (await shop.fn.attempt("cart", 1)).record(shop.address(), "charge", "receipt");
+      program.main = former;
+      await shop.strike(0);
+      const second = await shop.fn.attempt("cart", 2);
+      expect(await second.steps(shop.address())).toEqual({ charge: "receipt" });
+      await second.record(shop.address(), "ship", "parcel");
+      program.main = ODGM_MAIN;
+      await shop.strike(0);
+      const third = await shop.fn.attempt("cart", 3);
+      expect(await third.steps(shop.address())).toEqual({ charge: "receipt", ship: "parcel" });
+    } finally {
+      shop.close();
+    }
+  }, 120_000);
 });
 
 it.each(RELEASES)(

@@ -4,6 +4,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
 import { RELEASES } from "#test/support/releases.ts";
@@ -56,7 +57,11 @@ async function replaceEach(release: string): Promise<void> {
   }
 }
 
-describe.each(RELEASES)("members that began on %s", (commit) => {
+// A rollback needs a call format that the former release knows. 0 is the deferred one.
+describe.each([
+  ...RELEASES.map((commit) => [commit, 0] as const),
+  ["7ae96462", CALL_FORMAT] as const,
+])("members that began on %s with callFormat %d", (commit, callFormat) => {
   beforeAll(async () => {
     former = join(await sourcesAt(commit), "workloads", "odgm", "main.ts");
     main = former;
@@ -74,8 +79,7 @@ describe.each(RELEASES)("members that began on %s", (commit) => {
         return { ...member, incarnation: incarnations[member.ordinal] ?? "" };
       }),
       shardType: "Raft",
-      // A rollback needs the deferred format.
-      callFormat: 0,
+      callFormat,
       resolvedClassJson: JSON.stringify({ consistency: "Strong" }),
       partitions: [
         {
