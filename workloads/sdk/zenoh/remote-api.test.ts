@@ -29,7 +29,7 @@ afterEach(() => void jest.useRealTimers().restoreAllMocks());
 it("a router that stops reading fails a large query, and leaves no timer behind", async () => {
   jest.useFakeTimers();
   for (const level of ["log", "warn"] as const) jest.spyOn(console, level).mockReturnValue();
-  Object.defineProperty(globalThis, "WebSocket", { value: StalledSocket });
+  jest.spyOn(globalThis, "WebSocket").mockImplementation(() => new StalledSocket() as never);
   const opening = openLink("ws://127.0.0.1");
   await jest.advanceTimersByTimeAsync(1);
   const ended = (await opening).query("a", new Uint8Array(3 * 2 ** 20), 60_000).catch(String);
