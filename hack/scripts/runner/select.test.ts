@@ -147,12 +147,18 @@ describe("the forms", () => {
     expect(names([...run, ...cut, ...skips]).toSorted()).toEqual(names(suites).toSorted());
   });
 
-  it("quick has the data of former releases and one e2e, and is planned for under 20 minutes", () => {
+  it("quick has seeds of each simulation and one e2e, and is planned for under 12 minutes", () => {
     const { selected } = select("quick");
-    const compat = names(suites).filter((name) => name.startsWith("conformance/compat/"));
-    expect(names(selected)).toEqual(expect.arrayContaining([...compat, "sim-volume/quick"]));
+    const seeds = selected.filter(({ step }) => step.startsWith("sim-"));
+    expect(seeds).toHaveLength(Object.keys(SUITES).length);
     expect(names(selected.filter(({ step }) => step === "e2e"))).toEqual(["e2e/quickstart"]);
-    expect(forecast(selected, Infinity).seconds).toBeLessThan(20 * 60);
+    expect(forecast(selected, Infinity).seconds).toBeLessThan(12 * 60);
+  });
+
+  it("changed runs the quick suites, simulation and the data of former releases in any budget", () => {
+    const compat = names(suites).filter((name) => name.startsWith("conformance/compat/"));
+    const want = [...names(select("quick").selected), "simulation", ...compat];
+    expect(names(forecast(select("changed").selected, 0).run).toSorted()).toEqual(want.toSorted());
   });
 
   it("changed reaches every suite within seven runs, although each run outdates every pass", () => {
@@ -203,8 +209,8 @@ describe("the forms", () => {
 
   it("--only runs a whole step although nothing has changed", () => {
     const { selected } = select("steps", [], ["mutation", "sim-odgm"]);
-    const want = ["sim-odgm/quick", "sim-odgm", "sim-odgm/sites", "conformance/mutation/mutation"];
-    expect(names(selected)).toEqual(want);
+    const want = ["sim-odgm/quick", "sim-odgm", "sim-odgm/sites/quick", "sim-odgm/sites"];
+    expect(names(selected)).toEqual([...want, "conformance/mutation/mutation"]);
   });
 });
 

@@ -72,6 +72,7 @@ export function selectSuites(
     else if (tier === "quick" && form !== "all") want("part of every run");
     else if (tier === "random" && form !== "all") skip("only --all draws new seeds");
     else if (form === "quick") skip("not a quick suite; use --changed or --all");
+    else if (tier === "ci" && form !== "all") want("part of every run of --changed");
     else if (form === "steps" && tier === "regular") want("--only");
     else if (entry.pass !== undefined && entry.pass.inputs === evidence.inputsOf(suite)) {
       reused.push({ name, tests: entry.pass.tests });

@@ -13,8 +13,11 @@ interface Simulation {
   readonly seeds: number;
   readonly seconds: number;
   /** The number of seeds that every run includes. */
-  readonly quickSeeds?: number;
+  readonly quickSeeds: number;
 }
+
+/** The time to load a simulation and to run its seeds that once failed. */
+const START_SECONDS = 5;
 
 const SIMULATIONS: readonly Simulation[] = [
   { subject: "volume", name: "sim-volume", seeds: 2_000, seconds: 60, quickSeeds: 200 },
@@ -24,17 +27,25 @@ const SIMULATIONS: readonly Simulation[] = [
     folder: "volume/snapshots",
     seeds: 1_000,
     seconds: 30,
+    quickSeeds: 20,
   },
   { subject: "odgm", name: "sim-odgm", seeds: 2_000, seconds: 60, quickSeeds: 200 },
-  { subject: "odgm-sites", name: "sim-odgm/sites", folder: "odgm/sites", seeds: 110, seconds: 15 },
+  {
+    subject: "odgm-sites",
+    name: "sim-odgm/sites",
+    folder: "odgm/sites",
+    seeds: 110,
+    seconds: 15,
+    quickSeeds: 5,
+  },
   { subject: "calls", name: "sim-calls", seeds: 1_000, seconds: 70, quickSeeds: 200 },
-  { subject: "s3", name: "sim-s3", seeds: 500, seconds: 40 },
+  { subject: "s3", name: "sim-s3", seeds: 500, seconds: 40, quickSeeds: 10 },
   { subject: "operators", name: "sim-operators", seeds: 2_000, seconds: 60, quickSeeds: 200 },
-  { subject: "sites", name: "sim-operators/sites", seeds: 150, seconds: 15 },
-  { subject: "goals", name: "sim-operators/goals", seeds: 60, seconds: 30 },
+  { subject: "sites", name: "sim-operators/sites", seeds: 150, seconds: 15, quickSeeds: 5 },
+  { subject: "goals", name: "sim-operators/goals", seeds: 60, seconds: 30, quickSeeds: 3 },
 ];
 
-/** For each simulation: its quick seeds if it has any, its fixed seeds, and as many new ones. */
+/** For each simulation: its quick seeds, its fixed seeds, and as many new ones. */
 export function simulationSuites(firstNewSeed: number): readonly Suite[] {
   return SIMULATIONS.flatMap(({ subject, name, folder = subject, seeds, seconds, quickSeeds }) => {
     const run = (start: number, count: number, ...rest: readonly string[]): Command => ({
@@ -66,9 +77,8 @@ export function simulationSuites(firstNewSeed: number): readonly Suite[] {
       tier: "random",
       command: run(firstNewSeed, seeds),
     };
-    if (quickSeeds === undefined) return [fixed, drawn];
     const command = run(1, quickSeeds, "--regressions");
-    const quick: Suite = { ...fixed, name: `${name}/quick`, tier: "quick", command, seconds: 20 };
-    return [quick, fixed, drawn];
+    const quick: Suite = { ...fixed, name: `${name}/quick`, tier: "quick", command };
+    return [{ ...quick, seconds: START_SECONDS + (seconds * quickSeeds) / seeds }, fixed, drawn];
   });
 }

@@ -15,10 +15,11 @@ export interface Suite {
   /** The expected duration on two idle cores. It is used until the record has a real one. */
   readonly seconds: number;
   /**
-   * `quick` suites are part of every run. `regular` and `long` ones run while they are unproven;
-   * `--only` runs the regular ones in any case. `random` ones run only with `--all`.
+   * `quick` suites are part of every run, and `ci` ones of every run but the plain `npm test`.
+   * `regular` and `long` ones run while they are unproven; `--only` runs the regular ones in any
+   * case. `random` ones run only with `--all`.
    */
-  readonly tier: "quick" | "regular" | "long" | "random";
+  readonly tier: "quick" | "ci" | "regular" | "long" | "random";
   /** Files and folders. A change to them, or to anything that they use, concerns the suite. */
   readonly about: readonly string[];
   /** Files and folders whose own change concerns the suite; what they use is not followed. */

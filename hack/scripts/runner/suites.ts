@@ -13,14 +13,14 @@ import { STATIC_CHECKS } from "./static-checks.ts";
 import type { Command, Suite } from "./suite.ts";
 import { isWithin } from "./tree.ts";
 
-/** The quick part of conformance: files and folders. */
+/** The quick part of conformance. */
 export const QUICK_CONFORMANCE: readonly string[] = [
-  "test/conformance/compat",
-  ...[
-    ...["odgm/objects/data-service", "odgm/calls/durable", "odgm/backup/backup", "gateway/routed"],
-    ...["kv/suite", "ost/protocol", "mds/mds", "volume/volume", "runner/test-world"],
-  ].map((name) => `test/conformance/${name}.test.ts`),
-];
+  ...["odgm/objects/data-service", "odgm/calls/durable", "odgm/backup/backup", "gateway/routed"],
+  ...["kv/suite", "ost/protocol", "mds/mds", "volume/volume", "runner/test-world"],
+].map((name) => `test/conformance/${name}.test.ts`);
+
+/** The tests against former releases, which every run of `--changed` includes. */
+const COMPAT = ["test/conformance/compat"];
 
 const GUARDS_DATA = /^test\/\w+\/(odgm|kv|ost|volumes?|mds|csi|s3|sdk)\//;
 
@@ -71,9 +71,9 @@ export function listSuites(files: readonly string[], firstNewSeed: number): read
     .map(e2eSuiteOf);
   return [
     ...STATIC_CHECKS.map(({ step, seconds, args }) => always(step, seconds, node(...args))),
-    always("unit", 180, { kind: "jest", project: "unit" }),
+    always("unit", 120, { kind: "jest", project: "unit" }),
     ...simulationSuites(firstNewSeed),
-    always("simulation", 60, { kind: "jest", project: "simulation" }),
+    { ...always("simulation", 60, { kind: "jest", project: "simulation" }), tier: "ci" },
     ...tests.flatMap(testFile),
     docsSite(files),
     ...MUTANT_LISTS.map(mutants),
@@ -99,7 +99,8 @@ function testFile(file: string): readonly Suite[] {
   if (found === undefined) return [];
   const { step, seconds } = found;
   const project = step === "integration" ? "integration" : "conformance";
-  const tier = isWithin(file, QUICK_CONFORMANCE) ? "quick" : "regular";
+  const slower = isWithin(file, COMPAT) ? "ci" : "regular";
+  const tier = QUICK_CONFORMANCE.includes(file) ? "quick" : slower;
   const command: Command = { kind: "jest", project, file };
   const guardsData = GUARDS_DATA.test(file);
   return [{ name: nameOf(file), step, command, seconds, tier, about: [file], guardsData }];
