@@ -210,22 +210,26 @@ function declaredName(statement: ts.Statement): string {
   return named.name?.getText() ?? "";
 }
 
+/** Outside of literals, `//` and `/*` always begin a comment. Visiting each token is slower. */
 function commentsOf(file: ts.SourceFile, text: string): readonly Located[] {
-  const comments = new Map<number, Located>();
-  const addAll = (ranges: readonly ts.CommentRange[] | undefined): void => {
-    for (const { pos, end } of ranges ?? []) {
-      const line = file.getLineAndCharacterOfPosition(pos).line + 1;
-      comments.set(pos, { text: text.slice(pos, end), line });
+  const comments: Located[] = [];
+  let start = 0;
+  const searchUntil = (end: number): void => {
+    for (const { 0: comment, index } of text.slice(start, end).matchAll(/\/\/.*|\/\*[^]*?\*\//g)) {
+      const line = file.getLineAndCharacterOfPosition(start + index).line + 1;
+      comments.push({ text: comment, line });
     }
   };
   const walk = (node: ts.Node): void => {
-    if (ts.isJsxText(node) || ts.isTemplateHead(node)) return;
-    addAll(ts.getLeadingCommentRanges(text, node.getFullStart()));
-    addAll(ts.getTrailingCommentRanges(text, node.getEnd()));
-    node.getChildren(file).forEach(walk);
+    if (ts.isLiteralExpression(node) || ts.isTemplateLiteralToken(node)) {
+      searchUntil(node.getStart(file));
+      start = node.end;
+    }
+    ts.forEachChild(node, walk);
   };
   walk(file);
-  return [...comments.values()];
+  searchUntil(text.length);
+  return comments;
 }
 
 function hasModifier(node: ts.Node, kind: ts.SyntaxKind): boolean {
