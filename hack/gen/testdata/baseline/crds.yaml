@@ -1,4 +1,4 @@
-# The CRDs of release 0.1.0, without descriptions. `npm run gen -- --release` writes it.
+# The CRDs of release 0.2.0, without descriptions. `npm run gen -- --release` writes it.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -227,6 +227,29 @@ spec:
                       format: int32
                       minimum: 1
                       maximum: 9
+                    resources:
+                      type: object
+                      properties:
+                        limits:
+                          type: object
+                          additionalProperties:
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            x-kubernetes-int-or-string: true
+                            pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                            maxLength: 32
+                          maxProperties: 8
+                        requests:
+                          type: object
+                          additionalProperties:
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            x-kubernetes-int-or-string: true
+                            pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                            maxLength: 32
+                          maxProperties: 8
                     shardType:
                       type: string
                       enum:
@@ -315,6 +338,11 @@ spec:
                     maxLength: 128
                   maxItems: 64
                   x-kubernetes-list-type: set
+                durableCalls:
+                  type: string
+                  enum:
+                    - Hold
+                    - Interleave
                 enforcement:
                   type: object
                   properties:
@@ -1828,6 +1856,8 @@ spec:
                                   self.maxScale"
                                 message: minScale must not be above maxScale
                                 fieldPath: .minScale
+                          staticCredential:
+                            type: boolean
                           staticProtocol:
                             type: string
                             enum:
@@ -1844,6 +1874,9 @@ spec:
                           - rule: "!has(self.staticProtocol) || has(self.staticUrl)"
                             message: staticProtocol is for staticUrl; a deployment has a protocol of its own
                             fieldPath: .staticProtocol
+                          - rule: "!has(self.staticCredential) || has(self.staticUrl)"
+                            message: staticCredential is for staticUrl; other functions always get a credential
+                            fieldPath: .staticCredential
                       requirements:
                         type: object
                         properties:
@@ -2227,6 +2260,40 @@ spec:
                         - name
                     hasTables:
                       type: boolean
+                    indexes:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          fields:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 1024
+                            minItems: 1
+                            maxItems: 4
+                            x-kubernetes-list-type: atomic
+                          initial:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 1024
+                            maxItems: 4
+                            x-kubernetes-list-type: atomic
+                          migrations:
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 2147483647
+                          name:
+                            type: string
+                            maxLength: 63
+                        required:
+                          - fields
+                          - initial
+                          - name
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
                     keys:
                       type: array
                       items:
@@ -2941,13 +3008,73 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
+                indexes:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      fields:
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 1024
+                        minItems: 1
+                        maxItems: 4
+                        x-kubernetes-list-type: atomic
+                      initial:
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 1024
+                        maxItems: 4
+                        x-kubernetes-list-type: atomic
+                      migrations:
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 2147483647
+                      name:
+                        type: string
+                        maxLength: 63
+                    required:
+                      - fields
+                      - initial
+                      - name
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
                 methods:
                   type: array
                   items:
                     type: object
                     properties:
+                      access:
+                        type: string
+                        enum:
+                          - Public
+                          - Internal
+                          - Private
+                      attempts:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
                       durable:
                         type: boolean
+                      hold:
+                        type: boolean
+                      http:
+                        type: array
+                        items:
+                          type: string
+                          enum:
+                            - GET
+                            - HEAD
+                            - POST
+                            - PUT
+                            - PATCH
+                            - DELETE
+                        maxItems: 6
+                        x-kubernetes-list-type: set
                       name:
                         type: string
                         pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
@@ -2961,6 +3088,8 @@ spec:
                         format: int32
                         minimum: 0
                         maximum: 2147483647
+                      workflow:
+                        type: boolean
                     required:
                       - name
                   maxItems: 64
@@ -3783,6 +3912,10 @@ spec:
               properties:
                 allowHttp:
                   type: boolean
+                audienceClaim:
+                  type: string
+                  minLength: 1
+                  maxLength: 256
                 audiences:
                   type: array
                   items:
@@ -3795,6 +3928,18 @@ spec:
                 caBundle:
                   type: string
                   maxLength: 32768
+                discoveryUrl:
+                  type: string
+                  pattern: ^https?://[^\s/?#@]+(/[^\s#]*)?$
+                  maxLength: 1024
+                forwardClaims:
+                  type: array
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 256
+                  maxItems: 64
+                  x-kubernetes-list-type: set
                 namespaces:
                   type: array
                   items:
@@ -3804,6 +3949,12 @@ spec:
                   minItems: 1
                   maxItems: 256
                   x-kubernetes-list-type: set
+                proxyFromEnvironment:
+                  type: boolean
+                proxyUrl:
+                  type: string
+                  pattern: ^https?://[^\s/?#]+/?$
+                  maxLength: 1024
                 url:
                   type: string
                   pattern: ^https?://[^\s?#@]+$
@@ -3816,6 +3967,17 @@ spec:
                 - rule: self.url.startsWith('https://') || (has(self.allowHttp) && self.allowHttp)
                   message: "url must use https; for a test provider with plain http, set allowHttp: true"
                   fieldPath: .url
+                - rule: "!has(self.discoveryUrl) || self.discoveryUrl.startsWith('https://') || (has(self.allowHttp)
+                    && self.allowHttp)"
+                  message: "discoveryUrl must use https; for plain http, set allowHttp: true"
+                  fieldPath: .discoveryUrl
+                - rule: "!has(self.proxyUrl) || !self.proxyUrl.contains('@')"
+                  message: "proxyUrl must not contain a user or password; put such a URL into HTTPS_PROXY of the
+                    operator and the gateways, and set proxyFromEnvironment: true"
+                  fieldPath: .proxyUrl
+                - rule: "!has(self.proxyUrl) || !has(self.proxyFromEnvironment) || !self.proxyFromEnvironment"
+                  message: set either proxyUrl or proxyFromEnvironment
+                  fieldPath: .proxyFromEnvironment
                 - rule: "!has(self.caBundle) || self.caBundle.contains('-----BEGIN CERTIFICATE-----')"
                   message: caBundle must hold certificates as PEM text, not encoded in base64
                   fieldPath: .caBundle
@@ -3989,6 +4151,29 @@ spec:
                         type: string
                         maxLength: 4096
                       maxProperties: 32
+                    resources:
+                      type: object
+                      properties:
+                        limits:
+                          type: object
+                          additionalProperties:
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            x-kubernetes-int-or-string: true
+                            pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                            maxLength: 32
+                          maxProperties: 8
+                        requests:
+                          type: object
+                          additionalProperties:
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            x-kubernetes-int-or-string: true
+                            pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                            maxLength: 32
+                          maxProperties: 8
                 keep:
                   type: integer
                   format: int32
@@ -4319,6 +4504,11 @@ spec:
                       - owners
                   maxItems: 4096
                   x-kubernetes-list-type: atomic
+                callFormat:
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 2
                 collection:
                   type: string
                   pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
@@ -4720,6 +4910,40 @@ spec:
                         - name
                     hasTables:
                       type: boolean
+                    indexes:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          fields:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 1024
+                            minItems: 1
+                            maxItems: 4
+                            x-kubernetes-list-type: atomic
+                          initial:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 1024
+                            maxItems: 4
+                            x-kubernetes-list-type: atomic
+                          migrations:
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 2147483647
+                          name:
+                            type: string
+                            maxLength: 63
+                        required:
+                          - fields
+                          - initial
+                          - name
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
                     keys:
                       type: array
                       items:
@@ -5099,6 +5323,11 @@ spec:
                         format: int32
                         minimum: 0
                         maximum: 2592000
+                      attempts:
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 1000000
                       builtin:
                         type: string
                         enum:
@@ -5109,12 +5338,30 @@ spec:
                           - Add
                           - Remove
                           - List
+                      codeRevision:
+                        type: string
+                        maxLength: 128
                       disabled:
                         type: boolean
                       durable:
                         type: boolean
                       external:
                         type: boolean
+                      hold:
+                        type: boolean
+                      http:
+                        type: array
+                        items:
+                          type: string
+                          enum:
+                            - GET
+                            - HEAD
+                            - POST
+                            - PUT
+                            - PATCH
+                            - DELETE
+                        maxItems: 6
+                        x-kubernetes-list-type: set
                       latencyGoalMs:
                         type: integer
                         format: int32
@@ -5204,6 +5451,8 @@ spec:
                         format: int32
                         minimum: 0
                         maximum: 2147483647
+                      method:
+                        type: boolean
                       name:
                         type: string
                         pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
@@ -5239,6 +5488,8 @@ spec:
                         format: int32
                         minimum: 1
                         maximum: 3600000
+                      workflow:
+                        type: boolean
                     required:
                       - name
                     x-kubernetes-validations:
@@ -5423,6 +5674,11 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                callFormat:
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
                 classes:
                   type: array
                   items:
@@ -5500,6 +5756,34 @@ spec:
                 copies:
                   type: string
                   maxLength: 16
+                failingConnections:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      address:
+                        type: string
+                        maxLength: 320
+                      lasting:
+                        type: boolean
+                      message:
+                        type: string
+                        maxLength: 1024
+                      target:
+                        type: string
+                        enum:
+                          - DataPod
+                          - Function
+                          - Gateway
+                    required:
+                      - address
+                      - lasting
+                      - message
+                      - target
+                  maxItems: 32
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - address
                 lagEntries:
                   type: integer
                   format: int64
@@ -5583,6 +5867,11 @@ spec:
                       - reason
                   maxItems: 64
                   x-kubernetes-list-type: atomic
+                retainedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
                 selector:
                   type: string
                   maxLength: 1024
@@ -5591,6 +5880,12 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
                   maxLength: 63
+                shardType:
+                  type: string
+                  enum:
+                    - Basic
+                    - Mst
+                    - Raft
                 site:
                   type: object
                   properties:
@@ -5631,6 +5926,8 @@ spec:
                   required:
                     - identity
                     - number
+                siteConfirmed:
+                  type: boolean
                 storeCount:
                   type: integer
                   format: int32
@@ -5711,7 +6008,7 @@ spec:
         - name: Type
           type: string
           priority: 1
-          jsonPath: .spec.shardType
+          jsonPath: .status.shardType
         - name: Ids
           type: string
           priority: 1
@@ -6008,6 +6305,12 @@ spec:
                 readySites:
                   type: string
                   maxLength: 16
+                shardType:
+                  type: string
+                  enum:
+                    - Basic
+                    - Mst
+                    - Raft
                 sites:
                   type: array
                   items:
@@ -6017,6 +6320,8 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 64
+                      confirmed:
+                        type: boolean
                       environment:
                         type: string
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -6115,7 +6420,7 @@ spec:
           jsonPath: .status.readySites
         - name: Type
           type: string
-          jsonPath: .spec.shardType
+          jsonPath: .status.shardType
         - name: Copies
           type: string
           jsonPath: .status.copies
@@ -6220,6 +6525,29 @@ spec:
                         type: string
                         maxLength: 4096
                       maxProperties: 32
+                    resources:
+                      type: object
+                      properties:
+                        limits:
+                          type: object
+                          additionalProperties:
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            x-kubernetes-int-or-string: true
+                            pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                            maxLength: 32
+                          maxProperties: 8
+                        requests:
+                          type: object
+                          additionalProperties:
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            x-kubernetes-int-or-string: true
+                            pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                            maxLength: 32
+                          maxProperties: 8
                 source:
                   type: object
                   properties:
@@ -7425,6 +7753,29 @@ spec:
                             format: int32
                             minimum: 1
                             maximum: 1000
+                      dataResources:
+                        type: object
+                        properties:
+                          limits:
+                            type: object
+                            additionalProperties:
+                              anyOf:
+                                - type: integer
+                                - type: string
+                              x-kubernetes-int-or-string: true
+                              pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                              maxLength: 32
+                            maxProperties: 8
+                          requests:
+                            type: object
+                            additionalProperties:
+                              anyOf:
+                                - type: integer
+                                - type: string
+                              x-kubernetes-int-or-string: true
+                              pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                              maxLength: 32
+                            maxProperties: 8
                       deletionPolicy:
                         type: string
                         enum:
@@ -7682,6 +8033,11 @@ spec:
                 description:
                   type: string
                   maxLength: 1024
+                durableCalls:
+                  type: string
+                  enum:
+                    - Hold
+                    - Interleave
                 functions:
                   type: array
                   items:
@@ -9154,6 +9510,8 @@ spec:
                                   self.maxScale"
                                 message: minScale must not be above maxScale
                                 fieldPath: .minScale
+                          staticCredential:
+                            type: boolean
                           staticProtocol:
                             type: string
                             enum:
@@ -9170,6 +9528,9 @@ spec:
                           - rule: "!has(self.staticProtocol) || has(self.staticUrl)"
                             message: staticProtocol is for staticUrl; a deployment has a protocol of its own
                             fieldPath: .staticProtocol
+                          - rule: "!has(self.staticCredential) || has(self.staticUrl)"
+                            message: staticCredential is for staticUrl; other functions always get a credential
+                            fieldPath: .staticCredential
                       requirements:
                         type: object
                         properties:
@@ -9449,6 +9810,9 @@ spec:
                           - Running
                           - Down
                           - Deleted
+                      copies:
+                        type: string
+                        maxLength: 16
                       environments:
                         type: array
                         items:
@@ -9480,6 +9844,11 @@ spec:
                         format: int32
                         minimum: 0
                         maximum: 2147483647
+                      plannedAvailability:
+                        type: string
+                        pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                        minLength: 1
+                        maxLength: 25
                       replicas:
                         type: integer
                         format: int32
@@ -9721,6 +10090,8 @@ spec:
                   type: string
                   pattern: ^/dev/disk/by-(id|path|partuuid|uuid|partlabel)/[-A-Za-z0-9_.:+]+$
                   maxLength: 512
+                formatDevice:
+                  type: boolean
                 image:
                   type: string
                   minLength: 1
@@ -9745,6 +10116,8 @@ spec:
                   type: string
                   pattern: ^(/[A-Za-z0-9_][-A-Za-z0-9_.]*)+$
                   maxLength: 512
+                publishedProtocol:
+                  type: boolean
                 resources:
                   type: object
                   properties:
@@ -9935,10 +10308,35 @@ spec:
                       id:
                         type: string
                         maxLength: 36
+                      ranges:
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            lengthBytes:
+                              type: integer
+                              format: int64
+                              minimum: 0
+                              maximum: 9007199254740991
+                            offset:
+                              type: integer
+                              format: int64
+                              minimum: 0
+                              maximum: 9007199254740991
+                          required:
+                            - lengthBytes
+                            - offset
+                        maxItems: 16
+                        x-kubernetes-list-type: atomic
                       since:
                         type: string
                         format: date-time
                         maxLength: 64
+                      snapshots:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
                     required:
                       - blocks
                       - id
@@ -10020,6 +10418,11 @@ spec:
                       type: string
                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                       maxLength: 63
+                volumeCopies:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
               default:
                 observedGeneration: -1
       subresources:
@@ -10186,6 +10589,16 @@ spec:
                       type: string
                       enum:
                         - Aes256Xts
+                    keyGeneration:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    secretNamespace:
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
                     secretRef:
                       type: object
                       properties:
@@ -10218,6 +10631,36 @@ spec:
                       type: string
                       minLength: 3
                       maxLength: 317
+                    acknowledgedLoss:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    clients:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          id:
+                            type: string
+                            minLength: 1
+                            maxLength: 128
+                          superseded:
+                            type: boolean
+                        required:
+                          - id
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
+                    clientsRevision:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    lostWritesEpoch:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
                     secret:
                       type: string
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -10236,6 +10679,11 @@ spec:
                   type: integer
                   format: int64
                   minimum: 0
+                  maximum: 9007199254740991
+                healingBytesPerSecond:
+                  type: integer
+                  format: int64
+                  minimum: 1
                   maximum: 9007199254740991
                 lease:
                   type: object
@@ -10267,6 +10715,20 @@ spec:
                     - epoch
                     - holder
                     - node
+                passphraseChange:
+                  type: object
+                  properties:
+                    done:
+                      type: boolean
+                    id:
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                    message:
+                      type: string
+                      maxLength: 1024
+                  required:
+                    - id
                 policy:
                   type: object
                   properties:
@@ -10652,6 +11114,9 @@ spec:
         - name: Node
           type: string
           jsonPath: .spec.lease.node
+        - name: Paused
+          type: string
+          jsonPath: .metadata.annotations.rawstor\.io/paused
         - name: Deleted
           type: date
           jsonPath: .metadata.deletionTimestamp
@@ -10716,11 +11181,24 @@ spec:
                           maximum: 65535
                         readOnly:
                           type: boolean
+                        requireClientName:
+                          type: boolean
+                healingBytesPerSecond:
+                  anyOf:
+                    - type: integer
+                    - type: string
+                  x-kubernetes-int-or-string: true
+                  pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                  maxLength: 32
                 mode:
                   type: string
                   enum:
                     - Mutable
                     - Immutable
+                passphraseChange:
+                  type: string
+                  minLength: 1
+                  maxLength: 63
                 policy:
                   type: object
                   properties:
@@ -11235,6 +11713,26 @@ spec:
                   format: int32
                   minimum: 0
                   maximum: 2147483647
+                suspectRanges:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      lengthBytes:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      offset:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                    required:
+                      - lengthBytes
+                      - offset
+                  maxItems: 16
+                  x-kubernetes-list-type: atomic
                 targets:
                   type: integer
                   format: int32
@@ -11401,6 +11899,11 @@ spec:
                       - allowedOrigins
                   maxItems: 16
                   x-kubernetes-list-type: atomic
+                damagePage:
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 2147483647
                 deletionPolicy:
                   type: string
                   enum:
@@ -11479,6 +11982,52 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+                damage:
+                  type: object
+                  properties:
+                    checkedAt:
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                    items:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          cause:
+                            type: string
+                            enum:
+                              - Corrupt
+                              - Missing
+                              - Unavailable
+                          key:
+                            type: string
+                            maxLength: 1024
+                        required:
+                          - cause
+                          - key
+                      maxItems: 500
+                      x-kubernetes-list-type: atomic
+                    objects:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    page:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    pages:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                  required:
+                    - items
+                    - objects
+                    - page
+                    - pages
                 endpoint:
                   type: string
                   maxLength: 256
@@ -11893,10 +12442,19 @@ spec:
                           type: string
                           format: date-time
                           maxLength: 64
+                        from:
+                          type: string
+                          enum:
+                            - Journal
+                            - Backup
                         history:
                           type: string
                           pattern: ^([0-9a-f]{12}|unrecorded)$
                           maxLength: 12
+                        journal:
+                          type: string
+                          pattern: ^[0-9a-f]{8}$
+                          maxLength: 8
                         source:
                           type: object
                           properties:
@@ -11990,15 +12548,36 @@ spec:
                       x-kubernetes-int-or-string: true
                       pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                       maxLength: 32
+                    spread:
+                      type: string
+                      enum:
+                        - Hard
+                        - Soft
                     storageClassName:
                       type: string
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                   x-kubernetes-validations:
-                    - rule: "!has(self.restore) || has(self.restore.source) || has(self.backup)"
-                      message: restore needs restore.source, or backup
+                    - rule: "!has(self.restore) || has(self.restore.source) || has(self.backup) || (has(self.restore.from)
+                        ? self.restore.from == 'Journal' : !has(self.restore.at) &&
+                        !has(self.restore.history))"
+                      message: a restore from a backup needs restore.source, or backup
                       fieldPath: .restore
+                    - rule: "!has(self.restore) || !has(self.restore.from) || self.restore.from == 'Backup' ||
+                        !(has(self.restore.source) || has(self.restore.at) ||
+                        has(self.restore.history))"
+                      message: "source, at and history select a backup: remove them, or set from: Backup"
+                      fieldPath: .restore.from
+                    - rule: "!has(self.restore) || !has(self.restore.journal) || (has(self.restore.from) ?
+                        self.restore.from == 'Journal' : !has(self.restore.source) &&
+                        !has(self.backup))"
+                      message: "journal needs from: Journal"
+                      fieldPath: .restore.journal
+                passphraseChange:
+                  type: string
+                  minLength: 1
+                  maxLength: 63
                 policy:
                   type: object
                   properties:
@@ -12125,6 +12704,8 @@ spec:
                 tls:
                   type: object
                   properties:
+                    only:
+                      type: boolean
                     secretRef:
                       type: object
                       properties:
@@ -12214,6 +12795,11 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+                damagedObjects:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
                 endpoint:
                   type: string
                   maxLength: 256
@@ -12235,6 +12821,23 @@ spec:
                   format: int32
                   minimum: 0
                   maximum: 2147483647
+                recovered:
+                  type: object
+                  properties:
+                    finishedAt:
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                    reachedAt:
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                    warning:
+                      type: string
+                      maxLength: 1024
+                  required:
+                    - finishedAt
+                    - reachedAt
                 segments:
                   type: object
                   properties:
@@ -12316,8 +12919,12 @@ spec:
         - name: Redundant
           type: string
           jsonPath: .status.conditions[?(@.type=="Redundant")].status
+        - name: Recoverable
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Recoverable")].status
         - name: Backup
           type: string
+          priority: 1
           jsonPath: .status.conditions[?(@.type=="BackedUp")].reason
         - name: Objects
           type: integer
