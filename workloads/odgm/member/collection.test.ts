@@ -130,3 +130,19 @@ it.each([
   await host.committer.drain();
   expect(found).toEqual([false, isHeld]);
 });
+
+it("a failed replica that is named again is replaced once its group does without it", async () => {
+  const host = await hostOf();
+  const served = await reassignedAfterFailure(host);
+  served.apply(specOf(3n, 1n));
+  const standings = [host.groups.group(GROUP)?.standing];
+  const [failed] = served.ownShards;
+  (host.groups.group(GROUP) as Replica).markRemoved();
+  await setImmediate();
+  standings.push(host.groups.group(GROUP)?.standing);
+  const isReplaced = served.ownShards.map((shard) => shard !== failed);
+  served.close();
+  host.groups.close();
+  await host.committer.drain();
+  expect([standings, isReplaced]).toEqual([["failed", "joining"], [true]]);
+});

@@ -34,7 +34,7 @@ import { mstSettings } from "../shards/mst/mst-settings.ts";
 import { MstShard } from "../shards/mst/mst-shard.ts";
 import type { MstShardPart } from "../shards/mst/mst-shards.ts";
 import { MstShards } from "../shards/mst/mst-shards.ts";
-import { openRaftShard, raftSettings } from "../shards/raft/raft-settings.ts";
+import { openRaftShard, type RaftPartition, raftSettings } from "../shards/raft/raft-settings.ts";
 import type { RaftShard } from "../shards/raft/raft-shard.ts";
 import type { Shard } from "../shards/shard.ts";
 import type { SlotPlaces } from "../shards/slots.ts";
@@ -375,7 +375,7 @@ export class ServedCollection {
 
   /** The Basic shard of a partition whose group this member founds, until it is converted. */
   #convertingShardFor(partition: number): Shard | undefined {
-    const { groups, incarnation, events } = this.#host;
+    const { groups, incarnation } = this.#host;
     const isFounder = assignmentOf(this.#spec, partition)?.founders.join() === incarnation;
     // A damaged store may have lost the log of a group, whose state must not be mistaken for that
     // of a Basic shard.
@@ -388,7 +388,6 @@ export class ServedCollection {
       openGroup: () => {
         const shard = this.#raftShardFor(partition, true);
         assert(shard !== undefined, "the founder holds the group that it has just founded");
-        shard.events.setRules(classEvents(this.#spec, events).rules);
         return shard;
       },
       route: () => {
@@ -401,24 +400,28 @@ export class ServedCollection {
   /**
    * A local replica that the generation no longer names stays until its group has removed it,
    * because it may be the leader that performs the membership change. If it has failed, it stays
-   * too but is not returned, so that calls go to the other members.
+   * too but is not returned, so that calls go to the other members. A failed replica that is named
+   * again is replaced once its group does without it.
    */
   #raftShardFor(partition: number, isHere: boolean): RaftShard | undefined {
-    const { groups, incarnation, hasher, ordinal, feedBytes } = this.#host;
-    const known = this.#raftShards.get(partition);
+    const { groups, incarnation, ordinal } = this.#host;
     const self = ordinal === undefined ? incarnation : undefined;
     const settings = raftSettings(this.#spec, partition, self);
-    if (known !== undefined) {
-      known.configure(settings);
-      if (isHere) return known;
-      if (known.takesPart) return known.hasFailed ? undefined : known;
+    const known = this.#raftShards.get(partition);
+    known?.configure(settings);
+    if (known?.takesPart === false) {
       this.#raftShards.delete(partition);
       this.#shards.delete(partition);
       known.remove();
-      return undefined;
     }
     const number = this.#position * PARTITIONS_MAX + partition;
     if (!isHere && !groups.holds(number as GroupId)) return undefined;
+    const shard = this.#raftShards.get(partition) ?? this.#openRaft(partition, number, settings);
+    return isHere || !shard.hasFailed ? shard : undefined;
+  }
+
+  #openRaft(partition: number, number: number, settings: RaftPartition): RaftShard {
+    const { groups, hasher, feedBytes, events } = this.#host;
     const shard = openRaftShard(groups, {
       name: `${this.name}/${partition}`,
       partition,
@@ -429,9 +432,10 @@ export class ServedCollection {
       hasher,
       onChange: () => this.#raftChanged(partition),
     });
+    shard.events.setRules(classEvents(this.#spec, events).rules);
     this.#raftShards.set(partition, shard);
     this.#shards.set(partition, shard);
-    return isHere || !shard.hasFailed ? shard : undefined;
+    return shard;
   }
 
   #raftChanged(partition: number): void {

@@ -6,6 +6,7 @@
 //   answer   | version u8 | note u8 | taken u8 |
 //            | version u8 | wallMs f64 | confirmedMs f64 or NaN |    the answer to `clock`
 //   removed  | group varint |
+//   failed   | group varint |
 //   held     | group varint | index varint |
 //   begin    | group varint | snapshot text |
 //   chunk    | group varint | snapshot text | { key bytes, flag u8, index varint, value bytes } |
@@ -34,6 +35,7 @@ const KINDS = [
   "held",
   "clock",
   "leave",
+  "failed",
 ] as const;
 const READING_BYTES = 17;
 const KEY_BYTES_MAX = 2048;
@@ -74,6 +76,11 @@ export type HostMessage =
   /** Asks a leader whether its group has removed the sender. "Taken" means yes. */
   | { readonly kind: "removed"; readonly group: GroupId }
   /**
+   * Asks a leader whether its group works without the sender's failed replica. "Taken" means yes.
+   * Earlier releases refuse this message.
+   */
+  | { readonly kind: "failed"; readonly group: GroupId }
+  /**
    * The leader announces that every member has the log up to this index. Earlier releases refuse
    * this message.
    */
@@ -105,6 +112,7 @@ export function encodeMessage(message: HostMessage, note: PeerNote): Rope {
       writer.bytes(message.frame);
       break;
     case "removed":
+    case "failed":
       writer.varint(message.group);
       break;
     case "held":
@@ -204,6 +212,7 @@ function readBody(reader: ByteReader, kind: HostMessage["kind"]): HostMessage | 
     case "frame":
       return { kind, frame: [reader.bytes(reader.remaining)] };
     case "removed":
+    case "failed":
       return { kind, group: readGroup(reader) };
     case "held":
       return { kind, group: readGroup(reader), index: reader.varint() };

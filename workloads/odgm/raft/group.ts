@@ -263,7 +263,11 @@ export interface Group {
   /** The replica's lifecycle state. Unless it is `ready`, `standingMessage` gives the reason. */
   readonly standing: GroupStanding;
   readonly standingMessage: string;
-  /** False if this replica knows that its member does not belong to the group. */
+  /**
+   * False once the group is known to do without this replica: it has removed the unwanted member,
+   * or has a leader while the replica has failed. The user then calls `remove`, and opens a new
+   * replica if the member is wanted.
+   */
   readonly takesPart: boolean;
   /** True if this replica is the leader and has committed an entry in its term. */
   readonly isLeading: boolean;

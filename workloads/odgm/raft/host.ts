@@ -487,10 +487,11 @@ export class GroupHost implements ReplicaHost<Replica> {
       case "frame":
         done(this.receiveFrame(from, joined(message.frame)));
         return;
-      case "removed": {
+      case "removed":
+      case "failed": {
         const replica = this.replicas.get(message.group);
         if (replica === undefined) done(false);
-        else replica.leadership.answerRemovalCheck(from, done);
+        else replica.leadership.answerRemovalCheck(from, done, message.kind === "failed");
         return;
       }
       case "held":
@@ -572,14 +573,15 @@ export class GroupHost implements ReplicaHost<Replica> {
    */
   private checkRemovals(): void {
     for (const replica of this.replicas.values()) {
-      const { mayBeRemoved, isStuckWithoutLeader, wanted } = replica.leadership;
+      const { mayBeRemoved, awaitsReplacement, isStuckWithoutLeader, wanted } = replica.leadership;
       if (!mayBeRemoved && !isStuckWithoutLeader) continue;
+      const kind = awaitsReplacement ? "failed" : "removed";
       for (const member of wanted.members) {
         if (member === this.self) continue;
-        this.sendMessage(member, "control", { kind: "removed", group: replica.id }, (isRemoved) => {
+        this.sendMessage(member, "control", { kind, group: replica.id }, (isRemoved) => {
           // A desired member that is not in the configuration has not been removed; it has yet to
           // join.
-          if (isRemoved === true && mayBeRemoved) replica.markRemoved();
+          if (isRemoved === true && (mayBeRemoved || awaitsReplacement)) replica.markRemoved();
         });
       }
     }

@@ -154,6 +154,12 @@ describe("belonging", () => {
     expect(member.mayBeRemoved).toBe(false);
   });
 
+  it("goes on for a working replica that is wanted again when its removal is confirmed", () => {
+    const { leading: member } = leading();
+    member.markRemoved();
+    expect(member.takesPart).toBe(true);
+  });
+
   it("is confirmed only by a member that still leads", () => {
     const { replica, leading: leader } = leading();
     const told: boolean[] = [];

@@ -79,8 +79,10 @@ export class Leadership {
    * `roleChanged` and `configChanged`.
    */
   isConfigKnown = false;
-  /** Set by `markRemoved` when the leader confirms this member's removal; never reset. */
+  /** Set by `markRemoved` when a leader confirms that it needs no data of this replica. */
   private isRemoved = false;
+  /** Set by `setWanted` when a failed replica is wanted after it was not; never reset. */
+  private isRecalled = false;
   private transferredAtMs = 0;
   /** The commit index at the last two samples, which are a second apart; the older one first. */
   private commitSamples: readonly [LogIndex, LogIndex] = [0, 0];
@@ -91,17 +93,24 @@ export class Leadership {
     this.wanted = wanted;
   }
 
+  setWanted(wanted: WantedGroup): void {
+    const wasWanted = this.isWanted;
+    this.wanted = wanted;
+    this.isRecalled ||= !wasWanted && this.isWanted && this.hasFailed;
+    this.updateElectionDelay();
+  }
+
   get isWanted(): boolean {
     return this.wanted.members.includes(this.host.self);
   }
 
-  /** False if this replica knows that its member does not belong to the group. */
+  /** See `Group.takesPart`. */
   get takesPart(): boolean {
     if (this.isRemoved) return false;
+    if (this.isWanted) return true;
     const members = membersOf(this.replica.config);
-    if (members.length > 0) return members.includes(this.host.self);
     // The group may still need the vote of a damaged replica, or it may hold the only copy.
-    return this.isWanted || this.isDamaged;
+    return members.length > 0 ? members.includes(this.host.self) : this.isDamaged;
   }
 
   /**
@@ -113,8 +122,20 @@ export class Leadership {
     return (this.replica.leader === undefined || this.isDamaged) && this.takesPart;
   }
 
+  /**
+   * True if this replica has failed and its member is wanted again. Its removal may then never be
+   * confirmed, so it makes way for a new replica as soon as the group has a leader without it.
+   */
+  get awaitsReplacement(): boolean {
+    return this.isRecalled && this.isWanted;
+  }
+
+  private get hasFailed(): boolean {
+    return this.replica.standing === "failed";
+  }
+
   private get isDamaged(): boolean {
-    return this.replica.isSuspect || this.replica.standing === "failed";
+    return this.replica.isSuspect || this.hasFailed;
   }
 
   /**
@@ -126,13 +147,16 @@ export class Leadership {
     return replica.leader === undefined && replica.view().standing !== "ready";
   }
 
-  /** Records the leader's confirmation that this member was removed from the group. */
+  /** Records a leader's confirmation. A working replica that is wanted again ignores a late one. */
   markRemoved(): void {
-    this.isRemoved = true;
+    this.isRemoved ||= !this.isWanted || this.hasFailed;
   }
 
-  /** Answers a member that asks whether it was removed. Only the leader ever answers true. */
-  answerRemovalCheck(member: MemberId, done: (isRemoved: boolean) => void): void {
+  /**
+   * Answers a member that asks whether it may delete its replica. Only the leader ever answers
+   * true: if the member was removed, or if it has failed and so is not part of the leader's quorum.
+   */
+  answerRemovalCheck(member: MemberId, done: (mayGo: boolean) => void, hasFailed = false): void {
     const { replica } = this;
     if (!replica.isLeading) {
       // A leader never asks. If the supposed leader does, the group needs an election.
@@ -142,7 +166,7 @@ export class Leadership {
     }
     // The quorum read ensures that a deposed leader does not answer from a stale configuration.
     replica.read("quorum", (outcome) => {
-      done(outcome.kind === "ready" && !membersOf(replica.config).includes(member));
+      done(outcome.kind === "ready" && (hasFailed || !membersOf(replica.config).includes(member)));
     });
   }
 

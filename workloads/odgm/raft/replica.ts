@@ -298,8 +298,7 @@ export class Replica implements Group {
   }
 
   setWanted(wanted: WantedGroup): void {
-    this.leadership.wanted = wanted;
-    this.leadership.updateElectionDelay();
+    this.leadership.setWanted(wanted);
     this.host.scheduleReconfigure(this);
   }
 
@@ -338,7 +337,7 @@ export class Replica implements Group {
     this.host.onReplicaClosed(this);
   }
 
-  /** Records the leader's confirmation that this member was removed from the group. */
+  /** Records a leader's confirmation that the group does without this replica. */
   markRemoved(): void {
     this.leadership.markRemoved();
     this.changed();

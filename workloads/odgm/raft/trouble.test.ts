@@ -131,3 +131,43 @@ describe("a failed replica that is no longer wanted", () => {
     await grid.time.until(() => !only.takesPart, "the new group has confirmed its removal");
   });
 });
+
+describe("a failed replica that is wanted again before its removal is confirmed", () => {
+  it("keeps the only copy until a group has a leader without it", async () => {
+    const grid = new TestGrid(seededRng(26));
+    const found = (id: MemberId, members: readonly MemberId[]): Group => {
+      const wanted = { generation: 1n, members };
+      const { host } = grid.start(id);
+      return host.open({ group: GROUP, name: id, machine: new Words(), wanted, founders: [id] });
+    };
+    const only = found(A, [A]);
+    await grid.time.until(() => only.isLeading, "it leads");
+    only.stateDamaged("a value cannot be read");
+    only.setWanted({ generation: 2n, members: [B] });
+    only.setWanted({ generation: 3n, members: [B, A] });
+    await grid.time.pass(10_000);
+    expect([only.standing, only.takesPart]).toEqual(["failed", true]);
+    const leader = found(B, [B, A]);
+    await grid.time.until(() => !only.takesPart, "the leader does without it");
+    expect(leader.view().config.learners).toEqual([A]);
+    only.remove();
+    const wanted = { generation: 3n, members: [B, A] };
+    const options = { group: GROUP, name: A, machine: new Words(), wanted, founders: [A] };
+    const next = grid.members.get(A)?.host.open(options);
+    await grid.time.until(() => next?.standing === "ready", "its successor has caught up");
+    await grid.time.until(() => leader.view().config.voters.length === 2, "its successor votes");
+  });
+
+  it("is not confused with one that was always wanted, which keeps its data", async () => {
+    const grid = new TestGrid(seededRng(27));
+    const [failed] = [A, B].map((id) => {
+      const wanted = { generation: 1n, members: id === A ? [A] : [B, A] };
+      const { host } = grid.start(id);
+      return host.open({ group: GROUP, name: id, machine: new Words(), wanted, founders: [id] });
+    });
+    failed?.stateDamaged("a value cannot be read");
+    failed?.setWanted({ generation: 2n, members: [B, A] });
+    await grid.time.pass(10_000);
+    expect([failed?.standing, failed?.takesPart]).toEqual(["failed", true]);
+  });
+});

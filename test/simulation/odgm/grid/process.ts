@@ -222,11 +222,10 @@ export class Process {
     const known = this.shards.get(number);
     if (known !== undefined) {
       known.configure(settings);
-      if (isHere || known.takesPart) return;
+      if (known.takesPart) return;
       this.shards.delete(number);
       this.groups.delete(number);
       known.remove();
-      return;
     }
     if (isHere || this.host.holds(number)) this.open(planned, settings);
   }

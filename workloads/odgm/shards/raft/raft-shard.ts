@@ -288,7 +288,7 @@ export class RaftShard implements Shard {
     return { incarnation: this.options.history, index: this.group.appliedIndex };
   }
 
-  /** False once this replica knows that its group has removed it. */
+  /** See {@link Group.takesPart}. */
   get takesPart(): boolean {
     return this.group.takesPart;
   }
