@@ -18,7 +18,7 @@ export interface GroupPort {
   /** The generation that a member serves; undefined before its first. */
   served(target: MemberTarget): Promise<CollectionSpec | undefined>;
   propose(target: MemberTarget, expected: bigint, wanted: CollectionSpec): Promise<void>;
-  apply(target: MemberTarget, spec: CollectionSpec): Promise<void>;
+  apply(target: MemberTarget, spec: CollectionSpec, votersLost?: boolean): Promise<void>;
   /** Bootstraps the meta group at `target` with this generation. */
   adopt(target: MemberTarget, spec: CollectionSpec): Promise<void>;
 }

@@ -39,7 +39,7 @@ function makeGroupCall(call: GroupCall, port: GroupPort): Promise<void> {
     case "adopt":
       return port.adopt(call.target, call.spec);
     case "apply":
-      return port.apply(call.target, call.spec);
+      return port.apply(call.target, call.spec, call.votersLost);
     default:
       return assertNever(call);
   }

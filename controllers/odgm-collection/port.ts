@@ -84,7 +84,7 @@ export interface CollectionPort {
   status(target: MemberTarget): Promise<MemberStatus>;
   format(target: MemberTarget, collection: string, identity: string): Promise<void>;
   propose(target: MemberTarget, expected: bigint, wanted: CollectionSpec): Promise<void>;
-  apply(target: MemberTarget, spec: CollectionSpec): Promise<void>;
+  apply(target: MemberTarget, spec: CollectionSpec, votersLost?: boolean): Promise<void>;
   /** Gives the empty meta group at `to` the generation that `from` serves. */
   adoptGeneration(from: MemberTarget, to: MemberTarget): Promise<void>;
   /** Makes a member transfer its leaderships and accept none for `seconds`. */

@@ -88,7 +88,7 @@ async function make(
     case "propose":
       return await port.propose(call.target, call.expected, call.spec);
     case "apply":
-      return await port.apply(call.target, call.spec);
+      return await port.apply(call.target, call.spec, call.votersLost);
     case "adopt-generation":
       return await port.adoptGeneration(call.from, call.to);
     case "resign":

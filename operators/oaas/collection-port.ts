@@ -140,8 +140,8 @@ export class OperatorCollectionPort implements CollectionPort {
     await this.#pool.call(target, (member) => member.propose(request));
   }
 
-  async apply(target: MemberTarget, spec: CollectionSpec): Promise<void> {
-    await this.#pool.call(target, (member) => member.apply({ spec }));
+  async apply(target: MemberTarget, spec: CollectionSpec, votersLost = false): Promise<void> {
+    await this.#pool.call(target, (member) => member.apply({ spec, votersLost }));
   }
 
   async adoptGeneration(from: MemberTarget, to: MemberTarget): Promise<void> {

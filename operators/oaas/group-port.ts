@@ -43,8 +43,8 @@ class OperatorGroupPort implements GroupPort {
     await this.#pool.call(target, (member) => member.propose(request));
   }
 
-  async apply(target: MemberTarget, spec: CollectionSpec): Promise<void> {
-    await this.#pool.call(target, (member) => member.apply({ spec }));
+  async apply(target: MemberTarget, spec: CollectionSpec, votersLost = false): Promise<void> {
+    await this.#pool.call(target, (member) => member.apply({ spec, votersLost }));
   }
 
   async adopt(target: MemberTarget, spec: CollectionSpec): Promise<void> {

@@ -3,6 +3,15 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 
 import type { AskedTurn, SeenTarget } from "./observed.ts";
 
+/** Hands a committed generation to a member. */
+export interface ApplyCall {
+  readonly kind: "apply";
+  readonly target: SeenTarget;
+  readonly spec: CollectionSpec;
+  /** All voters of `spec` are lost, so a former voter must delete its replica of the meta group. */
+  readonly votersLost?: true;
+}
+
 /** A call that the controller makes besides server-side apply. All are idempotent. */
 export type CollectionCall =
   | {
@@ -36,7 +45,7 @@ export type CollectionCall =
       readonly from: SeenTarget;
       readonly to: SeenTarget;
     }
-  | { readonly kind: "apply"; readonly target: SeenTarget; readonly spec: CollectionSpec }
+  | ApplyCall
   | { readonly kind: "resign"; readonly target: SeenTarget; readonly seconds: number }
   | {
       /**

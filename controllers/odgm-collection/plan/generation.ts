@@ -22,7 +22,7 @@ import type { GroupSeen } from "./groups.ts";
 import { isWhole } from "./groups.ts";
 import { handoversSeen } from "./handover.ts";
 import { wentWithItsPod } from "./in-memory.ts";
-import type { MetaSeen } from "./meta.ts";
+import { DISMISSING, type MetaSeen } from "./meta.ts";
 import { knowsExactIds, planObjectIds } from "./object-ids.ts";
 import type { IdentityRecord, Observed } from "./observed.ts";
 import type { Refusal } from "./refusal.ts";
@@ -82,6 +82,10 @@ function planWanted(
   const { settled, inTrouble, meta } = input;
   // With zero nodes there is no member to call: changes are proposed after scaling up.
   if (effectiveOdgmCollection(observed.collection.spec).nodes === 0) return { calls: [] };
+  const { dismissals } = meta;
+  if (dismissals.length > 0) {
+    return { calls: dismissals, progress: { reason: REASONS.Progressing, message: DISMISSING } };
+  }
   if (meta.adopt !== undefined) {
     const message = `the meta group is being restored from member ${meta.adopt.from.ordinal}`;
     const call: CollectionCall = { kind: "adopt-generation", ...meta.adopt };

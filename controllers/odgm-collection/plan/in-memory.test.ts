@@ -2,7 +2,12 @@ import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 
 import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
-import { MemberStatusSchema, StoreState } from "#api/gen/oaas-admin_pb.ts";
+import {
+  MemberStatusSchema,
+  RaftRole,
+  RaftStatusSchema,
+  StoreState,
+} from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 
 import { wentWithItsPod } from "./in-memory.ts";
@@ -146,6 +151,25 @@ describe("a collection in memory", () => {
     expect(calls(observed({ ...lost, 2: undefined }))).toEqual(["adopt-generation"]);
     expect(calls(observed({ ...lost, 2: pod(2, { deleting: true }) }))).toEqual([]);
     expect(calls(observed({ ...lost, 2: undefined }, VOLUME))).toEqual([]);
+  });
+
+  it("dismisses a former voter of its meta group only if the voter is lost and none leads", () => {
+    const committed = first();
+    const { generation } = committed;
+    const replica = (role: RaftRole): Partial<MemberStatus> => {
+      const meta = create(RaftStatusSchema, { role });
+      return { generation, metaGeneration: generation, committed, meta };
+    };
+    const dismissed = (change: Parameters<typeof observed>[0], spec = {}): readonly number[] =>
+      plan(observed(change, spec), now).calls.flatMap((call) =>
+        call.kind === "apply" && call.votersLost === true ? [call.target.ordinal] : [],
+      );
+    const lost = { 0: undefined, 1: replica(RaftRole.FOLLOWER), 2: { generation } };
+    expect(dismissed(lost)).toEqual([1]);
+    expect(dismissed(lost, VOLUME)).toEqual([]);
+    expect(dismissed({ ...lost, 0: {} })).toEqual([]);
+    expect(dismissed({ ...lost, 2: replica(RaftRole.LEADER) })).toEqual([]);
+    expect(dismissed({ ...lost, 2: { generation: generation + 1n } })).toEqual([]);
   });
 
   it("is refused under a name with retained claims, whose record would be overwritten", () => {

@@ -3,6 +3,7 @@
 import type { CollectionSpec, MemberStatus, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 import { RaftRole, StoreState } from "#api/gen/oaas-admin_pb.ts";
 
+import type { ApplyCall } from "./calls.ts";
 import { hasReached } from "./groups.ts";
 import { wentWithItsPod } from "./in-memory.ts";
 import type { IdentityRecord, Observed, SeenTarget } from "./observed.ts";
@@ -20,6 +21,8 @@ export interface MetaSeen {
   readonly isNew: boolean;
   /** Set if no voter has a generation but members serve one. The group is restored from `from`. */
   readonly adopt: { readonly from: SeenTarget; readonly to: SeenTarget } | undefined;
+  /** The calls that must precede a restoration; see {@link planDismissals}. */
+  readonly dismissals: readonly ApplyCall[];
   /** The actual voters are those of the committed generation, and all have caught up. */
   readonly isWhole: boolean;
 }
@@ -36,6 +39,7 @@ const NOTHING: MetaSeen = {
   target: undefined,
   isNew: false,
   adopt: undefined,
+  dismissals: [],
   isWhole: false,
 };
 
@@ -44,13 +48,17 @@ export function metaSeen(observed: Observed, record: IdentityRecord | undefined)
   if (record === undefined) return NOTHING;
   const known = knownMembers(observed, record);
   const voters = known.filter(({ status }) => status.metaGeneration > 0n);
-  if (voters.length > 0) return ofVoters(voters);
   const isComplete = [...record.members].every(
     ([ordinal, member]) =>
       member.kind !== "formatted" ||
       known.some((one) => one.ordinal === ordinal) ||
       wentWithItsPod(observed, record, { ordinal, incarnation: member.incarnation }),
   );
+  if (voters.length > 0) {
+    const seen = ofVoters(voters);
+    if (!isComplete || seen.committed === undefined) return seen;
+    return { ...seen, dismissals: planDismissals(known, seen.committed) };
+  }
   const founder = known.find(({ ordinal }) => ordinal === FOUNDER)?.target;
   // A follower may report less than its log contains. Only a leader's report is complete.
   const isFollowed = known.some(
@@ -64,6 +72,34 @@ export function metaSeen(observed: Observed, record: IdentityRecord | undefined)
   if (serving.target === undefined) return NOTHING;
   return { ...NOTHING, adopt: { from: serving.target, to: founder } };
 }
+
+/**
+ * The calls that make former voters delete their replicas, if only such replicas are left and none
+ * leads. They have missed their removal, which no leader can confirm, and could disturb a restored
+ * group. The calls may be made only if the voters that are not among `known` are lost for good.
+ */
+export function planDismissals(
+  known: readonly Known[],
+  spec: CollectionSpec,
+): readonly ApplyCall[] {
+  const idOf = ({ incarnation }: MemberStatus): bigint | undefined =>
+    spec.members.find((member) => member.incarnation === incarnation)?.id;
+  const mayGoOn = known.some(
+    ({ status }) =>
+      spec.metaVoters.some((id) => id === idOf(status)) ||
+      status.generation > spec.generation ||
+      status.meta?.role === RaftRole.LEADER,
+  );
+  if (mayGoOn) return [];
+  return known.flatMap(({ status, target }): readonly ApplyCall[] =>
+    status.meta === undefined || target === undefined || idOf(status) === undefined
+      ? []
+      : [{ kind: "apply", target, spec, votersLost: true }],
+  );
+}
+
+/** The message while the calls of {@link planDismissals} are made. */
+export const DISMISSING = "all voters are lost, and former voters are leaving the meta group";
 
 function knownMembers(observed: Observed, record: IdentityRecord): readonly Known[] {
   return [...observed.members].flatMap(([ordinal, seen]): Known[] => {

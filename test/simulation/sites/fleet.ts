@@ -142,6 +142,14 @@ export class SiteFleet {
     }
   }
 
+  /** A former voter deletes its log, because the hub has found all voters to be lost. */
+  abandon(disk: Disk): void {
+    if (this.groups.get("meta")?.isAlive === true) {
+      this.#violate("one-meta-group: a former voter was told that a live group is lost");
+    }
+    if (this.hasMissedRemoval(disk)) disk.store.committed = undefined;
+  }
+
   /** Every Raft group makes one step, and the voters that run learn what is committed. */
   tick(): void {
     const meta = this.groups.get("meta");
@@ -192,7 +200,6 @@ export class SiteFleet {
     const mayAdopt =
       !incarnationsOf(committed, committed.metaVoters).some(isLeft) &&
       others.every(({ store }) => !meta.holds(store.format?.incarnation ?? "")) &&
-      others.every((disk) => !this.hasMissedRemoval(disk)) &&
       others.every(({ store }) => store.served?.generation === committed.generation);
     const arePartitionsLeft = committed.partitions.every(({ partition, members }) => {
       const stores = incarnationsOf(committed, members);

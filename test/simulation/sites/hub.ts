@@ -148,5 +148,6 @@ export class SimHub {
     const disk = this.#process.member(call.target);
     if (call.kind === "propose") fleet.propose(disk, call.expected, call.spec);
     else fleet[call.kind](disk, call.spec);
+    if (call.kind === "apply" && call.votersLost === true) fleet.abandon(disk);
   }
 }

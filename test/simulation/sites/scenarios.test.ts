@@ -669,6 +669,23 @@ describe("a voter that was removed while it was away", () => {
     settled(world);
   });
 
+  it("gives way to a restored meta group once the present voter's site is given up", () => {
+    const world = running("a b c", { shardType: "Mst", replicas: 2 });
+    const { fleet } = world;
+    const former = fleet.claim("b", 256);
+    const oldLog = former.store.committed;
+    world.setState("c", "Draining");
+    settled(world);
+    former.store.committed = oldLog;
+    fleet.cut.add("a");
+    fleet.claim("a", 0).isRunning = false;
+    world.rounds(5);
+    expect(fleet.hasMissedRemoval(former)).toBe(true);
+    world.giveUp("a");
+    fleet.trusted.delete("a");
+    expect(placement(settled(world))).toEqual(["b b"]);
+  });
+
   it("does not mislead a new hub while another member serves a newer generation", () => {
     const world = withoutB();
     world.fleet.claim("a", 0).isRunning = false;

@@ -255,14 +255,14 @@ export class Member {
 
   /** See {@link MetaLog.propose}. Throws NOT_META_VOTER. */
   async propose(expected: bigint, wanted: CollectionSpec): Promise<ProposeOutcome> {
-    const meta = this.#requireMeta();
+    const meta = this.requireMeta();
     this.#requireOwn(wanted);
     return await meta.propose(expected, wanted);
   }
 
   /** See {@link MetaLog.adopt}. Throws NOT_META_VOTER. */
   async adoptGeneration(spec: CollectionSpec): Promise<ProposeOutcome> {
-    const meta = this.#requireMeta();
+    const meta = this.requireMeta();
     this.#requireOwn(spec);
     return await meta.adopt(spec);
   }
@@ -421,6 +421,7 @@ export class Member {
     await this.#changes.drained();
     for (const collection of this.#collections.values()) collection.close();
     await this.#grid?.classes.close();
+    await this.#open?.meta?.close();
     this.#open?.host.groups.close();
     await this.#open?.host.committer.close();
     this.#open?.guard.close();
@@ -589,7 +590,8 @@ export class Member {
     throw refuse(view.kind === "empty" ? "STORE_EMPTY" : "STORE_REFUSED", message);
   }
 
-  #requireMeta(): MetaGroup {
+  /** Throws NOT_META_VOTER if the member runs without an operator. */
+  requireMeta(): MetaGroup {
     const { meta } = this.#requireStore();
     if (meta !== undefined) return meta;
     throw refuse("NOT_META_VOTER", `ordinal ${this.owner.ordinal} has no vote`);

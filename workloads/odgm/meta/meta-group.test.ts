@@ -8,10 +8,12 @@ import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSiteSchema, CollectionSpecSchema, RaftRole } from "#api/gen/oaas-admin_pb.ts";
 import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
-import type { MemberId } from "#workloads/core/grid/raft/index.ts";
+import type { Effects, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { systemKey } from "#workloads/core/grid/store/index.ts";
 
 import { META_GROUP } from "../raft/group.ts";
+import { logRange } from "../raft/keys.ts";
+import type { Replica } from "../raft/replica.ts";
 import { TestGrid } from "../raft/testing/grid.ts";
 import { MetaGroup } from "./meta-group.ts";
 import type { ProposeOutcome } from "./meta-log.ts";
@@ -257,6 +259,20 @@ describe("a group of three voters", () => {
     expect(host.holds(META_GROUP)).toBe(false);
   });
 
+  it("replaces a failed voter that is named again before its removal is confirmed", async () => {
+    const village = await three();
+    const replica = village.grid.members.get(C)?.host.group(META_GROUP) as Replica;
+    const none = { proposals: [], apply: [], reads: [], traces: [] };
+    replica.runEffects({ ...none, halted: "level" } as Partial<Effects> as Effects);
+    village.grid.isolate(C, true);
+    await village.bring(A, 2n, spec([A, B, C], [A]));
+    await village.reached(3n);
+    await village.bring(A, 3n, spec([A, B, C], [A, B, C]));
+    expect(replica.standing).toBe("failed");
+    village.grid.isolate(C, false);
+    await village.grid.time.until(() => village.of(C).generation === 4n, "it has a new replica");
+  });
+
   it("deletes the replica of a voter that was cut off during its removal", async () => {
     const village = await three();
     const host = village.grid.members.get(C)?.host;
@@ -269,8 +285,18 @@ describe("a group of three voters", () => {
     expect(host.holds(META_GROUP)).toBe(true);
     village.grid.isolate(C, false);
     await village.grid.time.until(() => village.of(C).status === undefined, "it knows it is out");
-    await village.ends(village.of(C).serve(committed));
     expect(host.holds(META_GROUP)).toBe(false);
+  });
+
+  it("keeps a removed voter's log until it serves the generation that has removed it", async () => {
+    const village = await three();
+    await village.propose(A, 2n, spec([A, B, C], [A]));
+    await village.reached(3n);
+    await village.grid.time.pass(10_000);
+    const { committed } = village.of(C);
+    assert(committed?.generation === 3n, "it still has the generation");
+    await village.ends(village.of(C).serve(committed));
+    expect(village.of(C).status).toBeUndefined();
   });
 
   it("removes voters that are no longer named, and serves on without them", async () => {
@@ -284,6 +310,90 @@ describe("a group of three voters", () => {
     village.kill(C);
     await village.bring(A, 3n, spec([A, B, C], [A], "alone"));
     expect(village.of(A).status).toMatchObject({ role: RaftRole.LEADER, voters: [A] });
+  });
+});
+
+describe("a former voter that has missed its removal", () => {
+  /** B serves generation 3, whose only voter A is lost. B's log names three voters. */
+  async function stranded(): Promise<Village> {
+    const village = await three();
+    await village.grid.time.pass(1_000);
+    village.grid.isolate(B, true);
+    await village.bring(A, 2n, spec([A, B, C], [A]));
+    await village.reached(3n);
+    village.kill(A);
+    village.grid.isolate(B, false);
+    await village.grid.time.pass(10_000);
+    return village;
+  }
+  const served = { ...spec([A, B, C], [A]), generation: 3n };
+  const damages: Readonly<Record<string, (village: Village) => Promise<unknown>>> = {
+    nothing: () => Promise.resolve(),
+    "its state": ({ grid }) => {
+      grid.members.get(B)?.host.group(META_GROUP)?.stateDamaged("a value cannot be read");
+      return Promise.resolve();
+    },
+    "the tail of its log": async (village) => {
+      const disk = village.grid.members.get(B)?.disk;
+      const last = [...(disk?.scan(logRange(META_GROUP, 0)) ?? [])].at(-1);
+      assert(last !== undefined, "its log has entries");
+      village.kill(B);
+      disk?.apply([{ key: last.key, value: new Uint8Array(0), index: 0 }]);
+      await village.start(B, 1, served);
+      expect(village.grid.members.get(B)?.host.group(META_GROUP)?.standing).toBe("rebuilding");
+    },
+  };
+
+  it.each(Object.keys(damages))("makes way for an adoption, with damage to %s", async (part) => {
+    const village = await stranded();
+    await damages[part]?.(village);
+    const former = village.of(B);
+    expect([former.generation, former.status?.leader]).toEqual([3n, ""]);
+    await village.ends(former.abandon(3n));
+    expect(former).toMatchObject({ generation: 0n, status: undefined });
+    expect(village.grid.members.get(B)?.host.holds(META_GROUP)).toBe(false);
+    await village.start(D, 0);
+    expect((await village.ends(village.of(D).adopt(served))).kind).toBe("committed");
+    await village.bring(D, 3n, spec([D, B, C], [D, B, C]));
+    await village.reached(4n);
+    await village.bring(D, 4n, spec([D, B, C], [D, B, C], "next"));
+  });
+
+  it("reports its replica until the deletion is durable", async () => {
+    const village = await stranded();
+    const leaving = village.of(B).abandon(3n);
+    await Promise.resolve();
+    expect(village.grid.members.get(B)?.host.group(META_GROUP)).toBeUndefined();
+    expect(village.of(B).status).toBeDefined();
+    await village.ends(leaving);
+  });
+
+  it("stays if the lost voters are those of an older generation", async () => {
+    const village = await stranded();
+    await village.ends(village.of(B).abandon(2n));
+    expect(village.of(B).status).toBeDefined();
+  });
+
+  it("is not confused with a named voter, or with one whose group still has a leader", async () => {
+    const village = await three();
+    await village.grid.time.pass(1_000);
+    await village.of(C).serve(served);
+    await village.ends(village.of(C).abandon(3n));
+    village.grid.isolate(B, true);
+    await village.grid.time.pass(10_000);
+    await village.ends(village.of(B).abandon(2n));
+    expect([B, C].map((id) => village.of(id).status?.voters.length)).toEqual([3, 3]);
+  });
+
+  it("is not confused with the founder of the restored group, which is not named either", async () => {
+    const village = new Village();
+    await village.start(D, 0, served);
+    await village.ends(village.of(D).adopt(served));
+    village.kill(D);
+    const founder = await village.start(D, 0, served);
+    expect(founder.status?.leader).toBe("");
+    await village.ends(founder.abandon(3n));
+    expect(founder.status?.voters).toEqual([D]);
   });
 });
 
@@ -306,20 +416,6 @@ describe("a collection whose site 0 is gone", () => {
     const served = { ...ofSite("record of site 0"), generation: 7n };
     expect(await village.ends(group.adopt(served))).toEqual({ kind: "committed", generation: 7n });
     await village.bring(B, 7n, { ...served, options: { note: "next" } });
-  });
-
-  it("is adopted by a damaged former voter whose removal no leader can confirm", async () => {
-    const village = await three();
-    village.grid.isolate(B, true);
-    village.grid.members.get(B)?.host.group(META_GROUP)?.stateDamaged("a value cannot be read");
-    await village.bring(A, 2n, spec([A, B, C], [A]));
-    await village.reached(3n);
-    village.kill(A);
-    village.grid.isolate(B, false);
-    expect(village.of(B).status).toBeUndefined();
-    const served = { ...ofSite("record of site 0"), generation: 3n };
-    const outcome = await village.ends(village.of(B).adopt(served));
-    expect(outcome).toEqual({ kind: "committed", generation: 3n });
   });
 
   it.each([

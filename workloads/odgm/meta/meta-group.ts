@@ -1,4 +1,18 @@
-import { assert } from "#api/base/index.ts";
+// Keeps the generations of a collection, which say which member holds which partition.
+//
+// Members must never serve two different layouts under one number, or two of them would own the
+// same objects. Keeping the layout in the operator or in a Kubernetes object is not enough: a
+// restored or recreated object can go back to an older layout while the disks hold data by the
+// newer one. So the data pods store the generations themselves, in a Raft group that accepts only
+// the successor of its newest one.
+//
+// If all voters are lost, `adopt` founds a new group from the generation that members serve. That
+// group has the same id, so no replica of the old one may be left: it could win an election, or mix
+// its log with the new one. A member therefore reports its replica until it is durably deleted, and
+// the operator adopts only when no member reports one. A former voter cannot tell lost voters from
+// absent ones that still need its vote. So it deletes its replica only when its group has removed
+// it, or when the operator says that the voters are lost (`abandon`).
+import { assert, errorMessage } from "#api/base/index.ts";
 import type { CollectionSpec, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 import type { MetaCommand } from "#workloads/core/grid/meta/index.ts";
 import {
@@ -53,6 +67,7 @@ export class MetaGroup implements MetaLog {
   readonly #machine: MetaMachine;
   readonly #waiting = new Set<() => void>();
   #group: Group | undefined;
+  /** Set by `serve`, and reset by `close`. The member leaves and joins only while it is set. */
   #served: CollectionSpec | undefined;
   /** Proposals run one at a time, so that each is checked against the result of the last. */
   readonly #proposals = new SerialQueue();
@@ -73,32 +88,35 @@ export class MetaGroup implements MetaLog {
   }
 
   get generation(): bigint {
-    return this.#isOut ? 0n : this.#machine.generation;
+    return this.committed?.generation ?? 0n;
   }
 
+  /** A stranded replica's log may end before the generation that shows why it is stranded. */
   get committed(): CollectionSpec | undefined {
-    return this.#isOut ? undefined : this.#machine.committed;
+    return this.#isStranded ? this.#newest() : this.#machine.committed;
   }
 
   get status(): RaftStatus | undefined {
-    const group = this.#group;
-    return group === undefined || this.#isOut ? undefined : raftStatusOf(group.view());
+    return this.#group && raftStatusOf(this.#group.view());
   }
 
   /** Notes that this member now serves `spec`, and joins the group if that names it as a voter. */
   serve(spec: CollectionSpec): Promise<void> {
-    return this.#moves.run(async () => {
-      const isVoter = votersOf(spec).includes(this.#options.host.self);
-      // The group that names this member again may be a new one, which `adopt` has founded.
-      if (isVoter) await this.#leaveIfOut();
+    return this.#moves.run(() => {
       this.#served = spec;
       this.#updateWanted();
-      if (this.#group === undefined && isVoter) {
-        await this.#mark(false);
-        this.#open(false);
-      }
-      // An unwanted, damaged replica stays until its removal, because the group may need its vote.
-      if (this.#group?.takesPart !== true) await this.#leaveIfOut();
+      return this.#leaveOrJoin();
+    });
+  }
+
+  /**
+   * Deletes the replica of a former voter, because the operator has found that all voters of the
+   * served `generation` are lost. Does nothing if the group has a leader or a newer generation, so
+   * a late or repeated call does not harm the group that `adopt` has founded.
+   */
+  abandon(generation: bigint): Promise<void> {
+    return this.#moves.run(async () => {
+      if (this.#isStranded && this.generation === generation) await this.#leave();
     });
   }
 
@@ -129,7 +147,6 @@ export class MetaGroup implements MetaLog {
   adopt(spec: CollectionSpec): Promise<ProposeOutcome> {
     return this.#proposals.run(async () => {
       await this.#moves.run(async () => {
-        await this.#leaveIfOut();
         if (this.#group !== undefined) return;
         this.#requireFounder(spec, true);
         await eraseGroup(this.#options.host, META_GROUP);
@@ -149,9 +166,10 @@ export class MetaGroup implements MetaLog {
     });
   }
 
-  close(): void {
-    this.#group?.close();
-    this.#group = undefined;
+  /** Stops leaving and joining, and waits for a step in progress. The host closes the replica. */
+  close(): Promise<void> {
+    this.#served = undefined;
+    return this.#moves.drained();
   }
 
   get #markKey(): Uint8Array {
@@ -211,6 +229,14 @@ export class MetaGroup implements MetaLog {
 
   #changed(): void {
     this.#updateWanted();
+    if (this.#group?.takesPart === false) {
+      const { log } = this.#options.host.world;
+      this.#moves
+        .run(() => this.#leaveOrJoin())
+        .catch((cause: unknown) => {
+          log.error("cannot leave the meta group", { error: errorMessage(cause) });
+        });
+    }
     this.#wake();
     this.#options.onChange();
   }
@@ -232,28 +258,35 @@ export class MetaGroup implements MetaLog {
     return served.generation > committed.generation ? served : committed;
   }
 
-  /**
-   * Whether neither the newest generation nor the replica's configuration names this member. Its
-   * state may then be stale, so it reports none and does not stand in the way of an adoption.
-   */
-  get #isOut(): boolean {
+  /** Whether the replica is not wanted as a voter, has no leader, and cannot elect itself. */
+  get #isStranded(): boolean {
     const { self } = this.#options.host;
     const newest = this.#newest();
-    if (newest === undefined || votersOf(newest).includes(self)) return false;
-    if (this.#group?.takesPart !== true) return true;
-    const { config } = this.#group.view();
-    return ![...config.voters, ...config.outgoing, ...config.learners].includes(self);
+    if (this.#group === undefined || newest === undefined) return false;
+    const { leader, config } = this.#group.view();
+    const isOnlyVoter = [...config.voters, ...config.outgoing].join() === self;
+    return leader === undefined && !isOnlyVoter && !votersOf(newest).includes(self);
   }
 
-  /** Deletes a replica that its group has removed, so that its log never meets another group. */
-  async #leaveIfOut(): Promise<void> {
+  /**
+   * Deletes a replica that its group does without, and opens one if this member is a voter. A log
+   * that is ahead of the served generation stays, because the member would rejoin by the older one.
+   */
+  async #leaveOrJoin(): Promise<void> {
+    const served = this.#served;
+    if (served === undefined || served.generation < this.#machine.generation) return;
+    if (this.#group?.takesPart === false) await this.#leave();
+    if (this.#group !== undefined || !votersOf(served).includes(this.#options.host.self)) return;
+    await this.#mark(false);
+    this.#open(false);
+  }
+
+  async #leave(): Promise<void> {
     const { host, store } = this.#options;
-    const group = this.#group;
-    if (group === undefined || this.#served === undefined || !this.#isOut) return;
-    this.#group = undefined;
-    group.remove();
+    this.#group?.remove();
     await new Promise<void>((resolve) => host.world.committer.whenDurable(resolve));
     await store.commit([{ key: this.#markKey, value: undefined, index: 0 }]);
+    this.#group = undefined;
     this.#options.onChange();
   }
 

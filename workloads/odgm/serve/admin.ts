@@ -69,9 +69,11 @@ export function addAdmin(services: GrpcServices, member: Member, program: Progra
       const outcome = await member.adoptGeneration(spec);
       return create(AdoptResponseSchema, { generation: committed(outcome) });
     },
-    apply: async ({ spec }) => {
+    apply: async ({ spec, votersLost }) => {
       if (spec === undefined) throw refuse("INVALID_REQUEST", "spec is not set");
-      return create(ApplyResponseSchema, { generation: await member.apply(spec) });
+      const generation = await member.apply(spec);
+      if (votersLost) await member.requireMeta().abandon(spec.generation);
+      return create(ApplyResponseSchema, { generation });
     },
     getServed: () => {
       const spec = member.served;

@@ -8,6 +8,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import {
   CollectionSpecSchema,
   MemberStatusSchema,
+  RaftStatusSchema,
   ShardState,
   StoreState,
 } from "#api/gen/oaas-admin_pb.ts";
@@ -124,6 +125,15 @@ describe("the rendered children", () => {
     const text = stringify(children, { lineWidth: 100, aliasDuplicateObjects: false });
     expectGolden(text, join(import.meta.dirname, "../../testdata", `${name}.golden.yaml`));
   });
+});
+
+it("a grid whose voter is lost dismisses a former voter with the whole generation", () => {
+  const served = after([classOf("A")]) ?? create(CollectionSpecSchema);
+  const committed = { ...served, metaVoters: [99n] };
+  const grid = gridOf([classOf("A")], committed);
+  const seen = grid.members.get(0);
+  if (seen?.kind === "known") seen.status.meta = create(RaftStatusSchema);
+  expect(planShared(grid, now).calls).toMatchObject([{ spec: committed, votersLost: true }]);
 });
 
 describe("the generation of a grid", () => {

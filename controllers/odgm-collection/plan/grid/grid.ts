@@ -188,7 +188,7 @@ function planGridGeneration(
   const proposal = ofMembers.calls.find((call) => call.kind === "propose");
   const base = proposal?.spec ?? committed;
   const { nodes } = effectiveOdgmCollection(observed.collection.spec);
-  if (base === undefined || nodes === 0) return ofMembers;
+  if (base === undefined || nodes === 0 || meta.dismissals.length > 0) return ofMembers;
   const generation = committed?.generation ?? 0n;
   const wanted: CollectionSpec = {
     ...base,

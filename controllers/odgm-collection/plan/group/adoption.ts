@@ -4,6 +4,7 @@
 import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
+import type { ApplyCall } from "../calls.ts";
 import { memberWord } from "../groups.ts";
 import type { Known } from "../meta.ts";
 import type { SeenTarget } from "../observed.ts";
@@ -17,13 +18,14 @@ export type Adoption = { readonly target: SeenTarget } | { readonly obstacle: st
 
 /**
  * Plans the recovery of a lost meta group. `served` is the newest generation that a member serves
- * while no voter reports one.
+ * while no voter reports one. `dismissals` are the calls to former voters, which must come first.
  */
 export function planAdoption(
   observed: ObservedGroup,
   { known }: History,
   sites: readonly NumberedSite[],
   served: CollectionSpec,
+  dismissals: readonly ApplyCall[],
 ): Adoption {
   const siteOf = (ordinal: number): NumberedSite | undefined =>
     sites.find(({ number }) => number === siteNumberOf(ordinal));
@@ -40,8 +42,9 @@ export function planAdoption(
   // A voter that still has its store may already be the leader, with a report that is delayed.
   const named = remaining.filter(({ id }) => served.metaVoters.includes(id));
   const voter = known.find(
-    ({ status }) =>
-      status.meta !== undefined || named.some((one) => one.incarnation === status.incarnation),
+    ({ status, target }) =>
+      (status.meta !== undefined && !dismissals.some((call) => call.target === target)) ||
+      named.some((one) => one.incarnation === status.incarnation),
   );
   if (voter !== undefined) return { obstacle: `voter ${voter.ordinal} reports no generation yet` };
   for (const site of sites.filter(({ spec }) => spec.state === "Lost")) {

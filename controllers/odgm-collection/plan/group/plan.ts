@@ -8,8 +8,10 @@ import { firstOrdinalOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import type { FieldRefusal, Problem } from "#controllers/objects/index.ts";
 import { invalid, refusalOf } from "#controllers/objects/index.ts";
 
+import type { ApplyCall } from "../calls.ts";
 import type { GroupSeen } from "../groups.ts";
 import { groupsSeen } from "../groups.ts";
+import { DISMISSING, planDismissals } from "../meta.ts";
 import type { SeenTarget } from "../observed.ts";
 import { planAdoption } from "./adoption.ts";
 import { confirmationObstacle } from "./confirmation.ts";
@@ -30,9 +32,12 @@ import type { RosterInput } from "./roster.ts";
 import { membersOf, planRoster, publishedStores } from "./roster.ts";
 
 /** A call to a member. All calls are idempotent. */
-export type GroupCall = { readonly target: SeenTarget; readonly spec: CollectionSpec } & (
-  { readonly kind: "propose"; readonly expected: bigint } | { readonly kind: "adopt" | "apply" }
-);
+export type GroupCall =
+  | ApplyCall
+  | ({ readonly target: SeenTarget; readonly spec: CollectionSpec } & (
+      | { readonly kind: "propose"; readonly expected: bigint }
+      | { readonly kind: "adopt" }
+    ));
 
 /** A reason and a message for a condition. */
 export interface Told {
@@ -156,20 +161,24 @@ function waiting(reason: string, message: string): Step {
 function planStep(picture: Picture): Step {
   const { observed, history, current, sites } = picture;
   if (current === undefined) return planFirst(picture);
-  if (history.committed === undefined) {
+  const dismissals = planDismissals(history.known, current);
+  if (history.committed === undefined || dismissals.length > 0) {
     // An irreplaceable site is expected to return, and would bring its own meta group.
     const [awaited] = picture.irreplaceable;
     if (awaited !== undefined) {
       const message = `the generation cannot change until ${awaited.spec.environment} returns`;
       return waiting(REASONS.Lost, message);
     }
-    const adoption = planAdoption(observed, history, sites, current);
+    const adoption = planAdoption(observed, history, sites, current, dismissals);
     if ("obstacle" in adoption) {
       return waiting(REASONS.WaitingForData, `the generation cannot change: ${adoption.obstacle}`);
     }
     if (areVotersExpected(sites, current)) {
       const message = "the generation cannot change until a voter returns or its loss is accepted";
       return waiting(REASONS.WaitingForData, message);
+    }
+    if (dismissals.length > 0) {
+      return { calls: dismissals, progress: { reason: REASONS.Progressing, message: DISMISSING } };
     }
     const { target } = adoption;
     const message = `the meta group is being restored at member ${target.ordinal}`;

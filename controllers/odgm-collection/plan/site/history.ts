@@ -79,7 +79,7 @@ export function siteMetaSeen(observed: Observed, record: IdentityRecord | undefi
   });
   const meta = metaSeen({ ...observed, members: new Map(members) }, record);
   const target = meta.committed === undefined ? undefined : meta.target;
-  return { ...meta, target, isNew: false, adopt: undefined };
+  return { ...meta, target, isNew: false, adopt: undefined, dismissals: [] };
 }
 
 /** The reports of the site's own members that have a usable store. */

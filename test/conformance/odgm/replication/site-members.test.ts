@@ -205,3 +205,34 @@ it(
   },
   TEST_MS,
 );
+
+it(
+  "a former voter adopts its generation after it is told that the voters are lost",
+  async () => {
+    const authority = await makeAuthority("test");
+    const start = (number: number): Promise<Site> => Site.start(number, authority);
+    const all = await Promise.all([start(1), start(2), start(3)]);
+    const [voter, former, third] = all;
+    const specWith = (number: bigint, voters: readonly Site[]): CollectionSpec => {
+      const metaVoters = voters.map(({ id }) => id);
+      return specOver(all, [former], { generation: number, founder: voter.record, metaVoters });
+    };
+    const meta = async () => (await former.admin.getStatus({}, options)).meta;
+    try {
+      const wanted = specWith(1n, all);
+      await voter.admin.propose({ expectedGeneration: 0n, wanted }, options);
+      for (const { admin } of all) await admin.apply({ spec: wanted }, options);
+      await until("three voters", async () => (await meta())?.voters.length === 3);
+      for (const site of [voter, third]) site.odgm.kill("SIGKILL");
+      const spec = specWith(2n, [voter]);
+      await former.admin.apply({ spec }, options);
+      await until("the loss of the leader", async () => (await meta())?.leader === "");
+      await former.admin.apply({ spec, votersLost: true }, options);
+      expect(await meta()).toBeUndefined();
+      expect((await former.admin.adopt({ spec }, options)).generation).toBe(2n);
+    } finally {
+      await Promise.all(all.map((site) => site.close()));
+    }
+  },
+  TEST_MS,
+);
