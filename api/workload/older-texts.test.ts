@@ -84,10 +84,13 @@ function overLink({ status, code, message, details }: GrpcFailure, isOlder: bool
 const overGrpc = (failure: GrpcFailure, isOlder: boolean) => failureOf(endOf(failure, isOlder));
 const fromFunction = (failure: GrpcFailure, isOlder: boolean) =>
   functionFailure(endOf(failure, isOlder));
+const fromGateway = (failure: GrpcFailure, isOlder: boolean) =>
+  functionFailure(endOf(failure, isOlder), true);
 
 describe.each([
   { hop: "gRPC", pass: overGrpc, failures: FAILURES },
   { hop: "the link", pass: overLink, failures: FAILURES },
+  { hop: "a gateway", pass: fromGateway, failures: FAILURES },
   { hop: "a function's end", pass: fromFunction, failures: FAILURES.slice(0, 4) },
 ])("through $hop", ({ pass, failures }) => {
   it.each(failures)("details survive a rewording of: %s", (_, { status, code, details }) => {

@@ -1,9 +1,12 @@
 import { expect, it } from "@jest/globals";
 
+import { functionFailure } from "#workloads/platform/functions/failure.ts";
 import type { FunctionCall, FunctionDone } from "#workloads/platform/functions/index.ts";
+import { sentFor } from "#workloads/platform/grpc/failure.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
+import { noTurnInTime } from "../invoke/turns/refusals.ts";
 import { gatewayInvoker, verdictOf } from "./deliver.ts";
 import type { OwnOutcome } from "./invoker.ts";
 
@@ -27,6 +30,19 @@ it("a call of another class has its id as key, or none if the class remembers no
   );
   expect(keys).toEqual(["0-1-0", undefined]);
   expect(outcomes).toMatchObject([{ kind: "answered" }]);
+});
+
+it("learns through a gateway that the object was busy, which uses up no attempt", () => {
+  const call = ({ isGateway }: FunctionCall, done: FunctionDone): (() => void) => {
+    done(functionFailure({ ...sentFor(noTurnInTime("cart")), maybeSent: true }, isGateway), true);
+    return () => undefined;
+  };
+  const outcomes: OwnOutcome[] = [];
+  gatewayInvoker("gateway:80", { call }).invoke(
+    { ...event, payload: new Uint8Array(0), id: "0-1-0", timeoutMs: 100, headers: {} },
+    (outcome) => outcomes.push(outcome),
+  );
+  expect(outcomes).toMatchObject([{ failure: { details: { awaitedObject: "cart" } } }]);
 });
 
 it.each([

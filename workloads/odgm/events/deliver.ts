@@ -85,6 +85,7 @@ export function gatewayInvoker(address: string, functions: Pick<FunctionPool, "c
     const name = method === Method.INVOKE_OBJ ? "invokeObj" : "invokeFn";
     const withoutKey = {
       url: `http://${address}`,
+      isGateway: true,
       method: name,
       request,
       timeoutMs,

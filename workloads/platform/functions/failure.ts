@@ -15,15 +15,17 @@ const TRANSPORT_CODES: ReadonlySet<number> = new Set([
 
 /**
  * The function's own reason, or else FUNCTION_UNAVAILABLE, FUNCTION_STATUS or the code's name. A
- * function is a user's code, so it can state only the details that concern its own run.
+ * function is a user's code, so it can state only the details that concern its own run. A gateway
+ * relays those of a member, and keeps them all.
  */
-export function functionFailure(end: CallEnd): GrpcFailure {
+export function functionFailure(end: CallEnd, isGateway = false): GrpcFailure {
   const { code, message, trailers } = end;
   const sent = trailers === undefined ? undefined : fieldOf(trailers, REASON_TRAILER);
   const isOwn = trailers !== undefined && !TRANSPORT_CODES.has(code);
   const named = code === status.UNAVAILABLE ? "FUNCTION_UNAVAILABLE" : statusName(code);
   const reason = sent ?? (isOwn ? "FUNCTION_STATUS" : named);
-  const { needsRollout, isStateAway, lacksPrincipal, conflict } = receivedDetails(end, reason);
-  const details = { needsRollout, isStateAway, lacksPrincipal, conflict };
+  const received = receivedDetails(end, reason);
+  const { needsRollout, isStateAway, lacksPrincipal, conflict } = received;
+  const details = isGateway ? received : { needsRollout, isStateAway, lacksPrincipal, conflict };
   return new GrpcFailure(code, reason, message, { details });
 }

@@ -32,6 +32,8 @@ export interface FunctionCall {
   readonly url: string;
   /** The function's protocol: "Http" for one POST per call, and gRPC otherwise. */
   readonly protocol?: string;
+  /** True if the URL is that of a gateway, and not of a user's code. */
+  readonly isGateway?: boolean;
   /** Restricts where the call may connect. Without it, the call may connect anywhere. */
   readonly confinement?: Confinement | undefined;
   /** "runner" is oaas.Runner/Call (see {@link FunctionPool.isRunner}), "describe" its Describe. */
@@ -324,7 +326,8 @@ export class FunctionPool {
         const refusal = this.#refused.get(connection);
         if (refusal !== undefined) done(refusal, false);
         else if (isMissed && mayRetry && performance.now() < endsAtMs && !this.#isClosed) send();
-        else done(end.code === status.OK ? response : functionFailure(end), end.maybeSent);
+        else if (end.code === status.OK) done(response, end.maybeSent);
+        else done(functionFailure(end, call.isGateway), end.maybeSent);
       });
       const timeoutMs = Math.max(1, endsAtMs - performance.now());
       const sent = connection.call({ path, message, headers, timeoutMs }, answer);

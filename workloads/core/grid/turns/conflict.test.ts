@@ -2,7 +2,7 @@ import { expect, it } from "@jest/globals";
 
 import { GrpcFailure, lockConflict, status } from "#workloads/platform/grpc/index.ts";
 
-import { givingWayConflict } from "./conflict.ts";
+import { conflictOf, givingWayConflict } from "./conflict.ts";
 
 const text = "x waits";
 
@@ -25,6 +25,12 @@ it("giving way names each turn of its refusals once", () => {
 it("giving way names at most 16 turns", () => {
   const refusals = Array.from({ length: 17 }, (_, index) => refusal(String(index)));
   expect(givingWayConflict(refusals, false).releases).toHaveLength(16);
+});
+
+it("a member reads at most 16 turns of a function's conflict", () => {
+  const releases = Array.from({ length: 17 }, (_, index) => ({ turn: String(index), admit: "p" }));
+  const failure = lockConflict({ text, releases, hasEffects: false, isReported: true });
+  expect(conflictOf(failure).releases).toHaveLength(16);
 });
 
 it.each([

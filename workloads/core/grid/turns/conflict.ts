@@ -37,7 +37,11 @@ const RELEASES_MAX = 16;
 
 /** The conflict of a LOCK_CONFLICT. One without data comes from the wait-die rule. */
 export function conflictOf({ message, details }: Refusal): Conflict {
-  return details.conflict ?? { text: message, releases: [], hasEffects: true, isReported: false };
+  const { conflict } = details;
+  if (conflict === undefined)
+    return { text: message, releases: [], hasEffects: true, isReported: false };
+  // A function is a user's code, and can name any number of releases.
+  return { ...conflict, releases: conflict.releases.slice(0, RELEASES_MAX) };
 }
 
 /** Formats the message of a conflict as older releases read it. */
