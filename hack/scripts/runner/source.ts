@@ -1,5 +1,5 @@
 // Finds the imports, exports and paths in a source file. Regular expressions suffice, because
-// Prettier gives all sources one form, and a parser would take ten times as long.
+// oxfmt gives all sources one form, and a parser would take ten times as long.
 
 /** An `import`, `import()` or `export ... from` that exists at run time. */
 export interface Import {
