@@ -6,6 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { errorMessage } from "#api/base/index.ts";
 import { requestText } from "#api/node/index.ts";
 import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
+import { namespacesOfText } from "#api/workload/older-texts.ts";
 import { IDEMPOTENCY_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { STATUS_HEADER } from "#workloads/core/net/rest/headers.ts";
 
@@ -63,6 +64,7 @@ export interface Refusal {
   readonly code: string;
   readonly message: string;
   readonly retryAfter?: string | undefined;
+  readonly namespaces?: readonly string[] | undefined;
 }
 
 /** How a client identifies its user. */
@@ -95,9 +97,12 @@ export class Refused extends Problem {
 
 /** The gateway does not serve the class in the namespace that was asked for; nothing was done. */
 export class NoClass extends Refused {
-  /** Namespaces that have the class, as far as the gateway's message lists them. */
-  get namespaces(): readonly string[] {
-    return this.message.match(/(?<=\/api\/namespaces\/)[^/]+/g) ?? [];
+  /** Namespaces that have the class, as far as the gateway lists them. */
+  readonly namespaces: readonly string[];
+
+  constructor(refusal: Refusal) {
+    super(refusal);
+    this.namespaces = refusal.namespaces ?? namespacesOfText(this.message);
   }
 }
 
@@ -244,16 +249,18 @@ export function refusalOf(refusal: Refusal): Problem {
  * Faults of the gateway are `{"error":{"code","message"}}`, and violations of a method's `input`
  * are `{"error","issues"}`. A method's own answer is its text.
  */
-function faultOf(text: string): { readonly code: string; readonly message: string } {
+function faultOf(text: string): Pick<Refusal, "code" | "message" | "namespaces"> {
   try {
     const { error, issues } = JSON.parse(text) as {
-      readonly error?: string | { readonly code?: unknown; readonly message?: unknown };
+      readonly error?: string | Readonly<Record<string, unknown>>;
       readonly issues?: unknown;
     };
     if (typeof error === "string")
       return { code: "", message: issues === undefined ? text : error };
-    if (typeof error?.message !== "string") return { code: "", message: text };
-    return { code: String(error.code), message: error.message };
+    if (typeof error?.["message"] !== "string") return { code: "", message: text };
+    const { code, message, namespaces } = error;
+    const listed = Array.isArray(namespaces) ? namespaces.map(String) : undefined;
+    return { code: String(code), message, namespaces: listed?.map(printableLines) };
   } catch {
     return { code: "", message: text };
   }

@@ -1,8 +1,34 @@
 // Intended breaches of tidy's rules, each with its reason. An entry that matches nothing fails.
 import type { TidyException } from "./model.ts";
 
+/** The files that match texts other than the project's errors, and what those texts are. */
+const OTHER_TEXTS: Readonly<Record<string, string>> = {
+  "cli/bundle/build.ts": "the messages are esbuild's",
+  "cli/calls/zenoh.ts": "the warning is Node's",
+  "cli/cluster/connection.ts":
+    "the messages are those of the API server and of the WebSocket library",
+  "cli/dev/class-process.ts":
+    "it reads a log event, whose name is a constant that it shares with the child",
+  "cli/test-platform/platform.ts":
+    "it leaves out the lines that an error already quotes, in any wording",
+  "controllers/objects/diagnostics/pod-trouble.ts":
+    "the messages are those of Kubernetes' admission",
+  "controllers/ost-target/plan/device.ts": "the event is the kubelet's",
+  "controllers/runtime/apply/apply-set.ts": "the messages are those of Kubernetes' admission",
+  "controllers/runtime/client/errors.ts": "the message is the API server's",
+  "controllers/runtime/conditions/lint.ts": "it checks the spelling of a reason, which is a code",
+  "controllers/s3/status/refusal.ts": "the message is the API server's",
+  "operators/oaas/grpc/plain-words.ts": "the message is that of grpc-js",
+  "operators/rawstor/target-port.ts": "the event is the kubelet's",
+};
+
 /** The accepted breaches, sorted by path. */
 export const EXCEPTIONS: readonly TidyException[] = [
+  ...Object.entries(OTHER_TEXTS).map(([path, reason]) => ({
+    rule: "messages" as const,
+    path,
+    reason,
+  })),
   {
     rule: "packages",
     path: "cli/test-platform/container.ts",

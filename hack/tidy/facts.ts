@@ -10,6 +10,7 @@ import type {
   SyntaxFacts,
   ValueFact,
 } from "./model.ts";
+import { matchesWording } from "./rules/messages.ts";
 
 /** Returns the facts about a file. If the text does not parse, they cover the readable part. */
 export function readFacts(path: string, text: string): FileFacts {
@@ -24,6 +25,7 @@ interface Collected {
   readonly functions: FunctionFact[];
   readonly texts: Located[];
   readonly accesses: Located[];
+  readonly wordingMatches: Located[];
   readonly clockReads: number[];
   readonly asyncLines: number[];
 }
@@ -36,6 +38,7 @@ function readSyntax(path: string, text: string): SyntaxFacts {
     functions: [],
     texts: [],
     accesses: [],
+    wordingMatches: [],
     clockReads: [],
     asyncLines: [],
   };
@@ -63,6 +66,10 @@ function visit(node: ts.Node, file: ts.SourceFile, collected: Collected): void {
     if (name !== undefined) collected.startedFiles.push(name);
   }
   collectText(node, file, collected.texts);
+  if (matchesWording(node)) {
+    const text = node.getText(file).split("\n", 1).join("");
+    collected.wordingMatches.push({ text, line: lineOf(file, node) });
+  }
   if (isClockRead(node)) collected.clockReads.push(lineOf(file, node));
   if (ts.isAwaitExpression(node)) collected.asyncLines.push(lineOf(file, node));
   ts.forEachChild(node, (child) => {

@@ -12,6 +12,7 @@ import { checkCycles } from "./rules/cycles.ts";
 import { checkDead } from "./rules/dead.ts";
 import { checkLayers } from "./rules/layers.ts";
 import { checkLinks } from "./rules/links.ts";
+import { checkMessages } from "./rules/messages.ts";
 import { checkPackages, type PackageManifest } from "./rules/packages.ts";
 import { checkPlaces } from "./rules/places.ts";
 import { checkProducts } from "./rules/products.ts";
@@ -61,6 +62,7 @@ export function checkFiles(
     ...checkComments(sources),
     ...checkPlaces(files),
     ...checkWords(sources),
+    ...checkMessages(sources),
     ...checkLinks(files),
   ].sort((a, b) => (a.path === b.path ? a.line - b.line : a.path < b.path ? -1 : 1));
 }

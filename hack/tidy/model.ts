@@ -31,6 +31,7 @@ export type RuleName =
   | "names"
   | "places"
   | "words"
+  | "messages"
   | "links";
 
 /** A known and accepted breach. `path` is exact; one that matches no finding is itself an error. */
@@ -57,6 +58,8 @@ export interface SyntaxFacts {
   readonly texts: readonly Located[];
   /** Dotted accesses that a rule asks about: `Date.now`, `process.env`, `it.skip`; by line. */
   readonly accesses: readonly Located[];
+  /** Searches and comparisons that depend on the wording of a message. */
+  readonly wordingMatches: readonly Located[];
   /** `new Date()` without arguments. */
   readonly clockReads: readonly number[];
   /** Lines with an `async` function or `await`. */

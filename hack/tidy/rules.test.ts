@@ -372,6 +372,50 @@ describe("places", () => {
   });
 });
 
+describe("messages", () => {
+  const found = (path: string, text: string) =>
+    tidy({ [path]: text }).filter((finding) => finding.includes(" messages: "));
+
+  it.each([
+    "failure.message.startsWith(PREFIX);",
+    'errorMessage(cause).includes("EOPNOTSUPP");',
+    'String(error).toLowerCase().endsWith("full");',
+    "LIMITS.find((limit) => message.includes(limit));",
+    'PATTERN.test(work?.trouble ?? "");',
+    "DATA.exec(message.slice(at));",
+    "message.split(/[ :]/);",
+    "error.message === TOO_LARGE;",
+    "lastError?.why !== noticeOf(attempt);",
+    "text.startsWith(AWAY_MESSAGE);",
+    'obstacle === "has a copy";',
+    'switch (text) { case "no room": }',
+    'const FULL = "no room"; text.includes(FULL);',
+    "const FULL = new RegExp(`${n} bytes wanted`); FULL.test(text);",
+  ])("refuses %s", (text) => {
+    expect(found("workloads/ost/a.ts", text)).toHaveLength(1);
+  });
+
+  it.each([
+    'failure.code === "NO_LEADER" && failure.details.needsRollout;',
+    'message === "" || message === undefined || message === this.lastMessage;',
+    "own.message.includes(other.message.slice(0, 80));",
+    'message.split("\\n", 1);',
+    "name.startsWith(PREFIX);",
+  ])("accepts %s", (text) => {
+    expect(found("workloads/ost/a.ts", text)).toEqual([]);
+  });
+
+  it.each([
+    ["controllers/opackage/a.ts", 1],
+    ["console/pages/a.tsx", 1],
+    ["api/workload/older-texts.ts", 0],
+    ["workloads/ost/a.test.ts", 0],
+    ["hack/a.ts", 0],
+  ])("finds in %s %d matches", (path, count) => {
+    expect(found(path, 'message.includes("full");')).toHaveLength(count);
+  });
+});
+
 describe("words", () => {
   it.each([
     ["an error", "api/a.ts", 'throw new Error("nobody answers");'],
