@@ -109,6 +109,7 @@ describe("the inputs of a suite", () => {
     ["e2e/raft", "config/gateway/deployment.yaml"],
     ["e2e/raft", "crds/odgmcollections.oaas.io.yaml"],
     ["e2e/claim", "config/csi/node.yaml"],
+    ["e2e/raft", "tsconfig.base.json"],
     ["mutants-volume", "test/simulation/volume/suite.ts"],
     ["e2e/s3", "docs/runbooks/wrong-disk.md"],
     ["e2e/model", "test/e2e/support/model/probe/main.ts"],

@@ -34,8 +34,11 @@ const FILE_STEPS = [
 
 const MUTANT_LISTS = ["volume", "odgm", "calls", "operators"];
 
-/** What every e2e suite runs besides its own file and its images. */
-const E2E_HARNESS = ["hack/cluster", "test/e2e/support/image-check.ts"];
+/**
+ * What every e2e suite uses besides its own file and its images. esbuild reads the compiler's
+ * options when it bundles the program of an image.
+ */
+const E2E_HARNESS = ["hack/cluster", "test/e2e/support/image-check.ts", "tsconfig.base.json"];
 
 /**
  * The commands `oaas dev` and `oaas test` load the whole platform, and no e2e suite starts them.
