@@ -1,5 +1,5 @@
 // The prerequisites that suites need on the machine, and the handling of missing ones. prepare.ts
-// tries to provide each need before the first suite starts.
+// tries to provide each need while the unit tests run.
 import type { Graph } from "./graph.ts";
 import { testCodeOf, type Selected, type Selection } from "./select.ts";
 import type { Suite } from "./suite.ts";
