@@ -1,11 +1,18 @@
 // Reads and writes compact binary data: bytes, varints below 2^53, and length-prefixed texts and
 // byte strings. A reader never throws; after a bad read it sets `failed` and returns zeros.
 import type { Rope } from "#api/base/index.ts";
-import { assert, joined, References, ropeBytes, utf8Decode, utf8Encode } from "#api/base/index.ts";
+import {
+  assert,
+  joined,
+  References,
+  ropeBytes,
+  shortLivedBytes,
+  utf8Decode,
+  utf8Encode,
+} from "#api/base/index.ts";
 
 const VARINT_BYTES_MAX = 8;
-/** V8 allocates typed arrays up to this length on its own heap, which is very cheap. */
-const FIRST_BYTES = 64;
+const FIRST_BYTES = 128;
 const GROWTH = 4;
 /** Above this size, spare buffer capacity costs more than another copy. */
 const LARGE_BYTES = 4096;
@@ -18,14 +25,14 @@ export class ByteWriter {
 
   /** `expectedBytes` estimates the size of the output without its large values. */
   constructor(expectedBytes = 0) {
-    this.buffer = new Uint8Array(Math.max(FIRST_BYTES, expectedBytes));
+    this.buffer = shortLivedBytes(Math.max(FIRST_BYTES, expectedBytes));
   }
 
   private reserve(count: number): void {
     if (this.length + count <= this.buffer.byteLength) return;
     const growth = this.buffer.byteLength < LARGE_BYTES ? GROWTH : 2;
     const wanted = Math.max(this.buffer.byteLength * growth, this.length + count);
-    const larger = new Uint8Array(wanted);
+    const larger = shortLivedBytes(wanted);
     larger.set(this.buffer.subarray(0, this.length));
     this.buffer = larger;
   }
@@ -86,12 +93,13 @@ export class ByteWriter {
     }
   }
 
-  /** Returns the output as one array. The writer must not be used afterwards. */
+  /** Returns the output as an array of its own. The writer must not be used afterwards. */
   finish(): Uint8Array {
+    if (this.references === undefined) return this.buffer.slice(0, this.length);
     return joined(this.finishRope());
   }
 
-  /** Like `finish`, but returns a rope, so that large values are not copied. */
+  /** Like `finish`, but copies nothing. The rope is short-lived; see `shortLivedBytes`. */
   finishRope(): Rope {
     const written = this.buffer.subarray(0, this.length);
     return this.references?.among(written) ?? [written];
