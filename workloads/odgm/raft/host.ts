@@ -63,6 +63,11 @@ const SAMPLE_TICKS = 20;
 /** Ticks between two rounds in which leaderless replicas ask whether they have been removed. */
 const REMOVAL_CHECK_TICKS = 40;
 
+/** Ticks between two commits of the applied states; see `GroupState`. */
+const FLUSH_TICKS = 10;
+/** Frames of this total size are answered before the next tick, because their senders keep them. */
+const UNANSWERED_BYTES_MAX = 1 << 20;
+
 const PING: HostMessage = { kind: "ping" };
 
 /**
@@ -114,6 +119,12 @@ export class GroupHost implements ReplicaHost<Replica> {
   private readonly toApply = new Set<Replica>();
   /** Replicas whose commands wait for the first check of the clock. Each tick tries them again. */
   private readonly awaitingClock = new Set<Replica>();
+  /**
+   * The answers to the frames received since the last tick. Raft has acknowledgements of its own,
+   * so answering each frame at once would only double the messages of an entry.
+   */
+  private readonly answers: (() => void)[] = [];
+  private unansweredBytes = 0;
   private readonly sweeper: Sweeper;
   private readonly sender: SnapshotSender;
   private readonly receiver: SnapshotReceiver;
@@ -228,6 +239,7 @@ export class GroupHost implements ReplicaHost<Replica> {
   close(): void {
     this.isClosed = true;
     this.stopTicking();
+    this.answerFrames();
     for (const replica of [...this.replicas.values()]) replica.close();
   }
 
@@ -484,9 +496,13 @@ export class GroupHost implements ReplicaHost<Replica> {
       case "leave":
         done(this.departure.objectsTo(from));
         return;
-      case "frame":
-        done(this.receiveFrame(from, joined(message.frame)));
+      case "frame": {
+        const isTaken = this.receiveFrame(from, joined(message.frame));
+        this.answers.push(() => done(isTaken));
+        this.unansweredBytes += payload.byteLength;
+        if (this.unansweredBytes > UNANSWERED_BYTES_MAX) this.answerFrames();
         return;
+      }
       case "removed":
       case "failed": {
         const replica = this.replicas.get(message.group);
@@ -524,6 +540,11 @@ export class GroupHost implements ReplicaHost<Replica> {
     return true;
   }
 
+  private answerFrames(): void {
+    this.unansweredBytes = 0;
+    for (const answer of this.answers.splice(0)) answer();
+  }
+
   private refreshPeers(): void {
     this.arePeersStale = false;
     const members = new Set<MemberId>();
@@ -551,6 +572,10 @@ export class GroupHost implements ReplicaHost<Replica> {
     for (const replica of this.awaitingClock) this.withCommands.add(replica);
     this.awaitingClock.clear();
     this.node.tick(nowMs);
+    this.answerFrames();
+    if (this.ticks % FLUSH_TICKS === 0) {
+      for (const replica of this.replicas.values()) replica.flushState();
+    }
     for (const replica of this.replicas.values()) if (replica.awaitsOutcomes) replica.tick();
     if (this.ticks % SAMPLE_TICKS === 0) {
       for (const replica of this.replicas.values())

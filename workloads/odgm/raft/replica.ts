@@ -43,7 +43,7 @@ import type {
   ReadReady,
   WantedGroup,
 } from "./group.ts";
-import { DEFAULT_GROUP_SETTINGS } from "./group.ts";
+import { DEFAULT_GROUP_SETTINGS, META_GROUP } from "./group.ts";
 import { Leadership } from "./leadership.ts";
 import type { StatePlace } from "./log.ts";
 import { MatchedIndex } from "./matched-index.ts";
@@ -93,6 +93,8 @@ export class Replica implements Group {
   isRestoring = false;
   /** Set by `keepLeases`, so that `startCore` can tell a new core; never reset. */
   private keepsLeases = false;
+  /** Set by `proposeQueued` when commands wait for a batch, and reset by its timer. */
+  private isBatching = false;
 
   constructor(host: ReplicaHost<Replica>, options: GroupOptions) {
     this.host = host;
@@ -319,6 +321,7 @@ export class Replica implements Group {
 
   close(): void {
     if (this.isClosed) return;
+    this.flushState();
     this.stopCore("closed");
     this.isClosed = true;
     this.host.onReplicaClosed(this);
@@ -366,9 +369,19 @@ export class Replica implements Group {
     this.host.node.step(this.id, input);
   }
 
-  /** Proposes the commands queued since the last turn, batched into as few entries as possible. */
+  /** Proposes the queued commands in as few entries as possible; see `Requests.batchWaitMs`. */
   proposeQueued(timeMs: number): void {
-    for (const { id, data } of this.requests.take(timeMs)) this.step({ kind: "propose", id, data });
+    const waitMs = this.requests.batchWaitMs;
+    if (waitMs <= 0) {
+      for (const proposal of this.requests.take(timeMs))
+        this.step({ kind: "propose", ...proposal });
+    } else if (!this.isBatching) {
+      this.isBatching = true;
+      this.host.world.timers.schedule(waitMs, () => {
+        this.isBatching = false;
+        this.host.scheduleProposals(this);
+      });
+    }
   }
 
   /**
@@ -449,9 +462,17 @@ export class Replica implements Group {
       else this.fail(`cannot apply: ${errorMessage(cause)}`);
       return;
     }
+    // Its member stores decisions that follow from this state, and these must not overtake it.
+    if (this.id === META_GROUP) this.flushState();
     this.storage.log.appliedTo(this.appliedIndex);
     this.options.onApplied?.(this.appliedIndex);
     this.applier.compactIfDue();
+    if (this.isBatching) this.host.scheduleProposals(this);
+  }
+
+  /** Commits the applied changes, unless the replica has failed, perhaps within an entry. */
+  flushState(): void {
+    if (this.standing !== "failed") this.storage.state.flush();
   }
 
   private onTrace(trace: Trace): void {

@@ -17,6 +17,8 @@ import type { GroupObserver } from "./ports.ts";
 const BATCH_BYTES_MAX = 96 << 10;
 /** Maximum commands in one entry, so that it is applied and answered in about a millisecond. */
 const BATCH_COMMANDS_MAX = 32;
+/** The longest wait of a command for the entry before it, which matters between distant members. */
+const BATCH_WAIT_MS = 10;
 /**
  * After a loss of leadership, a command gets its outcome within this many ticks, or else its
  * outcome is unknown.
@@ -39,7 +41,7 @@ interface Waiting {
   readonly waiters: (Waiter | undefined)[];
 }
 
-/** A proposal holds the commands of one turn, or as many of them as fit. */
+/** A proposal holds the queued commands, or as many of them as fit. */
 export interface Proposal {
   readonly id: RequestId;
   readonly data: Uint8Array;
@@ -70,10 +72,24 @@ export class Requests {
     this.world = world;
   }
 
-  /** Queues a command for the next turn. */
+  /** Queues a command for the next entry. */
   add(data: Uint8Array | Rope, done: (outcome: CommandOutcome) => void): void {
     const askedAtMs = this.world.clock.monotonicMs();
     this.queue.push({ data, bytes: ropeBytes(data), done, askedAtMs });
+  }
+
+  /**
+   * How much longer the queued commands should wait for others; 0 or less if not at all. An entry
+   * costs every member messages and a sync, however few commands it has. So the next entry fills
+   * while the one before it is under way, as in Nagle's algorithm, and a lone caller never waits.
+   */
+  get batchWaitMs(): number {
+    const { queue } = this;
+    const [first] = queue;
+    if (first === undefined || this.waiting.size === 0) return 0;
+    if (queue.length >= BATCH_COMMANDS_MAX) return 0;
+    if (queue.reduce((sum, { bytes }) => sum + bytes, 0) >= BATCH_BYTES_MAX) return 0;
+    return Math.ceil(first.askedAtMs + BATCH_WAIT_MS - this.world.clock.monotonicMs());
   }
 
   /** Takes all queued commands, in order, as the fewest possible proposals with this time. */
