@@ -15,8 +15,8 @@ import { wordOf, Words } from "./testing/words.ts";
 
 const GROUP = 7 as GroupId;
 const [A, B, C] = ["a", "b", "c"] as MemberId[] as [MemberId, MemberId, MemberId];
-/** The hosts start at time 0, and flush at the multiples of this. */
-const FLUSH_MS = 500;
+/** By this time the followers have heard of the last commit, and idle replicas have flushed. */
+const IDLE_MS = 210;
 
 /** One group on test members, of which the first leads. */
 async function started(members: readonly MemberId[], id = GROUP, linkMs = 1) {
@@ -34,7 +34,7 @@ async function started(members: readonly MemberId[], id = GROUP, linkMs = 1) {
   const [first] = all;
   assert(first !== undefined, "a group has a member");
   await grid.time.until(() => first.group.isLeading, "a leader");
-  const untilFlushed = () => grid.time.pass(FLUSH_MS - (grid.time.nowMs % FLUSH_MS) + 10);
+  const untilFlushed = () => grid.time.pass(IDLE_MS);
   await untilFlushed();
   const set = async (text: string, group: Group = first.group): Promise<void> => {
     let kind: string | undefined;
@@ -84,6 +84,27 @@ it("applies staged entries exactly once more after all members have crashed", as
     const words = ["x", "gone", "y"].map((name) => wordOf(group.state, name));
     expect([machine.count, ...words]).toEqual([5, "2", undefined, "1"]);
   }
+});
+
+it("shows an idle replica's last write after a crash, also without a quorum", async () => {
+  const { grid, open, all, set, untilFlushed } = await started([A, B, C]);
+  await set("x=1");
+  await untilFlushed();
+  for (const { kill } of all) kill();
+  const { group } = open(A);
+  await grid.time.pass(3_000);
+  expect(wordOf(group.state, "x")).toBe("1");
+});
+
+it("stores the changes of a busy replica twice a second", async () => {
+  const { grid, first, set } = await started([A]);
+  const stored = new Set<string | undefined>();
+  for (const untilMs = grid.time.nowMs + 1_200; grid.time.nowMs < untilMs;) {
+    await set(`x=${grid.time.nowMs}`);
+    await grid.time.pass(20);
+    stored.add(first.stored("x"));
+  }
+  expect([...stored]).toEqual([undefined, expect.any(String), expect.any(String)]);
 });
 
 it("stores the staged changes of a replica that is closed", async () => {

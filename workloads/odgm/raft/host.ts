@@ -63,8 +63,6 @@ const SAMPLE_TICKS = 20;
 /** Ticks between two rounds in which leaderless replicas ask whether they have been removed. */
 const REMOVAL_CHECK_TICKS = 40;
 
-/** Ticks between two commits of the applied states; see `GroupState`. */
-const FLUSH_TICKS = 10;
 /** Frames of this total size are answered before the next tick, because their senders keep them. */
 const UNANSWERED_BYTES_MAX = 1 << 20;
 
@@ -573,10 +571,10 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.awaitingClock.clear();
     this.node.tick(nowMs);
     this.answerFrames();
-    if (this.ticks % FLUSH_TICKS === 0) {
-      for (const replica of this.replicas.values()) replica.flushState();
+    for (const replica of this.replicas.values()) {
+      replica.flushIfDue();
+      if (replica.awaitsOutcomes) replica.tick();
     }
-    for (const replica of this.replicas.values()) if (replica.awaitsOutcomes) replica.tick();
     if (this.ticks % SAMPLE_TICKS === 0) {
       for (const replica of this.replicas.values())
         if (replica.isLeading) replica.sampleCommitIndex();

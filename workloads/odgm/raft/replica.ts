@@ -54,6 +54,9 @@ import type { GroupState } from "./state.ts";
 import { logTrace } from "./traces.ts";
 import { viewOf } from "./view.ts";
 
+/** A busy replica commits its applied changes after this many ticks; see `GroupState`. */
+const STAGED_TICKS_MAX = 10;
+
 /**
  * This member's replica of one Raft group. It passes its user's commands and reads to the Raft
  * core, carries out the core's effects for the group, and recovers when its log or state is
@@ -95,6 +98,9 @@ export class Replica implements Group {
   private keepsLeases = false;
   /** Set by `proposeQueued` when commands wait for a batch, and reset by its timer. */
   private isBatching = false;
+  /** Set by `flushIfDue`: the applied index at the last tick, and the ticks since a flush. */
+  private tickedIndex: LogIndex = 0;
+  private stagedTicks = 0;
 
   constructor(host: ReplicaHost<Replica>, options: GroupOptions) {
     this.host = host;
@@ -470,8 +476,19 @@ export class Replica implements Group {
     if (this.isBatching) this.host.scheduleProposals(this);
   }
 
+  /**
+   * Called on each tick. A replica without a quorum cannot replay its log after a crash, and its
+   * weak reads then show the stored state. So changes stay staged only while more entries arrive.
+   */
+  flushIfDue(): void {
+    const isBusy = this.appliedIndex !== this.tickedIndex;
+    this.tickedIndex = this.appliedIndex;
+    this.stagedTicks = isBusy ? (this.stagedTicks + 1) % STAGED_TICKS_MAX : 0;
+    if (this.stagedTicks === 0) this.flushState();
+  }
+
   /** Commits the applied changes, unless the replica has failed, perhaps within an entry. */
-  flushState(): void {
+  private flushState(): void {
     if (this.standing !== "failed") this.storage.state.flush();
   }
 

@@ -98,3 +98,22 @@ it("a snapshot fails instead of reading too many changed keys in its last turn",
   });
   expect(report).toMatchObject({ delivered: false });
 });
+
+it("a replica that fails while its last chunk is under way stores nothing more", async () => {
+  const store = new TestDisk();
+  store.apply([{ key: objectKey(1, "a"), value: new Uint8Array(1), index: 1 }]);
+  const seen = { isLeading: true, hasSettled: false };
+  const settle = (): Promise<boolean> => Promise.resolve((seen.hasSettled = true));
+  const replica = { id: 1, appliedState: { number: 1, settle }, leadsTerm: () => seen.isLeading };
+  const sendAndWait = async (_to: unknown, { kind }: HostMessage): Promise<boolean> => {
+    await nextTurn();
+    seen.isLeading &&= kind !== "chunk";
+    return true;
+  };
+  const world = { store, rng: seededRng(1), links: {}, clock: CLOCK };
+  await new Promise((sent) => {
+    const host = { world, sendAndWait, replica: () => replica, sent } as unknown as SenderHost;
+    new SnapshotSender(host).start(1 as GroupId, { to: "b" } as unknown as SnapshotRequest);
+  });
+  expect(seen).toEqual({ isLeading: false, hasSettled: false });
+});

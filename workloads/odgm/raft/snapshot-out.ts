@@ -128,7 +128,8 @@ export class SnapshotSender {
         // A key occurs once in these parts, but may occur again in the next ones.
         return window.drain();
       };
-      if (!(await this.sendRecords(send, changed, state.number))) return undefined;
+      // A replica that has failed meanwhile may have staged half an entry, and must not settle.
+      if (!(await this.sendRecords(send, changed, state.number)) || !isCurrent()) return undefined;
       // Entries that changed no key are not reflected in the state's record yet, such as the entry
       // that made the receiver a member.
       await state.settle();
