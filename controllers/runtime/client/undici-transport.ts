@@ -167,6 +167,7 @@ export class UndiciTransport implements Transport {
       keepAlive: true,
       keepAliveInitialDelay: 30_000,
     };
+    const plain = { pipelining: 1, allowH2: false, connect };
     const server = new URL(access.server);
     this.host = server.host;
     return {
@@ -174,23 +175,8 @@ export class UndiciTransport implements Transport {
       fingerprint,
       origin: server.origin,
       pathPrefix: server.pathname === "/" ? "" : server.pathname,
-      calls: new Agent({
-        connections: CALLS_MAX,
-        pipelining: 1,
-        allowH2: false,
-        keepAliveTimeout: 60_000,
-        headersTimeout: 0,
-        bodyTimeout: 0,
-        connect,
-      }),
-      // A watch is silent for up to a minute at a time; the reflector judges silence.
-      watches: new Agent({
-        pipelining: 1,
-        allowH2: false,
-        headersTimeout: 0,
-        bodyTimeout: 0,
-        connect,
-      }),
+      calls: new Agent({ ...plain, connections: CALLS_MAX, keepAliveTimeout: 60_000 }),
+      watches: new Agent(plain),
     };
   }
 
@@ -214,6 +200,9 @@ export class UndiciTransport implements Transport {
           : { "content-type": request.contentType ?? "application/json" }),
       },
       body: request.body === undefined ? null : yamlSafeJson(request.body),
+      // `Limit` times the request. A watch is silent for long, and the reflector judges that.
+      headersTimeout: 0,
+      bodyTimeout: 0,
     };
   }
 }
