@@ -8,6 +8,7 @@ export { Circuit } from "./circuit.ts";
 export type { Admission } from "./circuit.ts";
 export { errorMessage, PlatformError } from "./errors.ts";
 export type { Retry } from "./errors.ts";
+export { isRecord, isTextList, parseJson } from "./json.ts";
 export { errorReasons, fieldText, lineFields } from "./log-line.ts";
 export { nearestName } from "./nearest.ts";
 export type { CancelTimer, Clock, Hasher, LogFields, Logger, Rng, Scheduler } from "./ports.ts";

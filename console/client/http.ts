@@ -1,9 +1,8 @@
 // Errors and event streams of the console's server. Both the page and the worker use this file.
 import { createParser, type EventSourceMessage } from "eventsource-parser";
 
+import { isRecord, parseJson } from "#api/base/index.ts";
 import { TOKEN_HEADER } from "#cli/console/protocol.ts";
-
-import { isRecord, parseJson } from "../model/values.ts";
 
 /**
  * A stream that is silent for this long counts as lost. It is three times the heartbeat interval of

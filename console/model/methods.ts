@@ -1,6 +1,6 @@
 // Reads the methods of a class from its package's OpenAPI document, and makes their arguments from
 // the fields of a form. Limits and patterns are left to the class, which validates every call.
-import { parseJson } from "./values.ts";
+import { parseJson } from "#api/base/index.ts";
 
 /** The part of JSON Schema that a form uses. */
 export interface Schema {

@@ -27,16 +27,7 @@ export function formatRelative(time: string, nowMs: number): string {
   return seconds > 0 ? `in ${count} ${unit}` : `${count} ${unit} ago`;
 }
 
-/** The value of a JSON text; undefined for other text. */
-export function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
-
-/** As {@link parseJson}, but also undefined if parsing would round a number or reorder keys. */
+/** As `parseJson`, but also undefined if parsing would round a number or reorder keys. */
 export function parseLossless(text: string): unknown {
   try {
     const value: unknown = JSON.parse(text);
@@ -44,11 +35,6 @@ export function parseLossless(text: string): unknown {
   } catch {
     return undefined;
   }
-}
-
-/** Whether a value is a JSON object. */
-export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** The value of an entry as the gateway sends it. `data` is Base64. */

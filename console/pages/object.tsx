@@ -3,6 +3,7 @@ import { Group, Stack, Switch, TextInput } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
 import { useMemo, useState, type ReactNode } from "react";
 
+import { isRecord } from "#api/base/index.ts";
 import { ROW_SEPARATOR, TABLE_MARKER } from "#api/workload/oaas/classes/tables.ts";
 
 import { gatewayUrl, useJson } from "../client/gateway.ts";
@@ -10,7 +11,7 @@ import { HttpError } from "../client/http.ts";
 import { OBJECT_QUERIES, useChanges } from "../client/use-changes.ts";
 import { classKeyOf, type ClassRef } from "../model/classes.ts";
 import { classHref, hrefOf } from "../model/routes.ts";
-import { decodeEntry, isRecord, parseLossless, type EntryValue } from "../model/values.ts";
+import { decodeEntry, parseLossless, type EntryValue } from "../model/values.ts";
 import { CallList } from "../parts/call-list.tsx";
 import { Note, Page, Section } from "../parts/layout.tsx";
 import { MethodForm } from "../parts/method-form.tsx";

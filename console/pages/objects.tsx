@@ -4,6 +4,8 @@ import { Autocomplete, Button, Group, NativeSelect, NumberInput, TextInput } fro
 import { useDebouncedValue } from "@mantine/hooks";
 import type { ReactNode, SyntheticEvent } from "react";
 
+import { parseJson } from "#api/base/index.ts";
+
 import { gatewayUrl, POLL_MS, useJson } from "../client/gateway.ts";
 import { useCluster } from "../client/use-cluster.ts";
 import { setQuery, useRoute } from "../client/use-route.ts";
@@ -16,7 +18,6 @@ import {
   type ClassView,
 } from "../model/classes.ts";
 import { objectHref } from "../model/routes.ts";
-import { parseJson } from "../model/values.ts";
 import { emptyTextOf } from "../parts/items.tsx";
 import { Note, Page, Section } from "../parts/layout.tsx";
 import { Gaps, Loaded } from "../parts/status.tsx";

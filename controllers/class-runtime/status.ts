@@ -13,7 +13,7 @@ import type {
   OdgmCollection,
 } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import type { FailingCallsEvent, FieldRefusal, Halt } from "#controllers/objects/index.ts";
+import type { FieldRefusal, Halt, Warning } from "#controllers/objects/index.ts";
 import {
   atOrigins,
   counted,
@@ -23,6 +23,7 @@ import {
   mirrorRetainedData,
   nonEmpty,
   present,
+  ready,
   refusedFields,
   statusProblems,
 } from "#controllers/objects/index.ts";
@@ -54,7 +55,7 @@ export type ClassRuntimeFields = Omit<ClassRuntimeStatus, "observedGeneration" |
 export interface ClassRuntimeStatusDraft {
   readonly fields: ClassRuntimeFields;
   readonly conditions: readonly ConditionDraft[];
-  readonly events: readonly (GoalsEvent | FailingCallsEvent)[];
+  readonly events: readonly (GoalsEvent | Warning)[];
 }
 
 /** The part of a pass's outcome that the status depends on. */
@@ -356,12 +357,6 @@ function summary(
   functions: readonly JudgedFunction[],
   troubles: readonly ConditionDraft[],
 ): readonly ConditionDraft[] {
-  const ready = (status: ConditionDraft["status"], reason: string, message: string) => ({
-    type: types.READY,
-    status,
-    reason,
-    message,
-  });
   const { halt } = plan;
   const [unready] = troubles;
   const message = troubles.map((trouble) => trouble.message).join("; ");

@@ -57,6 +57,7 @@ export {
   keyProblems,
 } from "./problems.ts";
 export type { Problem } from "./problems.ts";
+export { ready } from "./ready.ts";
 export { canonicalQuantity, parseQuantity, sumQuantities } from "#api/meta/index.ts";
 export type { ParsedQuantity } from "#api/meta/index.ts";
 export { haltAt, metadataOf, renderHalt, sortObjects } from "./builders/rendered.ts";
@@ -89,7 +90,6 @@ export { classEgress, RELAY_EGRESS } from "./builders/egress.ts";
 export { CONNECTION_ADVICE, connectionsFailing } from "./diagnostics/failing-connections.ts";
 export { mirrorPodFaults } from "./diagnostics/pod-faults.ts";
 export { failingCallsOf, mirrorFailingCalls } from "./diagnostics/failing-calls.ts";
-export type { FailingCallsEvent } from "./diagnostics/failing-calls.ts";
 export { spreadOverNodes } from "./builders/spread.ts";
 export type { SpreadInput } from "./builders/spread.ts";
 export { deployment, PROGRESS_DEADLINE_SECONDS, statefulSet } from "./builders/workloads.ts";

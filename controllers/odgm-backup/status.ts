@@ -2,7 +2,7 @@
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions as types, REASONS } from "#api/meta/index.ts";
 import type { FailedRun, FinishedBackup } from "#api/oaas/v1alpha1/index.ts";
-import { oneLine } from "#controllers/objects/index.ts";
+import { oneLine, ready } from "#controllers/objects/index.ts";
 
 import type { Observed, ObservedRun, RunPlan } from "./plan.ts";
 
@@ -133,10 +133,6 @@ function conditionsOf(observed: Observed, plan: RunPlan, known: Known): readonly
   return [
     ready("True", REASONS.Pending, `the first ${what} is due at ${timeOf(plan.nextMs ?? 0)}`),
   ];
-}
-
-function ready(status: "True" | "False", reason: string, message: string): ConditionDraft {
-  return { type: types.READY, status, reason, message };
 }
 
 function working(reason: string, message: string): readonly ConditionDraft[] {

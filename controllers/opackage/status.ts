@@ -13,7 +13,7 @@ import type {
   ResourceRef,
 } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, DEFAULT_ENVIRONMENT } from "#api/oaas/v1alpha1/index.ts";
-import type { FailingCallsEvent } from "#controllers/objects/index.ts";
+import type { Warning } from "#controllers/objects/index.ts";
 import {
   counted,
   mirrorFailingCalls,
@@ -21,6 +21,7 @@ import {
   mirrorRetainedData,
   nonEmpty,
   present,
+  ready,
 } from "#controllers/objects/index.ts";
 
 import type { PackagePlan } from "./plan.ts";
@@ -46,7 +47,7 @@ export type OPackageFields = Omit<OPackageStatus, "observedGeneration" | "condit
 export interface OPackageStatusDraft {
   readonly fields: OPackageFields;
   readonly conditions: readonly ConditionDraft[];
-  readonly events: readonly FailingCallsEvent[];
+  readonly events: readonly Warning[];
 }
 
 /** The part of a pass's outcome that the status depends on. */
@@ -345,12 +346,6 @@ function summary(
   plan: PackagePlan,
   parts: Parts,
 ): readonly ConditionDraft[] {
-  const ready = (status: ConditionDraft["status"], reason: string, message: string) => ({
-    type: types.READY,
-    status,
-    reason,
-    message,
-  });
   if (observed.package.metadata.deletionTimestamp !== undefined) {
     const ending = planEnding(observed);
     if (ending.kind === "done") return [ready("False", REASONS.Deleting, "it is being deleted")];

@@ -36,11 +36,6 @@ export const EXCEPTIONS: readonly TidyException[] = [
   },
   {
     rule: "twice",
-    path: "workloads/core/rawstor/ost/volumes/bodies.ts",
-    reason: "the console cannot import workloads, so it has its own one-line isRecord",
-  },
-  {
-    rule: "twice",
     path: "workloads/rawstor/retry.ts",
     reason: "the console has its own pause: it shares only api, which has no timers",
   },

@@ -50,20 +50,7 @@ export interface OperatorOptions extends CommonOptions {
   readonly logLevel: LogLevel;
 }
 
-interface Flags extends OperatorFlags {
-  readonly userIds: UserIds;
-  readonly ostImage?: string;
-  readonly imagePullSecrets: readonly string[];
-  readonly allowedPathPrefixes: readonly string[];
-  readonly replaceAfterSeconds: number;
-  readonly forceDeletePods: boolean;
-  readonly targetPriorityClass: string;
-  readonly publishedProtocol: boolean;
-  readonly requireAdoptableBy: boolean;
-  readonly disksOfCluster?: string;
-  readonly s3: boolean;
-  readonly s3Image?: string;
-}
+type Flags = OperatorFlags & Omit<OperatorOptions, keyof CommonOptions | "pod">;
 
 function parseSeconds(text: string): number {
   const value = Number(text);

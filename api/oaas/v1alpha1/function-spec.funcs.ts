@@ -10,8 +10,6 @@ import type {
 } from "./function-spec.ts";
 import type { Scale } from "./scale.ts";
 
-/** Default port of a function. */
-export const DEFAULT_FUNCTION_PORT = 8080;
 /** Default timeout of a function call. */
 export const DEFAULT_FUNCTION_TIMEOUT_MS = 30_000;
 

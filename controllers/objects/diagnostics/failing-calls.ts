@@ -2,6 +2,8 @@
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
 
+import type { Warning } from "./warnings.ts";
+
 /** A message describes at most this many children. */
 const NAMED_MAX = 3;
 /** The most urgent reason comes first. */
@@ -9,13 +11,6 @@ const URGENCY: readonly string[] = [REASONS.Retrying, REASONS.DeadLetters, REASO
 
 interface WithConditions {
   readonly status?: { readonly conditions?: readonly ConditionDraft[] };
-}
-
-/** The warning that calls have begun to fail, or were given up. */
-export interface FailingCallsEvent {
-  readonly type: "Warning";
-  readonly reason: string;
-  readonly message: string;
 }
 
 /** The stored condition CallsFailing of a kube object. */
@@ -29,7 +24,7 @@ export function mirrorFailingCalls(
   children: readonly (WithConditions | undefined)[],
 ): {
   readonly conditions: readonly ConditionDraft[];
-  readonly events: readonly FailingCallsEvent[];
+  readonly events: readonly Warning[];
 } {
   const found = children
     .flatMap((child) => failingCallsOf(child) ?? [])

@@ -5,7 +5,7 @@ import { REASONS } from "#api/meta/index.ts";
 import type { ApplyOptions } from "../client/client.ts";
 import { ApiError, NotLeaderError, schemaRemedy, TransportError } from "../client/errors.ts";
 import type { OwnWrites } from "../controller/own-writes.ts";
-import type { Change, ChangeSet, Child, ChildKind, Refusal } from "../controller/types.ts";
+import type { Change, ChangeSet, Child, Refusal } from "../controller/types.ts";
 import type { KubeObject, Live } from "../kinds/kind.ts";
 import { describeObject, keyOf } from "../kinds/kind.ts";
 import type { Metrics } from "../base/metrics.ts";
@@ -16,16 +16,12 @@ import { differences } from "./match.ts";
 import { migrateManagedFields } from "./migrate.ts";
 import type { Parent, StampNames } from "./stamp.ts";
 import { isWithinReach, stampNames } from "./stamp.ts";
-import type { Target, Targets } from "./target.ts";
+import type { Target } from "./target.ts";
 import { Unanswered } from "./unanswered.ts";
 
 /** Settings of an {@link Applier}; one per controller. */
-export interface ApplierOptions {
+export interface ApplierOptions extends DecideContext {
   readonly controller: string;
-  readonly fieldManager: string;
-  readonly formerManagers: readonly string[];
-  readonly children: readonly ChildKind[];
-  readonly targets: Targets;
   readonly ownWrites: OwnWrites;
   readonly metrics: Metrics;
   readonly logger: Logger;

@@ -1,6 +1,8 @@
 // Predicts the result of a write for a dry run, without an API server. The prediction includes
 // neither defaulting nor admission, and does not track which field manager owns a field.
 
+import { isRecord } from "#api/base/index.ts";
+
 import { elementKey, isAtomicMap, isSet, listKeys } from "../apply/list-keys.ts";
 import { differences, exactDifferences } from "../apply/match.ts";
 import type { KubeObject, Live } from "../kinds/kind.ts";
@@ -110,8 +112,4 @@ function mergeLists(
     ...live.map((item) => merge(item, wanted.get(elementKey(item, keys)), "")),
     ...desired.filter((item) => !known.has(elementKey(item, keys))),
   ];
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,7 +1,7 @@
 // A client for Prometheus's instant queries (/api/v1/query). Every failure becomes a
 // PrometheusError whose message names the server's URL and the cause.
 
-import { errorMessage, PlatformError } from "#api/base/index.ts";
+import { errorMessage, isRecord, parseJson, PlatformError } from "#api/base/index.ts";
 import { requestText } from "#api/node/index.ts";
 
 /** The labels of one time series and its current value. */
@@ -77,7 +77,7 @@ export function parseAnswer(
     const said = text.trim().slice(0, MESSAGE_LENGTH_MAX);
     throw new Error(`status ${status}: ${said}; check spec.prometheusAccess of the Environment`);
   }
-  const answer = parseJson(text);
+  const answer = parseObject(text);
   if (answer?.["status"] === "error") {
     throw new Error(String(answer["error"] ?? answer["errorType"]).slice(0, MESSAGE_LENGTH_MAX));
   }
@@ -94,15 +94,6 @@ export function parseAnswer(
   return result.flatMap((series: unknown) => parseSeries(series));
 }
 
-function parseJson(text: string): Record<string, unknown> | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isRecord(value) ? value : undefined;
-  } catch {
-    return undefined; // `parseAnswer` reports a body that is not JSON.
-  }
-}
-
 /** Parses one series. A value of NaN or infinity means unknown and yields no sample. */
 function parseSeries(series: unknown): readonly Sample[] {
   if (!isRecord(series) || !isRecord(series["metric"]) || !Array.isArray(series["value"])) {
@@ -116,6 +107,7 @@ function parseSeries(series: unknown): readonly Sample[] {
   return [{ labels, value }];
 }
 
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
+function parseObject(text: string): Readonly<Record<string, unknown>> | undefined {
+  const value = parseJson(text);
+  return isRecord(value) ? value : undefined;
 }

@@ -5,7 +5,6 @@ import { closeSync } from "node:fs";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import type { Readiness } from "#workloads/platform/kernel/index.ts";
 import {
   attachLoop,
   backingMinor,
@@ -23,21 +22,12 @@ import {
 import type { BlockDevice } from "#workloads/rawstor/index.ts";
 
 import { guarded } from "./exit-guard.ts";
+import type { FuseServerOptions } from "./fuse-server.ts";
 import { FuseServer, resendRequests } from "./fuse-server.ts";
-import type { RequestMemory } from "./request-memory.ts";
 import { withoutSpawns } from "./spawn-gate.ts";
 
 /** The resources that all attachments of a process share. */
-export interface AttachmentOptions {
-  readonly readiness: Readiness;
-  readonly log: Logger;
-  /** The time after which a request fails with EIO. If absent, requests wait indefinitely. */
-  readonly requestMs?: number | undefined;
-  /** Called once, when a request fails in a way that ends the device. */
-  readonly onFailure?: ((reason: string) => void) | undefined;
-  /** Defaults to the request memory of the process. */
-  readonly memory?: RequestMemory | undefined;
-}
+export type AttachmentOptions = Omit<FuseServerOptions, "fuse" | "device">;
 
 /** How long the kernel may take to end a file system whose last user has gone. */
 const END_MS = 5000;

@@ -3,8 +3,6 @@
 // own programs.
 import { hash } from "node:crypto";
 
-import { create, toBinary } from "@bufbuild/protobuf";
-
 import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
@@ -12,7 +10,7 @@ import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import { HTTP_MARK } from "#api/workload/oaas/calls/http.ts";
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 import type { CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
-import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
+import { encoded, WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { hasOneTarget } from "#workloads/core/net/rest/index.ts";
 
 import type { GatewayCall } from "../calls/call.ts";
@@ -82,8 +80,7 @@ function confinedRequest(
     return hasOneTarget(method, request, call) ? request : undefined;
   }
   const place = { clsId: cls, partitionId: partition, objectId: outside.object };
-  const lookup = create(GetInvocationRequestSchema, { ...place, invocationId: invocationId ?? "" });
-  return toBinary(GetInvocationRequestSchema, lookup);
+  return encoded(GetInvocationRequestSchema, { ...place, invocationId: invocationId ?? "" });
 }
 
 /** Functions decode with libraries of their own, so they get a request that the gateway wrote. */

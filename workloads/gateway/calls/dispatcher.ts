@@ -1,10 +1,9 @@
 import { randomUUID } from "node:crypto";
 
-import { create, toBinary } from "@bufbuild/protobuf";
-
 import { Method, SessionRequestSchema } from "#api/gen/oaas-stream_pb.ts";
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { NO_CALL_HEADERS } from "#workloads/core/grid/call-metadata/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, withFunction } from "#workloads/core/net/rest/index.ts";
 import type { StreamCall, StreamClient, WireReply } from "#workloads/platform/stream/index.ts";
@@ -188,8 +187,7 @@ export class Dispatcher implements Caller {
     session: string,
     done: (fault: CallFault | undefined) => void,
   ): void {
-    const message = create(SessionRequestSchema, { collection: cls, partition, session });
-    const request = toBinary(SessionRequestSchema, message);
+    const request = encoded(SessionRequestSchema, { collection: cls, partition, session });
     const subject = { method: Method.OPEN_SESSION, cls, partition, zeroIsNone: false };
     const place = namespace === "" ? subject : { ...subject, namespace };
     const call = { ...place, object: "", fn: "", request, timeoutMs };

@@ -1,9 +1,9 @@
 import { expect, it } from "@jest/globals";
 
 import { ListCallsResponseSchema, StoredCallSchema } from "#api/gen/oaas-calls_pb.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 
 import { decodeCallDetail, decodeCallPage } from "./call-json.ts";
-import { encoded } from "./rest.ts";
 
 const CALL = { id: "a", kind: "queued", state: "waiting" };
 

@@ -1,6 +1,6 @@
 // The gRPC services of the gateway: oprc.DataService and oprc.OprcFunction passed through as bytes,
 // Stats and Capabilities gathered from the members, grpc.health.v1 and reflection.
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { fromBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -8,6 +8,7 @@ import type { ShardStats } from "#api/gen/oprc-data_pb.ts";
 import { DataService, file_oprc_data, StatsResponseSchema } from "#api/gen/oprc-data_pb.ts";
 import { file_oprc_invoke, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { file_grpc_health } from "#api/gen/grpc-health_pb.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, scanTarget } from "#workloads/core/net/rest/index.ts";
 import type { GrpcServices } from "#workloads/platform/grpc/index.ts";
@@ -187,8 +188,7 @@ function statsOf(options: GrpcServicesOptions): Serve {
           return own.filter((shard) => !isProtected(options, shard));
         });
         shards.sort(byCollection);
-        const response = create(StatsResponseSchema, { shards });
-        call.reply(toBinary(StatsResponseSchema, response), false);
+        call.reply(encoded(StatsResponseSchema, { shards }), false);
       } catch (cause: unknown) {
         call.fail({ code: GrpcCode.internal, reason: "", message: errorMessage(cause) });
       }

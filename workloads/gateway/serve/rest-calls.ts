@@ -4,12 +4,12 @@
 import { CallRequestSchema, ListCallsRequestSchema } from "#api/gen/oaas-calls_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { NO_CALL_HEADERS } from "#workloads/core/grid/call-metadata/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, parseCallQuery, restFromCall } from "#workloads/core/net/rest/index.ts";
 
 import { decodeCallDetail, decodeCallPage } from "./call-json.ts";
 import type { ApiRoute, RestCall, RestWhat } from "./rest.ts";
-import { encoded } from "./rest.ts";
 
 type Listing = Extract<ApiRoute, { readonly kind: "calls" }>;
 type OneCall = Extract<ApiRoute, { readonly call: string }>;

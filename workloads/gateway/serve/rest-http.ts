@@ -12,6 +12,7 @@ import {
 } from "#api/gen/oprc-invoke_pb.ts";
 import { HTTP_MARK } from "#api/workload/oaas/calls/http.ts";
 import { NO_CALL_HEADERS } from "#workloads/core/grid/call-metadata/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import {
   hostOf,
   methodRequestHeaders,
@@ -21,7 +22,7 @@ import {
 
 import { answerInvocation } from "./rest-invocations.ts";
 import type { ApiRoute, RestCall } from "./rest.ts";
-import { encoded, reader } from "./rest.ts";
+import { reader } from "./rest.ts";
 
 type HttpRoute = Extract<ApiRoute, { readonly kind: "http-class" | "http-object" }>;
 

@@ -19,6 +19,7 @@ import {
 import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 import type { CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
 import { isIdempotencyKey, NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { RestScope } from "#workloads/core/net/rest/index.ts";
 import {
   FUNCTION_HEADER,
@@ -32,13 +33,12 @@ import {
   restFromResponseStatus,
   resultHeaders,
   STATUS_HEADER,
-  typedRequest,
   typedWrapping,
 } from "#workloads/core/net/rest/index.ts";
 
 import { isAcceptance } from "../calls/acceptance.ts";
 import type { ApiRoute, RestCall } from "./rest.ts";
-import { encoded, headerOf, reader } from "./rest.ts";
+import { headerOf, reader } from "./rest.ts";
 
 type Invoke = Extract<ApiRoute, { readonly kind: "invoke-class" | "invoke-object" }>;
 type Result = Extract<ApiRoute, { readonly kind: "result" }>;
@@ -67,12 +67,7 @@ export function serveInvoke(call: RestCall, route: Invoke): void {
     if (response !== undefined && isAcceptance(response)) accepted(call, route, response);
     else answerInvocation(call, response);
   };
-  call.withBody((body) => {
-    const given = typedRequest(call.exchange.headers, body);
-    if (given.kind === "invalid") {
-      call.fault(given.fault);
-      return;
-    }
+  call.withTypedBody((given) => {
     const request = {
       partitionId: scope.partition ?? 0,
       clsId: scope.cls,

@@ -20,6 +20,7 @@ import {
 } from "#api/gen/oprc-data_pb.ts";
 import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type {
   CallFault,
   EntityTag,
@@ -60,7 +61,7 @@ import { serveInvoke, serveResult } from "./rest-invocations.ts";
 import { serveChanges, serveStream, serveWatch } from "./rest-watches.ts";
 import { isQuery, serveQuery } from "./rest-queries.ts";
 import type { ApiRoute, RestCall } from "./rest.ts";
-import { encoded, headerOf, reader } from "./rest.ts";
+import { headerOf, reader } from "./rest.ts";
 
 /**
  * Caches need this header, because one entity tag covers several representations, and not every

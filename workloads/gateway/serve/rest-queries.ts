@@ -3,6 +3,7 @@ import { utf8Decode } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { ObjectMetaEnvelope } from "#api/gen/oprc-data_pb.ts";
 import { ListObjectsRequestSchema, ObjectMetaEnvelopeSchema } from "#api/gen/oprc-data_pb.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import {
   encodeCursor,
@@ -12,7 +13,7 @@ import {
 } from "#workloads/core/net/rest/index.ts";
 
 import type { ApiRoute, RestCall } from "./rest.ts";
-import { encoded, reader } from "./rest.ts";
+import { reader } from "./rest.ts";
 
 const QUERY_PARAMETER = /(^|&)(index|where)=/;
 const IGNORED: CallFault = {

@@ -6,13 +6,14 @@ import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 import { NO_CALL_HEADERS } from "#workloads/core/grid/call-metadata/index.ts";
-import { INVOCATION_HEADER, typedRequest } from "#workloads/core/net/rest/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
+import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 
 import type { GatewayCall } from "../calls/call.ts";
 import type { WatchClient } from "../watch/parts.ts";
 import { answerInvocation } from "./rest-invocations.ts";
 import type { ApiRoute, RestCall } from "./rest.ts";
-import { encoded, headerOf } from "./rest.ts";
+import { headerOf } from "./rest.ts";
 
 type Watch = Extract<ApiRoute, { readonly kind: "watch" }>;
 type Stream = Extract<ApiRoute, { readonly kind: "stream" }>;
@@ -29,12 +30,7 @@ const STREAM_HEADERS: Readonly<Record<string, string>> = {
 
 /** Streams the results of a readonly method. */
 export function serveWatch(call: RestCall, route: Watch): void {
-  call.withBody((body) => {
-    const given = typedRequest(call.exchange.headers, body);
-    if (given.kind === "invalid") {
-      call.fault(given.fault);
-      return;
-    }
+  call.withTypedBody((given) => {
     const kept = Object.entries(given.options).filter(([name]) => !DROPPED_OPTIONS.has(name));
     const request = encoded(ObjectInvocationRequestSchema, {
       partitionId: route.scope.partition ?? 0,
@@ -50,12 +46,7 @@ export function serveWatch(call: RestCall, route: Watch): void {
 
 /** Calls a method, and streams what it emits and then its result. */
 export function serveStream(call: RestCall, route: Stream): void {
-  call.withBody((body) => {
-    const given = typedRequest(call.exchange.headers, body);
-    if (given.kind === "invalid") {
-      call.fault(given.fault);
-      return;
-    }
+  call.withTypedBody((given) => {
     const { scope, object, fn } = route;
     const place = { partitionId: scope.partition ?? 0, clsId: scope.cls, objectId: object };
     const { options, payload } = given;

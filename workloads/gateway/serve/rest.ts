@@ -1,8 +1,8 @@
 // The REST front end. It turns a request into one call of the data service or of a function, and
 // the answer into a response. workloads/core/net/rest interprets paths, headers, queries and
 // bodies; this file only connects the parts.
-import type { DescMessage, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
+import { fromBinary } from "@bufbuild/protobuf";
 
 import { assertNever, errorMessage } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -29,6 +29,7 @@ import {
   REPEATED_HEADER,
   restFault,
   restFromCall,
+  typedRequest,
 } from "#workloads/core/net/rest/index.ts";
 import type { BodyResult } from "#workloads/platform/bytes/index.ts";
 import { GrpcFailure, inflateInTurn } from "#workloads/platform/grpc/index.ts";
@@ -79,6 +80,8 @@ export type ApiRoute = Extract<RestRoute, { readonly scope: unknown }>;
 /** The route of an OpenAPI document. */
 export type DocumentRoute = Extract<RestRoute, { readonly kind: "openapi" | "package-openapi" }>;
 
+type TypedBody = Exclude<ReturnType<typeof typedRequest>, { readonly kind: "invalid" }>;
+
 type Headers = Readonly<Record<string, string>>;
 
 const TEXT = { "content-type": "text/plain; charset=utf-8" };
@@ -98,14 +101,6 @@ const SANDBOXED = {
   "x-content-type-options": "nosniff",
 };
 const BODY_STALLED = restFault(408, "REQUEST_TIMEOUT", "the body has stopped arriving");
-
-/** Encodes a protobuf message. */
-export function encoded<In extends DescMessage>(
-  schema: In,
-  fields: MessageInitShape<In>,
-): Uint8Array {
-  return toBinary(schema, create(schema, fields));
-}
 
 /** Returns a decoder for responses of this message type. */
 export function reader<Out extends DescMessage>(
@@ -331,6 +326,15 @@ export class RestCall {
       return;
     }
     this.withExactBody(coding === undefined ? use : (bytes) => this.#inflate(bytes, coding, use));
+  }
+
+  /** Reads the body as the argument of a function; answers an invalid one itself. */
+  withTypedBody(use: (given: TypedBody) => void): void {
+    this.withBody((body) => {
+      const given = typedRequest(this.exchange.headers, body);
+      if (given.kind === "invalid") this.fault(given.fault);
+      else use(given);
+    });
   }
 
   /** Reads the body as it was sent; answers 413 itself. */

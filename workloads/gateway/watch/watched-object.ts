@@ -1,5 +1,5 @@
 // An object that has watchers: one long poll at its leader, and the feeds that the poll wakes.
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { fromBinary } from "@bufbuild/protobuf";
 
 import { backoffMs, errorMessage } from "#api/base/index.ts";
 import type { AwaitVersionResponse } from "#api/gen/oaas-stream_pb.ts";
@@ -8,6 +8,7 @@ import {
   AwaitVersionResponseSchema,
   Method,
 } from "#api/gen/oaas-stream_pb.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 
@@ -79,7 +80,7 @@ export class WatchedObject {
     const { calls, clock } = this.#host;
     const { cls: clsId, partition: partitionId = 0, object: objectId } = this.#address;
     const fields = { clsId, partitionId, objectId, stamp: this.#known?.stamp ?? "" };
-    const request = toBinary(AwaitVersionRequestSchema, create(AwaitVersionRequestSchema, fields));
+    const request = encoded(AwaitVersionRequestSchema, fields);
     const startedAtMs = clock.monotonicMs();
     const call = {
       ...this.#address,

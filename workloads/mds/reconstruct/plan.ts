@@ -1,5 +1,6 @@
 // Rebuilds maps from the records that targets store with their volumes. Pure. The newest epoch on
 // any target is authoritative; an equally new map only adopts a newer wrapped key.
+import { isRecord } from "#api/base/index.ts";
 import type {
   CopyState,
   MapAttachment,
@@ -12,7 +13,7 @@ import { isNewerWrapping } from "#api/workload/rawstor/volume/volume-passphrase.
 import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 import { isLaterStripe, stripeIdsOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
-import { isRecord, RELEASED } from "#workloads/core/rawstor/ost/index.ts";
+import { RELEASED } from "#workloads/core/rawstor/ost/index.ts";
 import { storedAttachment } from "#workloads/rawstor/volume/stored-attachment.ts";
 
 import type { StoredFields } from "./stored-fields.ts";

@@ -1,8 +1,8 @@
 // Parses the fields of a target's volume record beyond size and copies: the stripe, the wrapped
 // key, the snapshots and the source of an incomplete clone. Pure.
+import { isRecord } from "#api/base/index.ts";
 import type { MapSnapshot, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { VolumeMapDocument, VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
-import { isRecord } from "#workloads/core/rawstor/ost/index.ts";
 import { storedEncryption, withStoredKey } from "#workloads/rawstor/volume/stored-key.ts";
 import { storedSnapshots } from "#workloads/rawstor/volume/stored-snapshots.ts";
 

@@ -14,6 +14,11 @@ export function refuse(reason: Reason, message: string, fields?: FailureFields):
   return new GrpcFailure(REASON_ROWS[reason].code, reason, message, fields);
 }
 
+/** The failure of a call whose time is up. */
+export function deadlineExceeded(message: string, fields?: FailureFields): GrpcFailure {
+  return new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", message, fields);
+}
+
 /**
  * Converts an error that was thrown while a call was handled to the call's failure. A bug becomes
  * INTERNAL.
@@ -36,4 +41,13 @@ export function guarded<Args extends unknown[]>(
       fail(toFailure(cause));
     }
   };
+}
+
+/** Runs a function that reports through a callback. The promise is rejected with its failure. */
+export function outcomeOf<Outcome>(
+  run: (done: (outcome: Outcome | GrpcFailure) => void) => void,
+): Promise<Outcome> {
+  return new Promise((resolve, reject) => {
+    run((outcome) => (outcome instanceof GrpcFailure ? reject(outcome) : resolve(outcome)));
+  });
 }

@@ -1,4 +1,8 @@
 // The checks that apply to every request.
+import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
+import { fromBinary } from "@bufbuild/protobuf";
+
+import { errorMessage } from "#api/base/index.ts";
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
 
@@ -12,10 +16,26 @@ export interface NameSettings {
   readonly isPrivate?: boolean;
 }
 
+/** The message for a request that cannot be decoded. */
+export const MALFORMED = "the request is malformed";
+
 /** Returns a decoded request. Throws if decoding has failed. */
 export function wellFormed<T>(request: T | undefined): T {
-  if (request === undefined) throw refuse("INVALID_REQUEST", "the request is malformed");
+  if (request === undefined) throw refuse("INVALID_REQUEST", MALFORMED);
   return request;
+}
+
+/** Decodes a request. Throws INVALID_REQUEST, whose text begins with `problem`. */
+export function decodeRequestAs<Schema extends DescMessage>(
+  schema: Schema,
+  bytes: Uint8Array,
+  problem = "malformed request",
+): MessageShape<Schema> {
+  try {
+    return fromBinary(schema, bytes);
+  } catch (cause: unknown) {
+    throw refuse("INVALID_REQUEST", `${problem}: ${errorMessage(cause)}`, { cause });
+  }
 }
 
 /** The id in the form in which it is stored. Throws INVALID_OBJECT_ID. */

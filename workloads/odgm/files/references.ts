@@ -13,6 +13,7 @@ import {
   ValueEnvelopeSchema,
 } from "#api/gen/oprc-data_pb.ts";
 import { blobNamesIn } from "#api/workload/oaas/classes/files.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 
 import type { Scan } from "./unused-blobs.ts";
 
@@ -69,7 +70,7 @@ async function* objectsOf({ cls, partitions, read }: ScannedClass): AsyncGenerat
     let cursor: Uint8Array | undefined;
     do {
       const page = { clsId: cls, partitionId, limit: PAGE, ...(cursor && { cursor }) };
-      const request = toBinary(ListObjectsRequestSchema, create(ListObjectsRequestSchema, page));
+      const request = encoded(ListObjectsRequestSchema, page);
       const responses = await read(Method.LIST_OBJECTS, request);
       const items = responses
         .filter(({ byteLength }) => byteLength > 0)
@@ -92,7 +93,7 @@ async function* namesIn(
   let cursor: Uint8Array | undefined;
   do {
     const page = { clsId, ...place, limit: PAGE, ...(cursor && { cursor }) };
-    const request = toBinary(ListValuesRequestSchema, create(ListValuesRequestSchema, page));
+    const request = encoded(ListValuesRequestSchema, page);
     const entries = (await read(Method.LIST_VALUES, request))
       .filter(({ byteLength }) => byteLength > 0)
       .map((response) => fromBinary(ValueEnvelopeSchema, response));

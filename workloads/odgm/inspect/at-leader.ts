@@ -3,11 +3,10 @@
 import { NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
 import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
 import { withPartition } from "#workloads/core/net/rest/index.ts";
-import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/index.ts";
+import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../base/call.ts";
-import { refuse, toFailure } from "../base/errors.ts";
+import { deadlineExceeded, refuse, toFailure } from "../base/errors.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
 import type { InspectionHost, LedPartition } from "./partition.ts";
@@ -61,8 +60,7 @@ async function ask(
   const { host, collection } = inquiry;
   const timeoutMs = inquiry.endsAtMs - host.time.clock.monotonicMs();
   if (timeoutMs <= 0) {
-    const text = `no time is left to ask partition ${partition}`;
-    throw new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text);
+    throw deadlineExceeded(`no time is left to ask partition ${partition}`);
   }
   const request = withPartition(inquiry.call.method, inquiry.call.request, partition);
   const call = { ...inquiry.call, request, timeoutMs, wantsHint: false };

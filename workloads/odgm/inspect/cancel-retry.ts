@@ -7,9 +7,9 @@ import type {
   InvocationOutcome,
 } from "#workloads/core/grid/invocations/index.ts";
 import { DEAD_CALL_BYTES_MAX } from "#workloads/core/grid/invocations/index.ts";
-import { GrpcFailure } from "#workloads/platform/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
 
-import { refuse } from "../base/errors.ts";
+import { outcomeOf, refuse } from "../base/errors.ts";
 import { DEAD_LETTERS_MAX } from "../events/dispatcher.ts";
 import { isSuccessReason } from "../invoke/durable/letter-rules.ts";
 import type { InvocationProposal } from "../shards/invocations.ts";
@@ -147,19 +147,11 @@ async function changeOutbox(
     await propose(at, { command: { kind: "sweep" }, place, outbox: [command] });
     return;
   }
-  const failure = await new Promise<GrpcFailure | undefined>((done) =>
-    at.outbox.run(command, done),
-  );
-  if (failure !== undefined) throw failure;
+  await outcomeOf<undefined>((done) => at.outbox.run(command, done));
 }
 
 function propose(at: LedPartition, proposal: InvocationProposal): Promise<InvocationOutcome> {
-  return new Promise((resolve, reject) => {
-    at.invocations.run(proposal, (outcome) => {
-      if (outcome instanceof GrpcFailure) reject(outcome);
-      else resolve(outcome);
-    });
-  });
+  return outcomeOf((done) => at.invocations.run(proposal, done));
 }
 
 function stillRunning(): GrpcFailure {

@@ -1,9 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 
-import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
-import { errorMessage } from "#api/base/index.ts";
 import type { ListCallsRequest } from "#api/gen/oaas-calls_pb.ts";
 import {
   CallRequestSchema,
@@ -13,12 +11,13 @@ import {
 } from "#api/gen/oaas-calls_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
 import type { NameSettings } from "../base/request-checks.ts";
-import { checkedId } from "../base/request-checks.ts";
+import { checkedId, decodeRequestAs } from "../base/request-checks.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import type { Inquiry } from "./at-leader.ts";
 import { atLeader } from "./at-leader.ts";
@@ -87,7 +86,7 @@ export class CallInspection {
   }
 
   async #list(call: DataCall): Promise<Uint8Array> {
-    const request = decode(ListCallsRequestSchema, call.request);
+    const request = decodeRequestAs(ListCallsRequestSchema, call.request);
     const scope = this.#scopeOf(call, request);
     const { collection, object } = scope;
     if (call.forwarded) return await listPartition(scope, request, request.partitionId);
@@ -96,7 +95,7 @@ export class CallInspection {
   }
 
   async #answerOne(call: DataCall): Promise<Uint8Array> {
-    const request = decode(CallRequestSchema, call.request);
+    const request = decodeRequestAs(CallRequestSchema, call.request);
     const scope = this.#scopeOf(call, request);
     const { collection } = scope;
     const address = parseCallId(request.callId, scope.object);
@@ -178,10 +177,7 @@ function listPartition(
     const closed = new ClosedCalls(scope);
     for (const one of calls) closed.hideValues(one);
     const nextCursor = next === undefined ? "" : encodeCursor(at.shard.partition, next);
-    return toBinary(
-      ListCallsResponseSchema,
-      create(ListCallsResponseSchema, { calls, nextCursor }),
-    );
+    return encoded(ListCallsResponseSchema, { calls, nextCursor });
   });
 }
 
@@ -189,12 +185,4 @@ function noCall({ collection, object }: Scope): GrpcFailure {
   const owner = object === "" ? `class ${collection.name}` : `object "${object}"`;
   const why = "it has ended, has become a dead letter with a new id, or belongs to another object";
   return refuse("NO_CALL", `${owner} has no such call: ${why}`);
-}
-
-function decode<D extends DescMessage>(schema: D, bytes: Uint8Array): MessageShape<D> {
-  try {
-    return fromBinary(schema, bytes);
-  } catch (cause: unknown) {
-    throw refuse("INVALID_REQUEST", `malformed request: ${errorMessage(cause)}`, { cause });
-  }
 }

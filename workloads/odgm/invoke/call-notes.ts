@@ -3,7 +3,7 @@
 //
 // The call itself may have no record, so each note of a keyed call is stored as the result of a key
 // of its own. It expires, moves and is backed up like the result of the call.
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { fromBinary } from "@bufbuild/protobuf";
 
 import { StepSchema } from "#api/gen/oaas-steps_pb.ts";
 import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
@@ -13,7 +13,8 @@ import type {
   InvocationOutcome,
   RecordedStep,
 } from "#workloads/core/grid/invocations/index.ts";
-import { findInvocation } from "#workloads/core/grid/invocations/index.ts";
+import { copyHead, findInvocation } from "#workloads/core/grid/invocations/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse, toFailure } from "../base/errors.ts";
@@ -64,22 +65,11 @@ export class CallNotes {
   }
 
   #store(head: Head, note: RecordedStep, done: (failure?: GrpcFailure) => void): void {
-    const { fingerprint, slot, fn, object, ttlMs, origin, owner } = head;
     const result = {
       kind: "answered" as const,
-      response: toBinary(StepSchema, create(StepSchema, note)),
+      response: encoded(StepSchema, note),
     };
-    const keyed = {
-      id: this.#nextId(head),
-      fingerprint,
-      slot,
-      fn,
-      object,
-      ttlMs,
-      origin,
-      owner,
-      result,
-    };
+    const command = { ...copyHead(head), kind: "seal" as const, id: this.#nextId(head), result };
     const failureOf = (outcome: InvocationOutcome | GrpcFailure): GrpcFailure | undefined => {
       if (outcome instanceof GrpcFailure) return outcome;
       try {
@@ -91,9 +81,7 @@ export class CallNotes {
         return toFailure(cause);
       }
     };
-    this.#invocations.run({ command: { ...keyed, kind: "seal" }, place: object }, (outcome) =>
-      done(failureOf(outcome)),
-    );
+    this.#invocations.run({ command, place: head.object }, (outcome) => done(failureOf(outcome)));
   }
 
   #readNext(): RecordedStep | undefined {

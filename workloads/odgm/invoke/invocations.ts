@@ -111,11 +111,6 @@ export class Invocations {
     this.#migrations = new IndexMigrations(host, { led: () => this.queue.led(), invokeTimeoutMs });
   }
 
-  /** Makes the queue look for due invocations at once. Called after a write has queued calls. */
-  wake(): void {
-    this.queue.wake();
-  }
-
   /** Stops the periodic polling for queued invocations. Running calls continue. */
   drain(): void {
     this.queue.close();

@@ -4,8 +4,6 @@
 // object travels with the call, and the write with the answer. Handing that write straight to the
 // shard would skip the checks of a request. The member therefore reads and commits through its own
 // data service, with the headers that the runner would send.
-import { create, toBinary } from "@bufbuild/protobuf";
-
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { STATE_AWAY_MESSAGE } from "#api/workload/oaas/programs/function.ts";
@@ -18,7 +16,7 @@ import {
   encodeRunnerCall,
   invocationWithNumber,
 } from "#workloads/core/grid/store/index.ts";
-import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
+import { encoded, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import type {
   FunctionCall,
   FunctionDone,
@@ -28,7 +26,7 @@ import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
-import { refuse } from "../base/errors.ts";
+import { deadlineExceeded, refuse } from "../base/errors.ts";
 import type { Pipeline } from "./pipeline.ts";
 
 /** The member's services that a call of a runner needs. */
@@ -207,8 +205,7 @@ export class RunnerCallAttempt {
     if (step.isOver) return;
     step.timer = setTimeout(() => {
       cancel?.();
-      const text = "the object has not answered in time";
-      end(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text));
+      end(deadlineExceeded("the object has not answered in time"));
     }, asked.timeoutMs);
     this.#cancelStep = () => {
       step.isOver = true;
@@ -229,10 +226,9 @@ export function systemError(
   message: string,
   headers: Readonly<Record<string, string>> = {},
 ): Uint8Array {
-  const response = create(InvocationResponseSchema, {
+  return encoded(InvocationResponseSchema, {
     status: ResponseStatus.SYSTEM_ERROR,
     payload: Buffer.from(message),
     headers: { ...headers, "content-type": "text/plain; charset=utf-8" },
   });
-  return toBinary(InvocationResponseSchema, response);
 }

@@ -1,12 +1,10 @@
 // Messages between the replicas of a partition, as they arrive over the link.
-import { fromBinary } from "@bufbuild/protobuf";
-
-import { errorMessage } from "#api/base/index.ts";
 import { GroupMessageSchema } from "#api/gen/oaas-stream_pb.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
+import { decodeRequestAs } from "../base/request-checks.ts";
 import { EVERY_GROUP } from "./group-links.ts";
 import type { Member } from "./member.ts";
 import { CONTACT, encodeContact } from "./site-contacts.ts";
@@ -15,7 +13,8 @@ import { CONTACT, encodeContact } from "./site-contacts.ts";
 export function answerGroup(member: Member, call: DataCall, respond: Responder): void {
   if (!call.isFromMember)
     throw refuse("UNSUPPORTED", "replica messages are accepted over the link only");
-  const { collection, partition, from, to, payload } = decodeGroupMessage(call.request);
+  const message = decodeRequestAs(GroupMessageSchema, call.request, "malformed group message");
+  const { collection, partition, from, to, payload } = message;
   if (to !== member.incarnation) {
     throw refuse("INCARNATION_MISMATCH", `this store is not ${to} but another one`);
   }
@@ -33,12 +32,4 @@ export function answerGroup(member: Member, call: DataCall, respond: Responder):
     throw served.wrongPartition(`partition ${partition} has no replica here`, partition);
   }
   owner.shard.receive(from, payload, (answer) => respond.ok([answer]));
-}
-
-function decodeGroupMessage(bytes: Uint8Array) {
-  try {
-    return fromBinary(GroupMessageSchema, bytes);
-  } catch (cause: unknown) {
-    throw refuse("INVALID_REQUEST", `malformed group message: ${errorMessage(cause)}`, { cause });
-  }
 }

@@ -1,6 +1,6 @@
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { create, toBinary } from "@bufbuild/protobuf";
 
-import { backoffMs, errorMessage } from "#api/base/index.ts";
+import { backoffMs } from "#api/base/index.ts";
 import type { Scheduler } from "#api/base/index.ts";
 import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import { GroupMessageSchema, Method } from "#api/gen/oaas-stream_pb.ts";
@@ -16,6 +16,7 @@ import { GrpcFailure, replyFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
+import { decodeRequestAs } from "../base/request-checks.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { toLeader } from "../member/forward.ts";
 import type { Member } from "../member/member.ts";
@@ -145,7 +146,8 @@ export class MoveTarget {
  */
 export function answerMove(member: Member, call: DataCall, respond: Responder): Cancel {
   if (!call.isFromMember) throw refuse("UNSUPPORTED", "slots move over the link only");
-  const { collection: name, partition, from, payload } = decodeMessage(call.request);
+  const message = decodeRequestAs(GroupMessageSchema, call.request, "malformed message");
+  const { collection: name, partition, from, payload } = message;
   const collection = member.collection(name);
   const owner = collection.ownerOf(partition);
   if (owner.kind === "remote") {
@@ -182,12 +184,4 @@ export function needsRoom(command: MoveCommand): boolean {
 
 function diskFull(partition: number): GrpcFailure {
   return refuse("STORAGE_FULL", `the disk of partition ${partition} is full: it accepts no slots`);
-}
-
-function decodeMessage(bytes: Uint8Array) {
-  try {
-    return fromBinary(GroupMessageSchema, bytes);
-  } catch (cause: unknown) {
-    throw refuse("INVALID_REQUEST", `malformed message: ${errorMessage(cause)}`, { cause });
-  }
 }

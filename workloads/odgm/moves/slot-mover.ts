@@ -23,7 +23,7 @@ import { RECORD_KIND } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
-import { refuse } from "../base/errors.ts";
+import { outcomeOf, refuse } from "../base/errors.ts";
 import type { Timers } from "../base/timers.ts";
 import { MstShard } from "../shards/mst/mst-shard.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";
@@ -498,12 +498,7 @@ class MoveAttempt {
 
   #runOnSource(command: MoveCommand): Promise<MoveOutcome> {
     this.#assertActive();
-    return new Promise((resolve, reject) => {
-      this.#context.slots.run(command, (outcome) => {
-        if (outcome instanceof GrpcFailure) reject(outcome);
-        else resolve(outcome);
-      });
-    });
+    return outcomeOf((done) => this.#context.slots.run(command, done));
   }
 
   #pause(ms: number): Promise<void> {

@@ -47,20 +47,15 @@ import type { Membership } from "./membership.ts";
 import { membershipOf, openFixedMember } from "./membership.ts";
 import type { ShardLag } from "./metrics.ts";
 import { OdgmMetrics } from "./metrics.ts";
-import type { Servers } from "./servers.ts";
+import type { ServerOptions, Servers } from "./servers.ts";
 import { closeServers, startHealth, startServers } from "./servers.ts";
 import { observeSites } from "./site-metrics.ts";
 import { parseCollections, warnOfOptions } from "./standalone.ts";
 
 /** The configuration and process resources that the program needs. */
-export interface OdgmOptions {
-  readonly config: OdgmConfig;
-  readonly log: Logger;
-  readonly version: string;
+export interface OdgmOptions extends ServerOptions {
   /** Issues and verifies credentials instead of the certificates, as in `oaas dev`. */
   readonly callers?: Callers;
-  /** If true, a standalone program also serves the link, without TLS on a free loopback port. */
-  readonly hasLoopbackLink?: boolean;
   /** Whether the stored calls of a class must wait, as in `oaas dev` until it has loaded. */
   readonly isHeld?: (cls: string) => boolean;
   /** Replaces the clock for the deletion of unused files, which takes days in real time. */

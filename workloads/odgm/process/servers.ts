@@ -39,10 +39,11 @@ import type { OdgmMetrics } from "./metrics.ts";
 const UNREAD_BYTES_MAX = 128 * 1024 * 1024;
 
 /** The parts of the program that the servers need. */
-interface ServerOptions {
+export interface ServerOptions {
   readonly config: OdgmConfig;
   readonly log: Logger;
   readonly version: string;
+  /** If true, a standalone program also serves the link, without TLS on a free loopback port. */
   readonly hasLoopbackLink?: boolean;
 }
 

@@ -338,7 +338,7 @@ export class Calls {
     const written: Responder = {
       ok: (responses, extras) => {
         respond.ok(responses, extras);
-        this.#invocations.wake();
+        this.#invocations.queue.wake();
       },
       fail: (failure) => respond.fail(failure),
     };

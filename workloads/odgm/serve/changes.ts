@@ -1,15 +1,13 @@
 // Serves the change feed of a private collection; see oaas.ReadChangesRequest.
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-
 import type { ReadChangesRequest } from "#api/gen/oaas-stream_pb.ts";
 import { ReadChangesRequestSchema, ReadChangesResponseSchema } from "#api/gen/oaas-stream_pb.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { NameSettings } from "../base/request-checks.ts";
-import { checkedId } from "../base/request-checks.ts";
+import { checkedId, decodeRequestAs, MALFORMED } from "../base/request-checks.ts";
 import { forward } from "../member/forward.ts";
 import type { Member } from "../member/member.ts";
 import type { ChangeFeed } from "../shards/raft/change-feed.ts";
@@ -24,7 +22,7 @@ export function answerChanges(
   call: DataCall,
   respond: Responder,
 ): Cancel {
-  const request = decodeRequest(call.request);
+  const request = decodeRequestAs(ReadChangesRequestSchema, call.request, MALFORMED);
   const collection = member.collection(request.clsId);
   const objectId = checkedId(request.objectId, collection.objectIds, settings);
   const owner = collection.ownerOf(collection.partitionOf(objectId, request.partitionId));
@@ -43,14 +41,6 @@ export function answerChanges(
   return undefined;
 }
 
-function decodeRequest(bytes: Uint8Array): ReadChangesRequest {
-  try {
-    return fromBinary(ReadChangesRequestSchema, bytes);
-  } catch (cause: unknown) {
-    throw refuse("INVALID_REQUEST", `the request is malformed: ${errorMessage(cause)}`);
-  }
-}
-
 function readChanges(shard: RaftShard, feed: ChangeFeed, request: ReadChangesRequest): Uint8Array {
   const { objectId, after, maxBytes } = request;
   const { reader, ledger } = shard.slots;
@@ -62,11 +52,10 @@ function readChanges(shard: RaftShard, feed: ChangeFeed, request: ReadChangesReq
       : undefined;
   const page = from && feed.read(objectId, reader, from, Math.min(maxBytes, PAGE_BYTES_MAX));
   const { version, digest } = page?.through ?? feed.head(objectId, reader);
-  const response = create(ReadChangesResponseSchema, {
+  return encoded(ReadChangesResponseSchema, {
     position: { history, version: BigInt(version), digest },
     gap: page === undefined,
     batches: [...(page?.batches ?? [])],
     more: page?.more === true,
   });
-  return toBinary(ReadChangesResponseSchema, response);
 }

@@ -3,10 +3,9 @@
 // signing needs no request to the bucket.
 import { randomBytes } from "node:crypto";
 
-import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
-import { errorMessage, utf8Decode } from "#api/base/index.ts";
+import { utf8Decode } from "#api/base/index.ts";
 import type { SignDownloadRequest, SignUploadRequest } from "#api/gen/oaas-files_pb.ts";
 import {
   SignDownloadRequestSchema,
@@ -33,12 +32,13 @@ import {
   issueBlobName,
 } from "#workloads/core/grid/entries/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
 import type { NameSettings } from "../base/request-checks.ts";
-import { checkedId } from "../base/request-checks.ts";
+import { checkedId, decodeRequestAs, MALFORMED } from "../base/request-checks.ts";
 import type { FileSecrets } from "../files/secrets.ts";
 import { signedUrlOf } from "../files/urls.ts";
 import type { Callers } from "../invoke/function-call.ts";
@@ -73,9 +73,10 @@ const CONTENT_TYPE_MAX = 255;
 /** Answers SIGN_UPLOAD or SIGN_DOWNLOAD. Refuses a request by throwing. */
 export function answerFile(host: FileHost, call: DataCall, respond: Responder): Cancel {
   if (call.method === Method.SIGN_DOWNLOAD) {
-    return answerDownload(host, call, decoded(SignDownloadRequestSchema, call), respond);
+    const request = decodeRequestAs(SignDownloadRequestSchema, call.request, MALFORMED);
+    return answerDownload(host, call, request, respond);
   }
-  const request = decoded(SignUploadRequestSchema, call);
+  const request = decodeRequestAs(SignUploadRequestSchema, call.request, MALFORMED);
   const located = locate(host, call, request);
   const headers = uploadHeadersOf(located, request);
   const name = issueBlobName(located.entry, {
@@ -105,14 +106,6 @@ export function checkFileWrite(
     const problem = commitProblem(entry, name, { nowMs: Date.now(), stored });
     if (problem === undefined) continue;
     throw refuse("INVALID_ENTRY", `class ${collection.name}, entry "${key}": ${problem}`);
-  }
-}
-
-function decoded<Schema extends DescMessage>(schema: Schema, call: DataCall): MessageShape<Schema> {
-  try {
-    return fromBinary(schema, call.request);
-  } catch (cause: unknown) {
-    throw refuse("INVALID_REQUEST", `the request is malformed: ${errorMessage(cause)}`, { cause });
   }
 }
 
@@ -210,5 +203,5 @@ function signed(
   });
   const expiresAtMs = BigInt((Math.floor(nowMs / 1000) + FILE_URL_SECONDS) * 1000);
   const answer = { name, url, headers: { ...upload?.headers }, expiresAtMs };
-  return toBinary(SignedRequestSchema, create(SignedRequestSchema, answer));
+  return encoded(SignedRequestSchema, answer);
 }

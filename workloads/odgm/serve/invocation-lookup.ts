@@ -1,8 +1,4 @@
 // Looks up the status of an invocation by its id. Any member can be asked.
-import { fromBinary } from "@bufbuild/protobuf";
-
-import { errorMessage } from "#api/base/index.ts";
-import type { GetInvocationRequest } from "#api/gen/oaas-invocation_pb.ts";
 import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
 import { findByKey, storedIdOf } from "#workloads/core/grid/invocations/index.ts";
@@ -12,7 +8,7 @@ import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import { memberClock } from "../base/member-clock.ts";
 import type { NameSettings } from "../base/request-checks.ts";
-import { checkedId } from "../base/request-checks.ts";
+import { checkedId, decodeRequestAs } from "../base/request-checks.ts";
 import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";
 import { runningStatusMessage, statusMessage } from "../invoke/durable/results.ts";
 import { calledCollection } from "../member/called-collection.ts";
@@ -28,7 +24,8 @@ export function answerLookup(
   settings: NameSettings,
   respond: Responder,
 ): Cancel {
-  const { clsId, partitionId, objectId, invocationId: id } = decode(call.request);
+  const request = decodeRequestAs(GetInvocationRequestSchema, call.request);
+  const { clsId, partitionId, objectId, invocationId: id } = request;
   const collection = calledCollection(member, call, clsId);
   const place = objectId === "" ? id : checkedId(objectId, collection.objectIds, settings);
   const owner = collection.ownerOf(collection.partitionOf(place, partitionId));
@@ -57,12 +54,4 @@ export function answerLookup(
     throw refuse("NO_INVOCATION", `there is no invocation "${id}" here, or its record has expired`);
   });
   return undefined;
-}
-
-function decode(bytes: Uint8Array): GetInvocationRequest {
-  try {
-    return fromBinary(GetInvocationRequestSchema, bytes);
-  } catch (cause: unknown) {
-    throw refuse("INVALID_REQUEST", `malformed request: ${errorMessage(cause)}`, { cause });
-  }
 }

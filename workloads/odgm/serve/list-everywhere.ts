@@ -14,14 +14,14 @@ import { encodeCursor } from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
-import type { Cancel, DataCall } from "../base/call.ts";
+import type { Cancel } from "../base/call.ts";
 import { demandHere } from "../base/call.ts";
-import { refuse, toFailure } from "../base/errors.ts";
-import type { Owner, ServedCollection } from "../member/collection.ts";
+import { outcomeOf, refuse, toFailure } from "../base/errors.ts";
+import type { Owner } from "../member/collection.ts";
 import type { Member } from "../member/member.ts";
 import type { ObjectPage, Shard } from "../shards/shard.ts";
-import type { Page } from "./decode.ts";
 import { encodeSpans } from "./decode.ts";
+import type { ObjectListing } from "./listings.ts";
 import { listHere } from "./listings.ts";
 import { decodePage, encodePage, scopeOf } from "./pages.ts";
 
@@ -31,11 +31,7 @@ const RETRY_MS = 20;
 const OTHER_INDEXES = ["INVALID_QUERY", "INVALID_CURSOR"];
 
 /** A listing over all partitions. */
-export interface Everywhere {
-  readonly call: DataCall;
-  readonly collection: ServedCollection;
-  readonly page: Page;
-}
+export type Everywhere = Omit<ObjectListing, "shard" | "spans">;
 
 /** Answers with the page of all partitions or with a failure, never with a partial result. */
 export function answerEverywhere(member: Member, wanted: Everywhere, respond: Responder): Cancel {
@@ -138,12 +134,7 @@ class EveryPartition {
   }
 
   #listLocal(shard: Shard, spans: readonly SlotSpan[]): Promise<ObjectPage> {
-    return new Promise((resolve, reject) => {
-      listHere({ ...this.#wanted, shard, spans }, (found) => {
-        if (found instanceof GrpcFailure) reject(found);
-        else resolve(found);
-      });
-    });
+    return outcomeOf((done) => listHere({ ...this.#wanted, shard, spans }, done));
   }
 
   /** Asks the replicas of a remote partition in turn, until one answers. */

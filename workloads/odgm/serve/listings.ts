@@ -7,10 +7,10 @@ import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectItem } from "#workloads/core/grid/store/index.ts";
 import { encodeStats } from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/index.ts";
+import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
-import { refuse, toFailure } from "../base/errors.ts";
+import { deadlineExceeded, refuse, toFailure } from "../base/errors.ts";
 import { nodeTimers } from "../base/timers.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import type { Member } from "../member/member.ts";
@@ -79,8 +79,7 @@ export function listHere(
     if (!listing.collection.shards.includes(shard)) {
       done(refuse("SHARD_NOT_READY", `${where} was closed here during the listing`));
     } else if (performance.now() >= endsAtMs) {
-      const text = `${where} has too many deleted objects to list in time`;
-      done(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text));
+      done(deadlineExceeded(`${where} has too many deleted objects to list in time`));
     } else step(after);
   };
   step(page.after);

@@ -2,10 +2,8 @@
 // those of earlier attempts. The attempt's staged token authorizes the request, and only the leader
 // that runs the attempt knows it. The run of an ordinary method accesses its notes in the same way.
 // A workflow has no token, and names the secret of its attempt instead. Each of them may also emit.
-import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { create, toBinary } from "@bufbuild/protobuf";
 
-import { errorMessage } from "#api/base/index.ts";
 import type {
   EmitRequest,
   ListStepsRequest,
@@ -35,13 +33,14 @@ import type { RecordedStep } from "#workloads/core/grid/invocations/index.ts";
 import { keyOfId, readSteps } from "#workloads/core/grid/invocations/index.ts";
 import type { LaterCall, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { NameSettings } from "../base/request-checks.ts";
-import { checkedId } from "../base/request-checks.ts";
+import { checkedId, decodeRequestAs } from "../base/request-checks.ts";
 import { nodeTimers } from "../base/timers.ts";
 import type { RunningAttempt, Stage } from "../invoke/durable/stages.ts";
 import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";
@@ -143,7 +142,7 @@ function takeOtherChunks(at: LedRequest, { others }: EmitRequest): Uint8Array {
     );
     return [];
   });
-  return toBinary(EmitResponseSchema, create(EmitResponseSchema, { refused }));
+  return encoded(EmitResponseSchema, { refused });
 }
 
 /** Records the step of another workflow. `done` gets false if that has failed or is cancelled. */
@@ -206,8 +205,8 @@ function answerAttempt(
 }
 
 function decodeRequest({ method, request }: DataCall): StepsRequest {
-  if (method === Method.EMIT) return decode(EmitRequestSchema, request);
-  return decode(
+  if (method === Method.EMIT) return decodeRequestAs(EmitRequestSchema, request);
+  return decodeRequestAs(
     method === Method.RECORD_STEP ? RecordStepRequestSchema : ListStepsRequestSchema,
     request,
   );
@@ -260,8 +259,7 @@ function listResponse(
   { isCancelled }: Pick<RunningAttempt, "isCancelled">,
   steps: readonly RecordedStep[],
 ): Uint8Array {
-  const response = create(ListStepsResponseSchema, { steps: [...steps], cancelled: isCancelled });
-  return toBinary(ListStepsResponseSchema, response);
+  return encoded(ListStepsResponseSchema, { steps: [...steps], cancelled: isCancelled });
 }
 
 function checkedStep(step: Step | undefined): Step {
@@ -285,12 +283,4 @@ function tooManySteps(): GrpcFailure {
 
 function staleAttempt(id: string): GrpcFailure {
   return refuse("TOKEN_STALE", `the token is not that of the running attempt of "${id}"`);
-}
-
-function decode<D extends DescMessage>(schema: D, bytes: Uint8Array): MessageShape<D> {
-  try {
-    return fromBinary(schema, bytes);
-  } catch (cause: unknown) {
-    throw refuse("INVALID_REQUEST", `malformed request: ${errorMessage(cause)}`, { cause });
-  }
 }

@@ -2,7 +2,7 @@
 // only in the memory of the partition's leader (docs/design/workflows.md).
 import { randomBytes } from "node:crypto";
 
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { fromBinary } from "@bufbuild/protobuf";
 
 import type { CancelTimer } from "#api/base/index.ts";
 import type { ReadStreamRequest } from "#api/gen/oaas-steps_pb.ts";
@@ -11,6 +11,7 @@ import { STREAM_BYTES_MAX, STREAM_POLL_MS } from "#api/workload/oaas/calls/strea
 import { findByKey } from "#workloads/core/grid/invocations/index.ts";
 import type { ChunkBatch } from "#workloads/core/grid/streams/index.ts";
 import { ChunkBuffer, LOST_STREAM } from "#workloads/core/grid/streams/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
@@ -160,7 +161,7 @@ export class CallStreams {
     const hasEnded = reader && findByKey(reader, call, clock.nowMs())?.call.result !== undefined;
     if (events.length === 0 && hasEnded !== true && clock.monotonicMs() < endMs) return undefined;
     const fields = { events: [...events], hasEnded: hasEnded === true };
-    return toBinary(ReadStreamResponseSchema, create(ReadStreamResponseSchema, fields));
+    return encoded(ReadStreamResponseSchema, fields);
   }
 
   #remove(poll: Poll): void {

@@ -1,9 +1,10 @@
 // AwaitVersion: a gateway's long poll for a change of an object, answered by the object's leader.
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { fromBinary } from "@bufbuild/protobuf";
 
 import type { AwaitVersionRequest } from "#api/gen/oaas-stream_pb.ts";
 import { AwaitVersionRequestSchema, AwaitVersionResponseSchema } from "#api/gen/oaas-stream_pb.ts";
 import { NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
@@ -138,8 +139,7 @@ export class VersionPolls {
       id: asked.id,
       stamp: asked.stamp,
       answer: ({ version, stamp }) => {
-        const answer = create(AwaitVersionResponseSchema, { version: BigInt(version), stamp });
-        poll.ok([toBinary(AwaitVersionResponseSchema, answer)]);
+        poll.ok([encoded(AwaitVersionResponseSchema, { version: BigInt(version), stamp })]);
       },
       fail: (failure) => poll.fail(failure),
     };

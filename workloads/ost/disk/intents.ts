@@ -102,10 +102,6 @@ export class Intents {
     return this.#entries.size;
   }
 
-  get freeCount(): number {
-    return this.#free.length;
-  }
-
   /** Whether the group may be written now. If so, its idle time restarts. */
   mayWrite(key: GroupKey, nowMs: number): boolean {
     const entry = this.#entries.get(key);

@@ -6,7 +6,7 @@ import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 
 import type { OstFormatPolicy, OstRefusal } from "#api/workload/rawstor/ost.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, isRecord, parseJson } from "#api/base/index.ts";
 import {
   lockExclusive,
   openOrCreate,
@@ -255,16 +255,4 @@ export function decodeSuperblock(text: string, dataDir: string): Superblock {
     return refuse("DamagedSuperblock", `${dataDir}/${SUPERBLOCK} does not match its checksum`);
   }
   return { formatVersion, cluster, target, incarnation };
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined; // Invalid JSON counts as damage, which the caller reports.
-  }
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

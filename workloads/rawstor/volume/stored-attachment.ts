@@ -1,8 +1,8 @@
 // The attachment as targets store it with each epoch. Their records are a second source beside the
 // map, which may have been restored from a backup or changed by an older mds.
+import { isRecord } from "#api/base/index.ts";
 import type { MapAttachment } from "#api/rawstor/v1alpha1/index.ts";
 import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
-import { isRecord } from "#workloads/core/rawstor/ost/index.ts";
 
 /** The attachment in a stored map; undefined if it has none or a malformed one. */
 export function storedAttachment({ attachment }: VolumeMapDocument): MapAttachment | undefined {

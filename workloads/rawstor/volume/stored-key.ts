@@ -1,11 +1,11 @@
 // The wrapped data key as targets store it with each epoch. Without it the data is lost, so the
 // targets keep it even if the map was restored from a backup that was made before the first mount,
 // or before a change of the passphrase.
+import { isRecord } from "#api/base/index.ts";
 import type { MapEncryption } from "#api/rawstor/v1alpha1/index.ts";
 import { NEW_ENCRYPTION } from "#api/workload/rawstor/volume/volume-access.ts";
 import { isNewerWrapping } from "#api/workload/rawstor/volume/volume-passphrase.ts";
 import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
-import { isRecord } from "#workloads/core/rawstor/ost/index.ts";
 
 /** The encryption settings in a stored map; undefined for a plain volume. */
 export function storedEncryption({ encryption }: VolumeMapDocument): MapEncryption | undefined {

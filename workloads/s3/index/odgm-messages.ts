@@ -1,12 +1,12 @@
 // The index as odgm sees it: the object "index" in partition 0, with one entry for each key. A
 // value is stored as an oprc.ValData with only its field `data`, also if that is empty. Conditions
 // compare these bytes, so this encoding must never change.
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { fromBinary } from "@bufbuild/protobuf";
 
 import type { ReadChangesResponse } from "#api/gen/oaas-stream_pb.ts";
 import { ReadChangesRequestSchema, ReadChangesResponseSchema } from "#api/gen/oaas-stream_pb.ts";
 import { encodeCursor } from "#workloads/core/grid/store/index.ts";
-import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
+import { encoded, WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 
 import type { IndexChanges, IndexEffect, IndexPosition } from "./feed.ts";
 import type { IndexBatch, IndexEntry, IndexOutcome, IndexPage, IndexScan } from "./port.ts";
@@ -83,7 +83,7 @@ export function encodeSession(collection: string, session: string): Uint8Array {
 /** Encodes an oaas.ReadChangesRequest. A position without a digest counts as none. */
 export function encodeChanges(collection: string, after: IndexPosition | undefined): Uint8Array {
   const { history = "", sequence = 0, digest = "" } = after ?? {};
-  const request = create(ReadChangesRequestSchema, {
+  return encoded(ReadChangesRequestSchema, {
     clsId: collection,
     objectId: OBJECT_ID,
     maxBytes: INDEX_LIMITS.batchBytes,
@@ -91,7 +91,6 @@ export function encodeChanges(collection: string, after: IndexPosition | undefin
       ? { history, version: BigInt(sequence), digest: BigInt(`0x${digest}`) }
       : {},
   });
-  return toBinary(ReadChangesRequestSchema, request);
 }
 
 /** The changes in an oaas.ReadChangesResponse. */

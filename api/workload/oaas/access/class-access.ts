@@ -3,6 +3,8 @@
 // digests, so it reveals no namespace, class or rule.
 import { create } from "@bufbuild/protobuf";
 
+import { isTextList } from "#api/base/index.ts";
+
 import { utf8Encode } from "../../../base/index.ts";
 import type { ClsRouting } from "../../../gen/oprc-route_pb.ts";
 import { ProtectionSchema, RateLimitSchema } from "../../../gen/oprc-route_pb.ts";
@@ -70,8 +72,4 @@ export function parseRulesReport(value: unknown): RulesReport | undefined {
   if (!isTextList(digests)) return undefined;
   if (routes === undefined) return { digests };
   return isTextList(routes) ? { digests, routes } : undefined;
-}
-
-function isTextList(value: unknown): value is readonly string[] {
-  return Array.isArray(value) && value.every((one) => typeof one === "string");
 }

@@ -4,6 +4,7 @@
 // The header is not signed. It counts only on a link with mutual TLS, or beside a valid credential
 // (`x-oprc-caller`) of the same package and namespace. Its presence marks a call as authorized:
 // members and runners of a protected class refuse calls without it.
+import { isRecord } from "#api/base/index.ts";
 
 /** Header and gRPC metadata key. The value is JSON in ASCII; `null` is an anonymous caller. */
 export const PRINCIPAL_HEADER = "x-oprc-principal";
@@ -96,10 +97,6 @@ export function parsePrincipal(text: string): PrincipalResult {
     return invalid("needs a namespace and claims");
   }
   return { kind: "ok", principal: principalOf(issuer, subject, { namespace, claims }) };
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function invalid(problem: string): PrincipalResult {

@@ -7,7 +7,7 @@
 //   File     the name of a blob as a JSON string, or null (files.ts)
 import { base64Decode } from "@bufbuild/protobuf/wire";
 
-import { utf8Decode, utf8Encode } from "#api/base/index.ts";
+import { parseJson, utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { KeyType } from "#api/oaas/v1alpha1/index.ts";
 
 import { blobNameIn } from "./files.ts";
@@ -49,7 +49,7 @@ export function entryValueOfJson(type: KeyType, json: string): Uint8Array | unde
   if (type === "CrdtMap") return undefined;
   if (type !== "String" && type !== "Bytes")
     return isText(type, text) ? utf8Encode(text) : undefined;
-  const value = parsed(text);
+  const value = parseJson(text);
   if (typeof value !== "string") return undefined;
   return type === "String" ? utf8Encode(value) : bytesOf(value);
 }
@@ -69,27 +69,17 @@ function isText(type: KeyType, text: string): boolean {
     case "Boolean":
       return text === "true" || text === "false";
     case "Json":
-      return parsed(text) !== undefined;
+      return parseJson(text) !== undefined;
     case "Counter":
       return INTEGER.test(text) && Number.isSafeInteger(Number(text));
     case "Map": {
-      const value = parsed(text);
+      const value = parseJson(text);
       return typeof value === "object" && value !== null && !Array.isArray(value);
     }
     case "File":
       return text === "null" || blobNameIn(text) !== undefined;
     case "CrdtMap":
       return false;
-  }
-}
-
-/** Parses JSON. Returns undefined, which JSON cannot express, for invalid text. */
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text) as unknown;
-  } catch (cause: unknown) {
-    if (cause instanceof SyntaxError) return undefined;
-    throw cause;
   }
 }
 

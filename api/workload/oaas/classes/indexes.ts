@@ -1,5 +1,7 @@
 // The indexes of a class, and the queries that use them. A query travels as JSON in a listing of
 // objects, from the SDK or the gateway to the data pods.
+import { isRecord, isTextList, parseJson } from "#api/base/index.ts";
+
 import type { IndexDefinition } from "../../../oaas/v1alpha1/index.ts";
 
 /** The most indexes of one version of a class. */
@@ -72,7 +74,7 @@ export function parseIndexes(text: string): readonly IndexDefinition[] | undefin
   if (!Array.isArray(lists) || lists.length > INDEXES_MAX) return undefined;
   const indexes = lists.flatMap((list: unknown) => {
     const [name, fields, initial, count] = Array.isArray(list) ? (list as unknown[]) : [];
-    if (typeof name !== "string" || !isTexts(fields) || !isTexts(initial)) return [];
+    if (typeof name !== "string" || !isTextList(fields) || !isTextList(initial)) return [];
     const index = {
       name,
       fields,
@@ -106,7 +108,7 @@ export function parseQuery(json: string): Query | string {
   if (typeof index !== "string" || !isIndexName(index)) return "index must name an index";
   if (shape !== undefined && typeof shape !== "string") return "shape must be a text";
   if (typeof reverse !== "boolean") return "reverse must be true or false";
-  if (select !== undefined && !(isTexts(select) && select.length <= SELECT_MAX)) {
+  if (select !== undefined && !(isTextList(select) && select.length <= SELECT_MAX)) {
     return `select must list at most ${SELECT_MAX} fields`;
   }
   if (!isRecord(where)) return 'where must be an object, such as {"state":"unpaid"}';
@@ -127,22 +129,4 @@ function problemOf(field: string, condition: unknown): string | undefined {
   const isLike = (bound: unknown): boolean => typeof bound === typeof bounds[0];
   if (bounds.every((bound) => bound !== null && isScalar(bound) && isLike(bound))) return undefined;
   return `the bounds of where.${field} must all be texts, all numbers or all booleans`;
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
-function isTexts(value: unknown): value is readonly string[] {
-  return Array.isArray(value) && value.every((one) => typeof one === "string");
-}
-
-/** The value of a JSON text; undefined if it is not JSON. */
-export function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (cause: unknown) {
-    if (cause instanceof SyntaxError) return undefined;
-    throw cause;
-  }
 }

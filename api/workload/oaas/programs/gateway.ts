@@ -6,9 +6,10 @@
 import { ANY_HOST } from "#api/base/index.ts";
 
 import type { HostPort } from "../../host-port.ts";
-import { formatHostPort, isLoopbackHost, parseHostPort } from "../../host-port.ts";
+import { formatHostPort, isLoopbackHost } from "../../host-port.ts";
 import type { Variables } from "../access/issuer-provider.ts";
 import { proxyVariablesOf } from "../access/issuer-provider.ts";
+import { EnvReader } from "./env-reader.ts";
 
 /** Ports of the gateway container. */
 export const GATEWAY_PORTS = { api: 8080, public: 8081, tls: 8443, health: 9090 } as const;
@@ -158,41 +159,10 @@ export type GatewayEnvResult =
 type Env = Readonly<Record<string, string | undefined>>;
 
 /** Reads the values of {@link GATEWAY_ENV}, and collects their problems. */
-export class GatewayEnvReader {
-  readonly problems: string[] = [];
-  readonly #env: Env;
-
+export class GatewayEnvReader extends EnvReader {
   constructor(env: Env) {
-    this.#env = env;
-  }
-
-  text(name: string): string | undefined {
-    const prefixed = this.#env[GATEWAY_ENV_PREFIX + name];
-    const value = prefixed ?? (PLAIN_NAMES.has(name) ? this.#env[name] : undefined);
-    return value === undefined || value === "" ? undefined : value;
-  }
-
-  integer<Default extends number | undefined>(
-    name: string,
-    bounds: { min: number; max: number; otherwise: Default },
-  ): number | Default {
-    const text = this.text(name);
-    if (text === undefined) return bounds.otherwise;
-    const value = /^\d+$/.test(text) ? Number(text) : Number.NaN;
-    if (value >= bounds.min && value <= bounds.max) return value;
-    const range = `an integer from ${bounds.min} to ${bounds.max}`;
-    this.problems.push(`${GATEWAY_ENV_PREFIX}${name}: "${text}" is not ${range}`);
-    return bounds.otherwise;
-  }
-
-  address(name: string): HostPort | undefined {
-    const text = this.text(name);
-    if (text === undefined) return undefined;
-    const parsed = parseHostPort(text);
-    if (parsed === undefined) {
-      this.problems.push(`${GATEWAY_ENV_PREFIX}${name}: "${text}" is not HOST:PORT`);
-    }
-    return parsed;
+    const plain = (name: string) => (PLAIN_NAMES.has(name) ? env[name] : undefined);
+    super((name) => env[GATEWAY_ENV_PREFIX + name] ?? plain(name), GATEWAY_ENV_PREFIX);
   }
 
   /** The entries of a comma-separated list. */
@@ -205,7 +175,7 @@ export class GatewayEnvReader {
     const text = this.text(name);
     if (text === undefined || text === "false" || text === "0") return false;
     if (text === "true" || text === "1") return true;
-    this.problems.push(`${GATEWAY_ENV_PREFIX}${name}: "${text}" is not true or false`);
+    this.reject(name, text, "true or false");
     return false;
   }
 
@@ -213,11 +183,7 @@ export class GatewayEnvReader {
     const text = this.text(name);
     if (text === undefined) return otherwise;
     const found = allowed.find((value) => value === text);
-    if (found === undefined) {
-      this.problems.push(
-        `${GATEWAY_ENV_PREFIX}${name}: "${text}" is not one of ${allowed.join(", ")}`,
-      );
-    }
+    if (found === undefined) this.reject(name, text, `one of ${allowed.join(", ")}`);
     return found ?? otherwise;
   }
 }
@@ -249,8 +215,7 @@ function readPublicUrl(read: GatewayEnvReader): Pick<GatewayConfig, "publicUrl">
   const text = read.text(GATEWAY_ENV.publicUrl);
   if (text === undefined) return {};
   if (!/^https?:\/\/[^\s/?#@]+(\/[^\s?#]*)?$/.test(text)) {
-    const name = GATEWAY_ENV_PREFIX + GATEWAY_ENV.publicUrl;
-    read.problems.push(`${name}: "${text}" is not an address such as https://api.example`);
+    read.reject(GATEWAY_ENV.publicUrl, text, "an address such as https://api.example");
   }
   return { publicUrl: text.replace(/\/$/, "") };
 }
@@ -318,9 +283,7 @@ function readEnvironment(
   if (environment === undefined) return {};
   const name = GATEWAY_ENV_PREFIX + GATEWAY_ENV.environment;
   if (!/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(environment)) {
-    read.problems.push(
-      `${name}: "${environment}" is not the name of an Environment, such as edge-1`,
-    );
+    read.reject(GATEWAY_ENV.environment, environment, "the name of an Environment, such as edge-1");
   }
   if (targets.kind === "standalone") {
     read.problems.push(`${name}: a standalone odgm has no sites; remove environment or odgm`);

@@ -6,6 +6,7 @@
 import { ANY_HOST } from "#api/base/index.ts";
 import type { HostPort } from "../../host-port.ts";
 import { isLoopbackHost, parseHostPort } from "../../host-port.ts";
+import { EnvReader } from "./env-reader.ts";
 
 /** Ports of the odgm container. */
 export const ODGM_PORTS = {
@@ -293,12 +294,11 @@ type Env = Readonly<Record<string, string | undefined>>;
 
 /** Parses the program's environment into its configuration. Never throws. */
 export function parseOdgmEnv(env: Env): OdgmEnvResult {
-  const reader = new EnvReader(env);
+  const reader = new OdgmEnvReader((name) => env[name]);
   const role = parseRole(reader, env);
-  const listen = reader.address(ODGM_ENV.listen, {
-    host: ANY_HOST,
-    port: reader.integer(ODGM_ENV.httpPort, { min: 0, max: 65535, otherwise: ODGM_PORTS.grpc }),
-  });
+  const httpPorts = { min: 0, max: 65535, otherwise: ODGM_PORTS.grpc };
+  const port = reader.integer(ODGM_ENV.httpPort, httpPorts);
+  const listen = reader.address(ODGM_ENV.listen) ?? { host: ANY_HOST, port };
   const dataDir = reader.text(ODGM_ENV.dataDir);
   if (dataDir === undefined) reader.problems.push(`${ODGM_ENV.dataDir} is required`);
   const stopWait = reader.integer(ODGM_ENV.stopWaitSeconds, { min: 0, max: 3600, otherwise: 0 });
@@ -308,7 +308,7 @@ export function parseOdgmEnv(env: Env): OdgmEnvResult {
     listen,
     healthListen:
       role.kind === "member" || reader.text(ODGM_ENV.healthListen) !== undefined
-        ? reader.address(ODGM_ENV.healthListen, { host: ANY_HOST, port: ODGM_PORTS.health })
+        ? (reader.address(ODGM_ENV.healthListen) ?? { host: ANY_HOST, port: ODGM_PORTS.health })
         : undefined,
     dataDir: dataDir ?? "",
     reflection: reader.flag(ODGM_ENV.reflection, false),
@@ -322,7 +322,7 @@ export function parseOdgmEnv(env: Env): OdgmEnvResult {
     gateway:
       reader.text(ODGM_ENV.gateway) === undefined
         ? undefined
-        : reader.address(ODGM_ENV.gateway, { host: "", port: 0 }),
+        : (reader.address(ODGM_ENV.gateway) ?? { host: "", port: 0 }),
     ...(stopWait === 0 ? {} : { stopWaitMs: stopWait * 1000 }),
     isInPod: env["KUBERNETES_SERVICE_HOST"] !== undefined,
     events: {
@@ -365,7 +365,7 @@ export function parseLogLevel(filter: string | undefined): OdgmConfig["logLevel"
   return "info";
 }
 
-function parsePrivate(reader: EnvReader, role: OdgmRole): Pick<OdgmConfig, "isPrivate"> {
+function parsePrivate(reader: OdgmEnvReader, role: OdgmRole): Pick<OdgmConfig, "isPrivate"> {
   if (!reader.flag(ODGM_ENV.private, false)) return {};
   const { private: name, collectionName, zenohPeers } = ODGM_ENV;
   if (role.kind !== "member" || reader.text(zenohPeers) !== undefined) {
@@ -375,7 +375,7 @@ function parsePrivate(reader: EnvReader, role: OdgmRole): Pick<OdgmConfig, "isPr
 }
 
 /** `tcp/HOST:PORT,...`, as Zenoh writes its locators. */
-function parseZenohPeers(reader: EnvReader): readonly HostPort[] {
+function parseZenohPeers(reader: OdgmEnvReader): readonly HostPort[] {
   const locators = (reader.text(ODGM_ENV.zenohPeers) ?? "").split(",").map((text) => text.trim());
   return locators
     .filter((locator) => locator !== "")
@@ -387,7 +387,7 @@ function parseZenohPeers(reader: EnvReader): readonly HostPort[] {
     });
 }
 
-function parseRole(reader: EnvReader, env: Env): OdgmRole {
+function parseRole(reader: OdgmEnvReader, env: Env): OdgmRole {
   const collection = reader.text(ODGM_ENV.collectionName);
   if (collection === undefined) {
     const list = reader.text(ODGM_ENV.members);
@@ -398,14 +398,14 @@ function parseRole(reader: EnvReader, env: Env): OdgmRole {
       format: reader.flag(ODGM_ENV.format, false),
     };
   }
-  const linkListen = reader.address(ODGM_ENV.linkListen, {
+  const linkListen = reader.address(ODGM_ENV.linkListen) ?? {
     host: ANY_HOST,
     port: ODGM_PORTS.link,
-  });
-  const adminListen = reader.address(ODGM_ENV.adminListen, {
+  };
+  const adminListen = reader.address(ODGM_ENV.adminListen) ?? {
     host: ANY_HOST,
     port: ODGM_PORTS.admin,
-  });
+  };
   const ordinal = parseOrdinal(reader, env);
   const gridOf = reader.text(ODGM_ENV.gridOf);
   return {
@@ -419,13 +419,15 @@ function parseRole(reader: EnvReader, env: Env): OdgmRole {
   };
 }
 
-function parseMembersConfig(reader: EnvReader, list: string): OdgmMembersConfig {
+function parseMembersConfig(reader: OdgmEnvReader, list: string): OdgmMembersConfig {
   const hasListen = reader.text(ODGM_ENV.linkListen) !== undefined;
   return {
     list,
     nodeId: reader.text(ODGM_ENV.nodeId),
     basePort: reader.integer(ODGM_ENV.linkBasePort, { min: 1, max: 65535, otherwise: 18081 }),
-    linkListen: hasListen ? reader.address(ODGM_ENV.linkListen, { host: "", port: 0 }) : undefined,
+    linkListen: hasListen
+      ? (reader.address(ODGM_ENV.linkListen) ?? { host: "", port: 0 })
+      : undefined,
     tlsDir: reader.text(ODGM_ENV.tlsDir),
     identity: reader.text(ODGM_ENV.linkIdentities)?.split(",")[0]?.trim() ?? "spiffe://odgm/member",
     replaces: reader.text(ODGM_ENV.replaceStore),
@@ -433,7 +435,7 @@ function parseMembersConfig(reader: EnvReader, list: string): OdgmMembersConfig 
 }
 
 function parseTls(
-  reader: EnvReader,
+  reader: OdgmEnvReader,
   listeners: readonly HostPort[],
 ): Extract<OdgmRole, { kind: "member" }>["tls"] {
   if (reader.flag(ODGM_ENV.insecure, false)) {
@@ -453,7 +455,7 @@ function parseTls(
   return { folder, adminIdentity, linkIdentities };
 }
 
-function parseOrdinal(reader: EnvReader, env: Env): number {
+function parseOrdinal(reader: OdgmEnvReader, env: Env): number {
   const text = reader.text(ODGM_ENV.ordinal) ?? /-(\d+)$/.exec(env["HOSTNAME"] ?? "")?.[1];
   if (text !== undefined && /^\d{1,6}$/.test(text)) return Number(text);
   reader.problems.push(
@@ -462,19 +464,7 @@ function parseOrdinal(reader: EnvReader, env: Env): number {
   return 0;
 }
 
-class EnvReader {
-  readonly problems: string[] = [];
-  readonly #env: Env;
-
-  constructor(env: Env) {
-    this.#env = env;
-  }
-
-  text(name: string): string | undefined {
-    const value = this.#env[name];
-    return value === undefined || value === "" ? undefined : value;
-  }
-
+class OdgmEnvReader extends EnvReader {
   required(name: string): string {
     const value = this.text(name);
     if (value === undefined) this.problems.push(`${name} is required`);
@@ -486,7 +476,7 @@ class EnvReader {
     if (text === undefined) return otherwise;
     if (text === "true" || text === "1") return true;
     if (text === "false" || text === "0") return false;
-    this.problems.push(`${name}: "${text}" is not true or false`);
+    this.reject(name, text, "true or false");
     return otherwise;
   }
 
@@ -495,29 +485,12 @@ class EnvReader {
     return this.integer(name, { min: 1, max: Number.MAX_SAFE_INTEGER, otherwise: 1 });
   }
 
-  integer(name: string, bounds: { min: number; max: number; otherwise: number }): number {
-    const text = this.text(name);
-    if (text === undefined) return bounds.otherwise;
-    const value = /^\d+$/.test(text) ? Number(text) : Number.NaN;
-    if (value >= bounds.min && value <= bounds.max) return value;
-    this.problems.push(`${name}: "${text}" is not an integer from ${bounds.min} to ${bounds.max}`);
-    return bounds.otherwise;
-  }
-
   ratio(name: string, otherwise: number): number {
     const text = this.text(name);
     if (text === undefined) return otherwise;
     const value = /^(0?\.\d+|1(\.0+)?)$/.test(text) ? Number(text) : Number.NaN;
     if (value > 0 && value <= 1) return value;
-    this.problems.push(`${name}: "${text}" is not a ratio above 0 and up to 1`);
+    this.reject(name, text, "a ratio above 0 and up to 1");
     return otherwise;
-  }
-
-  address(name: string, otherwise: HostPort): HostPort {
-    const text = this.text(name);
-    if (text === undefined) return otherwise;
-    const parsed = parseHostPort(text);
-    if (parsed === undefined) this.problems.push(`${name}: "${text}" is not HOST:PORT`);
-    return parsed ?? otherwise;
   }
 }

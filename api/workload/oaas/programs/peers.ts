@@ -5,6 +5,8 @@
 // certificate in each TLS Secret; programs reload it, so adding or revoking a cluster restarts
 // nothing. A member has the same address everywhere, its name in the DNS of its own cluster. Other
 // clusters reach it through the relay of that cluster, and put the address into the server name.
+import { isRecord } from "#api/base/index.ts";
+
 import { isNamespace } from "../classes/class-address.ts";
 import { parseHostPort } from "../../host-port.ts";
 import { relayServerName } from "./relay.ts";
@@ -164,10 +166,6 @@ export function mayLink(
 
 function programIdentity({ cluster, namespace }: Peer, program: "operator" | "gateway"): string {
   return `spiffe://${cluster}/ns/${namespace}/${program}`;
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function invalid(problem: string): PeersResult {

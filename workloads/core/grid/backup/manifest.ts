@@ -1,4 +1,5 @@
 // The manifest of a backup: its content, and the checksums of its files.
+import { isRecord } from "#api/base/index.ts";
 import type { BackupOwner } from "#api/workload/oaas/programs/backup.ts";
 import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 
@@ -204,10 +205,6 @@ function isFile(value: unknown): boolean {
     numbers.every((key) => Number.isSafeInteger(value[key])) &&
     Number.isSafeInteger(value["versionFloor"] ?? 0)
   );
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function invalid(problem: string): ManifestResult {

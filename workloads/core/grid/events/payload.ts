@@ -1,12 +1,13 @@
 // The payload of a triggered function: oprc.TriggerPayload as JSON with upstream's names (bytes as
 // base64, enums as numbers) or as protobuf.
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { fromBinary } from "@bufbuild/protobuf";
 
 import { utf8Encode } from "#api/base/index.ts";
 import type { EventInfo } from "#api/gen/oprc-data_pb.ts";
 import { EventType, TriggerPayloadSchema } from "#api/gen/oprc-data_pb.ts";
 import type { PayloadFormat } from "#api/oaas/v1alpha1/index.ts";
 
+import { encoded } from "../../net/protobuf/index.ts";
 import type { EventKind, StoredEvent } from "./event.ts";
 import { eventIdText } from "./event.ts";
 import { WRITER_OPTION } from "./writers.ts";
@@ -107,11 +108,10 @@ export function eventInfo(source: EventSource, stored: StoredEvent) {
 
 function binaryPayload(source: EventSource, stored: StoredEvent): Uint8Array {
   const { payload } = stored.event;
-  const message = create(TriggerPayloadSchema, {
+  return encoded(TriggerPayloadSchema, {
     eventInfo: eventInfo(source, stored),
     ...(payload === undefined ? {} : { originalPayload: payload }),
   });
-  return toBinary(TriggerPayloadSchema, message);
 }
 
 function jsonPayload(

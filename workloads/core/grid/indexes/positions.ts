@@ -10,10 +10,10 @@
 //   other    "4"
 //
 // A value is followed by a digit or ":", so "~" after it is above all positions that begin with it.
-import { utf8Decode } from "#api/base/index.ts";
+import { parseJson, utf8Decode } from "#api/base/index.ts";
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import type { Bounds, Query, Scalar } from "#api/workload/oaas/classes/indexes.ts";
-import { INDEXED_CHARACTERS, isScalar, parseJson } from "#api/workload/oaas/classes/indexes.ts";
+import { INDEXED_CHARACTERS, isScalar } from "#api/workload/oaas/classes/indexes.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";
 
 type Content = Omit<IndexDefinition, "name">;

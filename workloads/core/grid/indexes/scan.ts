@@ -1,9 +1,9 @@
 // One step of a query on one partition. Each position is checked against its object, because the
 // index still has values that have expired, and only the start of long texts.
-import { utf8Decode, utf8Encode } from "#api/base/index.ts";
+import { parseJson, utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import type { Query } from "#api/workload/oaas/classes/indexes.ts";
-import { contentOf, parseJson } from "#api/workload/oaas/classes/indexes.ts";
+import { contentOf } from "#api/workload/oaas/classes/indexes.ts";
 import { dataOf } from "#workloads/core/grid/entries/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import type { Entry, ObjectItem, ObjectReader } from "#workloads/core/grid/store/index.ts";

@@ -1,8 +1,7 @@
 // An index that names a count of migrations lists older objects apart, before all positions. It
 // answers no query until their runner has migrated them.
-import { utf8Decode } from "#api/base/index.ts";
+import { parseJson, utf8Decode } from "#api/base/index.ts";
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
-import { parseJson } from "#api/workload/oaas/classes/indexes.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 
 import type { KeptIndex } from "./catalog.ts";
@@ -22,7 +21,9 @@ export function unmigratedPositionOf(
   if (migrations === undefined) return undefined;
   const data = fieldOf(SYSTEM_ENTRY)?.data;
   const system = (data && parseJson(utf8Decode(data) ?? "")) as
-    { readonly migrations?: unknown; readonly destroyed?: unknown } | null | undefined;
+    | { readonly migrations?: unknown; readonly destroyed?: unknown }
+    | null
+    | undefined;
   const count = typeof system?.migrations === "number" ? system.migrations : 0;
   const isCurrent = count >= migrations || system?.destroyed === true;
   return isCurrent ? undefined : MARK + id;

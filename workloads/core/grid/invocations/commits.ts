@@ -4,6 +4,7 @@ import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/inde
 import { findUnscoped } from "./call-ids.ts";
 import type { InvocationCommand, InvocationOutcome, KeyedResult } from "./commands.ts";
 import { isHeldAgainst } from "./holders.ts";
+import { copyHead } from "./invocation.ts";
 import {
   deleteInvocation,
   findInvocation,
@@ -62,17 +63,11 @@ export function seal(keyed: KeyedResult, writer: RecordWriter, nowMs: number): I
 
 /** Stores the result of a key that is unused. */
 export function putKeyedResult(keyed: KeyedResult, writer: RecordWriter, nowMs: number): void {
-  const { id, fingerprint, slot, fn, object, ttlMs, origin, owner } = keyed;
+  const { id, ttlMs } = keyed;
   const abandoned = findOrVacate(writer, id, nowMs);
   if (abandoned !== undefined) deleteInvocation(writer, id, abandoned);
   putEnded(writer, id, {
-    fingerprint,
-    slot,
-    fn,
-    object,
-    ttlMs,
-    origin,
-    owner,
+    ...copyHead(keyed),
     state: "ended",
     atMs: nowMs,
     attempt: (abandoned?.attempt ?? 0) + 1,

@@ -83,7 +83,7 @@ export {
   storesLetter,
 } from "./dead-calls.ts";
 export type { DeadCall } from "./dead-calls.ts";
-export { slotOfInvocation } from "./invocation.ts";
+export { copyHead, slotOfInvocation } from "./invocation.ts";
 export { TIME_DIGITS, timeText } from "./time-keys.ts";
 export {
   firstSend,

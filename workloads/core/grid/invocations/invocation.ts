@@ -191,6 +191,12 @@ export function functionOfInvocation(bytes: Uint8Array): string {
   return reader.text(reader.remaining);
 }
 
+/** Copies the head of a record or command, without its other fields. */
+export function copyHead(head: InvocationHead): InvocationHead {
+  const { fingerprint, slot, fn, object, ttlMs, origin, owner } = head;
+  return { fingerprint, slot, fn, object, ttlMs, origin, owner };
+}
+
 /** Writes the fixed fields of an invocation except the slot, which the caller writes earlier. */
 export function writeHead(writer: ByteWriter, head: Omit<InvocationHead, "slot">): void {
   writer.text(head.fingerprint);

@@ -14,6 +14,7 @@ import {
 import type { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { WireReader } from "#workloads/core/net/protobuf/index.ts";
 import { withNumbers } from "#workloads/core/grid/store/index.ts";
+import { encoded } from "../protobuf/index.ts";
 import type { Base64 } from "./json.ts";
 import { eventToJson, field, fieldsOf, readEvent, readMeta, readValue } from "./json.ts";
 import type { ObjectPlace } from "./place.ts";
@@ -40,7 +41,7 @@ export function writeJsonObject(to: WireWriter, value: unknown, base64: Base64):
       entry.text(1, key).message(2, (written) => {
         // A negative number is encoded with 64 bits, which is left to the library. No known type is
         // negative.
-        if (type < 0) written.raw(toBinary(ValDataSchema, create(ValDataSchema, { data, type })));
+        if (type < 0) written.raw(encoded(ValDataSchema, { data, type }));
         else written.bytes(1, data).varint(2, type);
       });
     });
@@ -84,8 +85,7 @@ export function withMetadata(object: Uint8Array, place: ObjectPlace): Uint8Array
   check(fields);
   const numbered = withNumbers(object, place.object);
   if (hasMetadata) return numbered;
-  const message = create(ObjDataSchema, { metadata: metadataOf(place) });
-  return joined([toBinary(ObjDataSchema, message), numbered]);
+  return joined([encoded(ObjDataSchema, { metadata: metadataOf(place) }), numbered]);
 }
 
 /** Renders an encoded object and its metadata as JSON. Throws if the bytes are malformed. */

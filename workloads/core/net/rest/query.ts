@@ -1,7 +1,7 @@
 // Query strings, cursors and conditional headers, without any web API.
 import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
 
-import { parseJson } from "#api/workload/oaas/classes/indexes.ts";
+import { parseJson } from "#api/base/index.ts";
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { parseIdPrefix } from "#api/workload/oaas/classes/object-ids.ts";
 

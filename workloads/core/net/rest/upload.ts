@@ -1,4 +1,6 @@
 // The body of a request for an upload: {"size": 1234, "content_type": "image/png"}.
+import { parseJson } from "#api/base/index.ts";
+
 import { restFault } from "./fault.ts";
 import type { Parsed } from "./query.ts";
 
@@ -15,7 +17,7 @@ const FORM = 'the body must be JSON such as {"size": 1234, "content_type": "imag
 
 /** Checks the form of the body. The data pod checks the limits of the class. */
 export function parseUploadWish(body: string): Parsed<UploadWish> {
-  const value = body.length > BODY_MAX ? undefined : parsed(body);
+  const value = body.length > BODY_MAX ? undefined : parseJson(body);
   if (typeof value !== "object" || value === null || Array.isArray(value)) return refused(FORM);
   const { size, content_type: contentType = "", ...others } = value as Record<string, unknown>;
   const [other] = Object.keys(others);
@@ -29,14 +31,4 @@ export function parseUploadWish(body: string): Parsed<UploadWish> {
 
 function refused(message: string): Parsed<never> {
   return { kind: "fault", fault: restFault(400, "INVALID_REQUEST", message) };
-}
-
-/** Parses JSON. Returns undefined, which JSON cannot express, for an invalid text. */
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text) as unknown;
-  } catch (cause: unknown) {
-    if (cause instanceof SyntaxError) return undefined;
-    throw cause;
-  }
 }

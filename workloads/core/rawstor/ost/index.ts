@@ -56,7 +56,6 @@ export {
   decodeRegions,
   encodeBody,
   encodeRegions,
-  isRecord,
   parseCheckpoint,
   parseHello,
   parseInstall,
@@ -72,7 +71,6 @@ export type {
 } from "./volumes/bodies.ts";
 export {
   encodeVolumeRequest,
-  encodeVolumeResponse,
   VOLUME_MAGIC,
   volumeCommands,
   VolumeRequestDecoder,

@@ -153,10 +153,13 @@ export function carriesPayload(command: CommandName): boolean {
  * without a response, except that `versioned-handshake` is answered first (unreleased.ts).
  */
 export type RejectReason =
-  "bad-magic" | "unknown-command" | "frame-too-large" | "versioned-handshake";
+  | "bad-magic"
+  | "unknown-command"
+  | "frame-too-large"
+  | "versioned-handshake";
 
 /** The frames that a chunk of bytes has completed. After a reject the decoder yields no more. */
-export interface Decoded<Frame> {
+export interface Decoded<Frame, Reject = RejectReason> {
   readonly frames: readonly Frame[];
-  readonly reject?: RejectReason;
+  readonly reject?: Reject;
 }

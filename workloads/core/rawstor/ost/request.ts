@@ -8,7 +8,7 @@
 //                                            28 sync u8, then for WRITE len payload bytes
 import { assert } from "#api/base/index.ts";
 
-import type { CommandName, Decoded, OstCall, OstRequest, RejectReason } from "./protocol.ts";
+import type { CommandName, OstCall, OstRequest, RejectReason } from "./protocol.ts";
 import {
   BASIC_REQUEST_BYTES,
   commandNames,
@@ -33,8 +33,7 @@ import {
   writeU32,
   writeU64,
 } from "./bytes.ts";
-
-const empty = new Uint8Array(0);
+import { ChunkDecoder } from "./chunk-decoder.ts";
 
 function isIo(command: CommandName): boolean {
   return command === "read" || command === "write" || command === "discard";
@@ -76,44 +75,24 @@ function idOf(call: OstCall) {
   return call.command === "list" ? call.after : ID_ZERO;
 }
 
-type WriteRequest = Extract<OstRequest, { command: "write" }>;
-
 /**
  * Splits a byte stream into requests, regardless of chunk boundaries. It takes ownership of the
  * chunks: a payload that lies within one chunk is a view of it. It buffers at most one frame, and
  * touches a payload's memory only as the bytes arrive.
  */
-export class RequestDecoder {
+export class RequestDecoder extends ChunkDecoder<OstRequest, RejectReason> {
   readonly #take: (lengthBytes: number) => Uint8Array;
   readonly #head = new Uint8Array(BASIC_REQUEST_BYTES);
-  #headFill = 0;
-  #write: WriteRequest | undefined;
-  #writeFill = 0;
-  #reject: RejectReason | undefined;
   #isFirst = true;
   #refusedCid = 0;
-  #chunk: Uint8Array = empty;
-  #at = 0;
 
   /**
    * `take` provides the buffer for a payload that spans several chunks. The buffer need not be
    * zeroed.
    */
   constructor(take: (lengthBytes: number) => Uint8Array = (length) => new Uint8Array(length)) {
+    super();
     this.#take = take;
-  }
-
-  /** Whether a request has begun that is not complete. */
-  get isWithinFrame(): boolean {
-    return this.#headFill > 0 || this.#write !== undefined;
-  }
-
-  /**
-   * The unfilled part of the current payload's buffer. A caller may read into it directly, and then
-   * push a view of those bytes.
-   */
-  get rest(): Uint8Array | undefined {
-    return this.#write?.payload.subarray(this.#writeFill);
   }
 
   /** The cid to answer after the reject `versioned-handshake`. */
@@ -121,53 +100,37 @@ export class RequestDecoder {
     return this.#refusedCid;
   }
 
-  /**
-   * Returns the requests that this chunk completes, in order, and the reject reason if the stream
-   * is invalid.
-   */
-  push(chunk: Uint8Array): Decoded<OstRequest> {
-    const frames: OstRequest[] = [];
-    this.#chunk = chunk;
-    this.#at = 0;
-    while (this.#at < chunk.byteLength && this.#reject === undefined) {
-      const frame = this.#write === undefined ? this.#takeHead() : this.#takePayload(this.#write);
-      if (frame !== undefined) frames.push(frame);
-    }
-    this.#chunk = empty;
-    return this.#reject === undefined ? { frames } : { frames, reject: this.#reject };
-  }
-
-  #takeHead(): OstRequest | undefined {
-    const available = this.#chunk.byteLength - this.#at;
-    const inChunk = this.#headFill === 0 ? this.#headBytes(this.#chunk, this.#at, available) : 0;
-    if (this.#reject !== undefined) return undefined;
+  protected takeHead(): OstRequest | undefined {
+    const available = this.chunk.byteLength - this.at;
+    const inChunk = this.headFill === 0 ? this.#headBytes(this.chunk, this.at, available) : 0;
+    if (this.reject !== undefined) return undefined;
     if (inChunk > 0 && inChunk <= available) {
-      const start = this.#at;
-      this.#at += inChunk;
-      return this.#parse(this.#chunk, start);
+      const start = this.at;
+      this.at += inChunk;
+      return this.#parse(this.chunk, start);
     }
-    const known = this.#headBytes(this.#head, 0, this.#headFill);
+    const known = this.#headBytes(this.#head, 0, this.headFill);
     const end = Math.min(
-      this.#chunk.byteLength,
-      this.#at + (known === 0 ? HEAD_BYTES : known) - this.#headFill,
+      this.chunk.byteLength,
+      this.at + (known === 0 ? HEAD_BYTES : known) - this.headFill,
     );
-    this.#head.set(this.#chunk.subarray(this.#at, end), this.#headFill);
-    this.#headFill += end - this.#at;
-    this.#at = end;
-    if (this.#headBytes(this.#head, 0, this.#headFill) !== this.#headFill) return undefined;
-    this.#headFill = 0;
+    this.#head.set(this.chunk.subarray(this.at, end), this.headFill);
+    this.headFill += end - this.at;
+    this.at = end;
+    if (this.#headBytes(this.#head, 0, this.headFill) !== this.headFill) return undefined;
+    this.headFill = 0;
     return this.#parse(this.#head, 0);
   }
 
   /**
    * Returns the length of the request's fixed part, or 0 until its first 8 bytes have arrived. Sets
-   * `#reject` for a wrong magic number or an unknown command.
+   * `reject` for a wrong magic number or an unknown command.
    */
   #headBytes(bytes: Uint8Array, at: number, count: number): number {
     if (count < HEAD_BYTES) return 0;
     const command = commandNames[readU16(bytes, at + 4)];
-    if (readU32(bytes, at) !== MAGIC) this.#reject = "bad-magic";
-    else if (command === undefined) this.#reject = "unknown-command";
+    if (readU32(bytes, at) !== MAGIC) this.reject = "bad-magic";
+    else if (command === undefined) this.reject = "unknown-command";
     return command === undefined || !isIo(command) ? BASIC_REQUEST_BYTES : IO_REQUEST_BYTES;
   }
 
@@ -177,14 +140,14 @@ export class RequestDecoder {
     const isFirst = this.#isFirst;
     this.#isFirst = false;
     if (isFirst && command === "set-object" && isVersionedHandshake(bytes, at)) {
-      this.#reject = "versioned-handshake";
+      this.reject = "versioned-handshake";
       this.#refusedCid = readU16(bytes, at + 6);
       return undefined;
     }
     if (command !== "write") return parseFixed(command, bytes, at);
     const length = readU32(bytes, at + 16);
     if (length > PAYLOAD_BYTES_MAX) {
-      this.#reject = "frame-too-large";
+      this.reject = "frame-too-large";
       return undefined;
     }
     const head = {
@@ -194,25 +157,13 @@ export class RequestDecoder {
       hash: readU64(bytes, at + 20),
       sync: bytes[at + 28] !== 0,
     };
-    if (this.#chunk.byteLength - this.#at >= length) {
-      const payload = this.#chunk.subarray(this.#at, this.#at + length);
-      this.#at += length;
+    if (this.chunk.byteLength - this.at >= length) {
+      const payload = this.chunk.subarray(this.at, this.at + length);
+      this.at += length;
       return { ...head, payload };
     }
-    this.#write = { ...head, payload: this.#take(length) };
-    this.#writeFill = 0;
+    this.expectPayload({ ...head, payload: this.#take(length) });
     return undefined;
-  }
-
-  #takePayload(write: WriteRequest): OstRequest | undefined {
-    const { payload } = write;
-    const end = Math.min(this.#chunk.byteLength, this.#at + payload.byteLength - this.#writeFill);
-    payload.set(this.#chunk.subarray(this.#at, end), this.#writeFill);
-    this.#writeFill += end - this.#at;
-    this.#at = end;
-    if (this.#writeFill < payload.byteLength) return undefined;
-    this.#write = undefined;
-    return write;
   }
 }
 

@@ -3,7 +3,6 @@
 // a collection that is still to be restored. The number of partitions may differ from the backup's.
 import { createHash } from "node:crypto";
 
-import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { JobReport } from "#api/workload/oaas/programs/backup.ts";
 import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
@@ -18,6 +17,7 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { checkDistinct, chooseCollection, chooseManifest, RefusedError } from "./choice.ts";
 import { readFolders } from "./folders.ts";
+import type { Holder } from "./holds.ts";
 import { hold, release } from "./holds.ts";
 import { holdClock } from "./job-clock.ts";
 import type { Members } from "./members.ts";
@@ -25,19 +25,14 @@ import { checkFile, readPartition } from "./partition-file.ts";
 import { awaitObjectIds, checkObjectIds } from "./restore-ids.ts";
 import { RestoreTarget } from "./restore-target.ts";
 import { lacksCalls, reportOf } from "./run-backup.ts";
-import type { BackupStore } from "./store.ts";
 
 /** The inputs of a restore run; see `BackupJob`. */
-export interface RestoreRun {
-  readonly store: BackupStore;
+export interface RestoreRun extends Holder {
   readonly collections: readonly Members[];
-  readonly restore: number;
   readonly at: string | undefined;
   readonly finishedBy: string | undefined;
   readonly history: string | undefined;
   readonly replace: boolean;
-  readonly nowMs: () => number;
-  readonly log: Logger;
 }
 
 /** One collection of the backup, and the collection into which it is restored. */

@@ -32,9 +32,9 @@ import {
   RECORD_KIND,
   versionFloorRecord,
 } from "#workloads/core/grid/store/index.ts";
-import { GrpcFailure } from "#workloads/platform/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
 
-import { refuse } from "../../base/errors.ts";
+import { outcomeOf, refuse } from "../../base/errors.ts";
 import type { ServedCollection } from "../../member/collection.ts";
 import type { Member } from "../../member/member.ts";
 import type { Shard } from "../../shards/shard.ts";
@@ -276,12 +276,7 @@ class Target {
   }
 
   #run(command: MoveCommand): Promise<MoveOutcome> {
-    return new Promise((resolve, reject) => {
-      this.#slots.run(command, (outcome) => {
-        if (outcome instanceof GrpcFailure) reject(outcome);
-        else resolve(outcome);
-      });
-    });
+    return outcomeOf((done) => this.#slots.run(command, done));
   }
 
   #superseded(): GrpcFailure {

@@ -8,9 +8,9 @@ import type {
   InvocationOutcome,
 } from "#workloads/core/grid/invocations/index.ts";
 import { readSteps } from "#workloads/core/grid/invocations/index.ts";
-import { GrpcFailure } from "#workloads/platform/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
 
-import { refuse } from "../../base/errors.ts";
+import { outcomeOf, refuse } from "../../base/errors.ts";
 import { nodeTimers } from "../../base/timers.ts";
 import type { DurableCall, DurableHost } from "./durable-call.ts";
 import { giveUp } from "./give-up.ts";
@@ -89,12 +89,4 @@ function propose(
   return outcomeOf((done) =>
     invocations.run({ command, place: call.object === "" ? id : call.object }, done),
   );
-}
-
-function outcomeOf(
-  run: (done: (outcome: InvocationOutcome | GrpcFailure) => void) => void,
-): Promise<InvocationOutcome> {
-  return new Promise((resolve, reject) => {
-    run((outcome) => (outcome instanceof GrpcFailure ? reject(outcome) : resolve(outcome)));
-  });
 }

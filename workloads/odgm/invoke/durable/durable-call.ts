@@ -76,24 +76,11 @@ export function newDurableCall(
   { call, fn, timeLimitMs }: Pick<Job, "call" | "fn" | "timeLimitMs">,
   at: Pick<LedCall, "collection" | "shard" | "invocations" | "object"> & { readonly key: string },
 ): NewDurableCall {
-  const { collection, shard, invocations, object, key } = at;
+  const { key, ...place } = at;
   const { method, request, headers, timeoutMs: waitMs } = call;
-  const id = recordIdOf(call, invocations, { object: object ?? "", key });
+  const id = recordIdOf(call, at.invocations, { object: at.object ?? "", key });
   const ttlMs = resultTtlMsOf(fn, headers);
-  return {
-    collection,
-    shard,
-    invocations,
-    fn,
-    id,
-    object,
-    request,
-    headers,
-    timeLimitMs,
-    waitMs,
-    method,
-    ttlMs,
-  };
+  return { ...place, fn, id, request, headers, timeLimitMs, waitMs, method, ttlMs };
 }
 
 /**

@@ -13,10 +13,10 @@ import {
 } from "#workloads/core/grid/invocations/index.ts";
 import { isFromTrustedTurn, isNested } from "#workloads/core/grid/turns/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/index.ts";
+import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel } from "../../base/call.ts";
-import { refuse, toFailure } from "../../base/errors.ts";
+import { deadlineExceeded, refuse, toFailure } from "../../base/errors.ts";
 import type { Time } from "../../base/timers.ts";
 import type { RunEnd } from "../run.ts";
 import { holderAt } from "../run.ts";
@@ -292,7 +292,7 @@ function finalResult(waiter: Waiter, result: Uint8Array | GrpcFailure): Uint8Arr
 
 function notStored({ id }: DurableCall): GrpcFailure {
   const text = `invocation "${keyOfId(id)}" was not stored in time, and may still run`;
-  return new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text);
+  return deadlineExceeded(text);
 }
 
 /** Reports OUTCOME_UNKNOWN, since NO_LEADER would invite a caller without a key to call again. */

@@ -1,9 +1,6 @@
 // Ends a stored call that has failed permanently, and keeps it as a dead letter.
 import { hash, randomUUID } from "node:crypto";
 
-import type { MessageInitShape } from "@bufbuild/protobuf";
-import { create, toBinary } from "@bufbuild/protobuf";
-
 import type { Logger } from "#api/base/index.ts";
 import { joined } from "#api/base/index.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
@@ -20,6 +17,7 @@ import {
   readSteps,
   SEND_FUNCTION,
 } from "#workloads/core/grid/invocations/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 
@@ -183,7 +181,7 @@ function planLetter(
     const { clsId, objectId = "", fnId, payload } = storedRequestOf(stored);
     const diedAtMs = memberClock.nowMs();
     const requestSuffix = keyForRetry(stored, failure);
-    const shortRequest = encodeRequest({ clsId, objectId, fnId });
+    const shortRequest = encoded(ObjectInvocationRequestSchema, { clsId, objectId, fnId });
     const letter = { why, diedAtMs, shortRequest, requestSuffix, forget };
     const steps = readSteps(invocations.reader, id).filter(({ name }) => !forget.includes(name));
     const dead = { id, call: withSuffix(stored, requestSuffix), steps, why };
@@ -218,7 +216,8 @@ function keyForRetry(call: Invocation, failure: Uint8Array | GrpcFailure): Uint8
   const hasAnswered = !(failure instanceof GrpcFailure) || failure.code === "FUNCTION_STATUS";
   if (call.fn !== SEND_FUNCTION || !hasAnswered) return undefined;
   const used = storedRequestOf(call).options[KEY_OPTION] ?? randomUUID();
-  return encodeRequest({ options: { [KEY_OPTION]: hash("sha256", used, "base64url") } });
+  const options = { [KEY_OPTION]: hash("sha256", used, "base64url") };
+  return encoded(ObjectInvocationRequestSchema, { options });
 }
 
 /**
@@ -230,8 +229,4 @@ function withSuffix(call: Invocation, suffix: Uint8Array | undefined): Invocatio
   return work && suffix
     ? { ...call, work: { ...work, request: joined([work.request, suffix]) } }
     : call;
-}
-
-function encodeRequest(fields: MessageInitShape<typeof ObjectInvocationRequestSchema>): Uint8Array {
-  return toBinary(ObjectInvocationRequestSchema, create(ObjectInvocationRequestSchema, fields));
 }

@@ -1,6 +1,6 @@
 // Builds the responses and status messages of durable invocations, and the request fingerprint that
 // detects a reused idempotency key.
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { utf8Encode } from "#api/base/index.ts";
 import { InvocationState, InvocationStatusSchema } from "#api/gen/oaas-invocation_pb.ts";
@@ -16,7 +16,7 @@ import { detailsOfText } from "#api/workload/older-texts.ts";
 import type { Invocation, InvocationResult } from "#workloads/core/grid/invocations/index.ts";
 import { limitResultSize } from "#workloads/core/grid/invocations/index.ts";
 import { FUNCTION_HEADER, INVOCATION_STATE_HEADER } from "#workloads/core/net/rest/index.ts";
-import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
+import { encoded, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { xxh128Text } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure, status as GrpcStatus } from "#workloads/platform/index.ts";
 
@@ -90,8 +90,7 @@ export function acceptedResponse(id: string, invocation: Invocation): Uint8Array
     [INVOCATION_STATE_HEADER]: publicState(invocation).toLowerCase(),
     [FUNCTION_HEADER]: invocation.fn,
   };
-  const response = create(InvocationResponseSchema, { invocationId: id, headers });
-  return toBinary(InvocationResponseSchema, response);
+  return encoded(InvocationResponseSchema, { invocationId: id, headers });
 }
 
 /** Encodes the response to a gateway whose caller cannot wait any longer for a durable call. */
@@ -101,8 +100,7 @@ export function stillRunningResponse(id: string, fn: string): Uint8Array {
     [FUNCTION_HEADER]: fn,
     [STILL_RUNNING_HEADER]: "true",
   };
-  const response = create(InvocationResponseSchema, { invocationId: id, headers });
-  return toBinary(InvocationResponseSchema, response);
+  return encoded(InvocationResponseSchema, { invocationId: id, headers });
 }
 
 /** Encodes the oaas.InvocationStatus with which a status query for the invocation is answered. */
@@ -113,7 +111,7 @@ export function statusMessage(id: string, invocation: Invocation): Uint8Array {
     replayed instanceof GrpcFailure
       ? { code: replayed.status, reason: replayed.code, message: replayed.message }
       : {};
-  const status = create(InvocationStatusSchema, {
+  return encoded(InvocationStatusSchema, {
     invocationId: id,
     fnId,
     state: InvocationState[publicState(invocation)],
@@ -122,7 +120,6 @@ export function statusMessage(id: string, invocation: Invocation): Uint8Array {
     attempts,
     ...(replayed instanceof Uint8Array ? { response: replayed } : failure),
   });
-  return toBinary(InvocationStatusSchema, status);
 }
 
 /** Encodes the oaas.InvocationStatus of a call that is recorded only with its result. */
@@ -130,14 +127,13 @@ export function runningStatusMessage(
   id: string,
   { fn, atMs }: Pick<Invocation, "fn" | "atMs">,
 ): Uint8Array {
-  const status = create(InvocationStatusSchema, {
+  return encoded(InvocationStatusSchema, {
     invocationId: id,
     fnId: fn,
     state: InvocationState.RUNNING,
     acceptedAtMs: BigInt(atMs),
     attempts: 1,
   });
-  return toBinary(InvocationStatusSchema, status);
 }
 
 function publicState({

@@ -1,10 +1,9 @@
 // Converts requests and answers to and from JSON, for the functions that members execute
 // themselves.
-import { create, toBinary } from "@bufbuild/protobuf";
-
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { encodeExactJson } from "#api/workload/oaas/classes/exact-json.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 
@@ -14,7 +13,7 @@ type Parse = (text: string) => unknown;
 export function jsonResponse(value: unknown): Uint8Array {
   const payload = utf8Encode(encodeExactJson(value));
   const headers = { "content-type": "application/json" };
-  return toBinary(InvocationResponseSchema, create(InvocationResponseSchema, { payload, headers }));
+  return encoded(InvocationResponseSchema, { payload, headers });
 }
 
 /** An answer that reports why the function has failed. */
@@ -33,7 +32,7 @@ function errorResponse(status: ResponseStatus, message: string): Uint8Array {
     status,
     headers: { "content-type": "text/plain; charset=utf-8" },
   };
-  return toBinary(InvocationResponseSchema, create(InvocationResponseSchema, fields));
+  return encoded(InvocationResponseSchema, fields);
 }
 
 /** Parses a payload as JSON. An empty payload is undefined. Throws INVALID_REQUEST. */

@@ -1,7 +1,7 @@
 // The built-in functions new, get, update and delete, and a Collection's add, remove and list. They
 // use JSON instead of the messages of the data service, for callers and macros that can only call
 // functions.
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { fromBinary } from "@bufbuild/protobuf";
 import type { DescMessage, MessageInitShape } from "@bufbuild/protobuf";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -20,6 +20,7 @@ import { entryOfJson, jsonOfEntry } from "#workloads/core/grid/entries/index.ts"
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 import { xxh128Text } from "#workloads/platform/hash/index.ts";
 import { utf8Encode } from "#api/base/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import type { CallEnded } from "../function-call.ts";
@@ -129,7 +130,7 @@ function ask<T extends DescMessage>(
   const cancel = call(
     {
       method,
-      request: toBinary(schema, create(schema, fields)),
+      request: encoded(schema, fields),
       timeoutMs: Math.min(given.timeoutMs, timeLimitMs),
       forwarded: false,
       isFromMember: false,

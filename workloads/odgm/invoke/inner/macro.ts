@@ -22,10 +22,10 @@ import {
 } from "#workloads/core/net/rest/index.ts";
 import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 
-import { refuse } from "../../base/errors.ts";
+import { deadlineExceeded, refuse } from "../../base/errors.ts";
 import { statusName } from "../../events/deliver.ts";
 import type { OwnOutcome } from "../../events/invoker.ts";
 import type { ServedCollection } from "../../member/collection.ts";
@@ -173,8 +173,7 @@ class MacroRun {
 
   #late(): void {
     const steps = [...this.#running].join(", ");
-    const text = `macro "${this.#job.fn.name}" has run out of time in ${steps}`;
-    this.#end(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text));
+    this.#end(deadlineExceeded(`macro "${this.#job.fn.name}" has run out of time in ${steps}`));
   }
 
   #goOn(): void {

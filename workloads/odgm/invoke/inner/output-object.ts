@@ -3,7 +3,7 @@ import { hash, randomBytes } from "node:crypto";
 
 import { fromBinary } from "@bufbuild/protobuf";
 
-import { utf8Encode } from "#api/base/index.ts";
+import { isRecord, utf8Encode } from "#api/base/index.ts";
 import { InvocationRequestSchema, InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { SYSTEM_ENTRY, TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
 import { parseName } from "#workloads/core/grid/entries/index.ts";
@@ -70,8 +70,4 @@ function textKeysOf(spec: Job["spec"], cls: string): readonly string[] {
   const related = relatedClasses(spec).get(cls);
   if (related !== undefined || cls !== spec.collection) return related?.textKeys ?? [];
   return [...entryTypes(spec)].flatMap(([key, type]) => (type === "String" ? [key] : []));
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

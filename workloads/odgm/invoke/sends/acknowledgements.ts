@@ -1,9 +1,8 @@
-import { create, toBinary } from "@bufbuild/protobuf";
-
 import { InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import { findInvocation } from "#workloads/core/grid/invocations/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import { toFailure } from "../../base/errors.ts";
@@ -22,10 +21,7 @@ import type { Receipts } from "./receipts.ts";
  */
 const WAIT_MS = { first: 250, repeated: 10_000 };
 const ACKNOWLEDGED = new Uint8Array(0);
-const UNFINISHED = toBinary(
-  InvocationResponseSchema,
-  create(InvocationResponseSchema, { headers: { [UNFINISHED_HEADER]: "true" } }),
-);
+const UNFINISHED = encoded(InvocationResponseSchema, { headers: { [UNFINISHED_HEADER]: "true" } });
 
 /** The parts of the member that {@link Acknowledgements} depends on. */
 export interface AcknowledgingHost {

@@ -14,6 +14,7 @@ import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
 import type { OdgmConfig } from "#api/workload/oaas/programs/odgm.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { GrpcClient, Responder } from "#workloads/platform/index.ts";
 import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/index.ts";
 
@@ -143,8 +144,7 @@ export class Leaders {
     if (handler === undefined) throw refuse("UNSUPPORTED", "the topic of the question is unknown");
     const elsewhere = object === "" ? undefined : collection.refusalAt(shard, object);
     const wrapping: Responder = {
-      ok: ([answer = NOTHING]) =>
-        respond.ok([toBinary(LeaderAnswerSchema, create(LeaderAnswerSchema, { body: answer }))]),
+      ok: ([answer = NOTHING]) => respond.ok([encoded(LeaderAnswerSchema, { body: answer })]),
       fail: (failure) => respond.fail(failure),
     };
     if (elsewhere !== undefined) respond.fail(elsewhere);

@@ -4,6 +4,7 @@
 // waiter probes once, on arrival. Probes can be lost, so a turn that lasts is probed again for all
 // its waiters together. A hot object with short turns thus costs at most one question per call.
 import type { CancelTimer } from "#api/base/index.ts";
+import { backoffMs } from "#api/base/index.ts";
 import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
 import { chainOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Parent, Waiter } from "#workloads/core/grid/turns/index.ts";
@@ -18,7 +19,7 @@ import type { Turn } from "./turn.ts";
 
 /** Waiters that arrive within this time share a probe, and a turn that ends in it needs none. */
 const ARRIVAL_MS = 1;
-const REPEAT_MS = { first: 50, max: 1_000 };
+const REPEAT = { baseMs: 50, maxMs: 1_000 };
 const ID_BYTES = 9;
 
 /** Identifies a call at its object: its id, or a symbol if it has none. */
@@ -101,7 +102,7 @@ export class NestedCallers {
   /** Looks for cycles through the turn of this call until `unwatch`. */
   watch(turn: Turn, call: CallName): void {
     this.#watch = { turn, call, arrived: [] };
-    this.#repeat(this.#watch, REPEAT_MS.first);
+    this.#repeat(this.#watch, 0);
   }
 
   /** Ends the probes of the turn. */
@@ -124,17 +125,17 @@ export class NestedCallers {
       watch.stopArrival = undefined;
       this.#probe(watch, watch.arrived.splice(0), () => undefined);
     });
-    this.#repeat(watch, REPEAT_MS.first);
+    this.#repeat(watch, 0);
   }
 
-  #repeat(watch: Watch, pauseMs: number): void {
+  #repeat(watch: Watch, round: number): void {
     const queued = this.#byId.size - (this.#byCall.get(watch.call)?.size ?? 0);
     if (queued === 0 || watch !== this.#watch) return;
-    watch.stopRepeat ??= this.#host.time.timers.schedule(pauseMs, () => {
+    watch.stopRepeat ??= this.#host.time.timers.schedule(backoffMs(REPEAT, round), () => {
       const callers = [...this.#byId.values()].filter(({ call }) => call !== watch.call);
       this.#probe(watch, callers, () => {
         watch.stopRepeat = undefined;
-        this.#repeat(watch, Math.min(2 * pauseMs, REPEAT_MS.max));
+        this.#repeat(watch, round + 1);
       });
     });
   }

@@ -4,7 +4,7 @@
 // graph. Refusing the younger of two calls needs no graph, but restarts many calls that are in no
 // cycle. A probe asks the other leaders instead. It walks the graph backwards, with one question
 // per partition and level, however many calls wait.
-import { create, toBinary } from "@bufbuild/protobuf";
+import { create } from "@bufbuild/protobuf";
 
 import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
 import {
@@ -15,6 +15,7 @@ import {
 } from "#api/gen/oaas-leaders_pb.ts";
 import type { Parent, Victim, Waiter } from "#workloads/core/grid/turns/index.ts";
 import { findVictims, turnsAwaitedBy } from "#workloads/core/grid/turns/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Answer, Leaders } from "./leaders.ts";
@@ -73,7 +74,7 @@ export class Probe {
     // An unreachable leader elsewhere in the graph must not delay a cycle that is known.
     if (this.#hasCycle) this.#breakCycles();
     for (const { to, items } of byPartition(fresh.map((parent) => [parent, parent.turn]))) {
-      const body = toBinary(WaitersRequestSchema, create(WaitersRequestSchema, { turns: items }));
+      const body = encoded(WaitersRequestSchema, { turns: items });
       this.#open += 1;
       this.#ask(to, "waiters", body, (answer) => {
         if (!turn.isOver) this.#visit(this.#read(items, answer));
@@ -131,7 +132,7 @@ export class Probe {
       }
     }
     for (const { to, items } of byPartition(elsewhere)) {
-      const body = toBinary(VictimsRequestSchema, create(VictimsRequestSchema, { victims: items }));
+      const body = encoded(VictimsRequestSchema, { victims: items });
       // If this is lost, the next probe of either leader finds the cycle again.
       this.#ask(to, "victims", body, () => undefined);
     }

@@ -1,8 +1,9 @@
 // The failures of calls that leave the queue of an object without a turn.
 import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
-import { GrpcFailure, lockConflict, status } from "#workloads/platform/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
+import { lockConflict } from "#workloads/platform/index.ts";
 
-import { refuse } from "../../base/errors.ts";
+import { deadlineExceeded, refuse } from "../../base/errors.ts";
 import type { Holder, TurnPlace } from "./request.ts";
 
 /** The maximum number of classes that the error message of a cycle names. */
@@ -48,7 +49,7 @@ export function lateRefusal(
 export function noTurnInTime(object: string, suffix = ""): GrpcFailure {
   const text = `the call has waited for "${object}" until its deadline${suffix}`;
   const details = { awaitedObject: object };
-  return new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text, { details });
+  return deadlineExceeded(text, { details });
 }
 
 /** The reason why this shard does not run the object's calls any more; undefined if it does. */

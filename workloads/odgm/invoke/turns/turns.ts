@@ -1,7 +1,5 @@
 // The turns of all objects on this member: an object runs one exclusive call at a time, and the
 // others wait. See README.md.
-import { create, toBinary } from "@bufbuild/protobuf";
-
 import type { CancelTimer } from "#api/base/index.ts";
 import {
   VictimsRequestSchema,
@@ -9,6 +7,7 @@ import {
   WaitersResponseSchema,
 } from "#api/gen/oaas-leaders_pb.ts";
 import { isNested } from "#workloads/core/grid/turns/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../../base/call.ts";
@@ -95,7 +94,7 @@ export class Turns {
       if (callers === undefined || callers.isEmpty) return [];
       return [{ turn, waiters: callers.waiters(), hasUnknown: callers.hasUnknown }];
     });
-    return toBinary(WaitersResponseSchema, create(WaitersResponseSchema, { turns }));
+    return encoded(WaitersResponseSchema, { turns });
   }
 
   #refuseVictims(body: Uint8Array): void {

@@ -29,6 +29,7 @@ import {
 import type { ZenohFault } from "#api/workload/oaas/calls/zenoh.ts";
 import { FAULT_HEADER } from "#api/workload/oaas/calls/zenoh.ts";
 import { withNumbers } from "#workloads/core/grid/store/index.ts";
+import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import { restFromCall } from "#workloads/core/net/rest/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -152,12 +153,11 @@ function outcomeOf(status: Uint8Array, idempotencyKey: string): Uint8Array {
  * Encodes a failed invocation as upstream's clients expect it: a normal reply with an error status.
  */
 export function failedInvocation(failure: GrpcFailure, idempotencyKey = ""): Uint8Array {
-  const response = create(InvocationResponseSchema, {
+  return encoded(InvocationResponseSchema, {
     status: STATUSES[failure.code] ?? ResponseStatus.SYSTEM_ERROR,
     payload: utf8Encode(failure.message),
     headers: { [FAULT_HEADER]: JSON.stringify(faultOf(failure, idempotencyKey)) },
   });
-  return toBinary(InvocationResponseSchema, response);
 }
 
 function faultOf(failure: GrpcFailure, idempotencyKey: string): ZenohFault {

@@ -3,6 +3,15 @@
 import { DynamicTable, FIELD_OVERHEAD_BYTES } from "./dynamic-table.ts";
 import { decodeHuffman, huffmanBytesMax } from "./huffman.ts";
 import { latin1Text } from "./latin1.ts";
+import {
+  INCREMENTAL,
+  INCREMENTAL_MASK,
+  INDEXED,
+  INDEXED_MASK,
+  LITERAL_MASK,
+  SIZE_UPDATE,
+  SIZE_UPDATE_MASK,
+} from "./prefixes.ts";
 import { STATIC_COUNT, STATIC_NAMES, STATIC_VALUES } from "./static-table.ts";
 
 /** Alternating names and values: [name, value, name, value, ...]. The text is latin1. */
@@ -29,13 +38,6 @@ export type DecodedBlock =
   | { readonly kind: "too-large" }
   | { readonly kind: "compression"; readonly problem: string };
 
-const INDEXED = 0x80;
-const INDEXED_MASK = 0x7f;
-const INCREMENTAL = 0x40;
-const INCREMENTAL_MASK = 0x3f;
-const SIZE_UPDATE = 0x20;
-const SIZE_UPDATE_MASK = 0x1f;
-const LITERAL_MASK = 0x0f;
 const HUFFMAN = 0x80;
 const LENGTH_MASK = 0x7f;
 

@@ -3,17 +3,19 @@
 import { BlockWriter } from "./block-writer.ts";
 import type { FieldList } from "./decoder.ts";
 import { DynamicTable, FIELD_OVERHEAD_BYTES, TABLE_BYTES_DEFAULT } from "./dynamic-table.ts";
+import {
+  INCREMENTAL,
+  INCREMENTAL_MASK,
+  INDEXED,
+  INDEXED_MASK,
+  LITERAL_MASK,
+  SIZE_UPDATE,
+  SIZE_UPDATE_MASK,
+} from "./prefixes.ts";
 import { STATIC_COUNT, staticFieldNumber, staticNameNumber } from "./static-table.ts";
 
-const INDEXED = 0x80;
-const INDEXED_MASK = 0x7f;
-const INCREMENTAL = 0x40;
-const INCREMENTAL_MASK = 0x3f;
-const SIZE_UPDATE = 0x20;
-const SIZE_UPDATE_MASK = 0x1f;
 const NEVER_INDEXED = 0x10;
 const NOT_INDEXED = 0x00;
-const LITERAL_MASK = 0x0f;
 
 /**
  * Fields that are never indexed, not even by proxies, because an attacker who can add fields could

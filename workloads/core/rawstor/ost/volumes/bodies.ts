@@ -1,9 +1,9 @@
 // JSON payloads of the volume protocol, and its bitmaps.
-import { utf8Decode, utf8Encode } from "#api/base/index.ts";
+import { isRecord, utf8Decode, utf8Encode } from "#api/base/index.ts";
 
 import type { ObjectId } from "../protocol.ts";
 import { parseObjectId } from "../protocol.ts";
-import type { Incarnation, VolumeId, VolumeMapDocument, VolumeRecord } from "./port.ts";
+import type { TargetHello, VolumeId, VolumeMapDocument, VolumeRecord } from "./port.ts";
 import { CHECKPOINT_ID_BYTES_MAX } from "./port.ts";
 
 /** Version of the protocol that HELLO names on both sides. */
@@ -23,12 +23,8 @@ export interface HelloBody {
 }
 
 /** The body of the response to HELLO. */
-export interface HelloAnswer {
+export interface HelloAnswer extends TargetHello {
   readonly version: number;
-  readonly cluster: string;
-  readonly target: string;
-  readonly incarnation: Incarnation;
-  readonly features?: readonly string[];
   readonly nonce: string;
 }
 
@@ -126,11 +122,6 @@ export function parseInstall(payload: Uint8Array): InstallBody | string {
   const { map } = decodeBody(payload);
   if (payload.byteLength > MAP_BYTES_MAX) return `map: above ${String(MAP_BYTES_MAX)} bytes`;
   return isRecord(map) ? { map } : "map: not an object";
-}
-
-/** Whether the value is a JSON object. */
-export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** Encodes regions as a bitmap that ends with the byte of the highest region. */

@@ -18,9 +18,8 @@
 // LAYER_READ, LAYER_FILL and LAYER_REPAIR carry data, LAYER_CHECKSUMS u64 values, and the answer to
 // LAYER_HELD a bitmap of the blocks from `offset` on. MARK_DAMAGED and LAYER_MARK_DAMAGED carry one
 // u64 checksum for each block.
-import { assert } from "#api/base/index.ts";
-
 import { getOffset, getSize, setSize } from "../bytes.ts";
+import { ChunkDecoder } from "../chunk-decoder.ts";
 import { PAYLOAD_BYTES_MAX } from "../protocol.ts";
 
 /** First four bytes of every frame, `76 72 73 74`. */
@@ -151,21 +150,8 @@ export function encodeVolumeRequest(request: VolumeRequest): Uint8Array {
   return head;
 }
 
-/** The fixed part of a response; the payload follows it. */
-export function encodeVolumeResponse(response: VolumeResponse): Uint8Array {
-  const head = new Uint8Array(VOLUME_RESPONSE_BYTES);
-  volumeResponseFormat.writeHead(response, new DataView(head.buffer), 0);
-  return head;
-}
-
 /** The reason why a decoder has rejected its input. */
 export type VolumeReject = "bad-magic" | "unknown-command" | "frame-too-large";
-
-/** The frames that a chunk of bytes has completed. After a reject the decoder yields no more. */
-export interface DecodedVolumeFrames<Frame> {
-  readonly frames: readonly Frame[];
-  readonly reject?: VolumeReject;
-}
 
 /** Provides the buffer for a payload. The buffer need not be zeroed. */
 type Take = (lengthBytes: number) => Uint8Array;
@@ -183,86 +169,41 @@ interface Shape<Frame extends { readonly payload: Uint8Array }> {
  * Splits a byte stream into frames, regardless of chunk boundaries. Payloads are copied, so the
  * memory of a chunk may be reused after `push`.
  */
-class FrameDecoder<Frame extends { readonly payload: Uint8Array }> {
+class FrameDecoder<Frame extends { readonly payload: Uint8Array }> extends ChunkDecoder<
+  Frame,
+  VolumeReject
+> {
   readonly #shape: Shape<Frame>;
   readonly #take: Take;
   readonly #head: Uint8Array;
   readonly #headView: DataView;
-  #headFill = 0;
-  #frame: Frame | undefined;
-  #payloadFill = 0;
-  #reject: VolumeReject | undefined;
-  #chunk: Uint8Array = empty;
-  #at = 0;
 
   constructor(shape: Shape<Frame>, take: Take) {
+    super();
     this.#shape = shape;
     this.#take = take;
     this.#head = new Uint8Array(shape.headBytes);
     this.#headView = new DataView(this.#head.buffer);
   }
 
-  /** Whether a frame has begun that is not complete. */
-  get isWithinFrame(): boolean {
-    return this.#headFill > 0 || this.#frame !== undefined;
-  }
-
-  /**
-   * The unfilled part of the current payload's buffer. A caller may read into it directly, and then
-   * push a view of those bytes.
-   */
-  get rest(): Uint8Array | undefined {
-    return this.#frame?.payload.subarray(this.#payloadFill);
-  }
-
-  /**
-   * Returns the frames that this chunk completes, in order, and the reject reason if the stream is
-   * invalid.
-   */
-  push(chunk: Uint8Array): DecodedVolumeFrames<Frame> {
-    const frames: Frame[] = [];
-    this.#chunk = chunk;
-    this.#at = 0;
-    while (this.#at < chunk.byteLength && this.#reject === undefined) {
-      const frame = this.#frame === undefined ? this.#takeHead() : this.#takePayload(this.#frame);
-      if (frame !== undefined) frames.push(frame);
-    }
-    this.#chunk = empty;
-    return this.#reject === undefined ? { frames } : { frames, reject: this.#reject };
-  }
-
-  #takeHead(): Frame | undefined {
-    const chunk = this.#chunk;
-    const count = Math.min(this.#shape.headBytes - this.#headFill, chunk.byteLength - this.#at);
-    for (let i = 0; i < count; i += 1) this.#head[this.#headFill + i] = chunk[this.#at + i] ?? 0;
-    this.#headFill += count;
-    this.#at += count;
-    if (this.#headFill < this.#shape.headBytes) return undefined;
-    this.#headFill = 0;
+  protected takeHead(): Frame | undefined {
+    const chunk = this.chunk;
+    const count = Math.min(this.#shape.headBytes - this.headFill, chunk.byteLength - this.at);
+    for (let i = 0; i < count; i += 1) this.#head[this.headFill + i] = chunk[this.at + i] ?? 0;
+    this.headFill += count;
+    this.at += count;
+    if (this.headFill < this.#shape.headBytes) return undefined;
+    this.headFill = 0;
     const head = this.#headView;
     const command = names.get(head.getUint16(4, true));
     const due = head.getUint32(this.#shape.lengthAt, true);
-    if (head.getUint32(0, true) !== VOLUME_MAGIC) this.#reject = "bad-magic";
-    else if (command === undefined) this.#reject = "unknown-command";
-    else if (due > PAYLOAD_BYTES_MAX) this.#reject = "frame-too-large";
-    if (command === undefined || this.#reject !== undefined) return undefined;
+    if (head.getUint32(0, true) !== VOLUME_MAGIC) this.reject = "bad-magic";
+    else if (command === undefined) this.reject = "unknown-command";
+    else if (due > PAYLOAD_BYTES_MAX) this.reject = "frame-too-large";
+    if (command === undefined || this.reject !== undefined) return undefined;
     if (due === 0) return this.#shape.parse(head, command, empty);
-    this.#frame = this.#shape.parse(head, command, this.#take(due));
-    this.#payloadFill = 0;
+    this.expectPayload(this.#shape.parse(head, command, this.#take(due)));
     return undefined;
-  }
-
-  #takePayload(frame: Frame): Frame | undefined {
-    const { payload } = frame;
-    const missing = payload.byteLength - this.#payloadFill;
-    assert(missing > 0, "a frame without a missing payload is complete");
-    const part = this.#chunk.subarray(this.#at, this.#at + missing);
-    payload.set(part, this.#payloadFill);
-    this.#payloadFill += part.byteLength;
-    this.#at += part.byteLength;
-    if (part.byteLength < missing) return undefined;
-    this.#frame = undefined;
-    return frame;
   }
 }
 

@@ -1,0 +1,12 @@
+// The condition that sums up the status of an object.
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions } from "#api/meta/index.ts";
+
+/** A draft of the Ready condition. */
+export function ready(
+  status: ConditionDraft["status"],
+  reason: string,
+  message: string,
+): ConditionDraft {
+  return { type: conditions.READY, status, reason, message };
+}
