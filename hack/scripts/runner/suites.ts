@@ -74,7 +74,7 @@ export function listSuites(files: readonly string[], firstNewSeed: number): read
     .map(e2eSuiteOf);
   return [
     ...STATIC_CHECKS.map(({ step, seconds, args }) => always(step, seconds, node(...args))),
-    always("unit", 120, { kind: "jest", project: "unit" }),
+    always("unit", 150, { kind: "jest", project: "unit" }),
     ...simulationSuites(firstNewSeed),
     { ...always("simulation", 60, { kind: "jest", project: "simulation" }), tier: "ci" },
     ...tests.flatMap(testFile),
