@@ -6,8 +6,7 @@ import { parse } from "yaml";
 
 import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
 
-import { convert } from "./index.ts";
-import type { Conversion, Note } from "./index.ts";
+import { convert, type Conversion, type Note } from "./index.ts";
 
 function fixture(name: string): Conversion {
   return convert(readFileSync(join(import.meta.dirname, "testdata", name), "utf8"));

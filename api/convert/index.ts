@@ -6,10 +6,8 @@ import type { ClassRuntime, OdgmCollection, OPackage } from "../oaas/v1alpha1/in
 import { convertClassRuntime } from "./class-runtime.ts";
 import { convertCollection } from "./odgm-collection.ts";
 import { convertPackage } from "./opackage.ts";
-import { Field, Notes } from "./reader.ts";
-import type { Note } from "./reader.ts";
-import { entryOf, parseSource } from "./source.ts";
-import type { Source } from "./source.ts";
+import { Field, Notes, type Note } from "./reader.ts";
+import { entryOf, parseSource, type Source } from "./source.ts";
 
 export type { Note } from "./reader.ts";
 export { joinRecords, STORED_FOLDERS } from "./stored-packages.ts";

@@ -8,8 +8,7 @@ import type {
 } from "../oaas/v1alpha1/index.ts";
 
 import { withClassOptions } from "./class-options.ts";
-import { convertClass } from "./classes.ts";
-import type { PackageContext } from "./classes.ts";
+import { convertClass, type PackageContext } from "./classes.ts";
 import { convertDeployment } from "./deployments.ts";
 import { convertFunction } from "./functions.ts";
 import { dnsLabel, leaveObserved, nonEmpty, present } from "./parts.ts";

@@ -2,8 +2,7 @@
 // value is taken exactly or refused, and unread fields are reported.
 
 import { withoutExponent } from "./numbers.ts";
-import type { ScalarSource, Source } from "./source.ts";
-import { entryOf } from "./source.ts";
+import { entryOf, type ScalarSource, type Source } from "./source.ts";
 
 /** A warning or refusal that the conversion reports to the user. */
 export interface Note {

@@ -6,8 +6,7 @@
 // status is a response. The caller sets the limits of time and size.
 import { Agent as HttpAgent, request as httpRequest } from "node:http";
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
-import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
-import type { RequestOptions } from "node:https";
+import { Agent as HttpsAgent, request as httpsRequest, type RequestOptions } from "node:https";
 import { addAbortSignal } from "node:stream";
 
 /** Node's options of a request, and those that Node lacks. */

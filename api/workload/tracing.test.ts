@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { Collector } from "./tracing.ts";
-import { collectorOf, parseTracingEnv, renderTracingEnv } from "./tracing.ts";
+import { collectorOf, parseTracingEnv, renderTracingEnv, type Collector } from "./tracing.ts";
 
 const ENDPOINT = "OTEL_EXPORTER_OTLP_ENDPOINT";
 const ON = { [ENDPOINT]: "http://127.0.0.1:4318/" };

@@ -3,8 +3,7 @@
 import { realpath } from "node:fs/promises";
 import { join } from "node:path";
 
-import { build } from "esbuild";
-import type { BuildOptions, Message, Metafile } from "esbuild";
+import { build, type BuildOptions, type Message, type Metafile } from "esbuild";
 
 import { BUNDLE_BYTES_MAX, bundleSizeProblem } from "#api/workload/oaas/classes/bundle.ts";
 import { compileClass, problemOf } from "#workloads/runner/compile.ts";

@@ -6,8 +6,7 @@ import type { OnResolveArgs, OnResolveResult, Plugin } from "esbuild";
 
 import { plainTextOf } from "../plain-text.ts";
 import { candidatesOf } from "./endings.ts";
-import type { Inputs } from "./inputs.ts";
-import { isInstalled } from "./inputs.ts";
+import { isInstalled, type Inputs } from "./inputs.ts";
 import { findOwner, findPackage, isNative, packageNameIn, worksWithout } from "./packages.ts";
 
 /** The module that the runner provides. */

@@ -1,16 +1,14 @@
 // Stored calls as text for a terminal. Every stored string passes through `printable`.
-import type {
-  CallDetail,
-  CallError,
-  CallStep,
-  CallSummary,
-  CallValue,
-} from "#api/workload/oaas/calls/call-inspection.ts";
 import {
   absenceOf,
   durationOf,
   hasSucceeded,
   waitText,
+  type CallDetail,
+  type CallError,
+  type CallStep,
+  type CallSummary,
+  type CallValue,
 } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { printable, printableLines } from "../printable.ts";

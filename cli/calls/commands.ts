@@ -1,6 +1,5 @@
 // The commands that call a gateway: invoke, watch, calls, and object get, set, list and delete.
-import type { Command } from "commander";
-import { Option } from "commander";
+import { Option, type Command } from "commander";
 
 import { nameOf, OBJECT, print, reading, withTarget, writing } from "./gateway-command.ts";
 import { addInspectCommands } from "./inspect-commands.ts";

@@ -1,14 +1,11 @@
 // The options, connection and output that all commands that call a gateway share.
-import type { Command } from "commander";
-import { Option } from "commander";
+import { Option, type Command } from "commander";
 
 import { printableLines } from "../printable.ts";
 import { packageNameOf } from "../project.ts";
 import { TOKEN_ENV } from "./credential.ts";
-import type { ObjectName } from "./object-name.ts";
-import { parseObjectName } from "./object-name.ts";
-import type { GatewayUse, TargetOptions } from "./target.ts";
-import { withGateway } from "./target.ts";
+import { parseObjectName, type ObjectName } from "./object-name.ts";
+import { withGateway, type GatewayUse, type TargetOptions } from "./target.ts";
 
 /** The help text of an argument that names an object. */
 export const OBJECT =

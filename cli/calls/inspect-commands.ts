@@ -1,14 +1,12 @@
 // The commands `calls list`, `show`, `cancel` and `retry`.
-import type { Command } from "commander";
-import { InvalidArgumentError, Option } from "commander";
+import { InvalidArgumentError, Option, type Command } from "commander";
 
 import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { printable } from "../printable.ts";
 import { renderCall, renderCalls } from "./call-text.ts";
 import { nameOf, OBJECT, print, reading, withTarget, writing } from "./gateway-command.ts";
-import type { CallFilter } from "./stored-calls.ts";
-import { changeCall, getCall, listCalls } from "./stored-calls.ts";
+import { changeCall, getCall, listCalls, type CallFilter } from "./stored-calls.ts";
 import type { TargetOptions } from "./target.ts";
 
 type ReadOptions = TargetOptions & { readonly json?: true };

@@ -2,8 +2,7 @@
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 
 import { Problem } from "../problem.ts";
-import type { GatewayClient } from "./gateway.ts";
-import { pathOf, TooManyRows } from "./gateway.ts";
+import { pathOf, TooManyRows, type GatewayClient } from "./gateway.ts";
 import type { ObjectName } from "./object-name.ts";
 
 /** The entry type "bytes", which all entries that classes write have. */

@@ -8,8 +8,7 @@ import { LIST_LIMIT_MAX } from "#workloads/core/net/rest/query.ts";
 
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";
-import type { GatewayClient } from "./gateway.ts";
-import { pathOf } from "./gateway.ts";
+import { pathOf, type GatewayClient } from "./gateway.ts";
 import type { ObjectName } from "./object-name.ts";
 
 /** Which calls are listed. */

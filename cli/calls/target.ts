@@ -3,8 +3,7 @@
 import { command } from "../command.ts";
 import { runningDev } from "../dev/state.ts";
 import { Problem } from "../problem.ts";
-import type { CredentialOptions } from "./credential.ts";
-import { chosenToken } from "./credential.ts";
+import { chosenToken, type CredentialOptions } from "./credential.ts";
 import { GatewayClient, NoClass, Refused } from "./gateway.ts";
 
 const REMOTE_PLAINTEXT = /^http:\/\/(?!(localhost|127(\.\d+){3}|\[::1\])([:/]|$))/i;

@@ -1,12 +1,10 @@
 // `oaas watch`: the results of a readonly method as lines of JSON, through the client library.
 import { errorMessage } from "#api/base/index.ts";
 import { encodeValue } from "#workloads/sdk/classes/state/values.ts";
-import type { ConnectOptions } from "#workloads/sdk/client/index.ts";
-import { CallError, connect, watch } from "#workloads/sdk/client/index.ts";
+import { CallError, connect, watch, type ConnectOptions } from "#workloads/sdk/client/index.ts";
 
 import { Problem } from "../problem.ts";
-import type { GatewayClient } from "./gateway.ts";
-import { refusalOf, unreachable } from "./gateway.ts";
+import { refusalOf, unreachable, type GatewayClient } from "./gateway.ts";
 import type { ObjectName } from "./object-name.ts";
 
 /** How long the first connection is retried. A watch that has worked reconnects without limit. */

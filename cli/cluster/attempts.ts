@@ -6,8 +6,7 @@ import { conditions, REASONS } from "#api/meta/index.ts";
 import type { OPackageClass } from "#api/oaas/v1alpha1/index.ts";
 
 import { deploymentsOf } from "./deployments.ts";
-import type { PackageObject } from "./package-object.ts";
-import { conditionWith } from "./package-object.ts";
+import { conditionWith, type PackageObject } from "./package-object.ts";
 
 const ATTEMPT_VARIABLE = "DEPLOY_ATTEMPT";
 

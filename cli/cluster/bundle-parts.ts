@@ -5,8 +5,7 @@ import { ApiException, CoreV1Api, PatchStrategy } from "@kubernetes/client-node"
 
 import { LABELS } from "#api/meta/index.ts";
 import type { OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
-import type { BundlePartConfigMap } from "#api/workload/oaas/classes/bundle.ts";
-import { bundleLabelOf } from "#api/workload/oaas/classes/bundle.ts";
+import { bundleLabelOf, type BundlePartConfigMap } from "#api/workload/oaas/classes/bundle.ts";
 
 /** The name under which the CLI owns fields. */
 export const FIELD_MANAGER = "oaas";

@@ -1,6 +1,5 @@
 // The commands for a cluster: deploy and logs.
-import type { Command } from "commander";
-import { InvalidArgumentError } from "commander";
+import { InvalidArgumentError, type Command } from "commander";
 
 import { parseObjectName } from "../calls/object-name.ts";
 import { confirm, isInteractive } from "../confirm.ts";

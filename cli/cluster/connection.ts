@@ -1,11 +1,9 @@
 // Connects to a cluster's gateway by port forwarding through the API server, with the rights of the
 // kubeconfig, as kubectl does. The gateway need not be exposed.
-import { createServer } from "node:net";
-import type { AddressInfo, Socket } from "node:net";
+import { createServer, type AddressInfo, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 
-import type { KubeConfig } from "@kubernetes/client-node";
-import { ApiException, CoreV1Api, PortForward } from "@kubernetes/client-node";
+import { ApiException, CoreV1Api, PortForward, type KubeConfig } from "@kubernetes/client-node";
 
 import { errorMessage } from "#api/base/index.ts";
 import { LABELS, OAAS_SYSTEM_NAMESPACE } from "#api/meta/index.ts";

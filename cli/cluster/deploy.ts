@@ -32,15 +32,12 @@ import type { Settings } from "../settings/parse.ts";
 import { withAttempts } from "./attempts.ts";
 import { applyParts, FIELD_MANAGER, placedParts, removeUnusedParts } from "./bundle-parts.ts";
 import { clusterProblem } from "./connection.ts";
-import type { Erasure } from "./deployments.ts";
-import { erasuresOf, refuseHalfRenames, runningDeployments } from "./deployments.ts";
+import { erasuresOf, refuseHalfRenames, runningDeployments, type Erasure } from "./deployments.ts";
 import { extraRules, managersOf, removalOf } from "./extra-rules.ts";
 import { keptWarnings } from "./kept-fields.ts";
 import { refuseRemovedMigrations } from "./migrations.ts";
-import type { PackageObject } from "./package-object.ts";
-import { conditionWith, OAAS_API } from "./package-object.ts";
-import type { Stage } from "./progress.ts";
-import { noticesOf, stageOf, stalledProblem, timeoutProblem } from "./progress.ts";
+import { conditionWith, OAAS_API, type PackageObject } from "./package-object.ts";
+import { noticesOf, stageOf, stalledProblem, timeoutProblem, type Stage } from "./progress.ts";
 
 export type { PackageObject } from "./package-object.ts";
 

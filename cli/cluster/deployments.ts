@@ -1,7 +1,6 @@
 // Objects belong to a deployment. These checks compare the deployments that run with those of the
 // new package, so that `oaas deploy` can stop before it erases objects or half renames a class.
-import type { KubeConfig } from "@kubernetes/client-node";
-import { ApiException, CustomObjectsApi } from "@kubernetes/client-node";
+import { ApiException, CustomObjectsApi, type KubeConfig } from "@kubernetes/client-node";
 
 import { LABELS, labelValue } from "#api/meta/index.ts";
 import type { ClassRuntime, DeletionPolicy } from "#api/oaas/v1alpha1/index.ts";
@@ -16,8 +15,7 @@ import { withCode } from "#controllers/opackage/plan/code.ts";
 
 import { keepingAdvice, RENAME_GUIDE } from "../generated-names.ts";
 import { Problem } from "../problem.ts";
-import type { PackageObject } from "./package-object.ts";
-import { OAAS_API } from "./package-object.ts";
+import { OAAS_API, type PackageObject } from "./package-object.ts";
 
 /** A deployment, with the wire id of its class. */
 export interface Deployed {

@@ -1,9 +1,7 @@
 // HTTP connections to a cluster's gateway by port forwarding. Unlike a tunnel, they open no local
 // port, through which other users and web pages could reach the gateway.
-import type { ClientRequest, ClientRequestArgs } from "node:http";
-import { Agent } from "node:http";
-import type { Duplex } from "node:stream";
-import { duplexPair } from "node:stream";
+import { Agent, type ClientRequest, type ClientRequestArgs } from "node:http";
+import { duplexPair, type Duplex } from "node:stream";
 
 import type { KubeConfig } from "@kubernetes/client-node";
 

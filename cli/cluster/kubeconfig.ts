@@ -12,8 +12,7 @@ import { errorMessage } from "#api/base/index.ts";
 
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";
-import type { Entry, Fields } from "./kubeconfig-fields.ts";
-import { fieldsOf, listOf, pathOf, textOf } from "./kubeconfig-fields.ts";
+import { fieldsOf, listOf, pathOf, textOf, type Entry, type Fields } from "./kubeconfig-fields.ts";
 import { addLogin } from "./login.ts";
 import { proxyFor } from "./proxy.ts";
 

@@ -5,12 +5,10 @@ import { readFileSync } from "node:fs";
 import type { KubeConfig } from "@kubernetes/client-node";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { ExecConfig } from "#controllers/runtime/client/exec-plugin.ts";
-import { ExecPlugin } from "#controllers/runtime/client/exec-plugin.ts";
+import { ExecPlugin, type ExecConfig } from "#controllers/runtime/client/exec-plugin.ts";
 
 import { Problem } from "../problem.ts";
-import type { Entry, Fields } from "./kubeconfig-fields.ts";
-import { fieldsOf, listOf, pathOf, textOf } from "./kubeconfig-fields.ts";
+import { fieldsOf, listOf, pathOf, textOf, type Entry, type Fields } from "./kubeconfig-fields.ts";
 
 const CLUSTER_EXTENSION = "client.authentication.k8s.io/exec";
 

@@ -20,8 +20,7 @@ import { shownLine } from "../dev/output.ts";
 import { Problem } from "../problem.ts";
 import { clusterProblem } from "./connection.ts";
 import { listRuntimes } from "./deployments.ts";
-import type { LogLine } from "./log-lines.ts";
-import { inTimeOrder, nsOf, parseLogLine, timeText } from "./log-lines.ts";
+import { inTimeOrder, nsOf, parseLogLine, timeText, type LogLine } from "./log-lines.ts";
 
 /** How often new pods and restarts are looked for while following. */
 const POLL_MS = 2000;

@@ -1,13 +1,11 @@
 // Describes a package's status for `oaas deploy`: a few stages, notices about its data, and the
 // advice for a failure.
-import { conditions, REASONS } from "#api/meta/index.ts";
-import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import { parseDeploymentMessage } from "#api/workload/older-texts.ts";
 
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";
-import type { PackageObject } from "./package-object.ts";
-import { conditionWith } from "./package-object.ts";
+import { conditionWith, type PackageObject } from "./package-object.ts";
 
 const RUNBOOK = "docs/runbooks/reasons.md";
 

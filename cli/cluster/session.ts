@@ -1,6 +1,5 @@
 // The kubeconfig of a command that runs for longer than a login lasts.
-import type { KubeConfig } from "@kubernetes/client-node";
-import { ApiException } from "@kubernetes/client-node";
+import { ApiException, type KubeConfig } from "@kubernetes/client-node";
 
 import { Problem } from "../problem.ts";
 import { openCluster } from "./kubeconfig.ts";

@@ -1,6 +1,5 @@
 // Short-lived tokens of service accounts, which identify the user of a command to the gateway.
-import type { KubeConfig } from "@kubernetes/client-node";
-import { ApiException, CoreV1Api } from "@kubernetes/client-node";
+import { ApiException, CoreV1Api, type KubeConfig } from "@kubernetes/client-node";
 
 import { SERVICE_ACCOUNT_AUDIENCE } from "#api/workload/oaas/access/principal.ts";
 

@@ -5,8 +5,7 @@ import { pipeline } from "node:stream/promises";
 
 import { sendRequest } from "#api/node/index.ts";
 
-import type { CredentialOptions } from "../calls/credential.ts";
-import { chosenToken } from "../calls/credential.ts";
+import { chosenToken, type CredentialOptions } from "../calls/credential.ts";
 import { consoleFile } from "../dev/state.ts";
 import type { Project } from "../project.ts";
 import { CONSOLE_PATHS, TOKEN_HEADER } from "./protocol.ts";

@@ -9,8 +9,7 @@ import { Problem } from "../problem.ts";
 import { openProject } from "../project.ts";
 import { loadApplication } from "./application.ts";
 import { devBackend } from "./dev-backend.ts";
-import type { Backend } from "./server.ts";
-import { startConsole } from "./server.ts";
+import { startConsole, type Backend } from "./server.ts";
 
 /** The options of the command. */
 export interface ConsoleOptions extends TargetOptions {

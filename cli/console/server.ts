@@ -1,19 +1,16 @@
 // The console's HTTP server: the web application, the stream of resources and the gateway proxy.
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import type { IncomingMessage, ServerResponse } from "node:http";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 
 import { errorMessage } from "#api/base/index.ts";
 
 import { Problem } from "../problem.ts";
 import type { Application } from "./application.ts";
-import type { Upstream } from "./gateway-proxy.ts";
-import { proxyToGateway } from "./gateway-proxy.ts";
+import { proxyToGateway, type Upstream } from "./gateway-proxy.ts";
 import { APPLICATION_POLICY, INERT_HEADERS, requireOwnOrigin, requireToken } from "./guard.ts";
-import type { ConsoleInfo } from "./protocol.ts";
-import { CONSOLE_PATHS } from "./protocol.ts";
+import { CONSOLE_PATHS, type ConsoleInfo } from "./protocol.ts";
 import { Refusal, refuse } from "./refusal.ts";
 
 const LOOPBACK = "127.0.0.1";

@@ -8,8 +8,7 @@ import {
   parsePrincipal,
   principalOf,
 } from "#api/workload/oaas/access/principal.ts";
-import type { Authenticated } from "#workloads/gateway/access/authenticate.ts";
-import { authenticate } from "#workloads/gateway/access/authenticate.ts";
+import { authenticate, type Authenticated } from "#workloads/gateway/access/authenticate.ts";
 import type { RefusedToken } from "#workloads/gateway/identity/tokens.ts";
 import type { Embedding } from "#workloads/gateway/program.ts";
 import type { Callers } from "#workloads/odgm/invoke/function-call.ts";

@@ -1,7 +1,6 @@
 // Runs one version of a class in its own process, from loading the compiled module until the
 // process ends.
-import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 
@@ -10,8 +9,7 @@ import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 
-import type { ClassOrder, ClassReport } from "./class/messages.ts";
-import { ENDING_MESSAGES } from "./class/messages.ts";
+import { ENDING_MESSAGES, type ClassOrder, type ClassReport } from "./class/messages.ts";
 
 /** The timeout for starting the process, generous enough for a very busy machine. */
 const START_MS = 120_000;

@@ -2,12 +2,10 @@
 // called as in the cluster.
 import { create } from "@bufbuild/protobuf";
 
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { DurableCalls, IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/index.ts";
-import { callTimeoutOf } from "#api/workload/oaas/classes/code.ts";
-import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
+import { callTimeoutOf, type CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";

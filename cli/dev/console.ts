@@ -7,11 +7,9 @@ import type { ProgramOf } from "../command.ts";
 import { loadApplication } from "../console/application.ts";
 import { ResourceFeed } from "../console/feed.ts";
 import { CONSOLE_KINDS } from "../console/kinds.ts";
-import type { Backend, ConsoleServer } from "../console/server.ts";
-import { startConsole } from "../console/server.ts";
+import { startConsole, type Backend, type ConsoleServer } from "../console/server.ts";
 import type { Project } from "../project.ts";
-import type { FolderState } from "./package-view.ts";
-import { renderPackage } from "./package-view.ts";
+import { renderPackage, type FolderState } from "./package-view.ts";
 import { consoleFile } from "./state.ts";
 
 /** The console's port and the sources of the state that it shows. */

@@ -8,8 +8,7 @@ import { errorMessage } from "#api/base/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
-import type { ProgramOf } from "../command.ts";
-import { command } from "../command.ts";
+import { command, type ProgramOf } from "../command.ts";
 import type { Project } from "../project.ts";
 import { clockStepCheck } from "./clock-steps.ts";
 import type { ProjectFiles } from "./project-files.ts";

@@ -1,7 +1,6 @@
 // Watches a changing set of folders, one by one, because a recursive watch would include
 // node_modules.
-import type { FSWatcher } from "node:fs";
-import { existsSync, statSync, watch } from "node:fs";
+import { existsSync, statSync, watch, type FSWatcher } from "node:fs";
 
 /** Reports every change in the folders that it follows. */
 export class FolderWatch {

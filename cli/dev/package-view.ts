@@ -1,6 +1,5 @@
 // The folder of `oaas dev` as an OPackage, which is how the console shows it.
-import type { Condition } from "#api/meta/index.ts";
-import { apiVersionOf, REASONS } from "#api/meta/index.ts";
+import { apiVersionOf, REASONS, type Condition } from "#api/meta/index.ts";
 import type { DeploymentStatus, OPackageSpec, OPackageStatus } from "#api/oaas/v1alpha1/index.ts";
 import { OPACKAGE } from "#api/oaas/v1alpha1/index.ts";
 import { classPath } from "#api/workload/oaas/classes/class-address.ts";

@@ -2,10 +2,8 @@
 // The gateway works as in a cluster, from a routing table and over the grid's link.
 import { create } from "@bufbuild/protobuf";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
+import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { DurableCalls, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 import {
   GATEWAY_ENV,
@@ -14,11 +12,9 @@ import {
 } from "#api/workload/oaas/programs/gateway.ts";
 import { ODGM_ENV, parseOdgmEnv } from "#api/workload/oaas/programs/odgm.ts";
 import { parseClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
-import type { Embedding, Gateway } from "#workloads/gateway/program.ts";
-import { startGateway } from "#workloads/gateway/program.ts";
+import { startGateway, type Embedding, type Gateway } from "#workloads/gateway/program.ts";
 import { RouteTable } from "#workloads/gateway/routing/table.ts";
-import type { RunningOdgm } from "#workloads/odgm/process/odgm.ts";
-import { startOdgm } from "#workloads/odgm/process/odgm.ts";
+import { startOdgm, type RunningOdgm } from "#workloads/odgm/process/odgm.ts";
 import { DataDirInUseError } from "#workloads/odgm/storage/data-dir.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 import type { ShutdownStep } from "#workloads/platform/shutdown/index.ts";
@@ -26,12 +22,9 @@ import type { ShutdownStep } from "#workloads/platform/shutdown/index.ts";
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";
 import { classCredentials, gatewayCallers, hostCheck } from "./callers.ts";
-import type { ServedClass } from "./collection.ts";
-import { collectionOf } from "./collection.ts";
-import type { ClassFiles } from "./files.ts";
-import { DevFiles } from "./files.ts";
-import type { DevRules } from "./route.ts";
-import { routeOf } from "./route.ts";
+import { collectionOf, type ServedClass } from "./collection.ts";
+import { DevFiles, type ClassFiles } from "./files.ts";
+import { routeOf, type DevRules } from "./route.ts";
 
 const LOOPBACK = "127.0.0.1";
 /** Time that calls in flight get to finish at shutdown. */

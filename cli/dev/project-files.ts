@@ -1,7 +1,6 @@
 // Keeps the served classes, rules, settings and variables in step with the files of a project.
 import { errorMessage } from "#api/base/index.ts";
-import type { OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
-import { durableCallsWarning } from "#api/oaas/v1alpha1/index.ts";
+import { durableCallsWarning, type OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 
 import { findClasses } from "../class-files.ts";
 import { EnvFile } from "../env-file.ts";
@@ -11,8 +10,7 @@ import { FolderWatch } from "./folder-watch.ts";
 import type { FolderState } from "./package-view.ts";
 import type { Platform } from "./platform.ts";
 import type { RulesWatch } from "./rules-watch.ts";
-import type { FileHost } from "./served-file.ts";
-import { ServedFile } from "./served-file.ts";
+import { ServedFile, type FileHost } from "./served-file.ts";
 import type { SpareHost } from "./spare-host.ts";
 
 /** The delay before a change is read, because an editor may write a file in several steps. */

@@ -3,16 +3,14 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 import type { ShutdownStep } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 
 import { renamingWarning } from "../generated-names.ts";
 import type { Project } from "../project.ts";
 import { shownLine } from "./output.ts";
-import type { Platform } from "./platform.ts";
-import { startPlatform } from "./platform.ts";
+import { startPlatform, type Platform } from "./platform.ts";
 import { ProjectFiles } from "./project-files.ts";
 import { loadRules, RulesWatch } from "./rules-watch.ts";
 import { SpareHost } from "./spare-host.ts";

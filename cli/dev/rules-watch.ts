@@ -2,8 +2,7 @@
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { Problem } from "../problem.ts";
-import type { KnownClass } from "../rules/entries.ts";
-import { entryProblems, entryWarnings } from "../rules/entries.ts";
+import { entryProblems, entryWarnings, type KnownClass } from "../rules/entries.ts";
 import { readRules, RULES_FILE } from "../rules/file.ts";
 import type { ServedClass } from "./collection.ts";
 import type { DevRules } from "./route.ts";

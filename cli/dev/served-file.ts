@@ -8,8 +8,7 @@ import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { buildClass } from "../bundle/build.ts";
 import { Inputs } from "../bundle/inputs.ts";
-import type { ClassProcess } from "./class-process.ts";
-import { startClass } from "./class-process.ts";
+import { startClass, type ClassProcess } from "./class-process.ts";
 import type { ServedClass } from "./collection.ts";
 import { withModuleFile } from "./module-file.ts";
 

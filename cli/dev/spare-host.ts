@@ -1,8 +1,7 @@
 // Starts the processes of classes, one of them before it is needed.
 import type { ChildProcess } from "node:child_process";
 
-import type { ClassHostOptions } from "./class-process.ts";
-import { startHost } from "./class-process.ts";
+import { startHost, type ClassHostOptions } from "./class-process.ts";
 
 /** A process that is started in advance, to load the class that is saved next. */
 export class SpareHost {

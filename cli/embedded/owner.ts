@@ -1,7 +1,6 @@
 // The owner is the test process that has started this program and holds its standard input. The
 // operating system or Docker closes that input even if the owner is killed.
-import type { StartReport } from "./protocol.ts";
-import { REPORT_PREFIX } from "./protocol.ts";
+import { REPORT_PREFIX, type StartReport } from "./protocol.ts";
 
 /**
  * Shuts this process down as on SIGTERM when its owner is gone. The process must lead a process

@@ -12,11 +12,9 @@ import { errorMessage } from "#api/base/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
-import type { ProjectServer, ServerOptions } from "../dev/project-server.ts";
-import { openServer } from "../dev/project-server.ts";
+import { openServer, type ProjectServer, type ServerOptions } from "../dev/project-server.ts";
 import { Problem } from "../problem.ts";
-import type { Project } from "../project.ts";
-import { openProject } from "../project.ts";
+import { openProject, type Project } from "../project.ts";
 import { readSettings } from "../settings/file.ts";
 import { endWithOwner, reportToOwner } from "./owner.ts";
 import type { StartReport } from "./protocol.ts";

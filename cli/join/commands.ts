@@ -2,8 +2,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join as joinPath } from "node:path";
 
-import type { Command } from "commander";
-import { InvalidArgumentError, Option } from "commander";
+import { InvalidArgumentError, Option, type Command } from "commander";
 
 import { errorMessage } from "#api/base/index.ts";
 import { OAAS_SYSTEM_NAMESPACE } from "#api/meta/index.ts";

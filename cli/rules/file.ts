@@ -9,8 +9,7 @@ import { errorMessage } from "#api/base/index.ts";
 import { plan } from "#controllers/opackage/plan.ts";
 
 import { Problem } from "../problem.ts";
-import type { ProjectRules, RuledClass } from "./parse.ts";
-import { lineOf, parseRules } from "./parse.ts";
+import { lineOf, parseRules, type ProjectRules, type RuledClass } from "./parse.ts";
 
 /** Name of the file in the project's folder. */
 export const RULES_FILE = "oaas-rules.yaml";

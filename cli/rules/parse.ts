@@ -1,10 +1,8 @@
 // Reads the text of a project's rules file. Its fields are those of an OPackage's spec, with the
 // limits of the CRD. An unknown field is an error, because a misspelt rule must not be dropped.
 import { present } from "#api/convert/parts.ts";
-import { Field, Notes } from "#api/convert/reader.ts";
-import type { Fields } from "#api/convert/reader.ts";
-import { entryOf, parseSource } from "#api/convert/source.ts";
-import type { Source, SyntaxProblem } from "#api/convert/source.ts";
+import { Field, Notes, type Fields } from "#api/convert/reader.ts";
+import { entryOf, parseSource, type Source, type SyntaxProblem } from "#api/convert/source.ts";
 import type { ApiKey, CallerSettings, ClassRules, RateLimit } from "#api/oaas/v1alpha1/index.ts";
 
 import { plainTextOf } from "../plain-text.ts";

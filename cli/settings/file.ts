@@ -11,10 +11,8 @@ import { withCode } from "#controllers/opackage/plan/code.ts";
 
 import { Problem } from "../problem.ts";
 import type { Project } from "../project.ts";
-import type { Settings } from "./parse.ts";
-import { parseSettings } from "./parse.ts";
-import type { Schema } from "./schema.ts";
-import { loadSpecSchema } from "./schema.ts";
+import { parseSettings, type Settings } from "./parse.ts";
+import { loadSpecSchema, type Schema } from "./schema.ts";
 
 /** Name of the file in the project's folder. */
 export const SETTINGS_FILE = "oaas.yaml";

@@ -2,8 +2,7 @@ import { beforeAll, expect, it } from "@jest/globals";
 
 import { mergeSpec } from "./merge.ts";
 import { parseSettings } from "./parse.ts";
-import type { Schema } from "./schema.ts";
-import { loadSpecSchema } from "./schema.ts";
+import { loadSpecSchema, type Schema } from "./schema.ts";
 
 const CART = "spec:\n  classes:\n    - name: Cart\n";
 

@@ -1,14 +1,12 @@
 // Reads the text of oaas.yaml: a partial OPackage with the settings that the classes and the rules
 // file do not give.
 import { nearestName } from "#api/base/index.ts";
-import type { Source } from "#api/convert/source.ts";
-import { parseSource } from "#api/convert/source.ts";
+import { parseSource, type Source } from "#api/convert/source.ts";
 import type { OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 
 import { plainTextOf } from "../plain-text.ts";
 import { RULES_FILE } from "../rules/file.ts";
-import type { Refuse, Schema } from "./schema.ts";
-import { parseValue } from "./schema.ts";
+import { parseValue, type Refuse, type Schema } from "./schema.ts";
 
 const TEXT: Schema = { type: "string" };
 const TEXTS: Schema = { type: "object", additionalProperties: TEXT };

@@ -1,7 +1,6 @@
 // Starts the embedded program as a child process. The child removes its data when its input
 // closes, so a test process that is killed leaves nothing behind.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { existsSync } from "node:fs";

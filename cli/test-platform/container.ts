@@ -4,8 +4,7 @@
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { realpath } from "node:fs/promises";
-import type { AddressInfo } from "node:net";
-import { createServer } from "node:net";
+import { createServer, type AddressInfo } from "node:net";
 import { isAbsolute, join, posix, relative, sep } from "node:path";
 import { PassThrough } from "node:stream";
 
@@ -13,10 +12,8 @@ import type * as Testcontainers from "testcontainers";
 
 import { errorMessage } from "#api/base/index.ts";
 
-import type { ContainerOptions, Launch, Launched } from "./launch.ts";
-import { StartError } from "./launch.ts";
-import type { OwnedProgram } from "./owned-program.ts";
-import { own } from "./owned-program.ts";
+import { StartError, type ContainerOptions, type Launch, type Launched } from "./launch.ts";
+import { own, type OwnedProgram } from "./owned-program.ts";
 
 type Library = typeof Testcontainers;
 type Engine = Testcontainers.ContainerRuntimeClient;

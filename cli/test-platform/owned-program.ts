@@ -3,8 +3,7 @@ import { Socket } from "node:net";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 
-import type { StartReport } from "../embedded/protocol.ts";
-import { REPORT_PREFIX } from "../embedded/protocol.ts";
+import { REPORT_PREFIX, type StartReport } from "../embedded/protocol.ts";
 import { StartError } from "./launch.ts";
 
 /** The time for a start, generous enough for many classes on a busy machine. */

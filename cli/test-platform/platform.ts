@@ -1,15 +1,13 @@
 // The platform of a test: its start, its clients and its output.
 import { realpath } from "node:fs/promises";
 
-import type { Client } from "#workloads/sdk/client/index.ts";
-import { connect } from "#workloads/sdk/client/index.ts";
+import { connect, type Client } from "#workloads/sdk/client/index.ts";
 
 import { tokenOfCaller } from "../dev/dev-token.ts";
 import { Problem } from "../problem.ts";
 import { launchChild } from "./child.ts";
 import { launchContainer } from "./container.ts";
-import type { ContainerOptions, Launched } from "./launch.ts";
-import { StartError } from "./launch.ts";
+import { StartError, type ContainerOptions, type Launched } from "./launch.ts";
 
 const LINES_KEPT = 10_000;
 const LINES_IN_ERROR = 20;

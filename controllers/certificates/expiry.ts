@@ -1,7 +1,6 @@
 // A gauge of the expiry times of the certificates that an operator keeps. Each program reports its
 // own certificate in the same metric.
-import type { Registry } from "prom-client";
-import { Gauge } from "prom-client";
+import { Gauge, type Registry } from "prom-client";
 
 import type { CertificateKeeper } from "./keeper.ts";
 

@@ -1,14 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 
-import type { Clock, Logger } from "#api/base/index.ts";
-import { errorReasons, PlatformError } from "#api/base/index.ts";
+import { errorReasons, PlatformError, type Clock, type Logger } from "#api/base/index.ts";
 import { ANNOTATIONS, CERTIFICATE_ANNOTATIONS, LABELS } from "#api/meta/index.ts";
-import type { Peer } from "#api/workload/oaas/programs/peers.ts";
-import { encodePeers, PEERS_FILE } from "#api/workload/oaas/programs/peers.ts";
+import { encodePeers, PEERS_FILE, type Peer } from "#api/workload/oaas/programs/peers.ts";
 
 import type { AuthorityPolicy, AuthorityState, PeerTrust } from "./authority.ts";
-import type { LeafFiles } from "./secret-data.ts";
-import { decodeAuthority, decodeLeaf, encodeAuthority } from "./secret-data.ts";
+import { decodeAuthority, decodeLeaf, encodeAuthority, type LeafFiles } from "./secret-data.ts";
 import {
   applyAuthorityStep,
   authorityIdsOf,

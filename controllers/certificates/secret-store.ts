@@ -3,11 +3,9 @@
 import type { Secret } from "kubernetes-types/core/v1.js";
 
 import { FIELD_MANAGERS } from "#api/meta/index.ts";
-import type { Client, Live } from "#controllers/runtime/index.ts";
-import { ApiError, KINDS } from "#controllers/runtime/index.ts";
+import { ApiError, KINDS, type Client, type Live } from "#controllers/runtime/index.ts";
 
-import type { SecretStore, SecretView } from "./keeper.ts";
-import { SecretChangedError } from "./keeper.ts";
+import { SecretChangedError, type SecretStore, type SecretView } from "./keeper.ts";
 
 function encode(data: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(

@@ -7,13 +7,10 @@ import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import { ANNOTATIONS, apiVersionOf, FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import { CLASS_RUNTIME } from "#api/oaas/v1alpha1/index.ts";
 import { BUNDLE_PART_BYTES, BUNDLE_PART_KEY } from "#api/workload/oaas/classes/bundle.ts";
-import type { Rendered } from "#controllers/objects/index.ts";
-import { metadataOf } from "#controllers/objects/index.ts";
-import type { Client } from "#controllers/runtime/index.ts";
-import { deleteExactly, isStatus, KINDS } from "#controllers/runtime/index.ts";
+import { metadataOf, type Rendered } from "#controllers/objects/index.ts";
+import { deleteExactly, isStatus, KINDS, type Client } from "#controllers/runtime/index.ts";
 
-import type { ModuleDigest } from "./bundle-digest.ts";
-import { computeModuleDigest } from "./bundle-digest.ts";
+import { computeModuleDigest, type ModuleDigest } from "./bundle-digest.ts";
 import type { BundleCall, CopyBundle } from "./plan/bundle.ts";
 
 /** Copies bundles and deletes copies. */

@@ -5,8 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { ANNOTATIONS, LABELS } from "#api/meta/index.ts";
 import { CLASS_RUNTIME, ENVIRONMENT, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
 import { BUNDLE_PART_BYTES } from "#api/workload/oaas/classes/bundle.ts";
-import type { KubeObject } from "#controllers/runtime/index.ts";
-import { keyOf, KINDS, Manager } from "#controllers/runtime/index.ts";
+import { keyOf, KINDS, Manager, type KubeObject } from "#controllers/runtime/index.ts";
 import {
   conditionsOf,
   FakeApiServer,

@@ -2,8 +2,7 @@
 // is refused as Unsupported by the framework; values that are legal but not served yet are refused
 // by `unsupportedValues`.
 
-import type { ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveClassRuntime, type ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
 import { fileStoreOf } from "#api/workload/oaas/classes/files.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import {

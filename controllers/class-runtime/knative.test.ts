@@ -6,8 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { LABELS } from "#api/meta/index.ts";
 import type { ClassRuntimeSpec, KnativeProvision } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, ENVIRONMENT, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
-import type { Kind, KubeObject } from "#controllers/runtime/index.ts";
-import { keyOf, KINDS, Manager } from "#controllers/runtime/index.ts";
+import { keyOf, KINDS, Manager, type Kind, type KubeObject } from "#controllers/runtime/index.ts";
 import {
   FakeApiServer,
   fakeWorld,

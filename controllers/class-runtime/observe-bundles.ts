@@ -5,8 +5,7 @@ import type { ConfigMap } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS, LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, CodeBundle } from "#api/oaas/v1alpha1/index.ts";
-import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type Live, type ObjectKey, type Reader } from "#controllers/runtime/index.ts";
 
 import type { BundlePort } from "./bundle-port.ts";
 import { bundleStateOf } from "./plan/bundle.ts";

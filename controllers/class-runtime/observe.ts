@@ -5,35 +5,29 @@ import type { HorizontalPodAutoscaler } from "kubernetes-types/autoscaling/v2.js
 import type { ConfigMap, Pod } from "kubernetes-types/core/v1.js";
 
 import { LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
-import type {
-  ClassRuntime,
-  Environment,
-  OdgmCollection,
-  SourceSelector,
-} from "#api/oaas/v1alpha1/index.ts";
 import {
   CLASS_RUNTIME,
   DEFAULT_ENVIRONMENT,
   ENVIRONMENT,
   ODGM_COLLECTION,
+  type ClassRuntime,
+  type Environment,
+  type OdgmCollection,
+  type SourceSelector,
 } from "#api/oaas/v1alpha1/index.ts";
 import { classAddressName, parseClassAddress } from "#api/workload/oaas/classes/class-address.ts";
-import type { FunctionUrlSettings } from "#controllers/objects/index.ts";
-import { SERVICE_NAME_LABEL } from "#controllers/objects/index.ts";
+import { SERVICE_NAME_LABEL, type FunctionUrlSettings } from "#controllers/objects/index.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
-import type { BundlePort } from "./bundle-port.ts";
-import { NO_BUNDLES } from "./bundle-port.ts";
+import { NO_BUNDLES, type BundlePort } from "./bundle-port.ts";
 import { observeBundles, PART_INDEX } from "./observe-bundles.ts";
 import type { ClassRuntimeDefaults, ObservedEnvironment, ObservedRuntime } from "./plan.ts";
 import { firstClaimant } from "./plan/claim.ts";
-import type { KnativeService } from "./plan/knative-service.ts";
-import { KNATIVE_SERVICE } from "./plan/knative-service.ts";
+import { KNATIVE_SERVICE, type KnativeService } from "./plan/knative-service.ts";
 import type { ObservedRestriction, ObservedRules, Sibling } from "./plan/observed.ts";
 import { sourceKey } from "./plan/source.ts";
-import type { GoalsPort, RulesPort } from "./port.ts";
-import { NOTHING_MEASURED, offlineRules } from "./port.ts";
+import { NOTHING_MEASURED, offlineRules, type GoalsPort, type RulesPort } from "./port.ts";
 import { goalsRecordName } from "./render/goals-record.ts";
 import { FUNCTION_COMPONENT } from "./render/names.ts";
 import { CA_KEY } from "./render/trust.ts";

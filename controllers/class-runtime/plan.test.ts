@@ -8,8 +8,7 @@ import type {
   Template,
 } from "#api/oaas/v1alpha1/index.ts";
 
-import { plan } from "./plan.ts";
-import type { ObservedRuntime } from "./plan.ts";
+import { plan, type ObservedRuntime } from "./plan.ts";
 import { firstClaimant } from "./plan/claim.ts";
 import { planScale } from "./plan/scale.ts";
 import { chooseTemplate } from "./plan/template.ts";

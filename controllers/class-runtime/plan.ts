@@ -4,23 +4,21 @@
 // existing children.
 
 import { REASONS } from "#api/meta/index.ts";
-import type {
-  ClassRuntime,
-  EffectiveEnvironment,
-  Environment,
-  FunctionBinding,
-  FunctionConstraints,
-  FunctionRequirements,
-  FunctionSpec,
-  IndexDefinition,
-  MethodStatus,
-  NfrDecision,
-} from "#api/oaas/v1alpha1/index.ts";
 import {
   effectiveClassRuntime,
   effectiveEnvironment,
   effectiveFunction,
   provisionProtocol,
+  type ClassRuntime,
+  type EffectiveEnvironment,
+  type Environment,
+  type FunctionBinding,
+  type FunctionConstraints,
+  type FunctionRequirements,
+  type FunctionSpec,
+  type IndexDefinition,
+  type MethodStatus,
+  type NfrDecision,
 } from "#api/oaas/v1alpha1/index.ts";
 import { FUNCTION_PORTS } from "#api/workload/oaas/programs/function.ts";
 import type { Collector } from "#api/workload/tracing.ts";
@@ -36,8 +34,7 @@ import {
 } from "#controllers/objects/index.ts";
 
 import { unsupportedValues } from "./fields.ts";
-import type { BundleCall, BundlePlan } from "./plan/bundle.ts";
-import { planBundles } from "./plan/bundle.ts";
+import { planBundles, type BundleCall, type BundlePlan } from "./plan/bundle.ts";
 import { withKnative } from "./plan/knative.ts";
 import { withFreeze } from "./plan/freeze.ts";
 import { withFunctionUrl } from "./plan/function-urls.ts";
@@ -46,19 +43,16 @@ import { indexesOf } from "./plan/indexes.ts";
 import { methodsOf, withMethods } from "./plan/methods.ts";
 import type { FunctionPlan, ObservedEnvironment, ObservedRuntime } from "./plan/observed.ts";
 import { budgetProblems, withinBudget } from "./plan/goals/budget.ts";
-import type { ClassGoals } from "./plan/goals/class-goals.ts";
-import { goalsOf, isEnforced, planGoals } from "./plan/goals/class-goals.ts";
+import { goalsOf, isEnforced, planGoals, type ClassGoals } from "./plan/goals/class-goals.ts";
 import type { DataShape } from "./plan/goals/data.ts";
 import { readMemory } from "./plan/goals/memory.ts";
 import { DATA_NAME, entryOf, raisedOf } from "./plan/goals/raised.ts";
-import type { RaisePlan } from "./plan/goals/raises.ts";
-import { planRaises } from "./plan/goals/raises.ts";
+import { planRaises, type RaisePlan } from "./plan/goals/raises.ts";
 import { withRaisedRequests } from "./plan/goals/requests.ts";
 import { boundsOfScale, enforceScale, planScale, scaleProblems } from "./plan/scale.ts";
 import { withSleep } from "./plan/sleep.ts";
 import { missingSource, sourceProblems } from "./plan/source.ts";
-import { choosePodTemplate, chooseTemplate } from "./plan/template.ts";
-import type { ServedTemplate } from "./plan/template.ts";
+import { choosePodTemplate, chooseTemplate, type ServedTemplate } from "./plan/template.ts";
 import { planVersion } from "./plan/version.ts";
 import { functionChildName, functionUrl } from "./render/names.ts";
 

@@ -1,8 +1,7 @@
 // Declaration of the ClassRuntime controller for the framework.
 
 import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
-import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
-import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import { ODGM_COLLECTION, type ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_ADDRESS_SELECTOR } from "#api/workload/oaas/classes/class-address.ts";
 import { withTelemetry } from "#controllers/objects/classes/telemetry.ts";
 import { HAND_MADE_ENDPOINTS, refusalAtOrigins } from "#controllers/objects/index.ts";
@@ -14,8 +13,7 @@ import type {
 } from "#controllers/runtime/index.ts";
 import { defineController, index, KINDS, watch } from "#controllers/runtime/index.ts";
 
-import type { BundlePort } from "./bundle-port.ts";
-import { NO_BUNDLES } from "./bundle-port.ts";
+import { NO_BUNDLES, type BundlePort } from "./bundle-port.ts";
 import { CLASS_RUNTIME_SERVED, CLASS_RUNTIME_UNSERVED } from "./fields.ts";
 import {
   CLAIM_INDEX,
@@ -52,18 +50,15 @@ import {
   runtimeOfCopy,
   withDigestOnly,
 } from "./observe-bundles.ts";
-import { plan } from "./plan.ts";
+import { plan, type ClassRuntimeDefaults, type ObservedRuntime, type RuntimePlan } from "./plan.ts";
 import type { BundleCall } from "./plan/bundle.ts";
 import { hasPendingScaling } from "./plan/goals/class-goals.ts";
 import { drainRecheckMs } from "./plan/knative.ts";
 import { hasPendingRollback } from "./plan/rollback.ts";
 import { wakingRecheckMs } from "./plan/sleep.ts";
-import type { GoalsPort, RulesPort } from "./port.ts";
-import { NOTHING_MEASURED, offlineRules } from "./port.ts";
-import type { ClassRuntimeDefaults, ObservedRuntime, RuntimePlan } from "./plan.ts";
+import { NOTHING_MEASURED, offlineRules, type GoalsPort, type RulesPort } from "./port.ts";
 import { renderChildren } from "./render.ts";
-import type { ClassRuntimeFields } from "./status.ts";
-import { computeStatus } from "./status.ts";
+import { computeStatus, type ClassRuntimeFields } from "./status.ts";
 import { connectionRecheckMs } from "./status/connections.ts";
 import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 

@@ -9,8 +9,7 @@ import type { ClassRuntime, Environment, OdgmCollection } from "#api/oaas/v1alph
 import type { Rendered } from "#controllers/objects/index.ts";
 import { expectGolden } from "#test/support/golden.ts";
 
-import { plan } from "./plan.ts";
-import type { ObservedRuntime } from "./plan.ts";
+import { plan, type ObservedRuntime } from "./plan.ts";
 import { render } from "./render.ts";
 import { functionChildName } from "./render/names.ts";
 

@@ -42,8 +42,7 @@ import { sourceOf } from "./plan/source.ts";
 import { codeParts, runnerEnv } from "./render/code.ts";
 import { functionPort } from "./render/container.ts";
 import { keptTemplate, partsWithPort, renderKnative, revisionTemplate } from "./render/knative.ts";
-import type { RecordChild } from "./render/goals-record.ts";
-import { renderGoalsRecord } from "./render/goals-record.ts";
+import { renderGoalsRecord, type RecordChild } from "./render/goals-record.ts";
 import {
   bundleCopyNames,
   collectionName,
@@ -57,8 +56,7 @@ import {
 } from "./render/names.ts";
 import { withSleep } from "./render/sleep.ts";
 import { withTables } from "./render/tables.ts";
-import type { FunctionWorkload } from "./render/templates.ts";
-import { TEMPLATES } from "./render/templates.ts";
+import { TEMPLATES, type FunctionWorkload } from "./render/templates.ts";
 import { withTrust } from "./render/trust.ts";
 import { partsOfVersion, rolloutOf, withVersion } from "./render/version.ts";
 

@@ -6,8 +6,7 @@ import type { Service } from "kubernetes-types/core/v1.js";
 import { LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, ClassRuntimeSpec, Scale } from "#api/oaas/v1alpha1/index.ts";
 
-import type { ObservedRuntime } from "./plan.ts";
-import { plan } from "./plan.ts";
+import { plan, type ObservedRuntime } from "./plan.ts";
 import { render } from "./render.ts";
 import { computeStatus } from "./status.ts";
 

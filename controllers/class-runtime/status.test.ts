@@ -6,8 +6,7 @@ import { computeConditions } from "#controllers/runtime/conditions/conditions.ts
 import { computeKstatus } from "#controllers/runtime/conditions/kstatus.ts";
 import type { Outcome } from "#controllers/runtime/index.ts";
 
-import { plan } from "./plan.ts";
-import type { ObservedRuntime } from "./plan.ts";
+import { plan, type ObservedRuntime } from "./plan.ts";
 import { functionChildName, functionUrl } from "./render/names.ts";
 import { computeStatus } from "./status.ts";
 

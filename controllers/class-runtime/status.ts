@@ -34,8 +34,7 @@ import { functionChildName } from "./render/names.ts";
 import { addressOf, elsewhere } from "./status/address.ts";
 import { withConnections } from "./status/connections.ts";
 import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
-import type { GoalsEvent } from "./status/goals.ts";
-import { goalsEvents, goalsStatus } from "./status/goals.ts";
+import { goalsEvents, goalsStatus, type GoalsEvent } from "./status/goals.ts";
 import { judgeKnativeService } from "./status/knative.ts";
 import { protectionStatus } from "./status/protection.ts";
 import { replicationConditions } from "./status/replication.ts";
@@ -45,8 +44,7 @@ import { asleepSummary, healthInSleep, sleepMessage } from "./status/sleep.ts";
 import { upgradeConditions } from "./status/upgrade.ts";
 import { withUrlRefusal } from "./status/url-refusal.ts";
 import { runtimeWarning } from "./status/warning.ts";
-import { judgeWorkload } from "./status/workload.ts";
-import type { WorkloadHealth } from "./status/workload.ts";
+import { judgeWorkload, type WorkloadHealth } from "./status/workload.ts";
 
 /** Status fields besides conditions and observedGeneration. */
 export type ClassRuntimeFields = Omit<ClassRuntimeStatus, "observedGeneration" | "conditions">;

@@ -1,5 +1,4 @@
-import type { RequestOptions } from "node:https";
-import { Agent } from "node:https";
+import { Agent, type RequestOptions } from "node:https";
 
 import type { KubeConfig } from "@kubernetes/client-node";
 

@@ -3,8 +3,7 @@
 // event with the newest object. A burst therefore queues no stale copies, a relist after a gap
 // replays nothing, and objects that disappeared meanwhile are reported as DELETED.
 
-import type { Live } from "#controllers/runtime/index.ts";
-import { keyOf, keyText, parseKey } from "#controllers/runtime/index.ts";
+import { keyOf, keyText, parseKey, type Live } from "#controllers/runtime/index.ts";
 import type { Store, StoreChange } from "#controllers/runtime/cache/store.ts";
 
 import { ResourceEventType } from "./resource.ts";

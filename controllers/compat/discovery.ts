@@ -1,11 +1,9 @@
 // Looks up a resource by API discovery. A watch names only the plural, but objects in lists carry
 // no kind, and paths depend on whether the kind is namespaced.
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import type { KindId } from "#api/meta/index.ts";
-import type { World } from "#controllers/runtime/index.ts";
-import { backoffMs, sleep } from "#controllers/runtime/index.ts";
+import { backoffMs, sleep, type World } from "#controllers/runtime/index.ts";
 import type { RestClient } from "#controllers/runtime/client/rest-client.ts";
 
 /** A resource as operators name it; `group` is empty for Kubernetes' core. */

@@ -11,8 +11,7 @@ import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
 
 import { registerDefinition } from "./crd.ts";
 import { Engine } from "./engine.ts";
-import type { ResourceEvent, ResourceMeta } from "./resource.ts";
-import { ResourceMetaImpl } from "./resource.ts";
+import { ResourceMetaImpl, type ResourceEvent, type ResourceMeta } from "./resource.ts";
 
 interface WidgetObject {
   readonly spec?: { readonly text: string };

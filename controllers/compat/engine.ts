@@ -1,7 +1,6 @@
 import type { KubeConfig } from "@kubernetes/client-node";
 
-import { errorMessage } from "#api/base/index.ts";
-import type { Logger } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import type { KindId } from "#api/meta/index.ts";
 import type { InformerRequest, Live, World } from "#controllers/runtime/index.ts";
 import { Client, sleep, systemClock, systemRng, systemTimers } from "#controllers/runtime/index.ts";
@@ -12,12 +11,10 @@ import { RestClient } from "#controllers/runtime/client/rest-client.ts";
 import type { Transport } from "#controllers/runtime/client/transport.ts";
 import { UndiciTransport } from "#controllers/runtime/client/undici-transport.ts";
 import { createMetrics } from "#controllers/runtime/base/metrics.ts";
-import type { Priority } from "#controllers/runtime/queue/work-queue.ts";
-import { WorkQueue } from "#controllers/runtime/queue/work-queue.ts";
+import { WorkQueue, type Priority } from "#controllers/runtime/queue/work-queue.ts";
 
 import { Deliveries } from "./deliveries.ts";
-import type { ResourceName } from "./discovery.ts";
-import { discover } from "./discovery.ts";
+import { discover, type ResourceName } from "./discovery.ts";
 import { ObjectWrites } from "./object-writes.ts";
 import type { ResourceEvent, ResourceMeta } from "./resource.ts";
 import { asKubernetesObject, kindOf, ResourceMetaImpl } from "./resource.ts";

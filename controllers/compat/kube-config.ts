@@ -1,9 +1,7 @@
 import type { AgentOptions, RequestOptions } from "node:https";
 
-import type { RequestContext } from "@kubernetes/client-node";
-import { KubeConfig } from "@kubernetes/client-node";
-import type { buildConnector } from "undici";
-import { Agent } from "undici";
+import { KubeConfig, type RequestContext } from "@kubernetes/client-node";
+import { Agent, type buildConnector } from "undici";
 
 /**
  * client-node's KubeConfig, for the API clients that operators make of it. The original opens a

@@ -1,7 +1,6 @@
 // Adapts the engine's structured log to an OperatorLogger, which accepts only text.
 
-import type { LogFields, Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type LogFields, type Logger } from "#api/base/index.ts";
 
 import type { OperatorLogger } from "./resource.ts";
 

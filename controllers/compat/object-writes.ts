@@ -5,8 +5,7 @@ import type { Client } from "#controllers/runtime/client/client.ts";
 import type { RestClient } from "#controllers/runtime/client/rest-client.ts";
 import { addFinalizer, removeFinalizer } from "#controllers/runtime/finalizers/finalizers.ts";
 
-import type { ResourceMeta } from "./resource.ts";
-import { kindOf, originOf, pathOf } from "./resource.ts";
+import { kindOf, originOf, pathOf, type ResourceMeta } from "./resource.ts";
 
 /** Owner of the fields in managedFields. */
 export const FIELD_MANAGER = "k8s-operator";

@@ -1,8 +1,7 @@
 // Declaration of the Environment controller for the framework.
 
 import { FIELD_MANAGERS } from "#api/meta/index.ts";
-import type { Environment } from "#api/oaas/v1alpha1/index.ts";
-import { NEEDS_SITES_FLAG } from "#api/oaas/v1alpha1/index.ts";
+import { NEEDS_SITES_FLAG, type Environment } from "#api/oaas/v1alpha1/index.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
 import { defineController, KINDS, refuseFields, watch } from "#controllers/runtime/index.ts";
 
@@ -21,8 +20,7 @@ import type { EnvironmentDefaults, EnvironmentPlan, ObservedEnvironment } from "
 import { plan } from "./plan.ts";
 import type { RotationPort, SitesPort } from "./port.ts";
 import { render } from "./render.ts";
-import type { EnvironmentFields } from "./status.ts";
-import { computeStatus } from "./status.ts";
+import { computeStatus, type EnvironmentFields } from "./status.ts";
 
 /** The controller of Environment. Without `sites` it refuses the fields for other clusters. */
 export function environmentController(

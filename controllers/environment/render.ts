@@ -1,6 +1,5 @@
 import { parseHostPort } from "#api/workload/host-port.ts";
-import type { Problem } from "#controllers/objects/index.ts";
-import { invalid } from "#controllers/objects/index.ts";
+import { invalid, type Problem } from "#controllers/objects/index.ts";
 
 import type { ObservedEnvironment } from "./plan.ts";
 

@@ -3,8 +3,7 @@ import type { Node } from "kubernetes-types/core/v1.js";
 
 import type { Environment } from "#api/oaas/v1alpha1/index.ts";
 
-import type { ObservedEnvironment } from "./plan.ts";
-import { plan } from "./plan.ts";
+import { plan, type ObservedEnvironment } from "./plan.ts";
 import { computeStatus } from "./status.ts";
 
 function node(given: {

@@ -2,8 +2,7 @@
 
 import type { Node } from "kubernetes-types/core/v1.js";
 
-import { conditions as types, REASONS } from "#api/meta/index.ts";
-import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions as types, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { EnvironmentStatus } from "#api/oaas/v1alpha1/index.ts";
 import { ASSUMED_AVAILABILITY, effectiveEnvironment } from "#api/oaas/v1alpha1/index.ts";
 import { nonEmptyMap, present, sumQuantities } from "#controllers/objects/index.ts";

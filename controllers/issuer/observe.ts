@@ -1,14 +1,11 @@
 // Reads the state that one reconcile pass of an Issuer needs: the object, its discovery document
 // and its keys.
 
-import type { Issuer } from "#api/oaas/v1alpha1/index.ts";
-import { ISSUER } from "#api/oaas/v1alpha1/index.ts";
+import { ISSUER, type Issuer } from "#api/oaas/v1alpha1/index.ts";
 import { discoveryUrlOf } from "#api/workload/oaas/access/issuer-provider.ts";
-import type { ObjectKey, Reader } from "#controllers/runtime/index.ts";
-import { defineKind } from "#controllers/runtime/index.ts";
+import { defineKind, type ObjectKey, type Reader } from "#controllers/runtime/index.ts";
 
-import type { Fetched, ObservedIssuer } from "./plan.ts";
-import { conflictOf, keysUrlOf } from "./plan.ts";
+import { conflictOf, keysUrlOf, type Fetched, type ObservedIssuer } from "./plan.ts";
 import type { IssuerPort } from "./port.ts";
 
 /** The kind Issuer. */

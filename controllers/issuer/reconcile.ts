@@ -2,17 +2,14 @@
 
 import { FIELD_MANAGERS } from "#api/meta/index.ts";
 import type { Issuer } from "#api/oaas/v1alpha1/index.ts";
-import type { AnyController } from "#controllers/runtime/index.ts";
-import { defineController } from "#controllers/runtime/index.ts";
+import { defineController, type AnyController } from "#controllers/runtime/index.ts";
 
 import { ISSUER_SERVED } from "./fields.ts";
 import { ISSUERS, observe } from "./observe.ts";
-import type { IssuerPlan, ObservedIssuer } from "./plan.ts";
-import { plan, requeueAfterMs } from "./plan.ts";
+import { plan, requeueAfterMs, type IssuerPlan, type ObservedIssuer } from "./plan.ts";
 import type { IssuerPort } from "./port.ts";
 import { render } from "./render.ts";
-import type { IssuerFields } from "./status.ts";
-import { computeStatus } from "./status.ts";
+import { computeStatus, type IssuerFields } from "./status.ts";
 
 /** The controller of Issuer. */
 export function issuerController(port: IssuerPort): AnyController {

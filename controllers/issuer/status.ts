@@ -1,7 +1,6 @@
 // Status of an Issuer. It holds no time of the check, so an unchanged provider causes no write.
 
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions as types, REASONS } from "#api/meta/index.ts";
+import { conditions as types, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { IssuerStatus } from "#api/oaas/v1alpha1/index.ts";
 
 import type { IssuerPlan, ObservedIssuer } from "./plan.ts";

@@ -1,22 +1,19 @@
 // Problems in a user's document, which are all found at once and reported with their paths.
 
-import type {
-  FunctionBinding,
-  FunctionSpec,
-  KeySpec,
-  KeyType,
-  ShardType,
-  Timer,
-} from "#api/oaas/v1alpha1/index.ts";
 import {
   builtinOf,
   effectiveFunction,
   effectiveKey,
   parseSchedule,
   provisionProtocol,
+  type FunctionBinding,
+  type FunctionSpec,
+  type KeySpec,
+  type KeyType,
+  type ShardType,
+  type Timer,
 } from "#api/oaas/v1alpha1/index.ts";
-import type { FieldProblem } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
+import { REASONS, type FieldProblem } from "#api/meta/index.ts";
 import { conditionProblem } from "#api/workload/oaas/classes/condition.ts";
 import { ENTRY_WANTED, entryValueOfJson } from "#api/workload/oaas/classes/entry-values.ts";
 import { readFlow } from "#api/workload/oaas/flow/index.ts";

@@ -1,6 +1,5 @@
 // The condition that sums up the status of an object.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions } from "#api/meta/index.ts";
+import { conditions, type ConditionDraft } from "#api/meta/index.ts";
 
 /** A draft of the Ready condition. */
 export function ready(

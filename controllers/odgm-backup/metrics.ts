@@ -1,6 +1,5 @@
 // Gauges for the age of backups, read from the cached OdgmBackups at each scrape.
-import type { Registry } from "prom-client";
-import { Gauge } from "prom-client";
+import { Gauge, type Registry } from "prom-client";
 
 import type { OdgmBackup } from "#api/oaas/v1alpha1/index.ts";
 

@@ -4,18 +4,16 @@ import type { Job } from "kubernetes-types/batch/v1.js";
 import type { ContainerStateTerminated, Pod } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS, conditions, LABELS, labelValue } from "#api/meta/index.ts";
-import type {
-  FinishedBackup,
-  OdgmBackup,
-  OdgmBackupSpec,
-  OdgmCollection,
-  OdgmRestore,
-} from "#api/oaas/v1alpha1/index.ts";
 import {
   effectiveOdgmCollection,
   ODGM_BACKUP,
   ODGM_COLLECTION,
   ODGM_RESTORE,
+  type FinishedBackup,
+  type OdgmBackup,
+  type OdgmBackupSpec,
+  type OdgmCollection,
+  type OdgmRestore,
 } from "#api/oaas/v1alpha1/index.ts";
 import type { JobReport } from "#api/workload/oaas/programs/backup.ts";
 import { BACKUP_COMPONENT, parseReport } from "#api/workload/oaas/programs/backup.ts";

@@ -1,11 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { OdgmBackupSpec, OdgmRestoreSpec } from "#api/oaas/v1alpha1/index.ts";
-import type { JobReport } from "#api/workload/oaas/programs/backup.ts";
-import { parseJob } from "#api/workload/oaas/programs/backup.ts";
+import { parseJob, type JobReport } from "#api/workload/oaas/programs/backup.ts";
 
-import type { Observed, ObservedRun } from "./plan.ts";
-import { plan } from "./plan.ts";
+import { plan, type Observed, type ObservedRun } from "./plan.ts";
 import { renderJob } from "./render.ts";
 import { computeStatus } from "./status.ts";
 

@@ -2,8 +2,7 @@
 import type { Job } from "kubernetes-types/batch/v1.js";
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 
-import type { PodRefusal, Rendered } from "#controllers/objects/index.ts";
-import { lastRefusal } from "#controllers/objects/index.ts";
+import { lastRefusal, type PodRefusal, type Rendered } from "#controllers/objects/index.ts";
 import type { Client, ExactObject, ObjectKey } from "#controllers/runtime/index.ts";
 import { deleteExactly, isStatus, KINDS } from "#controllers/runtime/index.ts";
 

@@ -24,14 +24,11 @@ import {
   RUN_SELECTOR,
 } from "./observe.ts";
 import { permissions } from "./permissions.ts";
-import type { Observed, RunPlan } from "./plan.ts";
-import { plan } from "./plan.ts";
+import { plan, type Observed, type RunPlan } from "./plan.ts";
 import type { RunCall, RunPort } from "./port.ts";
 import { isReplacing, renderRecord } from "./record.ts";
-import type { BackupDefaults } from "./render.ts";
-import { renderJob } from "./render.ts";
-import type { RunStatus } from "./status.ts";
-import { computeStatus } from "./status.ts";
+import { renderJob, type BackupDefaults } from "./render.ts";
+import { computeStatus, type RunStatus } from "./status.ts";
 
 type PlanWithCalls = RunPlan & { readonly calls: readonly RunCall[] };
 type Fields<Status> = Omit<Status, "conditions" | "observedGeneration">;

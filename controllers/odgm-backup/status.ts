@@ -1,6 +1,5 @@
 // Computes the status from the runs. Results stay in the status after their Job and pods are gone.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions as types, REASONS } from "#api/meta/index.ts";
+import { conditions as types, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { FailedRun, FinishedBackup } from "#api/oaas/v1alpha1/index.ts";
 import { oneLine, ready } from "#controllers/objects/index.ts";
 

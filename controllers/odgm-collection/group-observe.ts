@@ -2,11 +2,9 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { LABELS } from "#api/meta/index.ts";
-import type { GroupSite, OdgmGroup } from "#api/oaas/v1alpha1/index.ts";
-import { ODGM_GROUP } from "#api/oaas/v1alpha1/index.ts";
+import { ODGM_GROUP, type GroupSite, type OdgmGroup } from "#api/oaas/v1alpha1/index.ts";
 import { collectionIdentity, memberAddresses } from "#api/workload/oaas/programs/odgm-names.ts";
-import type { FunctionUrlSettings } from "#controllers/objects/index.ts";
-import { withExternalRoutes } from "#controllers/objects/index.ts";
+import { withExternalRoutes, type FunctionUrlSettings } from "#controllers/objects/index.ts";
 import type {
   Kind,
   Live,
@@ -22,8 +20,7 @@ import { memberTarget } from "./observe-pods.ts";
 import { COLLECTION } from "./observe.ts";
 import { historyOf, newestServer } from "./plan/group/history.ts";
 import type { ObservedGroup, ObservedSite, SiteView } from "./plan/group/observed.ts";
-import type { AskedMember } from "./plan/group/targets.ts";
-import { membersToAsk } from "./plan/group/targets.ts";
+import { membersToAsk, type AskedMember } from "./plan/group/targets.ts";
 import type { MemberSeen, SeenTarget } from "./plan/observed.ts";
 import { podSelector } from "./render.ts";
 

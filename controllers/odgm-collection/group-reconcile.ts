@@ -10,16 +10,13 @@ import { defineController, KINDS, NO_REMOTES, watch } from "#controllers/runtime
 import { GROUP_SERVED, GROUP_UNSERVED } from "./fields.ts";
 import type { GroupPorts } from "./group-observe.ts";
 import { GROUP, groupsOfCollection, groupsOfPod, observeOdgmGroup } from "./group-observe.ts";
-import type { GroupPort } from "./group-port.ts";
-import { NO_MEMBERS } from "./group-port.ts";
+import { NO_MEMBERS, type GroupPort } from "./group-port.ts";
 import { COLLECTION } from "./observe.ts";
 import type { ObservedGroup } from "./plan/group/observed.ts";
-import type { GroupCall, GroupPlan } from "./plan/group/plan.ts";
-import { planGroup } from "./plan/group/plan.ts";
+import { planGroup, type GroupCall, type GroupPlan } from "./plan/group/plan.ts";
 import { COMPONENT } from "./render.ts";
 import { electionGraceMs } from "./status/elections.ts";
-import type { GroupFields } from "./status/group.ts";
-import { computeGroupStatus } from "./status/group.ts";
+import { computeGroupStatus, type GroupFields } from "./status/group.ts";
 
 /** The settings and ports of the OdgmGroup controller. */
 export interface GroupSettings {

@@ -6,8 +6,7 @@ import type { PersistentVolume } from "kubernetes-types/core/v1.js";
 import { conditions } from "#api/meta/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames, podOwnerName } from "#api/workload/oaas/programs/odgm-names.ts";
-import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type Live, type ObjectKey, type Reader } from "#controllers/runtime/index.ts";
 
 import type { ObservedRetained } from "./plan/observed.ts";
 

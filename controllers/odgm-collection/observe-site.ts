@@ -6,8 +6,7 @@ import { LABELS } from "#api/meta/index.ts";
 import type { GroupMember, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionIdentity, memberAddresses } from "#api/workload/oaas/programs/odgm-names.ts";
 import { firstOrdinalOf, siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
-import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type Live, type ObjectKey, type Reader } from "#controllers/runtime/index.ts";
 
 import { memberTarget } from "./observe-pods.ts";
 import type { Observed, SeenTarget } from "./plan/observed.ts";

@@ -28,10 +28,8 @@ import type {
 import { openAccessOf } from "./plan/open-collections.ts";
 import { wantedOrdinals } from "./plan/ordinals.ts";
 import { collectionIdentity } from "./plan/san.ts";
-import type { CollectionPort } from "./port.ts";
-import { CERTIFICATE_ANNOTATIONS, ORIGINAL_RECLAIM_POLICY } from "./port.ts";
-import type { CollectionDefaults } from "./render.ts";
-import { podSelector } from "./render.ts";
+import { CERTIFICATE_ANNOTATIONS, ORIGINAL_RECLAIM_POLICY, type CollectionPort } from "./port.ts";
+import { podSelector, type CollectionDefaults } from "./render.ts";
 import { SiteMemory } from "./site-memory.ts";
 
 /** The controller's own kind. */

@@ -15,8 +15,7 @@ import { expectGolden } from "#test/support/golden.ts";
 import { planTrustUpdate } from "./plan/certificates.ts";
 import type { Observed } from "./plan/observed.ts";
 import { plan } from "./plan/plan.ts";
-import type { CollectionChild } from "./render.ts";
-import { render } from "./render.ts";
+import { render, type CollectionChild } from "./render.ts";
 
 const folder = join(import.meta.dirname, "testdata");
 const defaults = { image: "oaas-operator.local/odgm:dev", systemNamespace: "oaas-system" };

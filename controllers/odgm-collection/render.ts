@@ -2,10 +2,8 @@
 // their names, a Service for clients, a disruption budget, and the identity record.
 import type { Container, PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 
-import type { ResourceRequirements } from "#api/meta/index.ts";
-import { LABELS, labelValue } from "#api/meta/index.ts";
-import type { EffectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { LABELS, labelValue, type ResourceRequirements } from "#api/meta/index.ts";
+import { effectiveOdgmCollection, type EffectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { gatewayAddress } from "#api/workload/oaas/programs/gateway.ts";
 import type { CollectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 import { clientIdentity, collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
@@ -17,8 +15,7 @@ import {
   renderOdgmEnv,
 } from "#api/workload/oaas/programs/odgm.ts";
 import { ODGM_RESOURCES } from "#api/workload/oaas/programs/odgm-sizing.ts";
-import type { Collector } from "#api/workload/tracing.ts";
-import { renderTracingEnv } from "#api/workload/tracing.ts";
+import { renderTracingEnv, type Collector } from "#api/workload/tracing.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 import {
   canonicalQuantity,
@@ -39,8 +36,7 @@ import {
 import { fileSecretsOf, renderFileMounts, renderFileVolumes } from "./render/files.ts";
 import { renderNetworkPolicies } from "./render/network-policies.ts";
 import { STOP_SECONDS, stopWaitSecondsOf } from "./render/stop-wait.ts";
-import type { ObservedClass, ObservedShared } from "./plan/grid/observed.ts";
-import { ownerOf } from "./plan/grid/observed.ts";
+import { ownerOf, type ObservedClass, type ObservedShared } from "./plan/grid/observed.ts";
 import type { SharedPlan } from "./plan/grid/choose-plan.ts";
 import { encodeClassIdentity, encodeIdentity } from "./plan/identity.ts";
 import type { Observed } from "./plan/observed.ts";

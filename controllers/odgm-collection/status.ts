@@ -1,10 +1,7 @@
 // Computes a collection's status from the observation: counts, the worst partitions and reasons.
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
-import type { ConditionDraft } from "#api/meta/index.ts";
-import type { OdgmCollectionStatus } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { SlotMoveState, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
+import { effectiveOdgmCollection, type OdgmCollectionStatus } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 import { SITE_ORDINALS } from "#api/workload/oaas/programs/odgm-sites.ts";
 import {
@@ -21,8 +18,7 @@ import {
   statusProblems,
 } from "#controllers/objects/index.ts";
 
-import type { GroupSeen } from "./plan/groups.ts";
-import { groupsTold } from "./plan/groups.ts";
+import { groupsTold, type GroupSeen } from "./plan/groups.ts";
 import type { Observed } from "./plan/observed.ts";
 import { firstOrdinal } from "./plan/ordinals.ts";
 import type { CollectionPlan } from "./plan/plan.ts";
@@ -43,8 +39,7 @@ import {
 } from "./status/conversion.ts";
 import type { Told } from "./status/missing-pods.ts";
 import { missingPods, withoutNewPodTrouble, withPodCause } from "./status/missing-pods.ts";
-import type { Summary } from "./status/partitions.ts";
-import { summarize } from "./status/partitions.ts";
+import { summarize, type Summary } from "./status/partitions.ts";
 import { retainedEvents } from "./status/retained.ts";
 import { protectionConditions } from "./status/protection.ts";
 import { ordinalsProblem, siteFields, withSiteView } from "./status/site.ts";

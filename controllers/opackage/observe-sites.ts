@@ -11,8 +11,7 @@ import { defineKind, KINDS, watch } from "#controllers/runtime/index.ts";
 
 import { COLLECTIONS, PACKAGES, RUNTIMES } from "./observe.ts";
 import { withCode } from "./plan/code.ts";
-import type { PackageKey } from "./plan/names.ts";
-import { anchorName, packageKeyOf, runtimeName } from "./plan/names.ts";
+import { anchorName, packageKeyOf, runtimeName, type PackageKey } from "./plan/names.ts";
 import type { ObservedPackage, ObservedRemote, SourceVersion } from "./plan/observed.ts";
 import { usesRemotes } from "./plan/observed.ts";
 import { namedEnvironments } from "./plan/placement.ts";

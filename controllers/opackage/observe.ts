@@ -1,20 +1,17 @@
 // Reads the state that one reconcile pass of a package needs, from caches only.
 
-import type {
-  ClassRuntime,
-  Environment,
-  OdgmCollection,
-  OPackage,
-} from "#api/oaas/v1alpha1/index.ts";
 import {
   CLASS_RUNTIME,
   ENVIRONMENT,
   ODGM_COLLECTION,
   OPACKAGE,
   parseClassRef,
+  type ClassRuntime,
+  type Environment,
+  type OdgmCollection,
+  type OPackage,
 } from "#api/oaas/v1alpha1/index.ts";
-import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
-import { defineKind } from "#controllers/runtime/index.ts";
+import { defineKind, type Live, type ObjectKey, type Reader } from "#controllers/runtime/index.ts";
 
 import type { ObservedPackage } from "./plan/observed.ts";
 import { namesClasses } from "./plan/related.ts";

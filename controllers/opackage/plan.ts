@@ -4,22 +4,17 @@
 
 import { REASONS } from "#api/meta/index.ts";
 import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
-import type { Halt, Problem } from "#controllers/objects/index.ts";
-import { refusalOf } from "#controllers/objects/index.ts";
+import { refusalOf, type Halt, type Problem } from "#controllers/objects/index.ts";
 
 import { unsupportedValues } from "./fields.ts";
 import { pathInPackage, renameProblems, withCode } from "./plan/code.ts";
 import type { DeploymentPlan } from "./plan/deployments.ts";
-import type { GridPlan } from "./plan/grids.ts";
-import { gridProblems, planGrids, planSharedDeployments } from "./plan/grids.ts";
+import { gridProblems, planGrids, planSharedDeployments, type GridPlan } from "./plan/grids.ts";
 import { lineageOf } from "./plan/lineage.ts";
-import type { ObservedPackage } from "./plan/observed.ts";
-import { knownPackages, packageName } from "./plan/observed.ts";
-import type { RemoteCall } from "./plan/remote.ts";
-import { planRemote } from "./plan/remote.ts";
+import { knownPackages, packageName, type ObservedPackage } from "./plan/observed.ts";
+import { planRemote, type RemoteCall } from "./plan/remote.ts";
 import { vanishedProblems } from "./plan/remote-record.ts";
-import { resolveClass } from "./plan/resolve.ts";
-import type { Resolution } from "./plan/resolve.ts";
+import { resolveClass, type Resolution } from "./plan/resolve.ts";
 import { packageRuleProblems } from "./plan/rules.ts";
 import { abandonedSiteProblems } from "./plan/site-problems.ts";
 import { validatePackage } from "./plan/validate.ts";

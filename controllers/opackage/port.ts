@@ -4,8 +4,7 @@
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 
 import { assert } from "#api/base/index.ts";
-import type { RemoteWrite } from "#api/meta/index.ts";
-import { ANNOTATIONS, FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
+import { ANNOTATIONS, FIELD_MANAGERS, LABELS, type RemoteWrite } from "#api/meta/index.ts";
 import type {
   Client,
   Live,

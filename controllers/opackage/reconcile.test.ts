@@ -8,18 +8,16 @@ import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { parse } from "yaml";
 
 import type { Condition, KindId } from "#api/meta/index.ts";
-import type {
-  ClassRuntime,
-  Environment,
-  OdgmCollection,
-  OPackage,
-} from "#api/oaas/v1alpha1/index.ts";
 import {
   CLASS_RUNTIME,
   ENVIRONMENT,
   ODGM_COLLECTION,
   ODGM_GROUP,
   OPACKAGE,
+  type ClassRuntime,
+  type Environment,
+  type OdgmCollection,
+  type OPackage,
 } from "#api/oaas/v1alpha1/index.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";

@@ -21,8 +21,7 @@ import {
   RUNTIMES,
 } from "./observe.ts";
 import { GROUPS, SOURCE_WATCHES, withAnchor, withSites } from "./observe-sites.ts";
-import { plan } from "./plan.ts";
-import type { PackagePlan } from "./plan.ts";
+import { plan, type PackagePlan } from "./plan.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
 import { needsFinalizer, planEnding } from "./plan/ending.ts";
 import { explainRefusal } from "./plan/field-origins.ts";
@@ -30,8 +29,7 @@ import type { RemoteCall } from "./plan/remote.ts";
 import type { SitePort, SiteSettings } from "./port.ts";
 import { openSitePort, READS_SOURCES, writeRemote } from "./port.ts";
 import { renderChildren } from "./render.ts";
-import type { OPackageFields } from "./status.ts";
-import { computeStatus } from "./status.ts";
+import { computeStatus, type OPackageFields } from "./status.ts";
 
 /** A package that others use may keep serving for this long after its deletion was asked for. */
 const IN_USE_MS_MAX = 24 * 60 * 60 * 1000;

@@ -13,8 +13,7 @@ import type { PackagePlan } from "./plan.ts";
 import type { DeploymentPlan } from "./plan/deployments.ts";
 import type { GridPlan } from "./plan/grids.ts";
 import { anchorName, packageKeyOf } from "./plan/names.ts";
-import type { ObservedPackage } from "./plan/observed.ts";
-import { usesRemotes } from "./plan/observed.ts";
+import { usesRemotes, type ObservedPackage } from "./plan/observed.ts";
 import { renderRuntime } from "./render/runtime.ts";
 
 type Child =

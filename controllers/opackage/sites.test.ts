@@ -13,8 +13,7 @@ import type {
 } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNameOf, GIVE_UP_ANNOTATION } from "#api/oaas/v1alpha1/index.ts";
 import { renderBundlePart } from "#api/workload/oaas/classes/bundle.ts";
-import type { KubeObject } from "#controllers/runtime/index.ts";
-import { keyOf, KINDS, Manager } from "#controllers/runtime/index.ts";
+import { keyOf, KINDS, Manager, type KubeObject } from "#controllers/runtime/index.ts";
 import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 import { fakeWorld, settle } from "#controllers/runtime/testing/fake-clock.ts";
 import { FakeRemotes } from "#controllers/runtime/testing/fake-remotes.ts";

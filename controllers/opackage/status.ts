@@ -2,8 +2,7 @@
 // Problems of its runtimes, down to a pod that cannot pull its image, are reported here too, with
 // the paths of the package.
 
-import { conditions as types, LABELS, REASONS } from "#api/meta/index.ts";
-import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions as types, LABELS, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type {
   ClassRuntime,
   ClassStatus,

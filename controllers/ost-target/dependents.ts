@@ -1,6 +1,5 @@
 // Reads from the maps of volumes which of them depend on a target.
-import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
+import { RAWSTOR_MAP, type RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn, lastCopyTargets } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 import type { Index, Live, Reader, Tally } from "#controllers/runtime/index.ts";

@@ -11,8 +11,7 @@ import type { OstRefusal } from "#api/workload/rawstor/ost.ts";
 import type { Observed, ObservedTarget, TargetDefaults, TargetRecord } from "./plan/plan.ts";
 import { plan } from "./plan/plan.ts";
 import { encodeRecord, parseRecord } from "./plan/record.ts";
-import type { TargetChild } from "./render.ts";
-import { render } from "./render.ts";
+import { render, type TargetChild } from "./render.ts";
 import { computeStatus } from "./status.ts";
 
 const DEVICE = "/dev/disk/by-id/nvme-a";

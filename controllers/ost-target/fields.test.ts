@@ -9,8 +9,7 @@ import { parse } from "yaml";
 import { findUnsupported } from "#controllers/runtime/index.ts";
 
 import { served, unserved } from "./fields.ts";
-import type { Observed, ObservedTarget, TargetDefaults } from "./plan/plan.ts";
-import { plan } from "./plan/plan.ts";
+import { plan, type Observed, type ObservedTarget, type TargetDefaults } from "./plan/plan.ts";
 import { render } from "./render.ts";
 import { computeStatus } from "./status.ts";
 

@@ -7,8 +7,7 @@ import type {
 } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS, LABELS, labelValue, REASONS } from "#api/meta/index.ts";
-import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
-import { OST_TARGET } from "#api/rawstor/v1alpha1/index.ts";
+import { OST_TARGET, type OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import {
   ostHealthPaths,
   ostPorts,

@@ -9,12 +9,9 @@ import type { PersistentVolume } from "kubernetes-types/core/v1.js";
 import { parse } from "yaml";
 
 import type { Condition } from "#api/meta/index.ts";
-import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
-import { OST_TARGET, RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
-import type { OstStatus } from "#api/workload/rawstor/ost.ts";
-import { ostExitCodes } from "#api/workload/rawstor/ost.ts";
-import type { KubeObject } from "#controllers/runtime/index.ts";
-import { defineKind, KINDS, Manager } from "#controllers/runtime/index.ts";
+import { OST_TARGET, RAWSTOR_MAP, type OstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import { ostExitCodes, type OstStatus } from "#api/workload/rawstor/ost.ts";
+import { defineKind, KINDS, Manager, type KubeObject } from "#controllers/runtime/index.ts";
 import { computeKstatus } from "#controllers/runtime/conditions/kstatus.ts";
 import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 import { fakeWorld, settle } from "#controllers/runtime/testing/fake-clock.ts";

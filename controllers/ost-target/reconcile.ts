@@ -15,8 +15,7 @@ import type { Observed, TargetCall, TargetDefaults, TargetPlan } from "./plan/pl
 import { calls, isOutdated, plan } from "./plan/plan.ts";
 import type { TargetPort } from "./port.ts";
 import { COMPONENT, render, templateName } from "./render.ts";
-import type { TargetFields } from "./status.ts";
-import { computeStatus } from "./status.ts";
+import { computeStatus, type TargetFields } from "./status.ts";
 
 type PlanWithCalls = TargetPlan & {
   readonly calls: readonly TargetCall[];

@@ -7,10 +7,8 @@ import { parse, stringify } from "yaml";
 
 import { expectGolden } from "#test/support/golden.ts";
 
-import type { Observed, ObservedTarget, TargetDefaults } from "./plan/plan.ts";
-import { plan } from "./plan/plan.ts";
-import type { TargetChild } from "./render.ts";
-import { render, templateName } from "./render.ts";
+import { plan, type Observed, type ObservedTarget, type TargetDefaults } from "./plan/plan.ts";
+import { render, templateName, type TargetChild } from "./render.ts";
 
 const folder = join(import.meta.dirname, "testdata");
 const now = new Date("2030-01-01T00:00:00Z");

@@ -1,10 +1,8 @@
 // Sums up from the maps of volumes which snapshots a target stores. Snapshots of deleted volumes
 // have no RawstorVolume that could show them, so the targets do.
-import type { RawstorMap, TargetSnapshots } from "#api/rawstor/v1alpha1/index.ts";
-import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
+import { RAWSTOR_MAP, type RawstorMap, type TargetSnapshots } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
-import type { Reader, Tally } from "#controllers/runtime/index.ts";
-import { defineKind } from "#controllers/runtime/index.ts";
+import { defineKind, type Reader, type Tally } from "#controllers/runtime/index.ts";
 
 const MAP = defineKind<RawstorMap>(RAWSTOR_MAP);
 

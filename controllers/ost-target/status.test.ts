@@ -5,11 +5,9 @@ import { describe, expect, it } from "@jest/globals";
 import { parse } from "yaml";
 
 import type { Condition } from "#api/meta/index.ts";
-import type { OstRefusal, OstStatus } from "#api/workload/rawstor/ost.ts";
-import { ostExitCodes } from "#api/workload/rawstor/ost.ts";
+import { ostExitCodes, type OstRefusal, type OstStatus } from "#api/workload/rawstor/ost.ts";
 import { computeConditions } from "#controllers/runtime/conditions/conditions.ts";
-import type { KStatus } from "#controllers/runtime/conditions/kstatus.ts";
-import { computeKstatus } from "#controllers/runtime/conditions/kstatus.ts";
+import { computeKstatus, type KStatus } from "#controllers/runtime/conditions/kstatus.ts";
 
 import type { Observed, ObservedTarget, TargetDefaults, TargetPod } from "./plan/plan.ts";
 import { plan } from "./plan/plan.ts";

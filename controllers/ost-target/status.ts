@@ -1,18 +1,14 @@
 // Computes the status of a target from the observation.
 import { cutText } from "#api/base/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
-import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { OstTargetStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveOstTarget, effectiveTopology } from "#api/rawstor/v1alpha1/index.ts";
-import type { OstStatus } from "#api/workload/rawstor/ost.ts";
-import { ostPorts } from "#api/workload/rawstor/ost.ts";
-import type { Warning } from "#controllers/objects/index.ts";
-import { present, warningsOf } from "#controllers/objects/index.ts";
+import { ostPorts, type OstStatus } from "#api/workload/rawstor/ost.ts";
+import { present, warningsOf, type Warning } from "#controllers/objects/index.ts";
 
 import { mountFailureText } from "./plan/device.ts";
-import type { Observed, TargetPlan } from "./plan/plan.ts";
 import { ACCEPT_DATA_LOSS, UNKNOWN } from "./plan/finalize.ts";
-import { HOSTNAME_LABEL, isDiskFull } from "./plan/plan.ts";
+import { HOSTNAME_LABEL, isDiskFull, type Observed, type TargetPlan } from "./plan/plan.ts";
 import { targetNames } from "./render.ts";
 
 /** The status fields, without those that the framework adds. */

@@ -6,8 +6,7 @@ import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_MAP, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
 import { CacheReader } from "#controllers/runtime/cache/reader.ts";
-import type { KubeObject } from "#controllers/runtime/index.ts";
-import { KINDS, Manager } from "#controllers/runtime/index.ts";
+import { KINDS, Manager, type KubeObject } from "#controllers/runtime/index.ts";
 import { FakeApiServer, fakeWorld, memoryLogger } from "#controllers/runtime/testing/index.ts";
 import { OperatorVolumePort } from "#operators/rawstor/map-port.ts";
 

@@ -1,10 +1,8 @@
 // The condition Exported, and where clients find the export and its key. Pure.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { ANNOTATIONS, conditions, REASONS } from "#api/meta/index.ts";
-import type { NbdExport } from "#api/rawstor/v1alpha1/index.ts";
-import { DEFAULT_NBD_PORT } from "#api/rawstor/v1alpha1/index.ts";
+import { ANNOTATIONS, conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
+import { DEFAULT_NBD_PORT, type NbdExport } from "#api/rawstor/v1alpha1/index.ts";
 import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import { podTrouble, present } from "#controllers/objects/index.ts";
 
@@ -16,8 +14,7 @@ import {
   exportSecretOf,
   isExportDue,
 } from "./plan/export.ts";
-import type { Observed } from "./plan/plan.ts";
-import { isReassigned } from "./plan/plan.ts";
+import { isReassigned, type Observed } from "./plan/plan.ts";
 import { ACCESS_FLAGS, accessFlagsOf } from "./render.ts";
 import type { computeStatus } from "./status.ts";
 

@@ -6,10 +6,8 @@ import type { Secret } from "kubernetes-types/core/v1.js";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { RawstorMapSpec, RawstorVolumeSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_MAP, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
-import type { MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
-import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
-import type { KubeObject } from "#controllers/runtime/index.ts";
-import { KINDS, Manager } from "#controllers/runtime/index.ts";
+import { changeMap, type MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
+import { KINDS, Manager, type KubeObject } from "#controllers/runtime/index.ts";
 import { FakeApiServer, fakeWorld, memoryLogger } from "#controllers/runtime/testing/index.ts";
 import { OperatorVolumePort } from "#operators/rawstor/map-port.ts";
 

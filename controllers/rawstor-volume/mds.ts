@@ -2,8 +2,7 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { LABELS } from "#api/meta/index.ts";
-import type { Live, Reader } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type Live, type Reader } from "#controllers/runtime/index.ts";
 
 const MDS_NAME = "rawstor-mds";
 

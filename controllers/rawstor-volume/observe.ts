@@ -13,8 +13,7 @@ import { observedMapOf } from "./observed-map.ts";
 import { mapIdOf, provisionedVolumeOf, stageSecretsOf } from "./persistent-volumes.ts";
 import { placesOf } from "./places.ts";
 import { nodeStateOf } from "./plan/handover.ts";
-import type { Observed } from "./plan/plan.ts";
-import { volumeIdOf } from "./plan/plan.ts";
+import { volumeIdOf, type Observed } from "./plan/plan.ts";
 import { observeSource } from "./sources.ts";
 
 export { MAP, placesOf, TARGET, VOLUME };

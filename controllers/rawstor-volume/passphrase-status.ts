@@ -1,6 +1,5 @@
 // The condition PassphraseChanged, from what mds has reported in the map. Pure.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 
 import type { Observed } from "./plan/plan.ts";
 import type { computeStatus } from "./status.ts";

@@ -8,8 +8,7 @@ import { copyBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
 import type { Live, Reader, Tally } from "#controllers/runtime/index.ts";
 
 import { MAP, TARGET } from "./indexes.ts";
-import type { Place } from "./plan/placement.ts";
-import { NOT_READY } from "./plan/placement.ts";
+import { NOT_READY, type Place } from "./plan/placement.ts";
 
 /**
  * The sizes of the volumes that each target holds or will hold, without retired copies. A deleted

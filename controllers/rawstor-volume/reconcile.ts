@@ -3,8 +3,7 @@ import type { Node, PersistentVolume, Pod } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS } from "#api/meta/index.ts";
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import type { AnyController } from "#controllers/runtime/index.ts";
-import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
+import { defineController, KINDS, watch, type AnyController } from "#controllers/runtime/index.ts";
 
 import { exportChildren, exportPodWatch, withExport } from "./export-objects.ts";
 import { withExportStatus } from "./export-status.ts";

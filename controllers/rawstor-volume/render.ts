@@ -2,8 +2,7 @@
 import type { Container, Volume } from "kubernetes-types/core/v1.js";
 
 import { LABELS, MANAGED_BY } from "#api/meta/index.ts";
-import type { NbdExport } from "#api/rawstor/v1alpha1/index.ts";
-import { DEFAULT_NBD_PORT } from "#api/rawstor/v1alpha1/index.ts";
+import { DEFAULT_NBD_PORT, type NbdExport } from "#api/rawstor/v1alpha1/index.ts";
 import {
   MDS_AUDIENCE,
   MDS_TLS_FOLDER,

@@ -1,16 +1,13 @@
 // The part of a volume's status that reports its snapshots and a clone's progress.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { MapSource, VolumeSnapshotStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { parseSnapshotFailure } from "#api/workload/older-texts.ts";
 import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { present } from "#controllers/objects/index.ts";
 
 import { sizeText } from "./plan/placement.ts";
-import type { Observed } from "./plan/plan.ts";
-import { isReassigned } from "./plan/plan.ts";
-import type { computeStatus, VolumeFields } from "./status.ts";
-import { ratioOf } from "./status.ts";
+import { isReassigned, type Observed } from "./plan/plan.ts";
+import { ratioOf, type computeStatus, type VolumeFields } from "./status.ts";
 
 type Status = ReturnType<typeof computeStatus>;
 type Cause = Pick<ConditionDraft, "reason" | "message">;

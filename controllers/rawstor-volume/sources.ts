@@ -2,14 +2,12 @@
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { stripeIdsOf, volumeBytesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
-import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
-import { keyOf } from "#controllers/runtime/index.ts";
+import { keyOf, type Live, type ObjectKey, type Reader } from "#controllers/runtime/index.ts";
 
 import { lookUp, MAP, MAPS_BY_SNAPSHOT, VOLUME, VOLUMES_BY_SOURCE } from "./indexes.ts";
 import { observedMapOf } from "./observed-map.ts";
 import { provisionedVolumeOf } from "./persistent-volumes.ts";
-import type { ObservedSource, ObservedVolume } from "./plan/plan.ts";
-import { volumeIdOf } from "./plan/plan.ts";
+import { volumeIdOf, type ObservedSource, type ObservedVolume } from "./plan/plan.ts";
 import { mayRead, snapshotIdOf } from "./plan/source.ts";
 
 /**

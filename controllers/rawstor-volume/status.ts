@@ -1,6 +1,5 @@
 // Status of a volume from its map.
-import { ANNOTATIONS, conditions, REASONS } from "#api/meta/index.ts";
-import type { ConditionDraft } from "#api/meta/index.ts";
+import { ANNOTATIONS, conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type {
   MapCopy,
   MapStripe,

@@ -1,15 +1,13 @@
 // The status of a striped volume. Each stripe is evaluated like a volume of its own. The volume is
 // as healthy as its worst stripe, and its counts are the sums over all stripes.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { MapStripe, RedundancyCounts } from "#api/rawstor/v1alpha1/index.ts";
 import { stripeIdOf, volumeBytesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { canonicalQuantity, present, warningsOf } from "#controllers/objects/index.ts";
 
 import { leastDiskFree } from "./plan/full-disks.ts";
 import type { Observed, ObservedMap, VolumePlan } from "./plan/plan.ts";
-import type { VolumeFields } from "./status.ts";
-import { computeStatus, ratioOf } from "./status.ts";
+import { computeStatus, ratioOf, type VolumeFields } from "./status.ts";
 
 type Status = ReturnType<typeof computeStatus>;
 

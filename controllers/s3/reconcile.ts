@@ -2,8 +2,7 @@
 import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS } from "#api/meta/index.ts";
 import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import { renderHalt } from "#controllers/objects/index.ts";
-import type { AnyController } from "#controllers/runtime/index.ts";
-import { defineController, KINDS } from "#controllers/runtime/index.ts";
+import { defineController, KINDS, type AnyController } from "#controllers/runtime/index.ts";
 
 import { BUCKET_SERVED, KEY_SERVED, STORE_SERVED } from "./fields.ts";
 import type { Surroundings } from "./observe.ts";
@@ -17,16 +16,12 @@ import {
   STORES,
 } from "./observe.ts";
 import { keyPermissions, storePermissions } from "./permissions.ts";
-import type { BucketPlan, ObservedBucket } from "./plan/bucket.ts";
-import { finalizeBucket, planBucket } from "./plan/bucket.ts";
-import type { KeyPlan, ObservedKey } from "./plan/key.ts";
-import { finalizeKey, planKey } from "./plan/key.ts";
-import type { S3Call } from "./plan/model.ts";
-import { READ_BACK_MS } from "./plan/model.ts";
+import { finalizeBucket, planBucket, type BucketPlan, type ObservedBucket } from "./plan/bucket.ts";
+import { finalizeKey, planKey, type KeyPlan, type ObservedKey } from "./plan/key.ts";
+import { READ_BACK_MS, type S3Call } from "./plan/model.ts";
 import type { ObservedStore, StoreDefaults, StorePlan } from "./plan/store.ts";
 import { planStore, upkeepCalls } from "./plan/store.ts";
-import type { S3Port } from "./port.ts";
-import { act } from "./port.ts";
+import { act, type S3Port } from "./port.ts";
 import { renderStore } from "./render/store.ts";
 import { explainRefusal } from "./status/refusal.ts";
 import { storeStatus } from "./status/store.ts";

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
 
-import { TestWorld } from "oaas";
-import type { ObjectProxy } from "oaas";
+import { TestWorld, type ObjectProxy } from "oaas";
 
 import Agent from "./agent.ts";
 import { MockModel, replyTo } from "./mock/model.ts";

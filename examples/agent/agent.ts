@@ -3,8 +3,7 @@ import { randomUUID } from "node:crypto";
 import { method, OaaSError, OaaSObject, remote, Table, until } from "oaas";
 import { z } from "zod";
 
-import { complete } from "./model.ts";
-import type { ToolCall, Turn } from "./model.ts";
+import { complete, type ToolCall, type Turn } from "./model.ts";
 import { parseTool, TOOLS } from "./tools.ts";
 
 const Text = z.string().min(1).max(8_000);

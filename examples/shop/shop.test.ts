@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
 
-import { TestWorld } from "oaas";
-import type { ObjectProxy } from "oaas";
+import { TestWorld, type ObjectProxy } from "oaas";
 
 import Account from "./account.ts";
 import Cart from "./cart.ts";

@@ -1,8 +1,7 @@
 // Collects a cluster's state with kubectl into files, after a failure.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runKubectl } from "./kubectl.ts";
-import type { KubectlTarget } from "./kubectl.ts";
+import { runKubectl, type KubectlTarget } from "./kubectl.ts";
 
 const CALL_TIMEOUT_MS = 30_000;
 

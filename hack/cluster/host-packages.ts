@@ -2,8 +2,7 @@
 // with apt where that is possible; everywhere else the message says what to install.
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { ClusterError, tail } from "./run.ts";
-import type { CommandRunner } from "./run.ts";
+import { ClusterError, tail, type CommandRunner } from "./run.ts";
 
 /** One program that the host must have. */
 export interface HostProgram {

@@ -1,6 +1,5 @@
 // Runs kubectl in the same way for every engine.
-import { check } from "./run.ts";
-import type { CommandResult, CommandRunner } from "./run.ts";
+import { check, type CommandResult, type CommandRunner } from "./run.ts";
 import type { KubectlOptions } from "./engine.ts";
 
 /** The kubectl binary to run and the cluster that it talks to. */

@@ -2,8 +2,7 @@
 // it with its owner, so a killed process never leaves one behind and nothing has to be cleaned up.
 import { createHash } from "node:crypto";
 import { mkdirSync, rmSync } from "node:fs";
-import { createServer, connect } from "node:net";
-import type { Server } from "node:net";
+import { createServer, connect, type Server } from "node:net";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { PROGRESS_INTERVAL_MS } from "./progress.ts";

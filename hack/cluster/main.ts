@@ -4,8 +4,7 @@ import { errorMessage } from "#api/base/index.ts";
 import { chooseEngine, ClusterError } from "./index.ts";
 import type { Cluster, ClusterEngine, ClusterSpec } from "./index.ts";
 import { isNodeVerb, NODE_VERBS } from "./engine.ts";
-import { withClusterOptions } from "./options.ts";
-import type { ClusterOptions } from "./options.ts";
+import { withClusterOptions, type ClusterOptions } from "./options.ts";
 
 interface UpOptions extends ClusterOptions {
   readonly nodes?: number;

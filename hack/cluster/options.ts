@@ -1,6 +1,5 @@
 // The options that every command about clusters takes, in one place.
-import { Option } from "commander";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import type { EngineName } from "./engine.ts";
 
 /** Values of the options that {@link withClusterOptions} adds. */

@@ -6,7 +6,8 @@ import { ClusterError } from "./run.ts";
 
 /** The result of a probe: done with a value, or not yet done with the reason. */
 export type Probe<T> =
-  { readonly done: true; readonly value: T } | { readonly done: false; readonly why: string };
+  | { readonly done: true; readonly value: T }
+  | { readonly done: false; readonly why: string };
 
 /** The subject, deadline and interval of a wait. */
 export interface WaitOptions {

@@ -1,7 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import type { EtcdFlags } from "./etcd-settings.ts";
-import { readEtcdSettings } from "./etcd-settings.ts";
+import { readEtcdSettings, type EtcdFlags } from "./etcd-settings.ts";
 
 const NOT_PEM = import.meta.filename;
 

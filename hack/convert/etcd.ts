@@ -1,11 +1,9 @@
 // Reads the records of upstream's Package Manager from etcd. The only requests are Authenticate and
 // Range. All pages are read at the revision of the first, so upstream may keep running.
-import type { KVClient } from "etcd3";
-import { Etcd3, Range } from "etcd3";
+import { Etcd3, Range, type KVClient } from "etcd3";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { StoredRecord } from "#api/convert/index.ts";
-import { STORED_FOLDERS } from "#api/convert/index.ts";
+import { STORED_FOLDERS, type StoredRecord } from "#api/convert/index.ts";
 
 import type { EtcdSettings } from "./etcd-settings.ts";
 import { textOf } from "./text.ts";

@@ -3,14 +3,12 @@
 // With `--etcd URL`, the packages come from the store of upstream's Package Manager.
 import { parseArgs } from "node:util";
 
-import { convert } from "#api/convert/index.ts";
-import type { Conversion, Note } from "#api/convert/index.ts";
+import { convert, type Conversion, type Note } from "#api/convert/index.ts";
 import { kubectlYaml } from "#api/convert/kubectl-yaml.ts";
 import { loadSpecSchema } from "#cli/settings/schema.ts";
 
 import { readEtcd } from "./etcd.ts";
-import type { EtcdFlags } from "./etcd-settings.ts";
-import { ETCD_FLAGS, readEtcdSettings } from "./etcd-settings.ts";
+import { ETCD_FLAGS, readEtcdSettings, type EtcdFlags } from "./etcd-settings.ts";
 import { convertedReportOf, rawReportOf } from "./records.ts";
 import { readText } from "./text.ts";
 import { invalidOf, unservedOf } from "./unserved.ts";

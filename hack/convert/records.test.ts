@@ -1,8 +1,7 @@
 import { expect, it } from "@jest/globals";
 import { parse } from "yaml";
 
-import type { StoredRecord } from "#api/convert/index.ts";
-import { convert } from "#api/convert/index.ts";
+import { convert, type StoredRecord } from "#api/convert/index.ts";
 import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
 import { loadSpecSchema } from "#cli/settings/schema.ts";
 import {

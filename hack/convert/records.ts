@@ -6,10 +6,8 @@ import type { Note, RecordNote, StoredPackage, StoredRecord } from "#api/convert
 import { convert, joinRecords } from "#api/convert/index.ts";
 import { kubectlYaml } from "#api/convert/kubectl-yaml.ts";
 import { parseSource } from "#api/convert/source.ts";
-import type { Environment, OPackage } from "#api/oaas/v1alpha1/index.ts";
-import { DEFAULT_ENVIRONMENT } from "#api/oaas/v1alpha1/index.ts";
-import type { Schema } from "#cli/settings/schema.ts";
-import { parseValue } from "#cli/settings/schema.ts";
+import { DEFAULT_ENVIRONMENT, type Environment, type OPackage } from "#api/oaas/v1alpha1/index.ts";
+import { parseValue, type Schema } from "#cli/settings/schema.ts";
 import { plan } from "#controllers/opackage/plan.ts";
 import { namedEnvironments } from "#controllers/opackage/plan/placement.ts";
 

@@ -1,8 +1,7 @@
 import { expect, it } from "@jest/globals";
 
 import { compareWithRelease, judge } from "./baseline.ts";
-import { findingText } from "./crd-main.ts";
-import type { CrdFinding } from "./crd-main.ts";
+import { findingText, type CrdFinding } from "./crd-main.ts";
 
 it("crds/ breaks no user of the last release, unless accepted.yaml says why", async () => {
   const { released, unaccepted, stale } = await compareWithRelease();

@@ -6,8 +6,7 @@ import { join } from "node:path";
 
 import { parse, parseAllDocuments } from "yaml";
 
-import type { CrdFinding } from "./crd-main.ts";
-import { compareAll, crdsOf } from "./crd-main.ts";
+import { compareAll, crdsOf, type CrdFinding } from "./crd-main.ts";
 import type { ChangeKind } from "./crd/finding.ts";
 import type { Schema } from "./crd/schema.ts";
 import { repositoryRoot } from "./generator.ts";

@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "@jest/globals";
 import { parseAllDocuments } from "yaml";
 
-import type { Manifest } from "./config-lint.ts";
-import { configProblems } from "./config-lint.ts";
+import { configProblems, type Manifest } from "./config-lint.ts";
 import { repositoryRoot } from "./generator.ts";
 
 const folder = join(repositoryRoot, "config");

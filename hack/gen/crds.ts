@@ -5,8 +5,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 
 import { compileCrds } from "./crd/compile.ts";
-import { repositoryRoot, settle } from "./generator.ts";
-import type { GeneratedFile, Generator } from "./generator.ts";
+import { repositoryRoot, settle, type GeneratedFile, type Generator } from "./generator.ts";
 import { yamlText } from "./yaml-text.ts";
 
 const SOURCE_FOLDERS = ["api/oaas/v1alpha1", "api/rawstor/v1alpha1"];

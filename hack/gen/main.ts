@@ -5,8 +5,7 @@
 import { recordRelease } from "./baseline.ts";
 import { crds } from "./crds.ts";
 import { dashboards } from "./dashboards/index.ts";
-import { repositoryRoot } from "./generator.ts";
-import type { Generator } from "./generator.ts";
+import { repositoryRoot, type Generator } from "./generator.ts";
 import { generateProtos } from "./proto.ts";
 import { rbac } from "./rbac.ts";
 import { cliReference, kindReference, moduleReference } from "./reference/index.ts";

@@ -2,8 +2,7 @@
 // protos. A client or function that was built for upstream must find every one of them. Our own
 // fields use the numbers 1000-1999.
 import { describe, expect, it } from "@jest/globals";
-import type { DescField, DescFile, DescMessage } from "@bufbuild/protobuf";
-import { ScalarType } from "@bufbuild/protobuf";
+import { ScalarType, type DescField, type DescFile, type DescMessage } from "@bufbuild/protobuf";
 
 import { file_oprc_data } from "#api/gen/oprc-data_pb.ts";
 import { file_oprc_invoke } from "#api/gen/oprc-invoke_pb.ts";

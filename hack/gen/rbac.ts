@@ -17,8 +17,7 @@ import { ownPermissions as ownOfOaas } from "#operators/oaas/permissions.ts";
 import { controllersOf as rawstorControllers } from "#operators/rawstor/controllers.ts";
 import { ownPermissions as ownOfRawstor, s3Permissions } from "#operators/rawstor/permissions.ts";
 
-import type { GeneratedFile, Generator } from "./generator.ts";
-import { settle } from "./generator.ts";
+import { settle, type GeneratedFile, type Generator } from "./generator.ts";
 import { yamlText } from "./yaml-text.ts";
 
 const HEADER =

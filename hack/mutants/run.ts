@@ -3,8 +3,7 @@ import { spawn } from "node:child_process";
 import { mkdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 
-import { jestArguments } from "#hack/scripts/process/jest.ts";
-import type { JestProject } from "#hack/scripts/process/jest.ts";
+import { jestArguments, type JestProject } from "#hack/scripts/process/jest.ts";
 
 import type { Killer, Mutant, Verdict } from "./model.ts";
 import { verdictOf } from "./verdict.ts";

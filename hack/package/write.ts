@@ -5,8 +5,7 @@ import { dirname, join } from "node:path";
 
 import { PACKAGED_APPLICATION } from "#cli/console/application.ts";
 
-import { buildPackage, PackageError } from "./build.ts";
-import type { BuildOptions, RootManifest } from "./build.ts";
+import { buildPackage, PackageError, type BuildOptions, type RootManifest } from "./build.ts";
 import { builtConsole } from "./console/cache.ts";
 
 /** The command `oaas` checks oaas.yaml against this CRD. */

@@ -5,8 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "@jest/globals";
 import { parseAllDocuments } from "yaml";
 
-import type { KubeObject } from "#controllers/runtime/index.ts";
-import { createJsonLogger } from "#controllers/runtime/index.ts";
+import { createJsonLogger, type KubeObject } from "#controllers/runtime/index.ts";
 import { snapshotState } from "#controllers/runtime/plan/live-state.ts";
 import { planChanges } from "#controllers/runtime/plan/plan.ts";
 import { printPlan } from "#controllers/runtime/plan/print.ts";

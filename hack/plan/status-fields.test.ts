@@ -7,8 +7,7 @@ import { beforeAll, describe, expect, it } from "@jest/globals";
 import { parse, parseAllDocuments } from "yaml";
 
 import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
-import type { KubeObject } from "#controllers/runtime/index.ts";
-import { Manager } from "#controllers/runtime/index.ts";
+import { Manager, type KubeObject } from "#controllers/runtime/index.ts";
 import { snapshotState } from "#controllers/runtime/plan/live-state.ts";
 import {
   FakeApiServer,

@@ -6,8 +6,7 @@ import { Command } from "commander";
 
 import { errorMessage, VERSION } from "#api/base/index.ts";
 
-import type { ReleaseOptions } from "./options.ts";
-import { parseRegistry, parseVersion } from "./options.ts";
+import { parseRegistry, parseVersion, type ReleaseOptions } from "./options.ts";
 import { writeRelease } from "./write.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");

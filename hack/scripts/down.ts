@@ -1,10 +1,8 @@
 // `npm run down`: removes everything that `npm start` made and nothing else.
 import { Command, Option } from "commander";
 import { errorMessage } from "#api/base/index.ts";
-import { chooseEngine, localClusters } from "#hack/cluster/index.ts";
-import type { Cluster } from "#hack/cluster/index.ts";
-import { withClusterOptions } from "#hack/cluster/options.ts";
-import type { ClusterOptions } from "#hack/cluster/options.ts";
+import { chooseEngine, localClusters, type Cluster } from "#hack/cluster/index.ts";
+import { withClusterOptions, type ClusterOptions } from "#hack/cluster/options.ts";
 import { engineObstacle } from "./deploy/cluster-obstacle.ts";
 import { readSample, renderSystem, SAMPLES } from "./deploy/deploy.ts";
 import { embeddedNames, removeEmbedded } from "./embedded/control.ts";

@@ -14,8 +14,7 @@ import { encodeClassAddress, parseClassAddress } from "#api/workload/oaas/classe
 
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { opackageController } from "#controllers/opackage/reconcile.ts";
-import type { KubeObject } from "#controllers/runtime/index.ts";
-import { defineKind, KINDS, Manager } from "#controllers/runtime/index.ts";
+import { defineKind, KINDS, Manager, type KubeObject } from "#controllers/runtime/index.ts";
 import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 import { fakeWorld, settle } from "#controllers/runtime/testing/fake-clock.ts";
 import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";

@@ -2,8 +2,7 @@
 // decide; for a class without a record, the oldest existing one wins. The leader writes missing
 // records and never takes an address from its owner. An administrator can transfer an address by
 // editing its record.
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { FIELD_MANAGERS } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";

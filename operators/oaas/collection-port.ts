@@ -12,8 +12,7 @@ import type {
   Trust,
 } from "#controllers/odgm-collection/port.ts";
 import { ORIGINAL_RECLAIM_POLICY } from "#controllers/odgm-collection/port.ts";
-import type { Client, ExactObject } from "#controllers/runtime/index.ts";
-import { deleteExactly, KINDS } from "#controllers/runtime/index.ts";
+import { deleteExactly, KINDS, type Client, type ExactObject } from "#controllers/runtime/index.ts";
 
 import type { CertificateKeeper } from "./certificates/keeper.ts";
 import type { MemberClient } from "./grpc/member-client.ts";

@@ -7,8 +7,7 @@ import { exposeExpiry } from "#controllers/certificates/expiry.ts";
 import { defaultAuthorityPolicy } from "#controllers/certificates/authority.ts";
 import { SYSTEM_CERTIFICATE } from "#controllers/certificates/keeper.ts";
 import { KubeSecretStore } from "#controllers/certificates/secret-store.ts";
-import type { BundlePort } from "#controllers/class-runtime/bundle-port.ts";
-import { KubeBundlePort } from "#controllers/class-runtime/bundle-port.ts";
+import { KubeBundlePort, type BundlePort } from "#controllers/class-runtime/bundle-port.ts";
 import { ENVIRONMENTS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
 import type { GoalsPort, RulesPort } from "#controllers/class-runtime/port.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
@@ -18,24 +17,15 @@ import type { IssuerPort } from "#controllers/issuer/port.ts";
 import { issuerController } from "#controllers/issuer/reconcile.ts";
 import { exposeBackupAges } from "#controllers/odgm-backup/metrics.ts";
 import { BACKUPS } from "#controllers/odgm-backup/observe.ts";
-import type { RunPort } from "#controllers/odgm-backup/port.ts";
-import { KubeRunPort } from "#controllers/odgm-backup/port.ts";
+import { KubeRunPort, type RunPort } from "#controllers/odgm-backup/port.ts";
 import { odgmBackupController, odgmRestoreController } from "#controllers/odgm-backup/reconcile.ts";
 import type { GroupPort } from "#controllers/odgm-collection/group-port.ts";
 import { odgmGroupController } from "#controllers/odgm-collection/group-reconcile.ts";
 import { odgmCollectionController } from "#controllers/odgm-collection/reconcile.ts";
 import { COLLECTION } from "#controllers/odgm-collection/observe.ts";
 import type { CollectionKey, CollectionPort } from "#controllers/odgm-collection/port.ts";
-import type { SiteSettings } from "#controllers/opackage/port.ts";
-import { NO_SOURCES } from "#controllers/opackage/port.ts";
+import { NO_SOURCES, type SiteSettings } from "#controllers/opackage/port.ts";
 import { opackageController } from "#controllers/opackage/reconcile.ts";
-import type {
-  AnyController,
-  Live,
-  Manager,
-  OperatorParts,
-  RemoteClusters,
-} from "#controllers/runtime/index.ts";
 import {
   applyUserIds,
   imageBeside,
@@ -47,6 +37,11 @@ import {
   versionOfImage,
   whenAborted,
   withUserIds,
+  type AnyController,
+  type Live,
+  type Manager,
+  type OperatorParts,
+  type RemoteClusters,
 } from "#controllers/runtime/index.ts";
 
 import { AddressBook } from "./addresses.ts";

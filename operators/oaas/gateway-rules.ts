@@ -2,8 +2,7 @@
 // each gateway pod on its health port, but only while some class has rules or is not Ready.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 import { LABELS } from "#api/meta/index.ts";
 import { requestText } from "#api/node/index.ts";
 import type { RulesReport } from "#api/workload/oaas/access/class-access.ts";

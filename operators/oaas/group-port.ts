@@ -2,8 +2,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { GROUP } from "#controllers/odgm-collection/group-observe.ts";
 import type { GroupPort } from "#controllers/odgm-collection/group-port.ts";
 import type { CollectionKey, MemberTarget, MemberView } from "#controllers/odgm-collection/port.ts";
-import type { Manager } from "#controllers/runtime/index.ts";
-import { whenAborted } from "#controllers/runtime/index.ts";
+import { whenAborted, type Manager } from "#controllers/runtime/index.ts";
 
 import type { MemberClient } from "./grpc/member-client.ts";
 import type { MemberPool, PooledMember } from "./grpc/member-pool.ts";

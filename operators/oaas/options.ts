@@ -4,20 +4,10 @@ import { isIP } from "node:net";
 import { Command, InvalidArgumentError } from "commander";
 
 import { formatHostPort } from "#api/workload/host-port.ts";
-import type { Variables } from "#api/workload/oaas/access/issuer-provider.ts";
-import { proxyVariablesOf } from "#api/workload/oaas/access/issuer-provider.ts";
+import { proxyVariablesOf, type Variables } from "#api/workload/oaas/access/issuer-provider.ts";
 import type { Collector, TracingEnv } from "#api/workload/tracing.ts";
 import { collectorOf, parseTracingEnv } from "#api/workload/tracing.ts";
 import type { FunctionUrlSettings } from "#controllers/objects/index.ts";
-import type {
-  CommonOptions,
-  Environment,
-  ListenAddress,
-  LogLevel,
-  ObjectKey,
-  OperatorFlags,
-  UserIds,
-} from "#controllers/runtime/index.ts";
 import {
   addOperatorFlags,
   clusterConfigOf,
@@ -25,6 +15,13 @@ import {
   parseNames,
   podOf,
   userIdsOption,
+  type CommonOptions,
+  type Environment,
+  type ListenAddress,
+  type LogLevel,
+  type ObjectKey,
+  type OperatorFlags,
+  type UserIds,
 } from "#controllers/runtime/index.ts";
 
 /** All options of the operator. `namespace` is also where its CA is stored. */

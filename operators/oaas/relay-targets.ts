@@ -1,8 +1,7 @@
 // Maintains the list of addresses that the relay may reach: only the link and admin ports of the
 // data pods of sites. Pods are listed as soon as they are planned, because the kubelet takes up to
 // a minute to bring the ConfigMap to the relay.
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";

@@ -9,11 +9,9 @@ import {
   FunctionRouteSchema,
   ProtectionSchema,
 } from "#api/gen/oprc-route_pb.ts";
-import type { ClassAccess } from "#api/workload/oaas/access/class-access.ts";
-import { accessOf } from "#api/workload/oaas/access/class-access.ts";
+import { accessOf, type ClassAccess } from "#api/workload/oaas/access/class-access.ts";
 
-import type { WantedAccess } from "./routed.ts";
-import { isValidAccess } from "./routed.ts";
+import { isValidAccess, type WantedAccess } from "./routed.ts";
 
 /**
  * The route with its rules, and switched on or off. `before` is the entry that the class had. Its

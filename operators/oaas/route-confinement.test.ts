@@ -7,8 +7,7 @@ import { CLASS_RUNTIME, ENVIRONMENT, ODGM_COLLECTION } from "#api/oaas/v1alpha1/
 import { COLLECTIONS, KNATIVE_SERVICES, RUNTIMES } from "#controllers/class-runtime/observe.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { ISSUERS } from "#controllers/issuer/observe.ts";
-import type { FunctionUrlSettings } from "#controllers/objects/index.ts";
-import { SERVICE_NAME_LABEL } from "#controllers/objects/index.ts";
+import { SERVICE_NAME_LABEL, type FunctionUrlSettings } from "#controllers/objects/index.ts";
 import { keyOf, KINDS, Manager } from "#controllers/runtime/index.ts";
 import {
   FakeApiServer,

@@ -17,8 +17,7 @@ import {
   judgeFunctionUrl,
   SERVICE_NAME_LABEL,
 } from "#controllers/objects/index.ts";
-import type { Reader } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type Reader } from "#controllers/runtime/index.ts";
 
 /** The watches that {@link urlScopes} needs. */
 export const CONFINEMENT_WATCHES = [

@@ -4,8 +4,7 @@
 import { toBinary, toJson } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { ClsRouting } from "#api/gen/oprc-route_pb.ts";
-import { ClsRoutingSchema } from "#api/gen/oprc-route_pb.ts";
+import { ClsRoutingSchema, type ClsRouting } from "#api/gen/oprc-route_pb.ts";
 
 /**
  * Size limits of a generation, well above the schemas' 4,096 partitions with 9 replicas per site.

@@ -3,13 +3,11 @@ import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { callerIn } from "#workloads/gateway/callers.ts";
-import type { ClassRoute } from "#workloads/gateway/routing/class-route.ts";
-import { indexClass } from "#workloads/gateway/routing/class-route.ts";
+import { indexClass, type ClassRoute } from "#workloads/gateway/routing/class-route.ts";
 
 import { wantedAddresses } from "./addresses.ts";
 import { routedClasses } from "./routed.ts";

@@ -1,10 +1,8 @@
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
-import type { ClsRoutingTable } from "#api/gen/oprc-route_pb.ts";
-import { AccessModifier, Partitioning } from "#api/gen/oprc-route_pb.ts";
+import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { AccessModifier, Partitioning, type ClsRoutingTable } from "#api/gen/oprc-route_pb.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { accessOf, rulesDigest } from "#api/workload/oaas/access/class-access.ts";
 import type { ClassAddress } from "#api/workload/oaas/classes/class-address.ts";

@@ -1,7 +1,6 @@
 import type { ConfigMap, Pod } from "kubernetes-types/core/v1.js";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
@@ -10,8 +9,7 @@ import { podOwnerName } from "#api/workload/oaas/programs/odgm-names.ts";
 import { SITE_ORDINALS } from "#api/workload/oaas/programs/odgm-sites.ts";
 import { ODGM_PORTS } from "#api/workload/oaas/programs/odgm.ts";
 import { ISSUERS } from "#controllers/issuer/observe.ts";
-import type { FunctionUrlSettings } from "#controllers/objects/index.ts";
-import { withExternalRoutes } from "#controllers/objects/index.ts";
+import { withExternalRoutes, type FunctionUrlSettings } from "#controllers/objects/index.ts";
 import { collectionIdentity } from "#controllers/odgm-collection/plan/san.ts";
 import type { CollectionKey, MemberTarget } from "#controllers/odgm-collection/port.ts";
 import { COMPONENT, podSelector } from "#controllers/odgm-collection/render.ts";
@@ -24,8 +22,7 @@ import type { MemberPool } from "./grpc/member-pool.ts";
 import type { ClusterIssuer } from "./issuers/cluster-issuer.ts";
 import { issuerRoutes } from "./issuers/routes.ts";
 import { CONFINEMENT_WATCHES, urlScopes, withStaticCredentials } from "./route-confinement.ts";
-import type { OnRouteFailure } from "./routed.ts";
-import { classGeneration, routedClasses } from "./routed.ts";
+import { classGeneration, routedClasses, type OnRouteFailure } from "./routed.ts";
 import { parseRoutesJson, routesFile, RouteTable } from "./routes.ts";
 import { ServedGenerations } from "./served.ts";
 

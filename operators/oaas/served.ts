@@ -1,7 +1,6 @@
 // The generations that the members of a site serve. Only voters of the meta group report a
 // committed generation in their status, and a site may have no voter, or be cut off from the rest.
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { MemberTarget, MemberView } from "#controllers/odgm-collection/port.ts";
 import type { Timers } from "#controllers/runtime/index.ts";

@@ -6,13 +6,10 @@ import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts"
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import { PERSISTENT_VOLUMES } from "#controllers/rawstor-volume/persistent-volumes.ts";
 import { lostFromMs, nodeStateOf } from "#controllers/rawstor-volume/plan/handover.ts";
-import type { Manager, Reader } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type Manager, type Reader } from "#controllers/runtime/index.ts";
 
-import type { VisitParts } from "./node-visit.ts";
-import { NodeVisit } from "./node-visit.ts";
-import type { Sweep } from "./sweeper.ts";
-import { addSweeper } from "./sweeper.ts";
+import { NodeVisit, type VisitParts } from "./node-visit.ts";
+import { addSweeper, type Sweep } from "./sweeper.ts";
 
 /** How often the pods of a lost node are listed while a volume or a pod waits there. */
 const REVISIT_MS = 5_000;

@@ -8,8 +8,7 @@ import { ostIdentity, ostTls, rawstorOperatorIdentity } from "#api/workload/raws
 import { S3_NAMESPACE, s3AdminTls, s3GatewayIdentity } from "#api/workload/s3/s3.ts";
 import { defaultAuthorityPolicy } from "#controllers/certificates/authority.ts";
 import { exposeExpiry } from "#controllers/certificates/expiry.ts";
-import type { KeptLeaf } from "#controllers/certificates/keeper.ts";
-import { CertificateKeeper } from "#controllers/certificates/keeper.ts";
+import { CertificateKeeper, type KeptLeaf } from "#controllers/certificates/keeper.ts";
 import type { LeafFiles } from "#controllers/certificates/secret-data.ts";
 import { KubeSecretStore } from "#controllers/certificates/secret-store.ts";
 import type { CacheView, OperatorParts } from "#controllers/runtime/index.ts";

@@ -12,8 +12,7 @@ import { bindingsOf, PERSISTENT_VOLUMES } from "#controllers/rawstor-volume/pers
 import type { Manager, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { isStatus, keyText } from "#controllers/runtime/index.ts";
 
-import type { Sweep, SweepParts } from "./sweeper.ts";
-import { addSweeper, isWatched } from "./sweeper.ts";
+import { addSweeper, isWatched, type Sweep, type SweepParts } from "./sweeper.ts";
 
 const RETRY_MS = 10_000;
 const KIB = 1024;

@@ -1,8 +1,6 @@
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import type { SecretStore } from "#controllers/certificates/keeper.ts";
-import type { Timers } from "#controllers/runtime/index.ts";
-import { backoffMs, sleep, systemRng } from "#controllers/runtime/index.ts";
+import { backoffMs, sleep, systemRng, type Timers } from "#controllers/runtime/index.ts";
 
 /** The namespace is created before its Role, so the first write may be refused. */
 const RETRY = { baseMs: 500, maxMs: 30_000 };

@@ -9,8 +9,7 @@ import { FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import type { MapVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { nbdKey } from "#api/workload/rawstor/nbd.ts";
 import type { CreateExportKey } from "#controllers/rawstor-volume/plan/export-model.ts";
-import type { Client, KubeObject } from "#controllers/runtime/index.ts";
-import { isStatus, KINDS } from "#controllers/runtime/index.ts";
+import { isStatus, KINDS, type Client, type KubeObject } from "#controllers/runtime/index.ts";
 
 const NAMES_MAX = 10;
 

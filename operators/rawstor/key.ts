@@ -4,8 +4,7 @@ import { randomBytes } from "node:crypto";
 
 import { LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import { rawstorKeySecret } from "#api/workload/rawstor/mds.ts";
-import type { Client, KubeObject } from "#controllers/runtime/index.ts";
-import { isStatus, KINDS } from "#controllers/runtime/index.ts";
+import { isStatus, KINDS, type Client, type KubeObject } from "#controllers/runtime/index.ts";
 
 /** Creates the key's Secret unless it exists. */
 export async function ensureKey(client: Client, namespace: string): Promise<void> {

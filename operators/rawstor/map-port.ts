@@ -1,7 +1,6 @@
 import { PlatformError } from "#api/base/index.ts";
 import { ANNOTATIONS, FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
-import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
+import { RAWSTOR_MAP, type RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import type { MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { changeMap, MAP_FINALIZER } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused, PAUSED_MESSAGE } from "#api/workload/rawstor/volume/volume-pause.ts";
@@ -10,8 +9,7 @@ import { segmentMarksOf } from "#api/workload/s3/s3-marks.ts";
 import type { CreateExportKey } from "#controllers/rawstor-volume/plan/export-model.ts";
 import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
-import type { Client, Live } from "#controllers/runtime/index.ts";
-import { defineKind, isStatus } from "#controllers/runtime/index.ts";
+import { defineKind, isStatus, type Client, type Live } from "#controllers/runtime/index.ts";
 
 import { createExportKey } from "./export-key.ts";
 

@@ -3,8 +3,7 @@
 // allow a removal are read from the API server, because a cache may be behind.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
-import type { Reason } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
+import { REASONS, type Reason } from "#api/meta/index.ts";
 import type { MapAttachment, RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { isStripeFenced } from "#api/workload/rawstor/volume/stripe-handover.ts";
 import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
@@ -24,8 +23,7 @@ import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
 import type { Live, Manager, Reader } from "#controllers/runtime/index.ts";
 import { keyOf, keyText, KINDS } from "#controllers/runtime/index.ts";
 
-import type { SweepParts } from "./sweeper.ts";
-import { isWatched } from "./sweeper.ts";
+import { isWatched, type SweepParts } from "./sweeper.ts";
 
 /** Settings and ports of all visits. */
 export interface VisitParts extends SweepParts {

@@ -2,22 +2,19 @@
 import { Command, InvalidArgumentError } from "commander";
 
 import { DEFAULT_PRIORITY_CLASS } from "#controllers/ost-target/plan/plan.ts";
-import type { TracingEnv } from "#api/workload/tracing.ts";
-import { parseTracingEnv } from "#api/workload/tracing.ts";
-import type {
-  CommonOptions,
-  Environment,
-  LogLevel,
-  ObjectKey,
-  OperatorFlags,
-  UserIds,
-} from "#controllers/runtime/index.ts";
+import { parseTracingEnv, type TracingEnv } from "#api/workload/tracing.ts";
 import {
   addOperatorFlags,
   clusterConfigOf,
   parseNames,
   podOf,
   userIdsOption,
+  type CommonOptions,
+  type Environment,
+  type LogLevel,
+  type ObjectKey,
+  type OperatorFlags,
+  type UserIds,
 } from "#controllers/runtime/index.ts";
 
 /** All options of the rawstor operator. */

@@ -1,14 +1,12 @@
 // Heals and drains retained volumes, and deleted ones that stay for their snapshots. Their maps
 // have no RawstorVolume, so no controller reconciles them.
-import type { Clock, Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Clock, type Logger } from "#api/base/index.ts";
 import { stripeIdsOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 import { MAP, placesOf, TARGET } from "#controllers/rawstor-volume/observe.ts";
 import { planCopies } from "#controllers/rawstor-volume/plan/copies.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
-import type { Manager, Reader, Timers } from "#controllers/runtime/index.ts";
-import { sleep } from "#controllers/runtime/index.ts";
+import { sleep, type Manager, type Reader, type Timers } from "#controllers/runtime/index.ts";
 
 /** The interval between checks of the retained volumes. A check reads only caches. */
 const LOOK_MS = 10_000;

@@ -2,8 +2,7 @@
 import { isIPv6 } from "node:net";
 
 import { assertNever, errorMessage, PlatformError } from "#api/base/index.ts";
-import type { TextResponse } from "#api/node/index.ts";
-import { HandshakeTimeout, requestText } from "#api/node/index.ts";
+import { HandshakeTimeout, requestText, type TextResponse } from "#api/node/index.ts";
 import { s3Ports } from "#api/workload/s3/s3.ts";
 import type {
   S3BucketReport,

@@ -5,13 +5,11 @@ import type { MapSnapshot, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { READERS_MAX } from "#api/workload/rawstor/volume/volume-source.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
-import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
-import { wasAllocated } from "#controllers/rawstor-volume/plan/plan.ts";
+import { wasAllocated, type VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
 import type { Live, Manager, Reader } from "#controllers/runtime/index.ts";
 
-import type { Sweep, SweepParts } from "./sweeper.ts";
-import { addSweeper } from "./sweeper.ts";
+import { addSweeper, type Sweep, type SweepParts } from "./sweeper.ts";
 
 const RETRY_MS = 5_000;
 

@@ -10,8 +10,7 @@ import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
 import type { Live, Manager, Reader } from "#controllers/runtime/index.ts";
 
-import type { Sweep, SweepParts } from "./sweeper.ts";
-import { addSweeper } from "./sweeper.ts";
+import { addSweeper, type Sweep, type SweepParts } from "./sweeper.ts";
 
 const RETRY_MS = 5_000;
 

@@ -4,10 +4,8 @@
 // for an older pod or image, on its health port. A command that fails over TLS is never sent in
 // plain text.
 import { errorMessage, PlatformError } from "#api/base/index.ts";
-import type { HttpOptions, TextResponse } from "#api/node/index.ts";
-import { requestText } from "#api/node/index.ts";
-import type { OstStatus } from "#api/workload/rawstor/ost.ts";
-import { ostHealthPaths, ostTls } from "#api/workload/rawstor/ost.ts";
+import { requestText, type HttpOptions, type TextResponse } from "#api/node/index.ts";
+import { ostHealthPaths, ostTls, type OstStatus } from "#api/workload/rawstor/ost.ts";
 import type { LeafFiles } from "#controllers/certificates/secret-data.ts";
 import type { CloseDisk, OpenDisk, OstSeen } from "#controllers/ost-target/plan/plan.ts";
 

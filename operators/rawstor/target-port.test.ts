@@ -2,8 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 import type { CloseDisk, OpenDisk, OstSeen } from "#controllers/ost-target/plan/plan.ts";
-import type { Client } from "#controllers/runtime/index.ts";
-import { ApiError } from "#controllers/runtime/index.ts";
+import { ApiError, type Client } from "#controllers/runtime/index.ts";
 import { FakeClock, memoryLogger } from "#controllers/runtime/testing/index.ts";
 
 import { changeBetween, OperatorTargetPort } from "./target-port.ts";

@@ -13,14 +13,12 @@ import {
 } from "#test/guides/examples/chat-page.ts";
 import { Example } from "#test/guides/examples/project.ts";
 import { runProgram } from "#test/integration/cli/project-folder.ts";
-import type { Page } from "#test/support/chromium.ts";
-import { Chromium, CHROMIUM_SKIP_REASON } from "#test/support/chromium.ts";
+import { Chromium, CHROMIUM_SKIP_REASON, type Page } from "#test/support/chromium.ts";
 import { startLoginProvider } from "#test/support/login-provider.ts";
 import { start as startOidcProvider } from "#test/support/oidc-provider.ts";
 import { describeOrSkip } from "#test/support/skip.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { connect } from "#workloads/sdk/client/index.ts";
-import type { Remote } from "#workloads/sdk/client/index.ts";
+import { connect, type Remote } from "#workloads/sdk/client/index.ts";
 
 import type Account from "../../examples/shop/account.ts";
 import type Cart from "../../examples/shop/cart.ts";
@@ -30,10 +28,8 @@ import type Order from "../../examples/shop/order.ts";
 import type { BankAccount, BankPackage, Transfer } from "./support/bank.ts";
 import { bankPackage, OPENING_CENTS } from "./support/bank.ts";
 import { killProcess } from "./support/faults.ts";
-import type { AnyObject } from "./support/kube.ts";
-import { condition, eventually, waitCondition } from "./support/kube.ts";
-import type { World } from "./support/world.ts";
-import { hostAddress, openWorld } from "./support/world.ts";
+import { condition, eventually, waitCondition, type AnyObject } from "./support/kube.ts";
+import { hostAddress, openWorld, type World } from "./support/world.ts";
 
 const NAMESPACE = "e2e-applications";
 const ISSUER = { kind: "issuers.oaas.io", name: "login" };
@@ -99,7 +95,8 @@ async function untilReplicated(): Promise<void> {
 
 function containerOf(pod: AnyObject | undefined): { restartCount: number; ready: boolean } {
   const statuses = pod?.status?.["containerStatuses"] as
-    readonly { restartCount: number; ready: boolean }[] | undefined;
+    | readonly { restartCount: number; ready: boolean }[]
+    | undefined;
   return statuses?.[0] ?? { restartCount: 0, ready: false };
 }
 

@@ -11,8 +11,7 @@ import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
 
 import { startArgoCd } from "./support/argocd.ts";
-import type { AnyObject } from "./support/kube.ts";
-import { condition, eventually, Kube } from "./support/kube.ts";
+import { condition, eventually, Kube, type AnyObject } from "./support/kube.ts";
 import { orLogs } from "./support/own-cluster.ts";
 import { ReleaseCluster, VERSION } from "./support/release-cluster.ts";
 import { openGuide } from "./support/runbook.ts";

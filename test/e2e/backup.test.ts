@@ -3,8 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { Collection } from "./support/collection.ts";
 import { eventually, waitCondition } from "./support/kube.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const CLASS = "backed.Cart";
 const NODES = 2;

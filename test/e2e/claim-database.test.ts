@@ -8,14 +8,11 @@ import { Commits } from "#test/support/commits.ts";
 import { DATABASE_POD, startDatabase } from "./support/database.ts";
 import { installDriver } from "./support/driver.ts";
 import { killProcess, onNode, renameImage } from "./support/faults.ts";
-import type { Kube } from "./support/kube.ts";
-import { eventually, waitCondition } from "./support/kube.ts";
+import { eventually, waitCondition, type Kube } from "./support/kube.ts";
 import { openRunbook } from "./support/runbook.ts";
-import type { TargetDisk } from "./support/targets.ts";
-import { addTargets, removeTargets, wholeVolume } from "./support/targets.ts";
+import { addTargets, removeTargets, wholeVolume, type TargetDisk } from "./support/targets.ts";
 import { nextVerifiedPass, startVerifier, VERIFIER_POD } from "./support/verifier.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const MINUTES_3 = 180_000;
 const IS_READY = { type: "Ready", status: "True" } as const;

@@ -8,13 +8,10 @@ import { buildPublished } from "#hack/cluster/build/sidecars.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 
 import { installDriver } from "./support/driver.ts";
-import type { Kube } from "./support/kube.ts";
-import { eventually } from "./support/kube.ts";
-import type { TargetDisk } from "./support/targets.ts";
-import { addTargets, removeTargets } from "./support/targets.ts";
+import { eventually, type Kube } from "./support/kube.ts";
+import { addTargets, removeTargets, type TargetDisk } from "./support/targets.ts";
 import { loadToolImage } from "./support/tool-image.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const NAME = "csi-sanity";
 const MIB = 1 << 20;

@@ -10,14 +10,10 @@ import { mayUseReservedResources } from "#workloads/platform/kernel/index.ts";
 
 import { installDriver } from "./support/driver.ts";
 import { killProcess, onNode } from "./support/faults.ts";
-import type { Kube } from "./support/kube.ts";
-import { condition, eventually, waitCondition } from "./support/kube.ts";
-import type { Runbook } from "./support/runbook.ts";
-import { openGuide } from "./support/runbook.ts";
-import type { TargetDisk } from "./support/targets.ts";
-import { removeTargets } from "./support/targets.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { condition, eventually, waitCondition, type Kube } from "./support/kube.ts";
+import { openGuide, type Runbook } from "./support/runbook.ts";
+import { removeTargets, type TargetDisk } from "./support/targets.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 /** The disks that the guide uses. */
 const DISKS: readonly TargetDisk[] = ["node-1", "node-2"].map((nodeName) => {

@@ -9,8 +9,7 @@ import { describeServedClasses } from "#test/support/class-suite/served.ts";
 import { PROBE_SOURCE } from "#test/support/class-suite/source.ts";
 
 import { eventually, waitCondition } from "./support/kube.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const PACKAGE = {
   apiVersion: "oaas.io/v1alpha1",

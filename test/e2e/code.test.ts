@@ -19,8 +19,7 @@ import { ObjectProxy, ObjectRef } from "#workloads/sdk/classes/index.ts";
 
 import { GatewayClient } from "./support/gateway.ts";
 import { condition, eventually, waitCondition } from "./support/kube.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const SAMPLE = readFileSync("config/samples/cart.yaml", "utf8");
 const CLASS = "shop.Cart";

@@ -18,10 +18,8 @@ import { launchBrowser } from "#test/support/playwright.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { condition, waitCondition } from "./support/kube.ts";
-import type { TargetDisk } from "./support/targets.ts";
-import { addTargets, removeTargets } from "./support/targets.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { addTargets, removeTargets, type TargetDisk } from "./support/targets.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const NAMESPACE = "e2e-console";
 const CLASS = `${NAMESPACE}/desk.Order`;

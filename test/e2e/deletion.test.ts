@@ -2,12 +2,10 @@
 // deleting it.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import type { AnyObject } from "./support/kube.ts";
-import { eventually, waitCondition } from "./support/kube.ts";
+import { eventually, waitCondition, type AnyObject } from "./support/kube.ts";
 import { classOf, packageYaml } from "./support/package.ts";
 import { openRunbook } from "./support/runbook.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const ready = { type: "Ready", status: "True" };
 const CHILDREN =

@@ -14,8 +14,7 @@ import { freePort } from "#test/support/free-ports.ts";
 
 import { GatewayClient } from "./support/gateway.ts";
 import { eventually, waitCondition } from "./support/kube.ts";
-import type { World } from "./support/world.ts";
-import { hostAddress, openWorld } from "./support/world.ts";
+import { hostAddress, openWorld, type World } from "./support/world.ts";
 
 const OAAS = "oaas.io/v1alpha1";
 const CLASS = "disaster.Ticket";

@@ -2,11 +2,9 @@
 // package are removed.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import type { AnyObject } from "./support/kube.ts";
-import { condition, eventually, waitCondition } from "./support/kube.ts";
+import { condition, eventually, waitCondition, type AnyObject } from "./support/kube.ts";
 import { classOf, packageYaml } from "./support/package.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const NAME = "drift";
 const ready = { type: "Ready", status: "True" };

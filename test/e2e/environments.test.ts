@@ -4,8 +4,7 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { eventually, waitCondition } from "./support/kube.ts";
 import { Traffic } from "./support/traffic.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const WAIT_MS = 240_000;
 const HEAD = { apiVersion: "oaas.io/v1alpha1" };

@@ -12,10 +12,8 @@ import {
   requestRefusedSnapshots,
   SELECTING_CLASS,
 } from "./support/full-disks.ts";
-import type { TargetDisk } from "./support/targets.ts";
-import { addTargets, removeTargets } from "./support/targets.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { addTargets, removeTargets, type TargetDisk } from "./support/targets.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const DISKS: readonly TargetDisk[] = ["node-1", "node-2", "node-3"].map((nodeName) => {
   const path = "/var/lib/rawstor/disks/disk-1";

@@ -4,8 +4,7 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { BAD_VERSIONS, badVersions, outage } from "./support/goals/scenarios.ts";
 import { Subject } from "./support/goals/subject.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const DEADLINE_MS = 900_000;
 

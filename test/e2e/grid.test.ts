@@ -6,8 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import type { Agreed } from "./support/agreed.ts";
-import { openAgreed } from "./support/agreed.ts";
+import { openAgreed, type Agreed } from "./support/agreed.ts";
 import type { Collection } from "./support/collection.ts";
 import type { Place } from "./support/faults.ts";
 import {
@@ -22,8 +21,7 @@ import {
   takeBack,
 } from "./support/faults.ts";
 import { eventually } from "./support/kube.ts";
-import type { Traffic } from "./support/traffic.ts";
-import { idIn } from "./support/traffic.ts";
+import { idIn, type Traffic } from "./support/traffic.ts";
 import type { World } from "./support/world.ts";
 
 const CLASS = "grid.Account";

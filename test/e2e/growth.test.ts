@@ -6,8 +6,7 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { Collection } from "./support/collection.ts";
 import { condition, eventually } from "./support/kube.ts";
 import { Traffic } from "./support/traffic.ts";
-import type { World } from "./support/world.ts";
-import { gatewayOnEveryNode, oneGatewayLess, openWorld } from "./support/world.ts";
+import { gatewayOnEveryNode, oneGatewayLess, openWorld, type World } from "./support/world.ts";
 
 const NAME = "notes";
 const ODGM = "app.kubernetes.io/component=odgm";

@@ -7,13 +7,10 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { installDriver } from "./support/driver.ts";
 import { fillDisk, freeDisk, onNode } from "./support/faults.ts";
-import type { AnyObject, Kube } from "./support/kube.ts";
-import { condition, eventually, waitCondition } from "./support/kube.ts";
+import { condition, eventually, waitCondition, type AnyObject, type Kube } from "./support/kube.ts";
 import { keepsWriting, podOnClaim } from "./support/line-writer.ts";
-import type { TargetDisk } from "./support/targets.ts";
-import { addTargets, removeTargets, wholeVolume } from "./support/targets.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { addTargets, removeTargets, wholeVolume, type TargetDisk } from "./support/targets.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const MINUTES_3 = 180_000;
 const KEPT_NAMESPACE = "e2e-handover-kept";

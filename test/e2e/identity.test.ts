@@ -4,8 +4,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 
-import type { DescMethod } from "@bufbuild/protobuf";
-import { fromBinary } from "@bufbuild/protobuf";
+import { fromBinary, type DescMethod } from "@bufbuild/protobuf";
 import { Metadata } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { parse } from "yaml";
@@ -14,12 +13,10 @@ import { InvocationResponseSchema, OprcFunction } from "#api/gen/oprc-invoke_pb.
 import { encodePrincipal, principalOf } from "#api/workload/oaas/access/principal.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import { openGrpcJs } from "#test/support/grpc-js.ts";
-import type { OidcProvider } from "#test/support/oidc-provider.ts";
-import { start as startOidcProvider } from "#test/support/oidc-provider.ts";
+import { start as startOidcProvider, type OidcProvider } from "#test/support/oidc-provider.ts";
 
 import type { Answer } from "./support/gateway.ts";
-import type { Neighbor } from "./support/identity/neighbor.ts";
-import { startNeighbor } from "./support/identity/neighbor.ts";
+import { startNeighbor, type Neighbor } from "./support/identity/neighbor.ts";
 import type { RawRequest } from "./support/identity/requests.ts";
 import {
   CLASS_METHODS,
@@ -31,8 +28,7 @@ import {
   streamRequest,
 } from "./support/identity/requests.ts";
 import { condition, eventually, waitCondition } from "./support/kube.ts";
-import type { World } from "./support/world.ts";
-import { hostAddress, openWorld } from "./support/world.ts";
+import { hostAddress, openWorld, type World } from "./support/world.ts";
 
 const [NAMESPACE, OTHER] = ["e2e-identity", "e2e-neighbor"];
 const BASE = `/api/namespaces/${NAMESPACE}/class`;

@@ -12,14 +12,12 @@ import type { Cluster } from "#hack/cluster/index.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { deploySystem, shipImages } from "#hack/scripts/deploy/deploy.ts";
 
-import type { Answer } from "./support/gateway.ts";
-import { GatewayClient } from "./support/gateway.ts";
+import { GatewayClient, type Answer } from "./support/gateway.ts";
 import { thisSuite } from "./support/images.ts";
 import { installIngress, scaleIngress } from "./support/knative/ingress.ts";
 import { CLASS, CONCURRENCY, packageOf, TIMEOUT_MS } from "./support/knative/package.ts";
 import { installServing } from "./support/knative/serving.ts";
-import type { Kube } from "./support/kube.ts";
-import { condition, eventually, waitCondition } from "./support/kube.ts";
+import { condition, eventually, waitCondition, type Kube } from "./support/kube.ts";
 import { openOwnCluster, orLogs } from "./support/own-cluster.ts";
 import { openWorld } from "./support/world.ts";
 

@@ -14,8 +14,7 @@ import type { Cluster } from "#hack/cluster/index.ts";
 
 import { claimOf } from "./support/claim-user.ts";
 import { GatewayClient } from "./support/gateway.ts";
-import type { AnyObject, Kube } from "./support/kube.ts";
-import { condition, eventually, waitCondition } from "./support/kube.ts";
+import { condition, eventually, waitCondition, type AnyObject, type Kube } from "./support/kube.ts";
 import { installPlatform, openTeam, restrictedPod } from "./support/locked-down/company.ts";
 import { startNginx } from "./support/locked-down/nginx.ts";
 import { bank, withRule, withUrl } from "./support/locked-down/packages.ts";

@@ -14,8 +14,7 @@ import type { ClassRuntime, OdgmCollection, OPackage } from "#api/oaas/v1alpha1/
 import type { Answer } from "./support/gateway.ts";
 import { condition, eventually, waitCondition } from "./support/kube.ts";
 import { loadProbeImage, ROOT } from "./support/model/probe-image.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const NAMESPACE = "e2e-model";
 const FOLDER = join(import.meta.dirname, "support", "model", "testdata");

@@ -6,8 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { condition, eventually, waitCondition } from "./support/kube.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const CLASS = "merging.Note";
 const ODGM = "app.kubernetes.io/component=odgm";

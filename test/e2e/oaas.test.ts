@@ -10,8 +10,7 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { RULES_FILE } from "#cli/rules/file.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const NAMESPACE = "e2e-oaas";
 const OAAS = join(import.meta.dirname, "../../bin/oaas.mjs");

@@ -4,8 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { eventually, waitCondition } from "./support/kube.ts";
 import { classOf, packageYaml } from "./support/package.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const ready = { type: "Ready", status: "True" };
 let world: World;

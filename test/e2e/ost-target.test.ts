@@ -13,11 +13,9 @@ import { OstClient } from "#workloads/rawstor/index.ts";
 
 import { readWholeLines } from "#test/support/whole-lines.ts";
 
-import type { AnyObject, Kube } from "./support/kube.ts";
-import { condition, eventually, waitCondition } from "./support/kube.ts";
+import { condition, eventually, waitCondition, type AnyObject, type Kube } from "./support/kube.ts";
 import { packageYaml } from "./support/package.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const DISKS = "/var/lib/rawstor/disks";
 const CHILDREN = "statefulsets,pods,services,serviceaccounts,persistentvolumeclaims";

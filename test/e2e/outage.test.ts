@@ -3,11 +3,9 @@
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { emptyDisk, killProcess, placesOf } from "./support/faults.ts";
-import type { AnyObject } from "./support/kube.ts";
-import { condition, eventually, waitCondition } from "./support/kube.ts";
+import { condition, eventually, waitCondition, type AnyObject } from "./support/kube.ts";
 import { packageYaml } from "./support/package.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const ODGM = "app.kubernetes.io/component=odgm";
 const LIMITED = "e2e-outage-limited";

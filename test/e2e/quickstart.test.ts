@@ -4,8 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { LABELS } from "#api/meta/index.ts";
 
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 import { eventually, waitCondition } from "./support/kube.ts";
 import { classOf, packageYaml } from "./support/package.ts";
 

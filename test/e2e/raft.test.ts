@@ -3,8 +3,7 @@
 // must be linearizable, and no acknowledged write may be missing. grid.test.ts is the full form.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import type { Agreed } from "./support/agreed.ts";
-import { openAgreed } from "./support/agreed.ts";
+import { openAgreed, type Agreed } from "./support/agreed.ts";
 import type { Collection } from "./support/collection.ts";
 import { condition, eventually } from "./support/kube.ts";
 import type { Traffic } from "./support/traffic.ts";

@@ -17,8 +17,7 @@ import { Collection } from "./support/collection.ts";
 import { thisSuite } from "./support/images.ts";
 import { eventually, waitCondition } from "./support/kube.ts";
 import { logsOf, openOwnCluster, orLogs } from "./support/own-cluster.ts";
-import type { World } from "./support/world.ts";
-import { hostAddress, openWorld } from "./support/world.ts";
+import { hostAddress, openWorld, type World } from "./support/world.ts";
 
 const SAMPLE = join(import.meta.dirname, "..", "..", "config", "samples", "cart.yaml");
 const CLASS = "shop.Cart";

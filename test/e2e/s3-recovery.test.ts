@@ -5,16 +5,14 @@ import { Agent } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import type { S3Client } from "@aws-sdk/client-s3";
-import { PutObjectCommand } from "@aws-sdk/client-s3";
+import { PutObjectCommand, type S3Client } from "@aws-sdk/client-s3";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { parseAllDocuments } from "yaml";
 
 import { LABELS } from "#api/meta/index.ts";
 import type { S3RecoveredStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_COMPONENT, S3_NAMESPACE, s3KeyEntries, s3Ports } from "#api/workload/s3/s3.ts";
-import type { BuiltImage } from "#hack/images/index.ts";
-import { archivesOf } from "#hack/images/index.ts";
+import { archivesOf, type BuiltImage } from "#hack/images/index.ts";
 import { deploySystem } from "#hack/scripts/deploy/deploy.ts";
 import type { ServerCertificate } from "#test/conformance/gateway/support/server-certificate.ts";
 import { serverCertificate } from "#test/conformance/gateway/support/server-certificate.ts";

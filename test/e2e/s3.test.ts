@@ -23,18 +23,15 @@ import { freePort } from "#test/support/free-ports.ts";
 import { Collection } from "./support/collection.ts";
 import { emptyDisk, killProcess, placesOf } from "./support/faults.ts";
 import { buildDeclaredImages } from "./support/images.ts";
-import type { AnyObject, Kube } from "./support/kube.ts";
-import { condition, eventually } from "./support/kube.ts";
+import { condition, eventually, type AnyObject, type Kube } from "./support/kube.ts";
 import { logsOf, openOwnCluster, orLogs } from "./support/own-cluster.ts";
 import { openRunbook } from "./support/runbook.ts";
 import type { Access, Client, Programs } from "./support/s3/clients.ts";
 import { awsCli, ensurePrograms, openClients, sdkOf } from "./support/s3/clients.ts";
-import type { Stored } from "./support/s3/rounds.ts";
-import { Rounds } from "./support/s3/rounds.ts";
+import { Rounds, type Stored } from "./support/s3/rounds.ts";
 import { describeStores } from "./support/s3/state.ts";
 import { addTargets } from "./support/targets.ts";
-import type { World } from "./support/world.ts";
-import { hostAddress, openWorld } from "./support/world.ts";
+import { hostAddress, openWorld, type World } from "./support/world.ts";
 
 const SAMPLE = join(import.meta.dirname, "..", "..", "config", "samples", "s3.yaml");
 /** The names of the store, the bucket and the key in the sample. */

@@ -8,8 +8,7 @@ import { LABELS } from "#api/meta/index.ts";
 
 import { GatewayClient } from "./support/gateway.ts";
 import { condition, eventually, waitCondition } from "./support/kube.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const CLASS = "rare.Visits";
 const CODE = "Visits.code";

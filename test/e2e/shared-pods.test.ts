@@ -1,10 +1,8 @@
 // Ten classes on the data pods of one grid, beside ten classes with pods of their own.
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
-import type { AnyObject } from "./support/kube.ts";
-import { eventually, waitCondition } from "./support/kube.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { eventually, waitCondition, type AnyObject } from "./support/kube.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const TEN = Array.from({ length: 10 }, (_, at) => `C${at}`);
 /** Prints the resident memory of the container's main process, in KiB. */

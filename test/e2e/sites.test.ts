@@ -3,8 +3,7 @@
 import { afterAll, it } from "@jest/globals";
 
 import { DEADLINE_MS } from "./support/sites/package.ts";
-import type { Stage, Start } from "./support/sites/real/run.ts";
-import { Run } from "./support/sites/real/run.ts";
+import { Run, type Stage, type Start } from "./support/sites/real/run.ts";
 import { shiftClocks } from "./support/sites/steps/clocks.ts";
 import * as network from "./support/sites/steps/network.ts";
 import { idleBasicClass, placeReplicas } from "./support/sites/steps/placement.ts";

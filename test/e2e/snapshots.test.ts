@@ -7,16 +7,13 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { deploySnapshots, removeSnapshots } from "#hack/scripts/deploy/snapshots.ts";
-import type { DatabaseCopy } from "#test/support/commits.ts";
-import { Commits } from "#test/support/commits.ts";
+import { Commits, type DatabaseCopy } from "#test/support/commits.ts";
 
-import type { DataSource } from "./support/claim-user.ts";
-import { claimOf } from "./support/claim-user.ts";
+import { claimOf, type DataSource } from "./support/claim-user.ts";
 import { DATABASE_POD, prepareDatabases } from "./support/database.ts";
 import { installDriver } from "./support/driver.ts";
 import { killProcess, onNode } from "./support/faults.ts";
-import type { Kube } from "./support/kube.ts";
-import { eventually, waitCondition } from "./support/kube.ts";
+import { eventually, waitCondition, type Kube } from "./support/kube.ts";
 import {
   fromSnapshot,
   moveClaim,
@@ -25,11 +22,9 @@ import {
   takeSnapshot,
   waitBound,
 } from "./support/snapshots.ts";
-import type { TargetDisk } from "./support/targets.ts";
-import { addTargets, removeTargets, wholeVolume } from "./support/targets.ts";
+import { addTargets, removeTargets, wholeVolume, type TargetDisk } from "./support/targets.ts";
 import { loadToolImage } from "./support/tool-image.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const MINUTES_3 = 180_000;
 const EVERY_MS = 10_000;

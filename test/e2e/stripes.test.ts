@@ -8,14 +8,11 @@ import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 import { blockVerifier } from "./support/block-verifier.ts";
 import { installDriver } from "./support/driver.ts";
 import { checkEncryptedClaim } from "./support/encrypted-claim.ts";
-import type { Kube } from "./support/kube.ts";
-import { eventually, waitCondition } from "./support/kube.ts";
+import { eventually, waitCondition, type Kube } from "./support/kube.ts";
 import { copyOverNbd } from "./support/nbd-copy.ts";
-import type { TargetDisk } from "./support/targets.ts";
-import { addTargets, removeTargets, wholeVolume } from "./support/targets.ts";
+import { addTargets, removeTargets, wholeVolume, type TargetDisk } from "./support/targets.ts";
 import { nextVerifiedPass, VERIFIER_POD } from "./support/verifier.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const MINUTES_3 = 180_000;
 const CLASS = "rawstor-striped";

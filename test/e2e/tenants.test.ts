@@ -3,10 +3,8 @@
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { GatewayClient } from "./support/gateway.ts";
-import type { Kube } from "./support/kube.ts";
-import { eventually, waitCondition } from "./support/kube.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { eventually, waitCondition, type Kube } from "./support/kube.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const [STAGING, PROD] = ["e2e-staging", "e2e-prod"];
 const PACKAGE = "tenants";

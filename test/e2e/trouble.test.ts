@@ -1,11 +1,9 @@
 // Tests that problems of pods appear in the status of the function, the runtime and the package.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import type { AnyObject } from "./support/kube.ts";
-import { eventually, waitCondition } from "./support/kube.ts";
+import { eventually, waitCondition, type AnyObject } from "./support/kube.ts";
 import { packageYaml } from "./support/package.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 let world: World;
 

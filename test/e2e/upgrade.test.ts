@@ -17,14 +17,12 @@ import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-fo
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { deploymentsIn, substituteImages } from "#hack/scripts/deploy/deploy.ts";
-import type { BuiltImage } from "#hack/images/index.ts";
-import { archivesOf } from "#hack/images/index.ts";
+import { archivesOf, type BuiltImage } from "#hack/images/index.ts";
 import { REPOSITORY_HOST } from "#hack/images/model.ts";
 import { kustomize } from "#hack/release/config.ts";
 import { writeRelease } from "#hack/release/write.ts";
-import type { ReleaseAt } from "#test/support/release-at.ts";
 import { pathInRelease } from "#test/support/moved-files.ts";
-import { releaseAt, UPGRADE_FROM } from "#test/support/release-at.ts";
+import { releaseAt, UPGRADE_FROM, type ReleaseAt } from "#test/support/release-at.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { OstClient } from "#workloads/rawstor/index.ts";
 
@@ -39,8 +37,7 @@ import { RetryingClient } from "./support/retrying-client.ts";
 import { openGuide } from "./support/runbook.ts";
 import { addTargets } from "./support/targets.ts";
 import { Traffic } from "./support/traffic.ts";
-import type { World } from "./support/world.ts";
-import { openWorld } from "./support/world.ts";
+import { openWorld, type World } from "./support/world.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 const FORMER_VERSION = "1.2.3";

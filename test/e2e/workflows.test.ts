@@ -18,8 +18,7 @@ import {
 } from "#test/support/workflow-suite/sources.ts";
 
 import { condition, eventually, waitCondition } from "./support/kube.ts";
-import type { World } from "./support/world.ts";
-import { hostAddress, openWorld } from "./support/world.ts";
+import { hostAddress, openWorld, type World } from "./support/world.ts";
 
 const NAMESPACE = "e2e-workflows";
 const DEADLINE_MS = 240_000;

@@ -21,8 +21,7 @@ import { describeOrSkip } from "#test/support/skip.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { connect } from "#workloads/sdk/zenoh/index.ts";
 
-import type { ZenohBed } from "./support/zenoh/bed.ts";
-import { openZenohBed } from "./support/zenoh/bed.ts";
+import { openZenohBed, type ZenohBed } from "./support/zenoh/bed.ts";
 import { BRIDGE_SKIP_REASON } from "./support/zenoh/bridge.ts";
 import { CLIENT, seenOf } from "./support/zenoh/lamp.ts";
 

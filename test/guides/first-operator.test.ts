@@ -3,8 +3,7 @@
 // links are made without a registry (npm makes one link per dependency, and does not change the
 // clone).
 
-import { execFile, spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
@@ -13,11 +12,9 @@ import { delimiter, dirname, join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import { openControlPlane } from "#hack/cluster/index.ts";
-import type { Cluster } from "#hack/cluster/index.ts";
+import { openControlPlane, type Cluster } from "#hack/cluster/index.ts";
 
-import { filesOf, normalized, readBlocks, stepsOf } from "#hack/operator/guide.ts";
-import type { Step } from "#hack/operator/guide.ts";
+import { filesOf, normalized, readBlocks, stepsOf, type Step } from "#hack/operator/guide.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 const BLOCKS = readBlocks(readFileSync(join(ROOT, "docs/guides/first-operator.md"), "utf8"));

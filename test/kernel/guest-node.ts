@@ -1,7 +1,6 @@
 // One node inside the guest: the programs ost, keeper and driver as their images have them, and the
 // map service for one volume in this process.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -7,8 +7,7 @@ import { basename, join } from "node:path";
 
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
-import type { HostProgram } from "#hack/cluster/host-packages.ts";
-import { STORAGE_PROGRAMS } from "#hack/cluster/host-packages.ts";
+import { STORAGE_PROGRAMS, type HostProgram } from "#hack/cluster/host-packages.ts";
 
 import type { DebianKernel } from "./debian-kernel.ts";
 

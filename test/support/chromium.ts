@@ -1,7 +1,6 @@
 // Headless Chromium, driven through its DevTools protocol over a pipe.
 // Source: https://chromedevtools.github.io/devtools-protocol/
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";

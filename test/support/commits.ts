@@ -1,7 +1,6 @@
 // Clients of a PostgreSQL database that commit all the time, and know which commits were
 // acknowledged. Each commits its numbers one after the other, so that a lost one is a gap.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";
 
 import { errorMessage } from "#api/base/index.ts";

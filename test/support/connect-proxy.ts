@@ -1,9 +1,7 @@
 // An HTTP proxy on loopback that opens CONNECT tunnels, and only to 127.0.0.1.
 import { once } from "node:events";
-import type { IncomingMessage } from "node:http";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { connect } from "node:net";
+import { createServer, type IncomingMessage } from "node:http";
+import { connect, type AddressInfo } from "node:net";
 import type { Duplex } from "node:stream";
 
 /** How the proxy behaves. */

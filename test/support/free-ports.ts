@@ -3,8 +3,7 @@
 // restarts.
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
-import type { ListenOptions, Server } from "node:net";
-import { createServer } from "node:net";
+import { createServer, type ListenOptions, type Server } from "node:net";
 
 /** The range of ports. It ends where the node ports of Kubernetes begin. */
 const RANGE = { first: 20_000, end: 30_000 };

@@ -1,6 +1,5 @@
 // Third-party callers for tests, using Google's gRPC library for Node.
-import type { ChannelOptions } from "@grpc/grpc-js";
-import { Client, credentials } from "@grpc/grpc-js";
+import { Client, credentials, type ChannelOptions } from "@grpc/grpc-js";
 
 /** Returns a client that connects to host:port at its first call. */
 export function openGrpcJs(address: string, options: ChannelOptions = {}): Client {

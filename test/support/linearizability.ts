@@ -200,11 +200,13 @@ function relink(event: Event): void {
 
 /** An operation on a register. */
 export type RegisterInput =
-  { readonly kind: "read" } | { readonly kind: "write"; readonly value: string };
+  | { readonly kind: "read" }
+  | { readonly kind: "write"; readonly value: string };
 
 /** A register with compare-and-set. */
 export type CasInput =
-  RegisterInput | { readonly kind: "cas"; readonly expect: string; readonly value: string };
+  | RegisterInput
+  | { readonly kind: "cas"; readonly expect: string; readonly value: string };
 
 /**
  * The result of an operation: the value for a read, "" for a write, and for a compare-and-set

@@ -1,5 +1,4 @@
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -8,13 +7,11 @@ import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { Attachment } from "#workloads/csi-driver/device/attachment.ts";
 import { addMds } from "#workloads/mds/services.ts";
 import { targetObjects } from "#workloads/mds/target-objects.ts";
-import type { GrpcServer } from "#workloads/platform/grpc/index.ts";
-import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
+import { startGrpcServer, type GrpcServer } from "#workloads/platform/grpc/index.ts";
 import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 import { Readiness } from "#workloads/platform/kernel/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
-import type { BlockDevice } from "#workloads/rawstor/index.ts";
-import { openVolume } from "#workloads/rawstor/index.ts";
+import { openVolume, type BlockDevice } from "#workloads/rawstor/index.ts";
 
 import { OneMapStore } from "./one-map-store.ts";
 

@@ -4,8 +4,7 @@ import { join } from "node:path";
 
 import { createParser } from "eventsource-parser";
 
-import type { ResourceEvent } from "#cli/console/protocol.ts";
-import { CONSOLE_PATHS, TOKEN_HEADER } from "#cli/console/protocol.ts";
+import { CONSOLE_PATHS, TOKEN_HEADER, type ResourceEvent } from "#cli/console/protocol.ts";
 
 import { waitUntil } from "./wait.ts";
 

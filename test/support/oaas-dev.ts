@@ -1,6 +1,5 @@
 // `oaas dev` in a folder where the package is installed, as its user starts and edits it.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { delimiter, dirname, join } from "node:path";
 

@@ -1,7 +1,6 @@
 // A real OIDC provider (the package `oidc-provider`) in the test's process. It issues JWT access
 // tokens by the client credentials grant. Every subject is a client, so `sub` is the client's id.
-import type { JsonWebKey } from "node:crypto";
-import { generateKeyPair, randomUUID } from "node:crypto";
+import { generateKeyPair, randomUUID, type JsonWebKey } from "node:crypto";
 import { once } from "node:events";
 import type { IncomingMessage, RequestListener, Server } from "node:http";
 import { createServer, request } from "node:http";

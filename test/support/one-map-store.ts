@@ -5,10 +5,8 @@ import type {
   RawstorMapSpec,
   SnapshotSpace,
 } from "#api/rawstor/v1alpha1/index.ts";
-import type { MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
-import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
-import type { MapStore } from "#workloads/mds/maps.ts";
-import { MapRefusedError } from "#workloads/mds/maps.ts";
+import { changeMap, type MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
+import { MapRefusedError, type MapStore } from "#workloads/mds/maps.ts";
 
 /** The map of one volume in memory, as the map service has it in the cluster's API. */
 export class OneMapStore implements MapStore {

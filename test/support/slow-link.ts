@@ -2,8 +2,7 @@
 // can be cut silently. A cut holds bytes and the ends of connections back, as a network that drops
 // packets does; a closed socket would be noticed much sooner than a real outage is.
 import { once } from "node:events";
-import type { AddressInfo, Server, Socket } from "node:net";
-import { connect, createServer } from "node:net";
+import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
 import type { HostPort } from "#api/workload/host-port.ts";
 

@@ -2,8 +2,7 @@
 import { once } from "node:events";
 import type { ClientHttp2Session, ClientHttp2Stream, OutgoingHttpHeaders } from "node:http2";
 import { connect as connectHttp2 } from "node:http2";
-import type { Socket } from "node:net";
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 
 /** The prefix of a gRPC message of this size. */
 export function grpcPrefix(bytes: number): Buffer {

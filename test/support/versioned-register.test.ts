@@ -1,9 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { Operation } from "./linearizability.ts";
-import { checkLinearizable } from "./linearizability.ts";
-import type { VersionedInput, VersionedOutput } from "./versioned-register.ts";
-import { versionedModel } from "./versioned-register.ts";
+import { checkLinearizable, type Operation } from "./linearizability.ts";
+import { versionedModel, type VersionedInput, type VersionedOutput } from "./versioned-register.ts";
 
 type Step = readonly [VersionedInput, VersionedOutput | undefined];
 

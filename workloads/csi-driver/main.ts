@@ -2,8 +2,7 @@
 // keeper. `--help` lists its options.
 import { Registry } from "prom-client";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import {
@@ -18,8 +17,7 @@ import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 import { startWatchdog, watchdogSocket } from "./device/watchdog.ts";
 import type { RunningDriver } from "./driver.ts";
 import { startKeeper } from "./keeper/keeper.ts";
-import type { CsiOptions } from "./options.ts";
-import { parseCommandLine } from "./options.ts";
+import { parseCommandLine, type CsiOptions } from "./options.ts";
 
 /** The time limit of the shutdown, below the 30 s that Kubernetes waits. */
 const END_MS = 25_000;

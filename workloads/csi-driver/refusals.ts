@@ -1,8 +1,7 @@
 // The failures of CSI calls, with the codes of the specification, and checks that all calls share.
 import type { VolumeCapability } from "#api/gen/csi_pb.ts";
 import { VolumeCapability_AccessMode_Mode as Mode } from "#api/gen/csi_pb.ts";
-import type { FileSystem } from "./node/file-system.ts";
-import { FILE_SYSTEMS } from "./node/file-system.ts";
+import { FILE_SYSTEMS, type FileSystem } from "./node/file-system.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 
 /** The failure for a missing or invalid field, which the message names. */

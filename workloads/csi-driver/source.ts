@@ -1,8 +1,7 @@
 // Determines where a volume's data is from its CSI id and context.
 import { MDS_ADDRESS, MDS_TLS_FOLDER, MDS_TOKEN_FILE } from "#api/workload/rawstor/mds.ts";
 import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";
-import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { parseObjectId, type ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import type {
   NodeAttachmentsOptions,
   TargetAddress,

@@ -8,8 +8,7 @@ import { ClsRoutingSchema } from "#api/gen/oprc-route_pb.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 
 import { FunctionMetrics } from "./function-metrics.ts";
-import type { ClassRoute } from "./routing/class-route.ts";
-import { indexClass } from "./routing/class-route.ts";
+import { indexClass, type ClassRoute } from "./routing/class-route.ts";
 
 const NOTHING = new Uint8Array(0);
 

@@ -2,11 +2,9 @@ import type { Registry } from "prom-client";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import type { Line } from "#workloads/platform/metrics/index.ts";
-import { addMeasured, Timing } from "#workloads/platform/metrics/index.ts";
+import { addMeasured, Timing, type Line } from "#workloads/platform/metrics/index.ts";
 
-import type { Outcome } from "./outcome.ts";
-import { outcomeOfFault, outcomeOfResponse } from "./outcome.ts";
+import { outcomeOfFault, outcomeOfResponse, type Outcome } from "./outcome.ts";
 import type { ClassRoute } from "./routing/class-route.ts";
 import type { CallSubject } from "./routing/resolve.ts";
 

@@ -3,16 +3,14 @@
 // program.ts, or in relay/program.ts for a relay.
 import { Command } from "commander";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 import type { GatewayConfig } from "#api/workload/oaas/programs/gateway.ts";
 import {
   GATEWAY_ENV,
   GATEWAY_ENV_PREFIX,
   parseGatewayEnv,
 } from "#api/workload/oaas/programs/gateway.ts";
-import type { RelayConfig } from "#api/workload/oaas/programs/relay.ts";
-import { parseRelayEnv } from "#api/workload/oaas/programs/relay.ts";
+import { parseRelayEnv, type RelayConfig } from "#api/workload/oaas/programs/relay.ts";
 import { batchedWrite, createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";

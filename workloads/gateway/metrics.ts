@@ -1,12 +1,9 @@
 import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
 
-import type { Method } from "#api/gen/oaas-stream_pb.ts";
-import { MethodSchema } from "#api/gen/oaas-stream_pb.ts";
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+import { MethodSchema, type Method } from "#api/gen/oaas-stream_pb.ts";
+import { GrpcCode, type CallFault } from "#workloads/core/net/rest/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
-import type { Ending } from "#workloads/platform/metrics/index.ts";
-import { Endings, LazyMap } from "#workloads/platform/metrics/index.ts";
+import { Endings, LazyMap, type Ending } from "#workloads/platform/metrics/index.ts";
 
 import type { CallWatch } from "./calls/options.ts";
 import { FunctionMetrics } from "./function-metrics.ts";

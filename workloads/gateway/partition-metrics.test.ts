@@ -6,8 +6,7 @@ import { ClsRoutingSchema } from "#api/gen/oprc-route_pb.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { PartitionMetrics } from "./partition-metrics.ts";
-import type { ClassRoute } from "./routing/class-route.ts";
-import { indexClass } from "./routing/class-route.ts";
+import { indexClass, type ClassRoute } from "./routing/class-route.ts";
 
 const CALLS = 40_000;
 

@@ -1,7 +1,6 @@
 // Assembles the gateway from its configuration. Every part that starts here can be stopped again,
 // so that tests can run the gateway in their own process.
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 import type { GatewayConfig } from "#api/workload/oaas/programs/gateway.ts";
 import { formatHostPort } from "#api/workload/host-port.ts";
 import { ByteBudget } from "#workloads/platform/bytes/index.ts";
@@ -11,20 +10,17 @@ import type { CallOptions } from "#workloads/platform/grpc/index.ts";
 import { GrpcServices, isGrpc, ServerCall } from "#workloads/platform/grpc/index.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import { processIncoming } from "#workloads/platform/incoming/index.ts";
-import type { TlsFolder } from "#workloads/platform/tls/index.ts";
-import { exposeExpiry, openTlsFolder } from "#workloads/platform/tls/index.ts";
+import { exposeExpiry, openTlsFolder, type TlsFolder } from "#workloads/platform/tls/index.ts";
 import { isTracing } from "#workloads/platform/tracing/index.ts";
 
 import { TrustedProxies } from "./access/client-address.ts";
 import { Dispatcher } from "./calls/dispatcher.ts";
-import type { LinkSecurity } from "./calls/member-pool.ts";
-import { MemberPool } from "./calls/member-pool.ts";
+import { MemberPool, type LinkSecurity } from "./calls/member-pool.ts";
 import type { DispatcherOptions, Targets } from "./calls/options.ts";
 import { TracedDispatcher } from "./calls/traced-dispatcher.ts";
 import { callersOf } from "./callers.ts";
 import { openTokenVerifier } from "./identity/open.ts";
-import type { GaugeSources } from "./metrics.ts";
-import { GatewayMetrics } from "./metrics.ts";
+import { GatewayMetrics, type GaugeSources } from "./metrics.ts";
 import { documentServer } from "./openapi/serve.ts";
 import { FileSource } from "./routing/file-source.ts";
 import { findClass } from "./routing/find-class.ts";
@@ -38,8 +34,7 @@ import type { Exchange } from "./serve/exchange.ts";
 import { Http2Exchange } from "./serve/http2-exchange.ts";
 import { withPackageOrigins } from "./serve/package-origins.ts";
 import { serveApi } from "./serve/rest-objects.ts";
-import type { RestOptions } from "./serve/rest.ts";
-import { serveRest } from "./serve/rest.ts";
+import { serveRest, type RestOptions } from "./serve/rest.ts";
 import { openTlsPort } from "./serve/tls-port.ts";
 import type { WatchHub } from "./watch/hub.ts";
 import { startWatches } from "./watch/start.ts";

@@ -3,8 +3,7 @@
 // stays attached: only the operator, which sees the pods, may take a volume from its node.
 import type { V1Node } from "@kubernetes/client-node";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 
 import type { MapStore } from "./maps.ts";
 

@@ -8,10 +8,8 @@ import { mdsPorts } from "#api/workload/rawstor/mds.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
-import type { Endpoint, MdsConfig } from "./program.ts";
-import { startMds } from "./program.ts";
-import type { ReconstructFlags } from "./reconstruct/command.ts";
-import { reconstruct } from "./reconstruct/command.ts";
+import { startMds, type Endpoint, type MdsConfig } from "./program.ts";
+import { reconstruct, type ReconstructFlags } from "./reconstruct/command.ts";
 
 /** The shutdown times stay below the pod's grace period of 30 s. */
 const GRACE_MS = 10_000;

@@ -6,8 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Informer, KubeConfig, KubernetesObject, ObjectCache } from "@kubernetes/client-node";
 import { ApiException, CustomObjectsApi, makeInformer } from "@kubernetes/client-node";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage, PlatformError } from "#api/base/index.ts";
+import { errorMessage, PlatformError, type Logger } from "#api/base/index.ts";
 import type { KindId } from "#api/meta/index.ts";
 import type {
   MapWork,

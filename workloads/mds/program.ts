@@ -8,16 +8,14 @@ import { Registry } from "prom-client";
 
 import type { Logger } from "#api/base/index.ts";
 import { mdsTls } from "#api/workload/rawstor/mds.ts";
-import type { GrpcServerOptions } from "#workloads/platform/grpc/index.ts";
-import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
+import { startGrpcServer, type GrpcServerOptions } from "#workloads/platform/grpc/index.ts";
 import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import { exposeExpiry, openTlsFolder } from "#workloads/platform/tls/index.ts";
 
 import { admitAccounts } from "./admission.ts";
 import { CloneFiller } from "./clones/filler.ts";
-import type { FindNode } from "./lost-nodes.ts";
-import { LostNodes } from "./lost-nodes.ts";
+import { LostNodes, type FindNode } from "./lost-nodes.ts";
 import { KubeMaps } from "./maps.ts";
 import { secretsOf } from "./passphrases/secrets.ts";
 import { PassphraseWorker } from "./passphrases/worker.ts";

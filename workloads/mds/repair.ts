@@ -17,8 +17,7 @@ import type {
 } from "#workloads/rawstor/volume/redundant-volume.ts";
 import { openRedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
 
-import type { MapStore } from "./maps.ts";
-import { MapRefusedError } from "./maps.ts";
+import { MapRefusedError, type MapStore } from "./maps.ts";
 import { downForMs, isSkipped } from "./target-health.ts";
 import { askTargets, assertNoneAhead } from "./witnesses.ts";
 

@@ -23,10 +23,8 @@ import type {
 } from "#workloads/platform/grpc/index.ts";
 import { addService, GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 
-import type { Admission } from "./admission.ts";
-import { assertReaches } from "./admission.ts";
-import type { MapStore } from "./maps.ts";
-import { isMissing, MapPausedError, MapRefusedError } from "./maps.ts";
+import { assertReaches, type Admission } from "./admission.ts";
+import { isMissing, MapPausedError, MapRefusedError, type MapStore } from "./maps.ts";
 import {
   attachmentMessage,
   changeOf,

@@ -3,8 +3,7 @@
 // the blocks that still differ. Every mds instance runs it; the lease decides which one acts.
 import { randomUUID } from "node:crypto";
 
-import type { Logger } from "#api/base/index.ts";
-import { backoffMs, errorMessage } from "#api/base/index.ts";
+import { backoffMs, errorMessage, type Logger } from "#api/base/index.ts";
 import type { MapSnapshot, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
@@ -12,8 +11,7 @@ import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 import { hasSnapshotWork } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { isLaterStripe, stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
-import type { OpenedStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
-import { openStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
+import { openStripes, type OpenedStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
 import { systemTime } from "#workloads/rawstor/volume/open-volume.ts";
 import { pause } from "#workloads/rawstor/volume/ports.ts";
 import type { RedundantVolumeOptions } from "#workloads/rawstor/volume/redundant-volume.ts";

@@ -1,8 +1,7 @@
 // Coordinates the stripes of a volume, each of which mds otherwise treats as its own volume. Stripe
 // 0 is made last and released last, and its revocations and detaches are applied to the others.
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import type { StripeChange } from "#api/workload/rawstor/volume/stripe-handover.ts";
-import { stripeChangeOf } from "#api/workload/rawstor/volume/stripe-handover.ts";
+import { stripeChangeOf, type StripeChange } from "#api/workload/rawstor/volume/stripe-handover.ts";
 import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 import { isLaterStripe, stripeIdsOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 

@@ -1,7 +1,6 @@
 // Finds the user of a ServiceAccount token. The Kubernetes API reviews the token, and the answer
 // for a valid token is cached for a minute.
-import type { KubeConfig } from "@kubernetes/client-node";
-import { AuthenticationV1Api } from "@kubernetes/client-node";
+import { AuthenticationV1Api, type KubeConfig } from "@kubernetes/client-node";
 import { LRUCache } from "lru-cache";
 
 import { utf8Encode } from "#api/base/index.ts";

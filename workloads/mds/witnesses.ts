@@ -9,8 +9,7 @@ import { randomUUID } from "node:crypto";
 import { errorMessage } from "#api/base/index.ts";
 import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
-import type { ObjectId, VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
-import { RELEASED } from "#workloads/core/rawstor/ost/index.ts";
+import { RELEASED, type ObjectId, type VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import type { Connect } from "#workloads/rawstor/volume/ports.ts";
 

@@ -5,8 +5,7 @@ import type { CopyState, MapWork, OstTarget, RawstorMap } from "#api/rawstor/v1a
 import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
-import type { MapStore } from "./maps.ts";
-import { MapRefusedError } from "./maps.ts";
+import { MapRefusedError, type MapStore } from "./maps.ts";
 import type { TargetObjects } from "./ports.ts";
 import { Worker } from "./worker.ts";
 

@@ -1,8 +1,7 @@
 // The reconcile loop of mds. It creates the objects of new volumes, deletes those of deleted
 // volumes and retired replicas, fences revoked nodes, and starts repairs. Every mds instance runs
 // it without leader election, so each step must be safe to repeat and to run concurrently.
-import type { Logger } from "#api/base/index.ts";
-import { backoffMs, errorMessage, PlatformError } from "#api/base/index.ts";
+import { backoffMs, errorMessage, PlatformError, type Logger } from "#api/base/index.ts";
 import type { MapCopy, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
@@ -10,8 +9,7 @@ import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 
 import { Fencing } from "./fencing.ts";
 import { Lane } from "./lane.ts";
-import type { MapStore } from "./maps.ts";
-import { isMissing, uidOf } from "./maps.ts";
+import { isMissing, uidOf, type MapStore } from "./maps.ts";
 import type { Clones, Repairs, TargetObjects } from "./ports.ts";
 import { RepairQueue } from "./repair-queue.ts";
 import { followingChangeOf, laterIdsOf, STRIPE_POLL_MS, waitsForLaterStripes } from "./stripes.ts";

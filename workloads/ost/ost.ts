@@ -6,13 +6,11 @@ import { BufferPool } from "#workloads/platform/bytes/index.ts";
 import type { HealthServer } from "#workloads/platform/http/index.ts";
 
 import { startAdmin } from "./serve/admin.ts";
-import type { HealthOptions } from "./serve/health.ts";
-import { startHealth } from "./serve/health.ts";
+import { startHealth, type HealthOptions } from "./serve/health.ts";
 import { OstMetrics } from "./metrics.ts";
 import { OstServer } from "./serve/server.ts";
 import { OstStore } from "./store/store.ts";
-import type { OpenDisk } from "./disk/superblock.ts";
-import { openDisk } from "./disk/superblock.ts";
+import { openDisk, type OpenDisk } from "./disk/superblock.ts";
 import { KeyRing } from "./volumes/keys.ts";
 
 /** How long a peer may take to read its last answers during shutdown. */

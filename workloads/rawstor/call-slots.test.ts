@@ -1,7 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import type { Receiver } from "./call-slots.ts";
-import { CallSlots } from "./call-slots.ts";
+import { CallSlots, type Receiver } from "./call-slots.ts";
 
 const newReceiver = (): Receiver => ({ complete: () => undefined });
 

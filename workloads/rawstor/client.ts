@@ -1,19 +1,17 @@
 // A client of one target: metadata calls on one shared connection, and objects that are opened for
 // I/O on a connection of their own (the protocol binds one object to a connection).
 import type { Clock, Rng } from "#api/base/index.ts";
-import type {
-  ListPage,
-  LocationInfo,
-  ObjectId,
-  OstCall,
-  OstResponse,
-} from "#workloads/core/rawstor/ost/index.ts";
 import {
   decodeListPage,
   decodeLocationInfo,
   decodeSpec,
   errno,
   ID_ZERO,
+  type ListPage,
+  type LocationInfo,
+  type ObjectId,
+  type OstCall,
+  type OstResponse,
 } from "#workloads/core/rawstor/ost/index.ts";
 import { systemClock, systemRng } from "#workloads/platform/clock/index.ts";
 

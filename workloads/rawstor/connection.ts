@@ -2,22 +2,19 @@
 // after it has broken, every call on it fails and the owner opens another.
 import type { Socket } from "node:net";
 
-import { assert, assertNever } from "#api/base/index.ts";
-import type { Clock } from "#api/base/index.ts";
-import type {
-  CallFailure,
-  CallToken,
-  ClientEffect,
-  ClientInput,
-  ClientState,
-  OstCall,
-  OstResponse,
-} from "#workloads/core/rawstor/ost/index.ts";
+import { assert, assertNever, type Clock } from "#api/base/index.ts";
 import {
   encodeRequest,
   ResponseDecoder,
   startClientSession,
   stepClient,
+  type CallFailure,
+  type CallToken,
+  type ClientEffect,
+  type ClientInput,
+  type ClientState,
+  type OstCall,
+  type OstResponse,
 } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { corkTurn, onBytes, openSocket } from "#workloads/platform/sockets/index.ts";

@@ -1,6 +1,5 @@
 // Failures of the Rawstor client.
-import type { Retry } from "#api/base/index.ts";
-import { PlatformError } from "#api/base/index.ts";
+import { PlatformError, type Retry } from "#api/base/index.ts";
 import { errno } from "#workloads/core/rawstor/ost/index.ts";
 
 /**

@@ -6,8 +6,7 @@ import { PAYLOAD_BYTES_MAX } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { errorOfResult, RawstorError } from "./errors.ts";
-import type { KeeperOptions } from "./session-keeper.ts";
-import { SessionKeeper } from "./session-keeper.ts";
+import { SessionKeeper, type KeeperOptions } from "./session-keeper.ts";
 
 /** One connection that is bound to one object, and is reopened when it breaks. */
 export class RemoteObject {

@@ -1,7 +1,6 @@
 // The backoff between attempts. It is exponential with jitter, so that the clients of a restarted
 // target do not all reconnect at once.
-import type { Rng } from "#api/base/index.ts";
-import { backoffMs } from "#api/base/index.ts";
+import { backoffMs, type Rng } from "#api/base/index.ts";
 
 /** How often and how soon to try again. */
 export interface RetryPolicy {

@@ -8,8 +8,7 @@ import { errno } from "#workloads/core/rawstor/ost/index.ts";
 import type { CallOutcome, ConnectionTimeouts, TargetAddress } from "./connection.ts";
 import { Connection } from "./connection.ts";
 import { errorOfResult, RawstorError } from "./errors.ts";
-import type { RetryPolicy } from "./retry.ts";
-import { delayMs, pause } from "./retry.ts";
+import { delayMs, pause, type RetryPolicy } from "./retry.ts";
 
 /** The target to stay connected to, and how. */
 export interface KeeperOptions {

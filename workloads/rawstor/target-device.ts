@@ -4,8 +4,7 @@
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { DeviceHealth, RemoteDevice } from "./block-device.ts";
-import type { OstClientOptions } from "./client.ts";
-import { OstClient } from "./client.ts";
+import { OstClient, type OstClientOptions } from "./client.ts";
 import { RawstorError } from "./errors.ts";
 import type { RemoteObject } from "./object.ts";
 import { RunningCalls } from "./running-calls.ts";

@@ -3,26 +3,22 @@
 // still be executing that call.
 import type { Socket } from "node:net";
 
-import type {
-  BlockRequest,
-  VolumeRequest,
-  VolumeResponse,
-  VolumeTarget,
-} from "#workloads/core/rawstor/ost/index.ts";
 import {
   decodeBody,
   volumeRequestFormat,
   VolumeResponseDecoder,
+  type BlockRequest,
+  type VolumeRequest,
+  type VolumeResponse,
+  type VolumeTarget,
 } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 import { FrameWriter, onLentBytes, openSocket } from "#workloads/platform/sockets/index.ts";
 
 import { NO_DATA } from "./block-request.ts";
-import type { Receiver } from "./call-slots.ts";
-import { CallSlots } from "./call-slots.ts";
+import { CallSlots, type Receiver } from "./call-slots.ts";
 import type { ConnectionTimeouts, TargetAddress } from "./connection.ts";
-import type { RawstorErrorCode } from "./errors.ts";
-import { errorOfResult, RawstorError } from "./errors.ts";
+import { errorOfResult, RawstorError, type RawstorErrorCode } from "./errors.ts";
 import { payloads } from "./payloads.ts";
 
 /** The fields that a call sets in its request. All others are 0. */

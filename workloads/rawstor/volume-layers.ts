@@ -1,23 +1,20 @@
 // The layers of a copy, over TCP. Contract: workloads/core/rawstor/ost/volumes/layer-port.ts.
-import type {
-  ByteRange,
-  DataRegions,
-  LayerInfo,
-  NewLayer,
-  ObjectId,
-  TargetHello,
-  TargetLayer,
-  TargetLayers,
-} from "#workloads/core/rawstor/ost/index.ts";
 import {
   decodeRegions,
   encodeBody,
   FEATURE_DATA_REGIONS,
   GRAIN_BYTES,
+  type ByteRange,
+  type DataRegions,
+  type LayerInfo,
+  type NewLayer,
+  type ObjectId,
+  type TargetHello,
+  type TargetLayer,
+  type TargetLayers,
 } from "#workloads/core/rawstor/ost/index.ts";
 
-import type { Ask } from "./volume-connection.ts";
-import { answerOf, unlessMissing } from "./volume-connection.ts";
+import { answerOf, unlessMissing, type Ask } from "./volume-connection.ts";
 
 type Opened = Pick<TargetLayer, "name" | "sequence" | "sizeBytes" | "state">;
 

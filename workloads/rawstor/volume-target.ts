@@ -1,23 +1,6 @@
 // A copy of a volume on a target, over TCP. Contract: workloads/core/rawstor/ost/README.md.
 import { randomBytes } from "node:crypto";
 
-import type {
-  BlockRequest,
-  DataRegions,
-  FillToken,
-  HelloAnswer,
-  ObjectId,
-  TargetHello,
-  TargetLayers,
-  TargetObject,
-  TargetSpace,
-  VolumeId,
-  VolumeMapDocument,
-  VolumeRecord,
-  VolumeResponse,
-  VolumesAnswer,
-  VolumeTarget,
-} from "#workloads/core/rawstor/ost/index.ts";
 import {
   decodeBody,
   decodeRegions,
@@ -28,6 +11,21 @@ import {
   FEATURE_LAYERS,
   ID_ZERO,
   VOLUME_PROTOCOL_VERSION,
+  type BlockRequest,
+  type DataRegions,
+  type FillToken,
+  type HelloAnswer,
+  type ObjectId,
+  type TargetHello,
+  type TargetLayers,
+  type TargetObject,
+  type TargetSpace,
+  type VolumeId,
+  type VolumeMapDocument,
+  type VolumeRecord,
+  type VolumeResponse,
+  type VolumesAnswer,
+  type VolumeTarget,
 } from "#workloads/core/rawstor/ost/index.ts";
 import { isSameProof, volumeProof } from "#workloads/platform/hash/index.ts";
 

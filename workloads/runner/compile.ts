@@ -1,7 +1,6 @@
 // Compiles the source of a class. Types and both kinds of decorators are compiled away, and the
 // module "oaas" resolves to this program's copy of the SDK.
-import { build } from "esbuild";
-import type { Message, Plugin } from "esbuild";
+import { build, type Message, type Plugin } from "esbuild";
 
 import * as sdk from "#workloads/sdk/classes/index.ts";
 

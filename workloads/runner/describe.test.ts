@@ -3,8 +3,7 @@ import { expect, it } from "@jest/globals";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { z } from "zod";
 
-import type { MethodInput } from "#api/gen/oaas-runner_pb.ts";
-import { ClassDescriptionSchema } from "#api/gen/oaas-runner_pb.ts";
+import { ClassDescriptionSchema, type MethodInput } from "#api/gen/oaas-runner_pb.ts";
 import { method } from "#workloads/sdk/classes/api/decorators.ts";
 
 import { describerOf } from "./describe.ts";

@@ -3,8 +3,7 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { ClassDescriptionSchema } from "#api/gen/oaas-runner_pb.ts";
 import { INPUT_SCHEMA_BYTES_MAX } from "#api/workload/oaas/classes/code.ts";
 import { callableMethods } from "#workloads/sdk/classes/api/decorators.ts";

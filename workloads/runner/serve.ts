@@ -9,8 +9,7 @@ import { callableMethods, timeoutOf } from "#workloads/sdk/classes/api/decorator
 import { classHandlers } from "#workloads/sdk/classes/host/host.ts";
 import { GridWorld } from "#workloads/sdk/classes/host/grid-world.ts";
 import { classWarnings } from "#workloads/sdk/classes/host/warnings.ts";
-import type { Admit } from "#workloads/sdk/index.ts";
-import { runFunctions } from "#workloads/sdk/index.ts";
+import { runFunctions, type Admit } from "#workloads/sdk/index.ts";
 
 import { describerOf } from "./describe.ts";
 import { isIsolated } from "./isolation.ts";

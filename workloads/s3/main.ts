@@ -2,8 +2,7 @@
 import { Command } from "commander";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { S3GatewayConfig } from "#api/workload/s3/s3.ts";
-import { s3Env } from "#api/workload/s3/s3.ts";
+import { s3Env, type S3GatewayConfig } from "#api/workload/s3/s3.ts";
 import { podKubeClient } from "#workloads/platform/kube/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";

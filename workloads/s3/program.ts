@@ -1,16 +1,13 @@
 // A gateway in a cluster: the index on odgm, segments on Rawstor, and its four ports.
 import { createHmac } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import type { RequestListener } from "node:http";
-import { createServer } from "node:http";
+import { createServer, type RequestListener } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 
 import { collectDefaultMetrics } from "prom-client";
 
-import type { Logger } from "#api/base/index.ts";
-import { ANY_HOST } from "#api/base/index.ts";
-import type { S3GatewayConfig } from "#api/workload/s3/s3.ts";
-import { s3Master, s3Ports, secretAccessKeyOf } from "#api/workload/s3/s3.ts";
+import { ANY_HOST, type Logger } from "#api/base/index.ts";
+import { s3Master, s3Ports, secretAccessKeyOf, type S3GatewayConfig } from "#api/workload/s3/s3.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 import type { ShutdownStep } from "#workloads/platform/shutdown/index.ts";
@@ -20,8 +17,7 @@ import { startAdmin } from "./admin/server.ts";
 import { createS3Handler } from "./http/index.ts";
 import { openOdgmIndex } from "./index/odgm-index.ts";
 import { Journal } from "./journal/index.ts";
-import type { Endpoint, Listener } from "./listener.ts";
-import { listen } from "./listener.ts";
+import { listen, type Endpoint, type Listener } from "./listener.ts";
 import { createMetrics } from "./metrics.ts";
 import { Readiness } from "./readiness.ts";
 import { runStore } from "./running-store.ts";

@@ -4,8 +4,7 @@
 // the Service and rollouts must work for the operator to initialize or recover it.
 import type { RequestListener } from "node:http";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import type { S3GatewayProblem } from "#api/workload/s3/s3-admin.ts";
 
 import type { StoreAdmin } from "./store/index.ts";

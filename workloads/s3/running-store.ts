@@ -6,8 +6,7 @@ import { type Journal, journalKeyCheck } from "./journal/index.ts";
 import type { Segments } from "./segments/port.ts";
 import type { PassphraseChange, Store } from "./store/index.ts";
 import { loadKeysOnDemand, openStore, startPassphraseChange } from "./store/index.ts";
-import type { Sweeper } from "./sweeper/index.ts";
-import { startSweeper } from "./sweeper/index.ts";
+import { startSweeper, type Sweeper } from "./sweeper/index.ts";
 
 /** The running store takes ownership of the index and the segments, and closes them. */
 export interface RunningStoreOptions {

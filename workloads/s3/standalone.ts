@@ -3,14 +3,12 @@
 import { createServer } from "node:http";
 import { join } from "node:path";
 
-import type { Clock, Logger } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type Clock, type Logger } from "#api/base/index.ts";
 import type { S3CorsSettings, S3Grant } from "#api/workload/s3/s3-admin.ts";
 
 import { createS3Handler } from "./http/index.ts";
 import { openLocalIndex } from "./index/local-index.ts";
-import type { Endpoint } from "./listener.ts";
-import { listen } from "./listener.ts";
+import { listen, type Endpoint } from "./listener.ts";
 import { runStore } from "./running-store.ts";
 import { openFolderSegments } from "./segments/folder-segments.ts";
 import type { StoreAdmin } from "./store/index.ts";

@@ -3,8 +3,7 @@
 // teams hold certificates of the same authority, so the signer's name is checked as well.
 import { readFileSync } from "node:fs";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { namespaceOfMember } from "#api/workload/oaas/classes/class-address.ts";
 import type { CallerTrust } from "#api/workload/oaas/programs/function.ts";
 import {
@@ -12,8 +11,7 @@ import {
   parsePrincipal,
   PRINCIPAL_HEADER,
 } from "#api/workload/oaas/access/principal.ts";
-import type { Reason } from "#api/workload/reasons.ts";
-import { REASON_ROWS } from "#api/workload/reasons.ts";
+import { REASON_ROWS, type Reason } from "#api/workload/reasons.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { type FailureFields, GrpcFailure } from "#workloads/platform/grpc/index.ts";
@@ -21,8 +19,7 @@ import type { SaidCaller } from "#workloads/platform/tls/index.ts";
 import { CredentialReader, parseAuthorities } from "#workloads/platform/tls/index.ts";
 
 import type { CallContext } from "./call-context.ts";
-import type { Caller } from "./caller.ts";
-import { frozenCaller } from "./caller.ts";
+import { frozenCaller, type Caller } from "./caller.ts";
 
 /** A call reads the file of the authorities again if the last read is older than this. */
 const RELOAD_MS = 1_000;

@@ -1,7 +1,6 @@
 // The state that a member sends with a call, and the write that goes back with the answer
 // (api/proto/oaas-runner.proto).
-import type { RunnerCall } from "#workloads/core/grid/store/index.ts";
-import { CARRIED_BYTES_MAX } from "#workloads/core/grid/store/index.ts";
+import { CARRIED_BYTES_MAX, type RunnerCall } from "#workloads/core/grid/store/index.ts";
 
 import type { Batch, ObjectRef, ObjectState } from "./object-client.ts";
 import { decodeState, encodeBatch } from "./wire.ts";

@@ -1,7 +1,6 @@
 // The client with which a function reads and writes objects, at the data service of its class
 // (ODGM_SERVICE). It has typed failures and compare-and-set. Functions get no state with a call.
-import type { MessageInitShape } from "@bufbuild/protobuf";
-import { create, toBinary } from "@bufbuild/protobuf";
+import { create, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
 
 import {
   BatchSetValuesRequestSchema,
@@ -12,13 +11,11 @@ import {
   SetObjectRequestSchema,
   SingleKeyRequestSchema,
   SingleObjectRequestSchema,
-} from "#api/gen/oprc-data_pb.ts";
-import type {
-  BatchSetValuesRequest,
-  LaterCallSchema,
-  ObjectResponse,
-  ValData,
-  ValueEnvelope,
+  type BatchSetValuesRequest,
+  type LaterCallSchema,
+  type ObjectResponse,
+  type ValData,
+  type ValueEnvelope,
 } from "#api/gen/oprc-data_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
@@ -26,11 +23,9 @@ import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
-import type { ObjectErrorCode } from "./errors.ts";
-import { ObjectError } from "./errors.ts";
+import { ObjectError, type ObjectErrorCode } from "./errors.ts";
 import { handedOn } from "./call-context.ts";
-import type { FoundPage, PageRequest } from "./object-queries.ts";
-import { foundIn, listingOf } from "./object-queries.ts";
+import { foundIn, listingOf, type FoundPage, type PageRequest } from "./object-queries.ts";
 
 /** The address of an object. */
 export interface ObjectRef {

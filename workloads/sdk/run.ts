@@ -13,8 +13,7 @@ import { startTracing } from "#workloads/platform/tracing/index.ts";
 
 import type { Admit } from "./admission.ts";
 import { ObjectClient } from "./object-client.ts";
-import type { FunctionHandlers, ServeOptions } from "./serve.ts";
-import { serveFunctions } from "./serve.ts";
+import { serveFunctions, type FunctionHandlers, type ServeOptions } from "./serve.ts";
 
 /** How long shutdown waits for running calls if the environment sets no call timeout. */
 const GRACE_MS = 30_000;

@@ -1,24 +1,21 @@
 // Serves functions: gRPC `oprc.OprcFunction` on one port, a handler per function name.
 import { create, fromBinary } from "@bufbuild/protobuf";
 
-import type { Logger } from "#api/base/index.ts";
-import { ANY_HOST, errorMessage } from "#api/base/index.ts";
+import { ANY_HOST, errorMessage, type Logger } from "#api/base/index.ts";
 import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
 import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/oaas/calls/attempts.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
 import { DURABLE_HEADER, parseDurableAttempt } from "#api/workload/oaas/calls/durable.ts";
 import { FUNCTION_PORTS } from "#api/workload/oaas/programs/function.ts";
-import type {
-  InvocationRequest,
-  InvocationResponse,
-  ObjectInvocationRequest,
-} from "#api/gen/oprc-invoke_pb.ts";
 import {
   InvocationResponseSchema,
   ObjectInvocationRequestSchema,
   OprcFunction,
   ResponseStatus,
+  type InvocationRequest,
+  type InvocationResponse,
+  type ObjectInvocationRequest,
 } from "#api/gen/oprc-invoke_pb.ts";
 import { Runner } from "#api/gen/oaas-runner_pb.ts";
 import {
@@ -39,14 +36,12 @@ import {
 import { functionLimits } from "#workloads/platform/incoming/index.ts";
 import { inSpan, isTracing, statusError } from "#workloads/platform/tracing/index.ts";
 
-import type { Admit, ClassTrust } from "./admission.ts";
-import { Admission } from "./admission.ts";
+import { Admission, type Admit, type ClassTrust } from "./admission.ts";
 import type { Caller } from "./caller.ts";
 import { FunctionError, isUndecided, MethodFailure, needsRollout, StorageFull } from "./errors.ts";
 import { Carried } from "./inline-state.ts";
 import { runFor } from "./call-context.ts";
-import type { FunctionResponse } from "./wire.ts";
-import { encodeResponse } from "./wire.ts";
+import { encodeResponse, type FunctionResponse } from "./wire.ts";
 
 /** One call of a function. */
 export interface Invocation {

@@ -4,8 +4,7 @@ import { expect, it } from "@jest/globals";
 import { BatchSetValuesRequestSchema, ObjectResponseSchema } from "#api/gen/oprc-data_pb.ts";
 import { InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
 
-import type { Batch } from "./object-client.ts";
-import { batchRequestOf, stateOf } from "./object-client.ts";
+import { batchRequestOf, stateOf, type Batch } from "./object-client.ts";
 import { decodeState, encodeBatch, encodeResponse } from "./wire.ts";
 
 const REF = { class: "shop.Cart", partition: 3, object: "änne" };

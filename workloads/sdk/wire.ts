@@ -6,8 +6,7 @@ import { LaterCallSchema } from "#api/gen/oprc-data_pb.ts";
 import type { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 
-import type { Batch, ObjectRef, ObjectState } from "./object-client.ts";
-import { queued } from "./object-client.ts";
+import { queued, type Batch, type ObjectRef, type ObjectState } from "./object-client.ts";
 
 const NOTHING: Uint8Array = new Uint8Array(0);
 

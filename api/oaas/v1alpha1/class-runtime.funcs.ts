@@ -1,11 +1,9 @@
 // The identity of the kind ClassRuntime, and the defaults of its fields.
 
-import type { KindId } from "../../meta/index.ts";
-import { childName, OAAS_GROUP } from "../../meta/index.ts";
+import { childName, OAAS_GROUP, type KindId } from "../../meta/index.ts";
 
 import type { Addon, ClassRuntimeSpec } from "./class-runtime.ts";
-import { effectiveCollection } from "./collection-spec.funcs.ts";
-import type { EffectiveCollection } from "./collection-spec.funcs.ts";
+import { effectiveCollection, type EffectiveCollection } from "./collection-spec.funcs.ts";
 import { DEFAULT_ENVIRONMENT } from "./environment.funcs.ts";
 import type { EnabledState } from "./opackage.ts";
 import type { DeletionPolicy } from "./requirements.ts";

@@ -1,8 +1,7 @@
 // The defaults of the fields of a collection's shape.
 
 import type { Partitioning } from "./class-spec.ts";
-import { effectiveStorage } from "./class-spec.funcs.ts";
-import type { EffectiveStorage } from "./class-spec.funcs.ts";
+import { effectiveStorage, type EffectiveStorage } from "./class-spec.funcs.ts";
 import type { CollectionShape, ShardType } from "./collection-spec.ts";
 
 /** A collection's layout (`CollectionShape`) with its defaults filled in. */

@@ -1,7 +1,6 @@
 // The identity of the kind Environment, and the defaults of its fields.
 
-import type { KindId } from "../../meta/index.ts";
-import { OAAS_GROUP } from "../../meta/index.ts";
+import { OAAS_GROUP, type KindId } from "../../meta/index.ts";
 
 import type { Environment, EnvironmentSpec, EnvironmentTier } from "./environment.ts";
 import type { Template } from "./requirements.ts";

@@ -1,7 +1,6 @@
 // Identifies the kind Issuer to the API server.
 
-import type { KindId } from "../../meta/index.ts";
-import { OAAS_GROUP } from "../../meta/index.ts";
+import { OAAS_GROUP, type KindId } from "../../meta/index.ts";
 
 /**
  * Group, version and names of the kind Issuer. The operator also runs in a cluster without its CRD.

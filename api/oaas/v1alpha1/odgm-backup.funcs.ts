@@ -1,7 +1,6 @@
 // The identities of the kinds OdgmBackup and OdgmRestore, and the defaults of their fields.
 
-import type { KindId } from "../../meta/index.ts";
-import { OAAS_GROUP } from "../../meta/index.ts";
+import { OAAS_GROUP, type KindId } from "../../meta/index.ts";
 
 /** Group, version and names of the kind OdgmBackup. */
 export const ODGM_BACKUP = {

@@ -1,10 +1,8 @@
 // The identity of the kind OdgmCollection, and the defaults of its fields.
 
-import type { KindId } from "../../meta/index.ts";
-import { OAAS_GROUP } from "../../meta/index.ts";
+import { OAAS_GROUP, type KindId } from "../../meta/index.ts";
 
-import { effectiveCollection } from "./collection-spec.funcs.ts";
-import type { EffectiveCollection } from "./collection-spec.funcs.ts";
+import { effectiveCollection, type EffectiveCollection } from "./collection-spec.funcs.ts";
 import { DEFAULT_FUNCTION_TIMEOUT_MS } from "./function-spec.funcs.ts";
 import type { FunctionRoute, OdgmCollectionSpec } from "./odgm-collection.ts";
 import type { FunctionProtocol } from "./pod-parts.ts";

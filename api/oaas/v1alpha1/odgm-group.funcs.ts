@@ -1,7 +1,6 @@
 // The identity of the kind OdgmGroup, the defaults of its fields, and its orders to each site.
 
-import type { KindId } from "../../meta/index.ts";
-import { OAAS_GROUP } from "../../meta/index.ts";
+import { OAAS_GROUP, type KindId } from "../../meta/index.ts";
 
 import type { GroupMember, ReplicationGroup, ShardType } from "./collection-spec.ts";
 import type { OdgmGroupSpec, OdgmGroupStatus } from "./odgm-group.ts";

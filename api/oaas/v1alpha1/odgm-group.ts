@@ -240,7 +240,13 @@ export interface GroupSiteStatus {
 
 /** State of a site. */
 export type GroupSiteState =
-  "Joining" | "Ready" | "Behind" | "Unreachable" | "Refused" | "Draining" | "Removed";
+  | "Joining"
+  | "Ready"
+  | "Behind"
+  | "Unreachable"
+  | "Refused"
+  | "Draining"
+  | "Removed";
 
 /**
  * Cost of losing a site. Nothing: all acknowledged writes remain. RecentWrites: the Mst writes that

@@ -1,7 +1,6 @@
 // The identity of the kind OPackage, and the defaults of its fields.
 
-import type { KindId } from "../../meta/index.ts";
-import { OAAS_GROUP } from "../../meta/index.ts";
+import { OAAS_GROUP, type KindId } from "../../meta/index.ts";
 
 import type { DeploymentMember, OPackageDeployment } from "./opackage.ts";
 import type { DeletionPolicy, Template } from "./requirements.ts";

@@ -135,7 +135,11 @@ export type EnforcementMode = "Disabled" | "Observe" | "Enforce";
 
 /** Settings that enforcement may change. */
 export type EnforcementDimension =
-  "FunctionReplicas" | "FunctionCpu" | "FunctionMemory" | "DataReplicas" | "Partitions";
+  | "FunctionReplicas"
+  | "FunctionCpu"
+  | "FunctionMemory"
+  | "DataReplicas"
+  | "Partitions";
 
 /** OpenTelemetry in functions and data pods. */
 export interface Telemetry {

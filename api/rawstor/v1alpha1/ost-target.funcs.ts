@@ -1,7 +1,6 @@
 // The identity of the kind OstTarget, and the defaults of its fields.
 
-import type { KindId, Quantity } from "../../meta/index.ts";
-import { RAWSTOR_GROUP } from "../../meta/index.ts";
+import { RAWSTOR_GROUP, type KindId, type Quantity } from "../../meta/index.ts";
 
 import type { Maintenance, OstTargetSpec } from "./ost-target.ts";
 

@@ -1,7 +1,6 @@
 // Identifies the kind RawstorMap to the API server.
 
-import type { KindId } from "../../meta/index.ts";
-import { RAWSTOR_GROUP } from "../../meta/index.ts";
+import { RAWSTOR_GROUP, type KindId } from "../../meta/index.ts";
 
 /** Group, version and names of the kind RawstorMap. */
 export const RAWSTOR_MAP = {

@@ -1,7 +1,6 @@
 // The identity of the kind RawstorVolume, and the defaults of its fields.
 
-import type { KindId } from "../../meta/index.ts";
-import { RAWSTOR_GROUP } from "../../meta/index.ts";
+import { RAWSTOR_GROUP, type KindId } from "../../meta/index.ts";
 
 import type {
   Checksum,

@@ -1,7 +1,6 @@
 // The identities of the kinds S3Store, S3Bucket and S3Key, and the defaults of their fields.
 
-import type { KindId } from "../../meta/index.ts";
-import { conditions, RAWSTOR_GROUP, REASONS } from "../../meta/index.ts";
+import { conditions, RAWSTOR_GROUP, REASONS, type KindId } from "../../meta/index.ts";
 
 import type { RawstorVolume } from "./rawstor-volume.ts";
 

@@ -8,8 +8,7 @@ import type { PodSpec } from "kubernetes-types/core/v1.js";
 
 import { LABELS, REASONS } from "#api/meta/index.ts";
 import type { ClassRuntime, CodeBundle } from "#api/oaas/v1alpha1/index.ts";
-import type { Halt } from "#controllers/objects/index.ts";
-import { counted, haltAt } from "#controllers/objects/index.ts";
+import { counted, haltAt, type Halt } from "#controllers/objects/index.ts";
 
 import { bundleCopyNames, nameOf, namespaceOf, runtimeLabels } from "../render/names.ts";
 import type { FunctionPlan, ObservedBundles, ObservedRuntime } from "./observed.ts";

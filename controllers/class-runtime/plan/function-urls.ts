@@ -1,8 +1,7 @@
 // Decides from a function's URL whether the function gets the credential of the class, and whether
 // the gateway refuses to call it (`--restrict-function-urls`).
 
-import type { FunctionSpec } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveClassRuntime, type FunctionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { judgeFunctionUrl, serviceNameIn } from "#controllers/objects/index.ts";
 
 import { namespaceOf } from "../render/names.ts";

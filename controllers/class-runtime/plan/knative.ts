@@ -20,8 +20,7 @@ import { judgeKnativeService } from "../status/knative.ts";
 import { judgeWorkload } from "../status/workload.ts";
 import { isRestrictedToGateway, NO_KNATIVE_INGRESS } from "./function-urls.ts";
 import { formatTime } from "./goals/memory.ts";
-import type { KnativeService } from "./knative-service.ts";
-import { QUEUE_PROXY_PORTS } from "./knative-service.ts";
+import { QUEUE_PROXY_PORTS, type KnativeService } from "./knative-service.ts";
 import type { FunctionPlan, KnativePlan, ObservedRuntime } from "./observed.ts";
 
 /** The runtime's template and node selector, which apply to all its functions. */

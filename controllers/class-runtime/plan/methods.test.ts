@@ -3,8 +3,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 
 import type { ClassRuntime, MethodStatus, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 
-import type { ObservedRuntime } from "../plan.ts";
-import { bindingsOf, plan } from "../plan.ts";
+import { bindingsOf, plan, type ObservedRuntime } from "../plan.ts";
 import { render } from "../render.ts";
 import { computeStatus } from "../status.ts";
 import { methodsOf, withMethods } from "./methods.ts";

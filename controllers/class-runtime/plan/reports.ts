@@ -1,8 +1,7 @@
 // Reads the reports on a class's code from the termination messages of its pods' init containers.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
-import type { CodeReport } from "#api/workload/oaas/classes/code.ts";
-import { parseCodeReport } from "#api/workload/oaas/classes/code.ts";
+import { parseCodeReport, type CodeReport } from "#api/workload/oaas/classes/code.ts";
 import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 
 /** Name of the init container that reports the class's methods. */

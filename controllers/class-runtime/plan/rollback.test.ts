@@ -2,8 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { Deployment, ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
-import type { Versions } from "./rollback.ts";
-import { planRollback, versionOf } from "./rollback.ts";
+import { planRollback, versionOf, type Versions } from "./rollback.ts";
 
 const now = new Date("2026-01-01T12:00:00Z");
 

@@ -1,10 +1,8 @@
 // How many pods a function gets. The user's numbers win; the template fills in the rest, within
 // constraints.maxReplicas.
 
-import type { Constraints, FunctionSpec } from "#api/oaas/v1alpha1/index.ts";
-import { functionScale } from "#api/oaas/v1alpha1/index.ts";
-import type { Problem } from "#controllers/objects/index.ts";
-import { invalid } from "#controllers/objects/index.ts";
+import { functionScale, type Constraints, type FunctionSpec } from "#api/oaas/v1alpha1/index.ts";
+import { invalid, type Problem } from "#controllers/objects/index.ts";
 
 import type { ServedTemplate } from "./template.ts";
 

@@ -1,6 +1,5 @@
 // Refuses the settings that a ClassRuntime cannot have as one site of a group.
-import type { ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveEnforcement } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveEnforcement, type ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { groupProblems, memoryProblem, unsupported } from "#controllers/objects/index.ts";
 

@@ -1,9 +1,7 @@
 // Where the source of a class is: in the runtime itself, or in a ConfigMap beside it.
-import type { FieldProblem } from "#api/meta/index.ts";
-import { LABELS, REASONS } from "#api/meta/index.ts";
+import { LABELS, REASONS, type FieldProblem } from "#api/meta/index.ts";
 import type { ClassCode, FunctionSpec, SourceSelector } from "#api/oaas/v1alpha1/index.ts";
-import type { Problem } from "#controllers/objects/index.ts";
-import { invalid } from "#controllers/objects/index.ts";
+import { invalid, type Problem } from "#controllers/objects/index.ts";
 
 /**
  * The same limit as for inline source. It goes into a pod annotation, which holds twice as much.

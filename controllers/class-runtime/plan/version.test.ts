@@ -2,13 +2,11 @@ import { describe, expect, it } from "@jest/globals";
 import type { Deployment, ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { ANNOTATIONS } from "#api/meta/index.ts";
+import { ANNOTATIONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { ClassRuntime, ContainerParts } from "#api/oaas/v1alpha1/index.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 
-import type { ObservedRuntime } from "../plan.ts";
-import { plan } from "../plan.ts";
+import { plan, type ObservedRuntime } from "../plan.ts";
 import { render } from "../render.ts";
 import { computeStatus } from "../status.ts";
 import type { CallFigures } from "./goals/figures.ts";

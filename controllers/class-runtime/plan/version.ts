@@ -8,13 +8,11 @@ import { effectiveEnforcement } from "#api/oaas/v1alpha1/index.ts";
 
 import { functionChildName } from "../render/names.ts";
 import { mountsBundle } from "./bundle.ts";
-import type { CanaryInput } from "./canary.ts";
-import { WINDOW_CLEAR_MS, planCanary } from "./canary.ts";
+import { WINDOW_CLEAR_MS, planCanary, type CanaryInput } from "./canary.ts";
 import { goalsOf } from "./goals/class-goals.ts";
 import { freshFigures, lagOf, sumCalls } from "./goals/figures.ts";
 import type { FunctionPlan, ObservedRuntime } from "./observed.ts";
-import type { Versions } from "./rollback.ts";
-import { hasNewerMigrations, planRollback, versionOf } from "./rollback.ts";
+import { hasNewerMigrations, planRollback, versionOf, type Versions } from "./rollback.ts";
 import { sourceOf } from "./source.ts";
 
 /**

@@ -12,8 +12,7 @@ import {
   RUNNER_PATHS,
   runnerArgs,
 } from "#api/workload/oaas/programs/runner.ts";
-import type { PodInput } from "#controllers/objects/index.ts";
-import { container, present } from "#controllers/objects/index.ts";
+import { container, present, type PodInput } from "#controllers/objects/index.ts";
 
 import type { ClassRuntimeDefaults } from "../plan.ts";
 import { CHECK_CONTAINER } from "../plan/reports.ts";

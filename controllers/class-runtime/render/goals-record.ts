@@ -1,10 +1,8 @@
 // The ConfigMap that records the values raised by goals (plan/goals/raised.ts).
 
 import { childName, LABELS } from "#api/meta/index.ts";
-import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
-import type { Rendered } from "#controllers/objects/index.ts";
-import { configMap } from "#controllers/objects/index.ts";
+import { effectiveClassRuntime, type ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import { configMap, type Rendered } from "#controllers/objects/index.ts";
 
 import type { RaisePlan } from "../plan/goals/raises.ts";
 import { encodeRecord } from "../plan/goals/raised.ts";

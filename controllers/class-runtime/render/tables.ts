@@ -3,8 +3,7 @@
 // counts as having tables.
 import type { ClassRuntimeSpec, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
 
-import type { Sources } from "../plan/source.ts";
-import { sourceOf } from "../plan/source.ts";
+import { sourceOf, type Sources } from "../plan/source.ts";
 
 /** The names in an import from "oaas"; the group is absent for a namespace or a dynamic import. */
 const SDK_IMPORT =

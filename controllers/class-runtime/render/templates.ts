@@ -30,8 +30,7 @@ import {
   writesToClaims,
   FUNCTION_CONTAINER,
 } from "./container.ts";
-import type { MountedBundle } from "./code.ts";
-import { withSource } from "./code.ts";
+import { withSource, type MountedBundle } from "./code.ts";
 import type { FunctionChildKind } from "./names.ts";
 
 /** Everything that a template may use to render one function. */

@@ -6,12 +6,10 @@ import type { Deployment, DeploymentSpec } from "kubernetes-types/apps/v1.js";
 import type { Container, PodSpec } from "kubernetes-types/core/v1.js";
 
 import { childName } from "#api/meta/index.ts";
-import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveClassRuntime, type ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import { FUNCTION_ENV, renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
 import { collectionIdentity, gatewayIdentity } from "#api/workload/oaas/programs/odgm-names.ts";
-import type { Rendered } from "#controllers/objects/index.ts";
-import { configMap } from "#controllers/objects/index.ts";
+import { configMap, type Rendered } from "#controllers/objects/index.ts";
 
 import type { ObservedRuntime } from "../plan/observed.ts";
 import { dataPodsName, nameOf, namespaceOf, runtimeLabels } from "./names.ts";

@@ -5,8 +5,7 @@
 import type { Deployment, DeploymentSpec } from "kubernetes-types/apps/v1.js";
 
 import type { ContainerParts } from "#api/oaas/v1alpha1/index.ts";
-import type { Rendered } from "#controllers/objects/index.ts";
-import { present, PROGRESS_DEADLINE_SECONDS } from "#controllers/objects/index.ts";
+import { present, PROGRESS_DEADLINE_SECONDS, type Rendered } from "#controllers/objects/index.ts";
 
 import type { FunctionPlan } from "../plan/observed.ts";
 import { endpointOf } from "../plan/replica-sets.ts";

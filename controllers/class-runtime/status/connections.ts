@@ -13,8 +13,7 @@ import {
 import { CONNECTION_ADVICE } from "#controllers/objects/index.ts";
 
 import type { FunctionPlan, ObservedRuntime } from "../plan.ts";
-import type { WorkloadHealth } from "./workload.ts";
-import { readySinceMs } from "./workload.ts";
+import { readySinceMs, type WorkloadHealth } from "./workload.ts";
 
 /** The time after which every data pod has made an attempt and reported it. */
 const REPORTED_MS = CONNECTION_CHECKS.pauseMs + 15_000;

@@ -5,8 +5,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
 
-import type { ObservedRuntime } from "../plan.ts";
-import { plan } from "../plan.ts";
+import { plan, type ObservedRuntime } from "../plan.ts";
 import { hasPendingScaling } from "../plan/goals/class-goals.ts";
 import type { CallFigures, Measured } from "../plan/goals/figures.ts";
 import { render } from "../render.ts";

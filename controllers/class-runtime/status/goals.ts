@@ -14,8 +14,7 @@ import { compareText, nonEmpty, present } from "#controllers/objects/index.ts";
 
 import type { ObservedRuntime, RuntimePlan } from "../plan.ts";
 import type { ClassGoals, Measurement } from "../plan/goals/class-goals.ts";
-import { hasGoals } from "../plan/goals/judge.ts";
-import type { Verdict } from "../plan/goals/judge.ts";
+import { hasGoals, type Verdict } from "../plan/goals/judge.ts";
 import { decimal, formatTime, writeApplied, writeMemory } from "../plan/goals/memory.ts";
 import { entryOf } from "../plan/goals/raised.ts";
 import type { RaisePlan } from "../plan/goals/raises.ts";

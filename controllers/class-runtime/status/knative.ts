@@ -6,8 +6,7 @@ import { REASONS } from "#api/meta/index.ts";
 import { oneLine, podTrouble } from "#controllers/objects/index.ts";
 
 import type { KnativeService } from "../plan/knative-service.ts";
-import type { Trouble, WorkloadHealth } from "./workload.ts";
-import { readySinceMs } from "./workload.ts";
+import { readySinceMs, type Trouble, type WorkloadHealth } from "./workload.ts";
 
 /** Judges one Service and its pods. A Service that has scaled to zero is ready. */
 export function judgeKnativeService(

@@ -8,8 +8,7 @@ import { removedMigrationsText, RESTORE_MIGRATIONS } from "#api/workload/oaas/cl
 
 import type { ObservedRuntime } from "../plan/observed.ts";
 import { migrationsOf, reportsOf } from "../plan/reports.ts";
-import type { WorkloadHealth } from "./workload.ts";
-import { readySinceMs } from "./workload.ts";
+import { readySinceMs, type WorkloadHealth } from "./workload.ts";
 
 type Seen = Pick<ObservedRuntime, "runtime" | "pods">;
 

@@ -1,8 +1,7 @@
 // Whether the rules of a class are enforced on every path to it, and warnings about rules that are
 // valid but may not do what their author expects.
 
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions as types, REASONS } from "#api/meta/index.ts";
+import { conditions as types, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import { accessOf, rulesDigest } from "#api/workload/oaas/access/class-access.ts";
 import { protectedCondition, rulesOf } from "#controllers/objects/index.ts";
 

@@ -1,7 +1,6 @@
 // The conditions FullyReplicated and Converting of a ClassRuntime, from those of its collection.
 // Their messages name the class and its copies, because the package and `oaas deploy` repeat them.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 
 /**

@@ -1,7 +1,6 @@
 // Makes Ready wait until the gateways route the class, so that a call after Ready finds it.
 
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions as types, REASONS } from "#api/meta/index.ts";
+import { conditions as types, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 
 import type { ObservedRuntime, RuntimePlan } from "../plan.ts";

@@ -1,6 +1,5 @@
 // The condition UpgradePending of a ClassRuntime.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import { FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 
 import type { ObservedRuntime } from "../plan/observed.ts";

@@ -9,8 +9,7 @@ import type { PodTemplateSpec } from "kubernetes-types/core/v1.js";
 import { errorMessage } from "#api/base/index.ts";
 import type { CodeBundle } from "#api/oaas/v1alpha1/index.ts";
 import { BUNDLE_PART_KEY, renderBundlePart } from "#api/workload/oaas/classes/bundle.ts";
-import type { KubeObject, Live } from "#controllers/runtime/index.ts";
-import { keyOf, KINDS } from "#controllers/runtime/index.ts";
+import { keyOf, KINDS, type KubeObject, type Live } from "#controllers/runtime/index.ts";
 import type { FakeApiServer } from "#controllers/runtime/testing/index.ts";
 
 import type { ModuleDigest } from "../bundle-digest.ts";

@@ -1,8 +1,7 @@
 import { expect, it } from "@jest/globals";
 
 import type { ConditionDraft } from "#api/meta/index.ts";
-import type { ProbeOutcome } from "#api/workload/oaas/programs/relay-probe.ts";
-import { PROBE_OUTCOMES } from "#api/workload/oaas/programs/relay-probe.ts";
+import { PROBE_OUTCOMES, type ProbeOutcome } from "#api/workload/oaas/programs/relay-probe.ts";
 
 import type { ObservedRelay } from "../plan/site.ts";
 import { withRelay } from "./relay.ts";

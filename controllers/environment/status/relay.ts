@@ -1,8 +1,7 @@
 // The condition RelayReachable, and its effect on Ready. No controller reads either, so a failed
 // probe neither stops nor moves a class.
 
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions as types, REASONS } from "#api/meta/index.ts";
+import { conditions as types, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { ProbeOutcome } from "#api/workload/oaas/programs/relay-probe.ts";
 
 import type { ObservedRelay } from "../plan/site.ts";

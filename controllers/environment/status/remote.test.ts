@@ -2,8 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import type { Environment, EnvironmentSpec } from "#api/oaas/v1alpha1/index.ts";
 
-import type { ObservedSite } from "../plan/site.ts";
-import { rivalOf } from "../plan/site.ts";
+import { rivalOf, type ObservedSite } from "../plan/site.ts";
 import { render } from "../render.ts";
 import { remoteStatus } from "./remote.ts";
 

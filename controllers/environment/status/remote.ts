@@ -1,7 +1,6 @@
 // Status of an Environment in another cluster: what the hub's last probe found there.
 
-import { conditions as types, REASONS } from "#api/meta/index.ts";
-import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions as types, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { Environment, EnvironmentStatus } from "#api/oaas/v1alpha1/index.ts";
 import { ASSUMED_AVAILABILITY, effectiveEnvironment } from "#api/oaas/v1alpha1/index.ts";
 

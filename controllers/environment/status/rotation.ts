@@ -1,6 +1,5 @@
 // The condition that the Environments of this cluster have while its new CA waits for its peers.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions as types, REASONS } from "#api/meta/index.ts";
+import { conditions as types, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 
 import type { ObservedRotation } from "../plan/rotation.ts";
 

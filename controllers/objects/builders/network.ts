@@ -8,8 +8,7 @@ import type {
 } from "kubernetes-types/networking/v1.js";
 
 import { compareText, nonEmptyMap, present } from "../present.ts";
-import { metadataOf } from "./rendered.ts";
-import type { MetadataInput, Rendered } from "./rendered.ts";
+import { metadataOf, type MetadataInput, type Rendered } from "./rendered.ts";
 
 /** One port of a Service, always TCP and always named. */
 export interface PortInput {

@@ -7,8 +7,7 @@ import type { PodDisruptionBudget } from "kubernetes-types/policy/v1.js";
 import { assert } from "#api/base/index.ts";
 
 import { nonEmptyMap } from "../present.ts";
-import { metadataOf } from "./rendered.ts";
-import type { MetadataInput, Rendered } from "./rendered.ts";
+import { metadataOf, type MetadataInput, type Rendered } from "./rendered.ts";
 
 /** A ServiceAccount whose token is not mounted into pods by default. */
 export function serviceAccount(input: MetadataInput): Rendered<ServiceAccount> {

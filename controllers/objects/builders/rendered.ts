@@ -40,7 +40,8 @@ export type RenderResult = readonly Rendered[] | RenderedHalt;
 
 /** A {@link Halt} in the form that `render` returns. */
 export type RenderedHalt =
-  { readonly refused: Omit<Halt, "kind"> } | { readonly held: Omit<Halt, "kind"> };
+  | { readonly refused: Omit<Halt, "kind"> }
+  | { readonly held: Omit<Halt, "kind"> };
 
 /** Converts a `Halt` to a render result; see {@link RenderedHalt}. */
 export function renderHalt({ kind, ...why }: Halt): RenderedHalt {

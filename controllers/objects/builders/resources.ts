@@ -4,8 +4,7 @@ import type { Quantity, ResourceRequirements } from "#api/meta/index.ts";
 import { canonicalQuantity, parseQuantity } from "#api/meta/index.ts";
 
 import { compareText } from "../present.ts";
-import type { Problem } from "../problems.ts";
-import { invalid } from "../problems.ts";
+import { invalid, type Problem } from "../problems.ts";
 
 type Amounts = Readonly<Record<string, string>>;
 

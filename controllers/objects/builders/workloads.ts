@@ -3,8 +3,7 @@ import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim, PodTemplateSpec } from "kubernetes-types/core/v1.js";
 
 import { nonEmpty, nonEmptyMap, present } from "../present.ts";
-import { metadataOf } from "./rendered.ts";
-import type { MetadataInput, Rendered } from "./rendered.ts";
+import { metadataOf, type MetadataInput, type Rendered } from "./rendered.ts";
 
 /** After this long without progress, the status reports that manual intervention is needed. */
 export const PROGRESS_DEADLINE_SECONDS = 120;

@@ -2,8 +2,7 @@
 import type { ClassBody, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
 import { parseClassRef, wireClassId } from "#api/oaas/v1alpha1/index.ts";
 
-import type { Problem } from "../problems.ts";
-import { invalid } from "../problems.ts";
+import { invalid, type Problem } from "../problems.ts";
 
 /** Resolves the class reference `ref`, written in the class with wire id `own`, to a wire id. */
 export function classIdIn(own: string, ref: string): string {

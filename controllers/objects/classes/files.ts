@@ -2,8 +2,7 @@
 import type { ClassBody } from "#api/oaas/v1alpha1/index.ts";
 import { FILE_BYTES_MAX, fileBytesMaxOf } from "#api/workload/oaas/classes/files.ts";
 
-import type { Problem } from "../problems.ts";
-import { invalid } from "../problems.ts";
+import { invalid, type Problem } from "../problems.ts";
 
 const PORT_MAX = 65_535;
 

@@ -1,8 +1,7 @@
 // Validates `group` in the shape of a collection, for ClassRuntime and OdgmCollection.
 import type { CollectionShape } from "#api/oaas/v1alpha1/index.ts";
 
-import type { Problem } from "../problems.ts";
-import { invalid, unsupported } from "../problems.ts";
+import { invalid, unsupported, type Problem } from "../problems.ts";
 
 /** Validates the `group` of the collection layout at `path`; no problems if it has none. */
 export function groupProblems(

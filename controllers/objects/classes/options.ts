@@ -2,8 +2,7 @@
 
 import type { ConditionDraft, FieldProblem, NamedValue } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
-import type { ShardType } from "#api/oaas/v1alpha1/index.ts";
-import { durableCallsWarning } from "#api/oaas/v1alpha1/index.ts";
+import { durableCallsWarning, type ShardType } from "#api/oaas/v1alpha1/index.ts";
 import { idleOptionWarning, unknownOptionWarning } from "#api/workload/oaas/programs/options.ts";
 
 import { describeProblems } from "../problems.ts";

@@ -1,12 +1,10 @@
 // Validation of rules and caller settings, and the condition Protected, for every kind with them.
 
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { CallerSettings, ClassBody, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
 import { ruleProblem } from "#api/workload/oaas/access/rules.ts";
 
-import type { Problem } from "../problems.ts";
-import { invalid } from "../problems.ts";
+import { invalid, type Problem } from "../problems.ts";
 
 /** A rule, and its path below the class. */
 export interface PlacedRule {

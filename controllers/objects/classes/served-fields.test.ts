@@ -22,8 +22,7 @@ import { OPACKAGE_SERVED, OPACKAGE_UNSERVED } from "#controllers/opackage/fields
 import { plan as planPackage } from "#controllers/opackage/plan.ts";
 import { render as renderPackage } from "#controllers/opackage/render.ts";
 import { computeStatus as packageStatus } from "#controllers/opackage/status.ts";
-import type { Reader } from "#controllers/runtime/index.ts";
-import { explainField, findUnsupported } from "#controllers/runtime/index.ts";
+import { explainField, findUnsupported, type Reader } from "#controllers/runtime/index.ts";
 
 const root = join(import.meta.dirname, "..", "..", "..");
 

@@ -13,8 +13,7 @@ import type {
   Telemetry,
 } from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_ENV } from "#api/workload/oaas/programs/odgm.ts";
-import type { Collector } from "#api/workload/tracing.ts";
-import { parseTracingEnv, samplingRatioOf } from "#api/workload/tracing.ts";
+import { parseTracingEnv, samplingRatioOf, type Collector } from "#api/workload/tracing.ts";
 import { plan as planRuntime } from "#controllers/class-runtime/plan.ts";
 import { render as renderRuntime } from "#controllers/class-runtime/render.ts";
 import { plan as planCollection } from "#controllers/odgm-collection/plan/plan.ts";

@@ -1,10 +1,7 @@
 // Computes the status condition for the field `telemetry`.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
-import type { Telemetry } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveTelemetry } from "#api/oaas/v1alpha1/index.ts";
-import type { Collector } from "#api/workload/tracing.ts";
-import { OTEL_ENV } from "#api/workload/tracing.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
+import { effectiveTelemetry, type Telemetry } from "#api/oaas/v1alpha1/index.ts";
+import { OTEL_ENV, type Collector } from "#api/workload/tracing.ts";
 
 /** The gateway and shared data pods ignore a class's `telemetry.enabled`; every message says so. */
 const OTHER_EXPORTERS =

@@ -1,6 +1,5 @@
 // How owners repeat the condition CallsFailing of their children, and the Event about it.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 
 import type { Warning } from "./warnings.ts";
 

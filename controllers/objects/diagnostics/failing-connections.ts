@@ -1,6 +1,5 @@
 // The condition ConnectionsFailing.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 
 /** Ends every message about a failing connection. */
 export const CONNECTION_ADVICE =

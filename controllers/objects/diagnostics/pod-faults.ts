@@ -1,6 +1,5 @@
 // The conditions about problems of data pods, which owners repeat from their children.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions } from "#api/meta/index.ts";
+import { conditions, type ConditionDraft } from "#api/meta/index.ts";
 
 interface WithConditions {
   readonly status?: { readonly conditions?: readonly ConditionDraft[] };

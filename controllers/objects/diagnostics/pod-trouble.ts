@@ -1,8 +1,7 @@
 // Explains why a pod does not run, quoting the kubelet, the scheduler or the program itself.
 import type { ContainerStatus, Pod } from "kubernetes-types/core/v1.js";
 
-import { REASONS } from "#api/meta/index.ts";
-import type { Reason } from "#api/meta/index.ts";
+import { REASONS, type Reason } from "#api/meta/index.ts";
 
 import { lastWords, oneLine, TOLD_MAX } from "./one-line.ts";
 import { PROGRESS_DEADLINE_SECONDS } from "../builders/workloads.ts";

@@ -1,9 +1,7 @@
 // The condition RetainedData and its Event, on a collection and on the objects that own it.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 
-import type { Warning } from "./warnings.ts";
-import { warningsOf } from "./warnings.ts";
+import { warningsOf, type Warning } from "./warnings.ts";
 
 /** A message describes at most this many collections. */
 const NAMED_MAX = 3;

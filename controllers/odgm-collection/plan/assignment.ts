@@ -2,11 +2,6 @@
 // members, the placement of replicas (placement.ts), the voters of the meta group, and the routes.
 import { clone, create, equals } from "@bufbuild/protobuf";
 
-import type {
-  CollectionFunction,
-  CollectionMember,
-  CollectionSpec,
-} from "#api/gen/oaas-admin_pb.ts";
 import {
   CollectionFunctionSchema,
   CollectionMemberSchema,
@@ -14,18 +9,19 @@ import {
   PartitionAssignmentSchema,
   SlotAssignmentSchema,
   SlotMoveSchema,
+  type CollectionFunction,
+  type CollectionMember,
+  type CollectionSpec,
 } from "#api/gen/oaas-admin_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 
 import { withinCallFormat } from "./call-format.ts";
-import type { ConversionStep } from "./conversion.ts";
-import { hasBegunConversion, withConversionMarks } from "./conversion.ts";
+import { hasBegunConversion, withConversionMarks, type ConversionStep } from "./conversion.ts";
 import type { RoutedFunction } from "./functions.ts";
 import type { HandoversSeen } from "./handover.ts";
 import { placePartitions } from "./placement.ts";
 import type { SitePlacement } from "./site-placement.ts";
-import type { PlannedSlots, SlotsSeen } from "./slots.ts";
-import { initialSlots, planSlots } from "./slots.ts";
+import { initialSlots, planSlots, type PlannedSlots, type SlotsSeen } from "./slots.ts";
 
 /** A store that was formatted for this collection. */
 export interface FormattedMember {

@@ -1,10 +1,8 @@
 // Decides which pod may be restarted, and whether one may be evicted.
-import type { GroupSeen } from "./groups.ts";
-import { isWhole } from "./groups.ts";
+import { isWhole, type GroupSeen } from "./groups.ts";
 import type { MetaSeen } from "./meta.ts";
 import type { Observed } from "./observed.ts";
-import type { RestartPlan } from "./restart.ts";
-import { planRestart } from "./restart.ts";
+import { planRestart, type RestartPlan } from "./restart.ts";
 
 /** The results of the other steps of the plan. */
 export interface DisruptionInput {

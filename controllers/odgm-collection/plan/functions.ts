@@ -1,13 +1,11 @@
 // The functions of a collection's objects, as its members and the gateways call them.
 import { create } from "@bufbuild/protobuf";
 
-import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionFunctionSchema, type CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import type { Access, FunctionProtocol, OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveBinding, effectiveRoute } from "#api/oaas/v1alpha1/index.ts";
 import { routeOptionsOf } from "#api/workload/oaas/classes/method-options.ts";
-import type { Problem } from "#controllers/objects/index.ts";
-import { classIdIn, invalid, unsupported } from "#controllers/objects/index.ts";
+import { classIdIn, invalid, unsupported, type Problem } from "#controllers/objects/index.ts";
 
 /**
  * One function: its route combined with the settings of its binding. `activeGroup` stays empty

@@ -1,7 +1,6 @@
 // Decides which generation the collection should use, and which members have yet to receive it. The
 // plan only proposes a generation; the meta group commits it.
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { StoreState } from "#api/gen/oaas-admin_pb.ts";
+import { StoreState, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import {
@@ -11,15 +10,13 @@ import {
 } from "#api/workload/oaas/classes/class-settings.ts";
 import { memberAddresses } from "#api/workload/oaas/programs/odgm-names.ts";
 
-import type { FormattedMember, WantedCollection } from "./assignment.ts";
-import { nextGeneration } from "./assignment.ts";
+import { nextGeneration, type FormattedMember, type WantedCollection } from "./assignment.ts";
 import { askedCallFormat, planCallFormat } from "./call-format.ts";
 import type { CollectionCall } from "./calls.ts";
 import { heldClass } from "./class-model.ts";
 import type { ConversionPlan } from "./conversion.ts";
 import { routedFunctions } from "./functions.ts";
-import type { GroupSeen } from "./groups.ts";
-import { isWhole } from "./groups.ts";
+import { isWhole, type GroupSeen } from "./groups.ts";
 import { handoversSeen } from "./handover.ts";
 import { wentWithItsPod } from "./in-memory.ts";
 import { DISMISSING, type MetaSeen } from "./meta.ts";

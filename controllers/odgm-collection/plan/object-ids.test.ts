@@ -11,8 +11,7 @@ import { computeStatus } from "../status.ts";
 import { encodeIdentity, parseIdentity } from "./identity.ts";
 import { ADOPT_IDENTITY } from "./lost-identity.ts";
 import type { IdentityRecord, Observed } from "./observed.ts";
-import type { CollectionPlan } from "./plan.ts";
-import { plan } from "./plan.ts";
+import { plan, type CollectionPlan } from "./plan.ts";
 
 const now = new Date("2030-01-01T00:00:00Z");
 const WITH_CODE = { defaultObjectIds: "Exact" } as const;

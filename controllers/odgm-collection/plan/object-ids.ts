@@ -3,11 +3,9 @@
 // that no object is written between the count and the change, and the second has the new rule.
 import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
-import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
-import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
+import { objectIdsOf, type ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 
-import type { GroupSeen } from "./groups.ts";
-import { isWhole } from "./groups.ts";
+import { isWhole, type GroupSeen } from "./groups.ts";
 import type { IdentityRecord, Observed } from "./observed.ts";
 
 interface Seen extends Pick<Observed, "members"> {

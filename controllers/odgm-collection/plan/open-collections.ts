@@ -37,7 +37,8 @@ export function openRefusal({
   collection,
   needsRules,
 }: Observed):
-  { readonly reason: string; readonly path: string; readonly message: string } | undefined {
+  | { readonly reason: string; readonly path: string; readonly message: string }
+  | undefined {
   if (needsRules !== true || effectiveOdgmCollection(collection.spec).nodes === 0) return undefined;
   return {
     reason: REASONS.Invalid,

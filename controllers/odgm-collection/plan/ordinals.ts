@@ -1,6 +1,5 @@
 // The ordinals of a collection's own pods. They begin at 0 unless it is a later site of a group.
-import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveOdgmCollection, type OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { firstOrdinalOf, siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 interface HasSpec {

@@ -10,8 +10,7 @@ import type {
 } from "#api/gen/oaas-admin_pb.ts";
 
 import type { HandoversSeen } from "./handover.ts";
-import type { SitePlacement } from "./site-placement.ts";
-import { mayTakeOver, membersInSites } from "./site-placement.ts";
+import { mayTakeOver, membersInSites, type SitePlacement } from "./site-placement.ts";
 
 /** Maximum number of partitions of one collection whose replicas move at the same time. */
 export const MOVING_MAX = 8;

@@ -13,9 +13,8 @@ import {
 
 import { ADOPT_IDENTITY } from "./lost-identity.ts";
 import type { IdentityRecord, MemberSeen, Observed, ObservedPod } from "./observed.ts";
-import type { CollectionPlan } from "./plan.ts";
 import { ACCEPT_DATA_LOSS } from "./generation.ts";
-import { plan } from "./plan.ts";
+import { plan, type CollectionPlan } from "./plan.ts";
 
 const now = new Date("2030-01-01T00:00:00Z");
 const trust = { clusterUid: "uid", bundle: "b1", issuer: "i1" };

@@ -15,8 +15,7 @@ import {
 import { computeStatus } from "../status.ts";
 import { electionGraceMs } from "../status/elections.ts";
 import type { MemberRecord, MemberSeen, Observed, ObservedPod } from "./observed.ts";
-import type { CollectionPlan } from "./plan.ts";
-import { plan } from "./plan.ts";
+import { plan, type CollectionPlan } from "./plan.ts";
 
 const now = new Date("2030-01-01T00:00:00Z");
 const PARTITIONS = 2;

@@ -1,5 +1,4 @@
-import type { RaftStatus } from "#api/gen/oaas-admin_pb.ts";
-import { RaftRole } from "#api/gen/oaas-admin_pb.ts";
+import { RaftRole, type RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 
 import type { CollectionCall } from "./calls.ts";
 import type { Observed, ObservedPod } from "./observed.ts";

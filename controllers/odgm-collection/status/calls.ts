@@ -1,8 +1,7 @@
 // The condition CallsFailing, from the counts that the leader of each partition reports. It names a
 // function and an error code, but no error text, which the rules of the class protect.
 import type { CallHealth } from "#api/gen/oaas-admin_pb.ts";
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import { counted, failingCallsOf } from "#controllers/objects/index.ts";
 
 import type { Observed } from "../plan/observed.ts";

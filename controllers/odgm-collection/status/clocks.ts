@@ -1,6 +1,5 @@
 // The condition ClockSkewed of a collection.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 
 import type { Observed } from "../plan/observed.ts";
 

@@ -1,7 +1,6 @@
 // The connections that data pods report as failing. A function without ready pods refuses them too,
 // so those to functions are only listed here, and the ClassRuntime judges them.
-import type { FailingConnection as Reported } from "#api/gen/oaas-admin_pb.ts";
-import { ConnectionTarget } from "#api/gen/oaas-admin_pb.ts";
+import { ConnectionTarget, type FailingConnection as Reported } from "#api/gen/oaas-admin_pb.ts";
 import type { ConditionDraft } from "#api/meta/index.ts";
 import type { FailingConnection } from "#api/oaas/v1alpha1/index.ts";
 import { checkedAddressOf } from "#api/workload/oaas/programs/connection-checks.ts";

@@ -1,13 +1,11 @@
 // The condition and the Events that report the conversion of a Basic collection to Raft.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { ShardType } from "#api/oaas/v1alpha1/index.ts";
 
 import type { Observed } from "../plan/observed.ts";
 import type { CollectionPlan } from "../plan/plan.ts";
-import type { Told } from "./missing-pods.ts";
-import { withPodCause } from "./missing-pods.ts";
+import { withPodCause, type Told } from "./missing-pods.ts";
 
 const SHARD_TYPES: readonly ShardType[] = ["Basic", "Mst", "Raft"];
 

@@ -1,7 +1,6 @@
 // Tells an election from an outage. Every change of a Raft leader, even a planned one, leaves its
 // partition without a leader for a moment, during which calls wait.
-import type { StatusBase } from "#api/meta/index.ts";
-import { conditions } from "#api/meta/index.ts";
+import { conditions, type StatusBase } from "#api/meta/index.ts";
 
 import type { GroupSeen } from "../plan/groups.ts";
 import type { Observed } from "../plan/observed.ts";

@@ -1,17 +1,14 @@
 // The status of a grid and of its classes: that of an ordinary collection, without the parts that
 // do not apply to shared pods.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions } from "#api/meta/index.ts";
+import { conditions, type ConditionDraft } from "#api/meta/index.ts";
 import type { GridClassSummary } from "#api/oaas/v1alpha1/index.ts";
 import type { FieldRefusal } from "#controllers/objects/index.ts";
 import { nonEmpty, present, retainedDataStatus } from "#controllers/objects/index.ts";
 
-import type { ObservedShared } from "../plan/grid/observed.ts";
-import { retainedClasses } from "../plan/grid/observed.ts";
+import { retainedClasses, type ObservedShared } from "../plan/grid/observed.ts";
 import type { SharedPlan } from "../plan/grid/choose-plan.ts";
 import { retainedVolumesReport } from "../plan/retained-volumes.ts";
-import type { CollectionFields } from "../status.ts";
-import { computeStatus } from "../status.ts";
+import { computeStatus, type CollectionFields } from "../status.ts";
 import type { ConversionEvent } from "./conversion.ts";
 
 interface Status {

@@ -10,8 +10,7 @@ import { confirmationOf, isActive, lastRowOf } from "../plan/group/observed.ts";
 import type { GroupPlan } from "../plan/group/plan.ts";
 import type { PlannedSite } from "../plan/group/proposal.ts";
 import { membersOf } from "../plan/group/roster.ts";
-import type { ReplicaSeen } from "../plan/groups.ts";
-import { memberWord } from "../plan/groups.ts";
+import { memberWord, type ReplicaSeen } from "../plan/groups.ts";
 
 const MESSAGE_MAX = 512;
 

@@ -1,6 +1,5 @@
 // The status of an OdgmGroup.
-import type { ConditionDraft, StatusBase } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft, type StatusBase } from "#api/meta/index.ts";
 import type { GroupSiteStatus, OdgmGroupStatus } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmGroup } from "#api/oaas/v1alpha1/index.ts";
 import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
@@ -14,8 +13,7 @@ import { membersOf } from "../plan/group/roster.ts";
 import { slotsLeft } from "../plan/slots.ts";
 import { committedShardType } from "./conversion.ts";
 import { siteRow } from "./group-sites.ts";
-import type { Summary } from "./partitions.ts";
-import { summarize } from "./partitions.ts";
+import { summarize, type Summary } from "./partitions.ts";
 
 /** The status without conditions. */
 export type GroupFields = Omit<OdgmGroupStatus, keyof StatusBase>;

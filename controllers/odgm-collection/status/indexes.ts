@@ -1,6 +1,5 @@
 // The condition IndexPending. It names no object, because the rules of the class protect the ids.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 
 import type { Observed } from "../plan/observed.ts";
 

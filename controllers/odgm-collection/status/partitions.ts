@@ -1,8 +1,7 @@
 // Sums up the members' reports on each partition for the collection's status.
 import type { TroubledPartition } from "#api/oaas/v1alpha1/index.ts";
 
-import type { GroupSeen, ReplicaSeen } from "../plan/groups.ts";
-import { diskFull } from "../plan/groups.ts";
+import { diskFull, type GroupSeen, type ReplicaSeen } from "../plan/groups.ts";
 
 /** Counts over all partitions, and a list of the unhealthy ones. */
 export interface Summary {

@@ -1,7 +1,6 @@
 // Whether every member refuses calls that no gateway has checked. Members do not evaluate rules, so
 // only adding rules has to reach them, and a change of their text does not.
-import { conditions, REASONS } from "#api/meta/index.ts";
-import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import { protectedCondition } from "#controllers/objects/index.ts";
 
 import { hasRules } from "../plan/generation.ts";

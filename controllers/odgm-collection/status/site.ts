@@ -1,6 +1,5 @@
 // The additional status of a site: the stores that the hub may admit, and sites that are cut off.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
+import { REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { SiteStore, SiteStores } from "#api/oaas/v1alpha1/index.ts";
 
 import type { MemberRecord, Observed } from "../plan/observed.ts";

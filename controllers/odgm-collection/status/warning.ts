@@ -1,6 +1,5 @@
 // The condition SpecWarning of a collection.
-import type { ConditionDraft, FieldProblem } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
+import { REASONS, type ConditionDraft, type FieldProblem } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { optionWarnings, specWarning } from "#controllers/objects/index.ts";

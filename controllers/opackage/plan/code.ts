@@ -2,25 +2,21 @@
 // the methods, bindings that point to it, and a deployment. The rest of the planning knows nothing
 // about code. Paths into the added entries are mapped back to the class.
 
-import type {
-  FunctionBinding,
-  FunctionSpec,
-  OPackageClass,
-  OPackageDeployment,
-  OPackageSpec,
-} from "#api/oaas/v1alpha1/index.ts";
 import {
   defaultDeploymentName,
   effectiveClassRuntime,
   parseClassRef,
   wireClassId,
+  type FunctionBinding,
+  type FunctionSpec,
+  type OPackageClass,
+  type OPackageDeployment,
+  type OPackageSpec,
 } from "#api/oaas/v1alpha1/index.ts";
 import { LABELS, labelValue } from "#api/meta/index.ts";
-import type { Problem } from "#controllers/objects/index.ts";
-import { invalid } from "#controllers/objects/index.ts";
+import { invalid, type Problem } from "#controllers/objects/index.ts";
 
-import type { ObservedPackage } from "./observed.ts";
-import { packageName } from "./observed.ts";
+import { packageName, type ObservedPackage } from "./observed.ts";
 
 /** Name of the function that serves the code of a class. */
 export function codeFunctionName(className: string): string {

@@ -2,8 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import type { Consistency } from "#api/oaas/v1alpha1/index.ts";
 
-import { availabilityText, planData } from "./data.ts";
-import type { DataInput } from "./data.ts";
+import { availabilityText, planData, type DataInput } from "./data.ts";
 
 interface Given {
   readonly deployment?: Partial<DataInput["deployment"]>;

@@ -11,8 +11,7 @@ import type {
   ShardType,
 } from "#api/oaas/v1alpha1/index.ts";
 import { DATA_REPLICAS_MAX, PARTITION_RPS } from "#api/workload/oaas/programs/odgm-sizing.ts";
-import type { Problem } from "#controllers/objects/index.ts";
-import { counted, invalid } from "#controllers/objects/index.ts";
+import { counted, invalid, type Problem } from "#controllers/objects/index.ts";
 
 import {
   nextPowerOfTwo,

@@ -1,38 +1,31 @@
 // Plans one deployment: its resolved class, its functions, its placement, the shape of its data,
 // and every problem that blocks it.
 
-import type {
-  ClassRuntime,
-  FunctionSpec,
-  OPackageDeployment,
-  OPackageSpec,
-  RelatedClass,
-  SiteOrders,
-} from "#api/oaas/v1alpha1/index.ts";
 import {
   effectiveClass,
   effectiveOdgmGroup,
   functionScale,
   parseClassRef,
   wireClassId,
+  type ClassRuntime,
+  type FunctionSpec,
+  type OPackageDeployment,
+  type OPackageSpec,
+  type RelatedClass,
+  type SiteOrders,
 } from "#api/oaas/v1alpha1/index.ts";
 import { LABELS, labelValue } from "#api/meta/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { defaultRoutes, fileProblems, invalid, present } from "#controllers/objects/index.ts";
 
 import { codeFunctionName } from "./code.ts";
-import { planData, shardTypeFor } from "./data.ts";
-import type { DataPlan } from "./data.ts";
-import type { GroupPlan } from "./group.ts";
-import { planGroup, runtimeTargetsOf } from "./group.ts";
-import { declaredClass, lineageOf } from "./lineage.ts";
-import type { DeclaredClass } from "./lineage.ts";
-import type { ObservedPackage } from "./observed.ts";
-import { knownPackages, packageName } from "./observed.ts";
+import { planData, shardTypeFor, type DataPlan } from "./data.ts";
+import { planGroup, runtimeTargetsOf, type GroupPlan } from "./group.ts";
+import { declaredClass, lineageOf, type DeclaredClass } from "./lineage.ts";
+import { knownPackages, packageName, type ObservedPackage } from "./observed.ts";
 import type { Placement } from "./placement.ts";
 import { RELATED_CLASSES_MAX, relatedClassesOf } from "./related.ts";
-import { resolveClass } from "./resolve.ts";
-import type { Resolution } from "./resolve.ts";
+import { resolveClass, type Resolution } from "./resolve.ts";
 import { withShardLimit } from "./shards.ts";
 import {
   displacedProblems,
@@ -40,8 +33,7 @@ import {
   strandedProblems,
   undrainableProblems,
 } from "./site-problems.ts";
-import type { Site, SitesPlan } from "./sites.ts";
-import { planSites, sitesInputOf } from "./sites.ts";
+import { planSites, sitesInputOf, type Site, type SitesPlan } from "./sites.ts";
 import { classReference, findFunction, scopeOf } from "./validate.ts";
 
 /** A function of a deployment under the name that its runtimes know it by. */

@@ -4,10 +4,8 @@
 import { ANNOTATIONS, LABELS, REASONS } from "#api/meta/index.ts";
 import { GIVE_UP_ANNOTATION } from "#api/oaas/v1alpha1/index.ts";
 
-import type { ObservedPackage } from "./observed.ts";
-import { dependentsOf, usesRemotes } from "./observed.ts";
-import type { RemoteCall } from "./remote.ts";
-import { planRemote } from "./remote.ts";
+import { dependentsOf, usesRemotes, type ObservedPackage } from "./observed.ts";
+import { planRemote, type RemoteCall } from "./remote.ts";
 import { remoteRuntimesOf } from "./remote-record.ts";
 import { awaitsRetain, whyRetainWaits } from "./retention.ts";
 

@@ -3,8 +3,7 @@ import type { FieldOrigin, FieldRefusal } from "#controllers/objects/index.ts";
 import { refusalAtOrigins } from "#controllers/objects/index.ts";
 
 import type { DeploymentPlan, RuntimeTarget } from "./deployments.ts";
-import type { GridPlan } from "./grids.ts";
-import { storagePath } from "./grids.ts";
+import { storagePath, type GridPlan } from "./grids.ts";
 
 /** Translates the paths in a refusal of a runtime or grid to those of the package. */
 export function explainRefusal(

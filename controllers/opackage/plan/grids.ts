@@ -1,15 +1,7 @@
 // Deployments that share data pods (`deployments[].grid`): what they must agree on, and the shape
 // of the pods. Only `telemetry` and `dataResources` of a deployment reach the pod template, so
 // adding a class without them restarts no pod.
-import type { Quantity } from "#api/meta/index.ts";
-import { childName, parseQuantity } from "#api/meta/index.ts";
-import type {
-  DeletionPolicy,
-  EnvironmentTier,
-  OdgmCollection,
-  OdgmCollectionSpec,
-  ShardType,
-} from "#api/oaas/v1alpha1/index.ts";
+import { childName, parseQuantity, type Quantity } from "#api/meta/index.ts";
 import {
   effectiveClass,
   effectiveDeploymentDeletionPolicy,
@@ -17,16 +9,19 @@ import {
   effectiveOdgmCollection,
   parseClassRef,
   podTemplateOf,
+  type DeletionPolicy,
+  type EnvironmentTier,
+  type OdgmCollection,
+  type OdgmCollectionSpec,
+  type ShardType,
 } from "#api/oaas/v1alpha1/index.ts";
 import { gridWireName } from "#api/workload/oaas/programs/grid.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { invalid, nonEmpty, nonEmptyMap, present } from "#controllers/objects/index.ts";
 
 import { dataResourcesOf } from "./data-resources.ts";
-import type { DeploymentPlan } from "./deployments.ts";
-import { planDeployments } from "./deployments.ts";
-import type { ObservedPackage } from "./observed.ts";
-import { packageName } from "./observed.ts";
+import { planDeployments, type DeploymentPlan } from "./deployments.ts";
+import { packageName, type ObservedPackage } from "./observed.ts";
 
 /** The OdgmCollection of one grid. */
 export interface GridPlan {

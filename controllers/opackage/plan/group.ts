@@ -18,8 +18,7 @@ import { hashOf } from "./digest.ts";
 import { groupName, packageKeyOf } from "./names.ts";
 import type { ObservedPackage } from "./observed.ts";
 import { compareLocality } from "./placement.ts";
-import type { Resolution } from "./resolve.ts";
-import { deployedClass } from "./resolve.ts";
+import { deployedClass, type Resolution } from "./resolve.ts";
 import type { Site, SitesPlan } from "./sites.ts";
 
 /** The OdgmGroup of one deployment. */

@@ -1,20 +1,17 @@
 // The observation of one pass over a package, as plain data.
 
-import type { RemoteProblem } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
-import type {
-  ClassRuntime,
-  Environment,
-  OdgmCollection,
-  OdgmGroup,
-  OPackage,
-  OPackageSpec,
-} from "#api/oaas/v1alpha1/index.ts";
+import { REASONS, type RemoteProblem } from "#api/meta/index.ts";
 import {
   ASSUMED_AVAILABILITY,
   DEFAULT_ENVIRONMENT,
   effectiveEnvironment,
   isGivenUp,
+  type ClassRuntime,
+  type Environment,
+  type OdgmCollection,
+  type OdgmGroup,
+  type OPackage,
+  type OPackageSpec,
 } from "#api/oaas/v1alpha1/index.ts";
 
 /** All state that one reconcile pass has read. */

@@ -13,8 +13,7 @@ import { parseClassRef, wireClassId } from "#api/oaas/v1alpha1/index.ts";
 import { MEMBERS } from "#api/workload/oaas/classes/collections.ts";
 import { compareText, nonEmpty, present } from "#controllers/objects/index.ts";
 
-import type { DeclaredClass } from "./lineage.ts";
-import { declaredClass, lineageOf } from "./lineage.ts";
+import { declaredClass, lineageOf, type DeclaredClass } from "./lineage.ts";
 import { resolveClass } from "./resolve.ts";
 
 type Packages = ReadonlyMap<string, OPackageSpec>;

@@ -1,21 +1,17 @@
 // Computes status.remoteRuntimes, the hub's record of its ClassRuntimes in other clusters. It is
 // needed when a cluster cannot be read or the package no longer has the deployment.
 
-import type { RemoteWrite } from "#api/meta/index.ts";
-import { LABELS, labelValue } from "#api/meta/index.ts";
-import type {
-  ClassRuntime,
-  DeletionPolicy,
-  OPackageDeployment,
-  RemoteRuntimeRef,
-} from "#api/oaas/v1alpha1/index.ts";
+import { LABELS, labelValue, type RemoteWrite } from "#api/meta/index.ts";
 import {
   effectiveDeploymentDeletionPolicy,
   GIVE_UP_ANNOTATION,
   isGivenUp,
+  type ClassRuntime,
+  type DeletionPolicy,
+  type OPackageDeployment,
+  type RemoteRuntimeRef,
 } from "#api/oaas/v1alpha1/index.ts";
-import type { Problem } from "#controllers/objects/index.ts";
-import { invalid, present } from "#controllers/objects/index.ts";
+import { invalid, present, type Problem } from "#controllers/objects/index.ts";
 
 import type { ObservedPackage } from "./observed.ts";
 import { namedEnvironments } from "./placement.ts";

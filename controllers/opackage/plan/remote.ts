@@ -2,13 +2,11 @@
 // ConfigMaps that hold their code. Secrets are never copied. A cluster that cannot be read gets no
 // write, and a runtime is deleted only if its deployment is gone or its group has removed it.
 
-import type { RemoteWrite } from "#api/meta/index.ts";
-import { ANNOTATIONS, LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
+import { ANNOTATIONS, LABELS, labelValue, MANAGED_BY, type RemoteWrite } from "#api/meta/index.ts";
 import type { ClassRuntime, ClassRuntimeSpec, FunctionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { metadataOf, present } from "#controllers/objects/index.ts";
 
-import type { RenderedRuntime } from "../render/runtime.ts";
-import { renderRuntime } from "../render/runtime.ts";
+import { renderRuntime, type RenderedRuntime } from "../render/runtime.ts";
 import type { DeploymentPlan } from "./deployments.ts";
 import { hashOf } from "./digest.ts";
 import { copyName, packageKeyOf } from "./names.ts";

@@ -1,11 +1,9 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { OPackageClass, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
-import { wireClassId } from "#api/oaas/v1alpha1/index.ts";
+import { wireClassId, type OPackageClass, type OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 
 import { declaredClass, lineageOf } from "./lineage.ts";
-import { resolveClass } from "./resolve.ts";
-import type { Resolution } from "./resolve.ts";
+import { resolveClass, type Resolution } from "./resolve.ts";
 
 function resolve(packages: Readonly<Record<string, OPackageSpec>>, name: string): Resolution {
   const known = new Map(Object.entries(packages));

@@ -12,8 +12,7 @@ import {
 } from "#controllers/objects/index.ts";
 
 import type { DeploymentPlan } from "./deployments.ts";
-import type { ObservedPackage } from "./observed.ts";
-import { packageName } from "./observed.ts";
+import { packageName, type ObservedPackage } from "./observed.ts";
 import type { Resolution } from "./resolve.ts";
 
 /** A class that the package declares or deploys, and the field at which it lacks rules. */

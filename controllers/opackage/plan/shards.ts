@@ -3,8 +3,7 @@
 
 import type { OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveEnforcement, effectiveMembers } from "#api/oaas/v1alpha1/index.ts";
-import type { Problem } from "#controllers/objects/index.ts";
-import { counted, invalid } from "#controllers/objects/index.ts";
+import { counted, invalid, type Problem } from "#controllers/objects/index.ts";
 
 import type { DataPlan } from "./data.ts";
 

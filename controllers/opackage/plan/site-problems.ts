@@ -9,12 +9,10 @@ import {
   effectiveMembers,
   NEEDS_SITES_FLAG,
 } from "#api/oaas/v1alpha1/index.ts";
-import type { Problem } from "#controllers/objects/index.ts";
-import { counted, invalid, unsupported } from "#controllers/objects/index.ts";
+import { counted, invalid, unsupported, type Problem } from "#controllers/objects/index.ts";
 
 import type { DataPlan } from "./data.ts";
-import type { ObservedPackage, Place } from "./observed.ts";
-import { placesOf } from "./observed.ts";
+import { placesOf, type ObservedPackage, type Place } from "./observed.ts";
 import { withinJurisdiction } from "./placement.ts";
 import type { SitesPlan } from "./sites.ts";
 

@@ -7,8 +7,7 @@ import type {
   OPackageDeployment,
 } from "#api/oaas/v1alpha1/index.ts";
 
-import type { PackagePlan } from "../plan.ts";
-import { plan } from "../plan.ts";
+import { plan, type PackagePlan } from "../plan.ts";
 import { packageWarning } from "../status/warning.ts";
 import { siteAvailability } from "./availability.ts";
 

@@ -13,10 +13,8 @@ import { DEFAULT_ENVIRONMENT, effectiveMembers, isGivenUp } from "#api/oaas/v1al
 
 import type { SitesInput } from "./data.ts";
 import { groupName, packageKeyOf, runtimeName } from "./names.ts";
-import type { ObservedPackage, Place } from "./observed.ts";
-import { absentPlace, placesOf } from "./observed.ts";
-import type { Placement } from "./placement.ts";
-import { candidatesOf, placeDeployment, plainPlacement } from "./placement.ts";
+import { absentPlace, placesOf, type ObservedPackage, type Place } from "./observed.ts";
+import { candidatesOf, placeDeployment, plainPlacement, type Placement } from "./placement.ts";
 
 /** Active: it holds data. Draining: it is no longer listed. Lost: its data was given up. */
 export type SiteState = "Active" | "Draining" | "Lost";

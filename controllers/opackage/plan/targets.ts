@@ -9,8 +9,7 @@ import type {
   TriggerTarget,
 } from "#api/oaas/v1alpha1/index.ts";
 import { parseClassRef, wireClassId } from "#api/oaas/v1alpha1/index.ts";
-import type { Problem } from "#controllers/objects/index.ts";
-import { invalid, timerProblems } from "#controllers/objects/index.ts";
+import { invalid, timerProblems, type Problem } from "#controllers/objects/index.ts";
 
 import { declaredClass, lineageOf } from "./lineage.ts";
 

@@ -12,8 +12,7 @@ import type { Problem } from "#controllers/objects/index.ts";
 import { invalid, referenceProblems, resourceProblems } from "#controllers/objects/index.ts";
 
 import { declaredClass, lineageOf } from "./lineage.ts";
-import type { ObservedPackage } from "./observed.ts";
-import { knownPackages, packageName } from "./observed.ts";
+import { knownPackages, packageName, type ObservedPackage } from "./observed.ts";
 import { isSingleton } from "./related.ts";
 import { eventProblems } from "./targets.ts";
 

@@ -10,8 +10,7 @@ import type {
   Requirements,
 } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, effectiveDeploymentDeletionPolicy } from "#api/oaas/v1alpha1/index.ts";
-import type { Rendered } from "#controllers/objects/index.ts";
-import { metadataOf, nonEmpty, present } from "#controllers/objects/index.ts";
+import { metadataOf, nonEmpty, present, type Rendered } from "#controllers/objects/index.ts";
 
 import { dataResourcesOf } from "../plan/data-resources.ts";
 import type { DeploymentPlan, RuntimeTarget } from "../plan/deployments.ts";

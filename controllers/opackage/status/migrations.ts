@@ -1,8 +1,7 @@
 // The migrations that the objects of a class may have been through. `oaas deploy` reads the count
 // from the package's status and refuses code that has fewer.
 
-import type { ClassRuntime, PackageMember } from "#api/oaas/v1alpha1/index.ts";
-import { wireClassId } from "#api/oaas/v1alpha1/index.ts";
+import { wireClassId, type ClassRuntime, type PackageMember } from "#api/oaas/v1alpha1/index.ts";
 
 /** The highest count in any environment; undefined if no migration has served. */
 export function servedMigrationsOf(

@@ -3,8 +3,7 @@
 
 import type { Condition, ConditionDraft } from "#api/meta/index.ts";
 import { conditions as types, REASONS } from "#api/meta/index.ts";
-import type { ClassRuntime, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
-import { wireClassId } from "#api/oaas/v1alpha1/index.ts";
+import { wireClassId, type ClassRuntime, type ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
 import { accessOf, rulesDigest } from "#api/workload/oaas/access/class-access.ts";
 import { ADD_RULES, OPEN_TO_ALL, present, protectedCondition } from "#controllers/objects/index.ts";
 

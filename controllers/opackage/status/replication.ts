@@ -1,6 +1,5 @@
 // The copies that the data of a package has, as its runtimes and groups report them.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions as types, REASONS } from "#api/meta/index.ts";
+import { conditions as types, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { ClassRuntime, DeploymentStatus, OdgmGroup } from "#api/oaas/v1alpha1/index.ts";
 import { counted, present } from "#controllers/objects/index.ts";
 

@@ -1,5 +1,4 @@
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 
 import type { ObservedPackage } from "../plan/observed.ts";
 

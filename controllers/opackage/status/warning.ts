@@ -1,6 +1,5 @@
 // The conditions SpecWarning and UpgradePending of a package.
-import type { ConditionDraft, FieldProblem } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft, type FieldProblem } from "#api/meta/index.ts";
 import type { ClassRuntime, DurableCalls } from "#api/oaas/v1alpha1/index.ts";
 import { durableCallsWarnings, optionWarnings, specWarning } from "#controllers/objects/index.ts";
 

@@ -1,6 +1,5 @@
 // Computes the encryption, limits and export that a volume's map must record. Pure.
-import type { Quantity } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
+import { REASONS, type Quantity } from "#api/meta/index.ts";
 import type { MapQos, RawstorMapSpec, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import type { AccessChange } from "#api/workload/rawstor/volume/volume-access.ts";
 import {
@@ -9,8 +8,7 @@ import {
   NEW_ENCRYPTION,
 } from "#api/workload/rawstor/volume/volume-access.ts";
 import { isLaterStripe } from "#api/workload/rawstor/volume/volume-stripes.ts";
-import type { Problem } from "#controllers/objects/index.ts";
-import { parseQuantity, present } from "#controllers/objects/index.ts";
+import { parseQuantity, present, type Problem } from "#controllers/objects/index.ts";
 
 /** The lowest rate limit: one block per second. */
 const BYTES_PER_SECOND_MIN = 4096;

@@ -2,8 +2,7 @@ import { expect, it } from "@jest/globals";
 
 import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 
-import type { ObservedVolume } from "./plan.ts";
-import { plan } from "./plan.ts";
+import { plan, type ObservedVolume } from "./plan.ts";
 
 const ID = "0190aaaa-bbbb-7ccc-8ddd-000000000001";
 const policy = { copies: 1, minCopies: 1, failureDomain: "Host" } as const;

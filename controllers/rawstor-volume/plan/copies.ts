@@ -3,15 +3,13 @@
 import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { parseVolumeTrouble } from "#api/workload/older-texts.ts";
 import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
-import type { WantedChange } from "#api/workload/rawstor/volume/volume-map.ts";
-import { changeMap, copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
+import { changeMap, copiesIn, type WantedChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { copyBytesOf, reserveBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
 
 import type { Copies, CopiesPlan } from "./copies-plan.ts";
 import { withoutOvercommitted } from "./immutable.ts";
 import { keptCopies } from "./locality.ts";
-import type { Place, Placement } from "./placement.ts";
-import { place } from "./placement.ts";
+import { place, type Place, type Placement } from "./placement.ts";
 
 /** A target that has not served for `replaceAfterMs` is replaced. */
 export interface Timing {

@@ -1,8 +1,7 @@
 // The free space of the disks that hold a volume's copies. Pure.
 import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
 
-import type { Place } from "./placement.ts";
-import { sizeText } from "./placement.ts";
+import { sizeText, type Place } from "./placement.ts";
 
 /** Targets of these copies whose file systems are full. */
 export function fullTargets(

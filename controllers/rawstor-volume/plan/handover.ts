@@ -97,7 +97,8 @@ export function graceEndMs({ metadata }: Pod): number {
 
 /** The decision on force-deleting a pod. `wait`: the targets have not confirmed the fence yet. */
 export type PodVerdict =
-  { readonly kind: "delete" | "wait" } | { readonly kind: "keep"; readonly why: string };
+  | { readonly kind: "delete" | "wait" }
+  | { readonly kind: "keep"; readonly why: string };
 
 /**
  * Whether a terminating pod of a lost node may be removed without its kubelet: only if it cannot

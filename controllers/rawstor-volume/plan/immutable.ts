@@ -11,8 +11,7 @@ import {
 import { usesFeature } from "#api/workload/rawstor/volume/volume-features.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 
-import type { Place, Placing } from "./placement.ts";
-import { domainOf, NOT_READY, obstacle } from "./placement.ts";
+import { domainOf, NOT_READY, obstacle, type Place, type Placing } from "./placement.ts";
 
 /** For each feature: its spec field, and how messages describe a map with it and one without it. */
 const FIELDS = {

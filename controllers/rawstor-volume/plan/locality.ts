@@ -6,8 +6,7 @@ import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts"
 import { copyBytesOf, reserveBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
 
 import type { Copies, CopiesPlan } from "./copies-plan.ts";
-import type { Place } from "./placement.ts";
-import { domainOf, place, sizeText } from "./placement.ts";
+import { domainOf, place, sizeText, type Place } from "./placement.ts";
 
 /** A node gets a copy after it has used the volume for this long, so short jobs move no data. */
 const SETTLED_AFTER_MS = 5 * 60_000;

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { Place, Placing } from "./placement.ts";
-import { place, sizeText } from "./placement.ts";
+import { place, sizeText, type Place, type Placing } from "./placement.ts";
 
 const GIB = 2 ** 30;
 

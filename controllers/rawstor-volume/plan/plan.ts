@@ -30,18 +30,15 @@ import {
 import { parseQuantity } from "#controllers/objects/index.ts";
 
 import { accessChanges, accessOf, accessProblem } from "./access.ts";
-import type { Copies, Timing } from "./copies.ts";
-import { planCopies } from "./copies.ts";
+import { planCopies, type Copies, type Timing } from "./copies.ts";
 import type { CreateExportKey, ObservedExport } from "./export-model.ts";
 import { modeProblem, startingCopies, waitsForTargets, withoutOvercommitted } from "./immutable.ts";
 import { planLocality } from "./locality.ts";
 import type { NodeState } from "./handover.ts";
 import { passphraseChanges } from "./passphrase.ts";
-import type { Place } from "./placement.ts";
-import { sizeText } from "./placement.ts";
+import { sizeText, type Place } from "./placement.ts";
 import { layoutProblem } from "./stripe-layout.ts";
-import type { PlacedStripe } from "./stripe-placement.ts";
-import { placeVolume } from "./stripe-placement.ts";
+import { placeVolume, type PlacedStripe } from "./stripe-placement.ts";
 
 /** A RawstorVolume with the metadata that the API server sets. */
 export type ObservedVolume = RawstorVolume & {

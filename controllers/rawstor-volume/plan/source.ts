@@ -4,8 +4,7 @@ import { REASONS } from "#api/meta/index.ts";
 import type { MapSnapshot, MapSource } from "#api/rawstor/v1alpha1/index.ts";
 import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
-import type { ReaderChange } from "#api/workload/rawstor/volume/volume-source.ts";
-import { readObstacleOf } from "#api/workload/rawstor/volume/volume-source.ts";
+import { readObstacleOf, type ReaderChange } from "#api/workload/rawstor/volume/volume-source.ts";
 
 import { sizeText } from "./placement.ts";
 import type {

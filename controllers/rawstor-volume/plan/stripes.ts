@@ -5,8 +5,7 @@ import type { MapStripe } from "#api/rawstor/v1alpha1/index.ts";
 import { copyBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
 import { stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 
-import type { Place } from "./placement.ts";
-import { withPromised } from "./placement.ts";
+import { withPromised, type Place } from "./placement.ts";
 import type { Observed, ObservedMap, VolumeCall, VolumeDefaults, VolumePlan } from "./plan.ts";
 import { createMap, plan, planMap, wantedBytes, wasAllocated } from "./plan.ts";
 import { placeStripes } from "./stripe-placement.ts";

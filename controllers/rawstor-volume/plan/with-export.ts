@@ -5,8 +5,7 @@ import type { Rendered } from "#controllers/objects/index.ts";
 
 import { renderExport } from "../render.ts";
 import { exportEnding, planExport } from "./export.ts";
-import type { VolumeFinalization } from "./finalize.ts";
-import { finalize } from "./finalize.ts";
+import { finalize, type VolumeFinalization } from "./finalize.ts";
 import type { Observed, VolumeDefaults, VolumePlan } from "./plan.ts";
 
 /** The plan for the data, with the calls of the export. A paused volume has no calls. */

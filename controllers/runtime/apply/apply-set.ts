@@ -1,21 +1,18 @@
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 
 import type { ApplyOptions } from "../client/client.ts";
 import { ApiError, NotLeaderError, schemaRemedy, TransportError } from "../client/errors.ts";
 import type { OwnWrites } from "../controller/own-writes.ts";
 import type { Change, ChangeSet, Child, Refusal } from "../controller/types.ts";
-import type { KubeObject, Live } from "../kinds/kind.ts";
-import { describeObject, keyOf } from "../kinds/kind.ts";
+import { describeObject, keyOf, type KubeObject, type Live } from "../kinds/kind.ts";
 import type { Metrics } from "../base/metrics.ts";
 import { claimOf } from "./claim.ts";
 import type { DecideContext, Held, Planned } from "./decide.ts";
 import { CHANGED, decideChildren, inventoryOf, lookup, placeOf } from "./decide.ts";
 import { differences } from "./match.ts";
 import { migrateManagedFields } from "./migrate.ts";
-import type { Parent, StampNames } from "./stamp.ts";
-import { isWithinReach, stampNames } from "./stamp.ts";
+import { isWithinReach, stampNames, type Parent, type StampNames } from "./stamp.ts";
 import type { Target } from "./target.ts";
 import { Unanswered } from "./unanswered.ts";
 

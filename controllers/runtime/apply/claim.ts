@@ -1,8 +1,7 @@
 // Decides from its metadata who owns an object that has the name of a child. No I/O, no state.
 
 import type { Live } from "../kinds/kind.ts";
-import type { Parent, StampNames } from "./stamp.ts";
-import { ownerText } from "./stamp.ts";
+import { ownerText, type Parent, type StampNames } from "./stamp.ts";
 
 /** The ownership of a live object, from the parent's point of view. */
 export type Claim =

@@ -2,8 +2,7 @@
 // it costs at most one apply for each child that the server stores differently from how it was
 // sent.
 
-import type { KubeObject, Live } from "../kinds/kind.ts";
-import { keyOf, keyText } from "../kinds/kind.ts";
+import { keyOf, keyText, type KubeObject, type Live } from "../kinds/kind.ts";
 import type { Difference } from "./match.ts";
 
 interface Remembered {

@@ -7,8 +7,7 @@
 import type { ManagedFieldsEntry } from "kubernetes-types/meta/v1.js";
 
 import type { Client, JsonPatchOperation } from "../client/client.ts";
-import type { Kind, Live } from "../kinds/kind.ts";
-import { keyOf } from "../kinds/kind.ts";
+import { keyOf, type Kind, type Live } from "../kinds/kind.ts";
 
 /** The former field managers, and the manager that takes over their fields. */
 export interface Migration {

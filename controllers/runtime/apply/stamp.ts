@@ -5,12 +5,10 @@
 import { hash } from "node:crypto";
 
 import { assert } from "#api/base/index.ts";
-import type { KindId } from "#api/meta/index.ts";
-import { apiVersionOf, ownerUidLabel } from "#api/meta/index.ts";
+import { apiVersionOf, ownerUidLabel, type KindId } from "#api/meta/index.ts";
 
 import type { Child, PolicyChild } from "../controller/types.ts";
-import type { KubeObject, Live } from "../kinds/kind.ts";
-import { keyOf, keyText } from "../kinds/kind.ts";
+import { keyOf, keyText, type KubeObject, type Live } from "../kinds/kind.ts";
 import { plain } from "./plain.ts";
 
 /** The label and annotation names for the parent's API group. */

@@ -3,8 +3,7 @@
 // caches are not synced reports a problem, and no reconcile waits for it.
 
 import type { Informer } from "../cache/informers.ts";
-import type { View } from "../cache/reader.ts";
-import { CacheReader, ownerIndex, ownerIndexValues, viewOf } from "../cache/reader.ts";
+import { CacheReader, ownerIndex, ownerIndexValues, viewOf, type View } from "../cache/reader.ts";
 import type { StoreChange } from "../cache/store.ts";
 import type { AnyController, ChildKind, RemoteView } from "../controller/types.ts";
 import type { Cluster, Clusters } from "../lifecycle/cluster.ts";

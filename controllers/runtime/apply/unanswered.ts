@@ -3,8 +3,7 @@
 
 import { ApiError, CircuitOpenError, NotLeaderError } from "../client/errors.ts";
 import { describeObject } from "../kinds/kind.ts";
-import type { Planned } from "./decide.ts";
-import { lookup, placeOf } from "./decide.ts";
+import { lookup, placeOf, type Planned } from "./decide.ts";
 import type { Target } from "./target.ts";
 
 /** A child whose create request was sent to a known cluster. */

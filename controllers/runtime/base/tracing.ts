@@ -5,8 +5,7 @@
 import type { Attributes, Span, Tracer } from "@opentelemetry/api";
 import { context, propagation, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 
-import type { LogFields } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type LogFields } from "#api/base/index.ts";
 
 const NAME = "oaas-operator/runtime";
 

@@ -1,14 +1,12 @@
 import type { Gauge } from "prom-client";
 
-import { assert } from "#api/base/index.ts";
-import type { Logger } from "#api/base/index.ts";
+import { assert, type Logger } from "#api/base/index.ts";
 import type { KindId } from "#api/meta/index.ts";
 
 import type { FieldMatcher, LabelMatcher } from "../client/paths.ts";
 import { compileFieldSelector, compileSelector } from "../client/paths.ts";
 import type { RestClient } from "../client/rest-client.ts";
-import type { Live, ObjectKey } from "../kinds/kind.ts";
-import { keyOf, kindId } from "../kinds/kind.ts";
+import { keyOf, kindId, type Live, type ObjectKey } from "../kinds/kind.ts";
 import type { Metrics } from "../base/metrics.ts";
 import type { World } from "../base/timers.ts";
 import { Reflector } from "./reflector.ts";

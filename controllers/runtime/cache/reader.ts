@@ -4,8 +4,7 @@ import { assert } from "#api/base/index.ts";
 import { ownerUidLabel } from "#api/meta/index.ts";
 
 import type { ListFilter, Reader, RemoteView, Tally } from "../controller/types.ts";
-import type { Kind, Live, ObjectKey } from "../kinds/kind.ts";
-import { keyOf, keyText, kindId } from "../kinds/kind.ts";
+import { keyOf, keyText, kindId, type Kind, type Live, type ObjectKey } from "../kinds/kind.ts";
 import type { Informer } from "./informers.ts";
 
 /** The name of the index by owner uid, which every informer of a controller has. */

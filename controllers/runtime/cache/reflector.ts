@@ -2,8 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 
 import type { Counter, Histogram } from "prom-client";
 
-import type { Logger } from "#api/base/index.ts";
-import { backoffMs, errorMessage } from "#api/base/index.ts";
+import { backoffMs, errorMessage, type Logger } from "#api/base/index.ts";
 import type { KindId } from "#api/meta/index.ts";
 
 import { parseList } from "../client/client.ts";
@@ -12,11 +11,9 @@ import { collectionPath } from "../client/paths.ts";
 import { isOutage } from "../client/reachability.ts";
 import type { RestClient } from "../client/rest-client.ts";
 import type { WatchLine, WatchResponse } from "../client/transport.ts";
-import type { Live } from "../kinds/kind.ts";
-import { keyOf, keyText } from "../kinds/kind.ts";
+import { keyOf, keyText, type Live } from "../kinds/kind.ts";
 import type { Metrics } from "../base/metrics.ts";
-import type { CancelTimer, World } from "../base/timers.ts";
-import { sleep } from "../base/timers.ts";
+import { sleep, type CancelTimer, type World } from "../base/timers.ts";
 import { partial, readBookmark } from "./bookmark.ts";
 import { decodeObject } from "../kinds/decode.ts";
 import type { RelistReason } from "./relist.ts";

@@ -6,8 +6,7 @@ import fc from "fast-check";
 import type { Live } from "../kinds/kind.ts";
 import { memoryLogger } from "../testing/memory-logger.ts";
 import { compareVersions } from "./resource-version.ts";
-import type { StoreChange } from "./store.ts";
-import { Store } from "./store.ts";
+import { Store, type StoreChange } from "./store.ts";
 
 const key = { namespace: "ns", name: "a" };
 

@@ -17,8 +17,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "#api/base/index.ts";
 
 import type { Index, Tally } from "../controller/types.ts";
-import type { Live, ObjectKey } from "../kinds/kind.ts";
-import { keyOf, keyText } from "../kinds/kind.ts";
+import { keyOf, keyText, type Live, type ObjectKey } from "../kinds/kind.ts";
 import { compareVersions } from "./resource-version.ts";
 import { RunningSums } from "./tally.ts";
 

@@ -1,5 +1,4 @@
-import type { Admission, Logger } from "#api/base/index.ts";
-import { backoffMs, Circuit, errorMessage } from "#api/base/index.ts";
+import { backoffMs, Circuit, errorMessage, type Admission, type Logger } from "#api/base/index.ts";
 
 import type { World } from "../base/timers.ts";
 import { CircuitOpenError, TransportError } from "./errors.ts";

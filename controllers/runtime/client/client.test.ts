@@ -1,8 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { KINDS } from "../kinds/builtin.ts";
-import { openFence } from "../lifecycle/fence.ts";
-import { LeaseFence } from "../lifecycle/fence.ts";
+import { LeaseFence, openFence } from "../lifecycle/fence.ts";
 import { createMetrics } from "../base/metrics.ts";
 import { FakeApiServer } from "../testing/fake-api-server.ts";
 import { fakeWorld } from "../testing/fake-clock.ts";
@@ -10,8 +9,7 @@ import { memoryLogger } from "../testing/memory-logger.ts";
 import { Client } from "./client.ts";
 import { LineDecoder, LineError } from "./line-decoder.ts";
 import { compileSelector } from "./paths.ts";
-import type { WriteFence } from "./rest-client.ts";
-import { RestClient } from "./rest-client.ts";
+import { RestClient, type WriteFence } from "./rest-client.ts";
 
 function setUp(fence: WriteFence = openFence()) {
   const world = fakeWorld();

@@ -9,10 +9,8 @@ import type { KubeConfig } from "@kubernetes/client-node";
 import { assertNever } from "#api/base/index.ts";
 
 import type { ClusterConfig, InClusterConfig, KubeconfigFile } from "./config.ts";
-import type { ExecCredential } from "./exec-plugin.ts";
-import { ExecPlugin } from "./exec-plugin.ts";
-import type { KubeconfigAccess } from "./kubeconfig.ts";
-import { readKubeconfigFile } from "./kubeconfig.ts";
+import { ExecPlugin, type ExecCredential } from "./exec-plugin.ts";
+import { readKubeconfigFile, type KubeconfigAccess } from "./kubeconfig.ts";
 
 /** The current address and credentials of an API server. */
 export interface Access {

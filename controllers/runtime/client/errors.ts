@@ -1,8 +1,7 @@
 // Errors of calls to the API server. A status that callers branch on, such as 404 on a read, is a
 // return value of the typed client instead. Every other failure is one of these errors.
 
-import type { Retry } from "#api/base/index.ts";
-import { PlatformError } from "#api/base/index.ts";
+import { PlatformError, type Retry } from "#api/base/index.ts";
 
 /** The error codes of the Kubernetes client. */
 export type KubeErrorCode =

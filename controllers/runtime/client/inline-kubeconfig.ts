@@ -7,8 +7,7 @@ import { createSecureContext } from "node:tls";
 import { parseDocument } from "yaml";
 
 import type { InlineConfig } from "./config.ts";
-import type { Fields } from "./kubeconfig.ts";
-import { contextOf, KubeconfigError, text } from "./kubeconfig.ts";
+import { contextOf, KubeconfigError, text, type Fields } from "./kubeconfig.ts";
 
 const ACCEPTED = {
   cluster: ["server", "certificate-authority-data", "tls-server-name"],

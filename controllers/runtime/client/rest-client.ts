@@ -1,11 +1,9 @@
 import type { Attributes, Span } from "@opentelemetry/api";
 
-import type { Logger } from "#api/base/index.ts";
-import { backoffMs } from "#api/base/index.ts";
+import { backoffMs, type Logger } from "#api/base/index.ts";
 
 import type { Metrics } from "../base/metrics.ts";
-import type { World } from "../base/timers.ts";
-import { sleep } from "../base/timers.ts";
+import { sleep, type World } from "../base/timers.ts";
 import { traced } from "../base/tracing.ts";
 import { ApiError, CircuitOpenError, TransportError } from "./errors.ts";
 import { Reachability } from "./reachability.ts";

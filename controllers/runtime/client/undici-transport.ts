@@ -14,8 +14,7 @@ import { errorMessage, yamlSafeJson } from "#api/base/index.ts";
 import { traceHeaders } from "../base/tracing.ts";
 import type { Access, Credentials } from "./credentials.ts";
 import { TransportError } from "./errors.ts";
-import type { StopSignal, Exchanged } from "./exchange.ts";
-import { exchange, stream, whole } from "./exchange.ts";
+import { exchange, stream, whole, type Exchanged, type StopSignal } from "./exchange.ts";
 import { LineDecoder } from "./line-decoder.ts";
 import type { ApiRequest, ApiResponse, Transport, WatchLine, WatchResponse } from "./transport.ts";
 

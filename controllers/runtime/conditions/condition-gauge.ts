@@ -6,8 +6,7 @@ import type { Metric, Registry } from "prom-client";
 import type { Condition, KindId } from "#api/meta/index.ts";
 
 import type { Informer } from "../cache/informers.ts";
-import type { Live } from "../kinds/kind.ts";
-import { kindId } from "../kinds/kind.ts";
+import { kindId, type Live } from "../kinds/kind.ts";
 
 interface Line {
   readonly labels: Readonly<Record<string, string>>;

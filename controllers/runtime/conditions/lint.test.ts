@@ -2,8 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import type { Condition } from "#api/meta/index.ts";
 
-import type { WithStatus } from "./lint.ts";
-import { lintStatus, lintStatusWrite } from "./lint.ts";
+import { lintStatus, lintStatusWrite, type WithStatus } from "./lint.ts";
 
 const READY: Condition = {
   type: "Ready",

@@ -2,8 +2,7 @@
 // development and tests, every status that the writer sends is checked. Pure. Source: API
 // conventions "Typical status properties", cli-utils pkg/kstatus/status.
 
-import type { Condition } from "#api/meta/index.ts";
-import { conditions as types } from "#api/meta/index.ts";
+import { conditions as types, type Condition } from "#api/meta/index.ts";
 
 import { exactDifferences } from "../apply/match.ts";
 import type { Outcome } from "../controller/types.ts";

@@ -1,18 +1,15 @@
-import type { Condition } from "#api/meta/index.ts";
-import { apiVersionOf } from "#api/meta/index.ts";
+import { apiVersionOf, type Condition } from "#api/meta/index.ts";
 
 import { migrateManagedFields } from "../apply/migrate.ts";
 import { plain } from "../apply/plain.ts";
 import { contentHash } from "../apply/stamp.ts";
 import { isHeldBy } from "../kinds/decode.ts";
-import type { Difference } from "../apply/match.ts";
-import { exactDifferences } from "../apply/match.ts";
+import { exactDifferences, type Difference } from "../apply/match.ts";
 import type { Informers } from "../cache/informers.ts";
 import type { Client } from "../client/client.ts";
 import type { OwnWrites } from "../controller/own-writes.ts";
 import type { Outcome } from "../controller/types.ts";
-import type { Kind, Live } from "../kinds/kind.ts";
-import { keyOf } from "../kinds/kind.ts";
+import { keyOf, type Kind, type Live } from "../kinds/kind.ts";
 import type { Metrics } from "../base/metrics.ts";
 
 /** Settings of a {@link StatusWriter}; one per controller. */

@@ -1,8 +1,7 @@
 // Builds a fallback status for an object whose CRD is older than its controller. It omits the
 // fields that the API server does not know, and reports that the CRD must be updated.
 
-import type { Condition } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
+import { REASONS, type Condition } from "#api/meta/index.ts";
 
 import { ApiError, schemaRemedy } from "../client/errors.ts";
 import { computeConditions } from "./conditions.ts";

@@ -1,14 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
 
-import type { Logger } from "#api/base/index.ts";
-import { assertNever, errorMessage } from "#api/base/index.ts";
+import { assertNever, errorMessage, type Logger } from "#api/base/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 
 import type { ApplyResult } from "../apply/apply-set.ts";
 import { annotateSpan } from "../base/tracing.ts";
 import { addFinalizer, hasFinalizer, removeFinalizer } from "../finalizers/finalizers.ts";
-import type { Live, ObjectKey } from "../kinds/kind.ts";
-import { keyText, parseKey } from "../kinds/kind.ts";
+import { keyText, parseKey, type Live, type ObjectKey } from "../kinds/kind.ts";
 import { Ending } from "./ending.ts";
 import type { Pass, PassResult, StepsOptions } from "./steps.ts";
 import { isEdited, isHeld, retryOf, sooner, Steps } from "./steps.ts";

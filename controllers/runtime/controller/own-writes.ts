@@ -2,8 +2,7 @@ import type { KindId } from "#api/meta/index.ts";
 
 import type { Informers } from "../cache/informers.ts";
 import type { StoreChange } from "../cache/store.ts";
-import type { LiveObject, ObjectKey } from "../kinds/kind.ts";
-import { keyText } from "../kinds/kind.ts";
+import { keyText, type LiveObject, type ObjectKey } from "../kinds/kind.ts";
 
 /** The methods of {@link Informers} that record writes in the caches. */
 export type WriteCache = Pick<Informers, "wrote" | "deleted" | "doubt">;

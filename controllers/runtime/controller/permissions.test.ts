@@ -3,8 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 import { KINDS } from "../kinds/builtin.ts";
 import { WIDGET, widgetController } from "../testing/widgets.ts";
 import { leasePermissions, requiredPermissions } from "./permissions.ts";
-import type { AnyController } from "./types.ts";
-import { watch } from "./types.ts";
+import { watch, type AnyController } from "./types.ts";
 
 const port = { calls: [], fail: false };
 

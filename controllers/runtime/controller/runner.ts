@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 
-import type { Logger } from "#api/base/index.ts";
-import { assert, AssertionError, errorMessage } from "#api/base/index.ts";
+import { assert, AssertionError, errorMessage, type Logger } from "#api/base/index.ts";
 import type { KindId } from "#api/meta/index.ts";
 
 import { Applier } from "../apply/apply-set.ts";
@@ -9,14 +8,12 @@ import { stampNames } from "../apply/stamp.ts";
 import type { Targets } from "../apply/target.ts";
 import { openTargets, remoteView } from "../apply/targets.ts";
 import type { Informer, Informers } from "../cache/informers.ts";
-import type { View } from "../cache/reader.ts";
-import { CacheReader, ownerIndex, ownerIndexValues, viewOf } from "../cache/reader.ts";
+import { CacheReader, ownerIndex, ownerIndexValues, viewOf, type View } from "../cache/reader.ts";
 import type { StoreChange } from "../cache/store.ts";
 import type { Client } from "../client/client.ts";
 import { ApiError, NotLeaderError } from "../client/errors.ts";
 import { lintStatusWrite } from "../conditions/lint.ts";
-import type { StatusWrite } from "../conditions/status-writer.ts";
-import { StatusWriter } from "../conditions/status-writer.ts";
+import { StatusWriter, type StatusWrite } from "../conditions/status-writer.ts";
 import type { Live, ObjectKey } from "../kinds/kind.ts";
 import { describeObject, keyOf, keyText, kindId, parseKey } from "../kinds/kind.ts";
 import type { Clusters } from "../lifecycle/cluster.ts";
@@ -25,8 +22,7 @@ import type { Metrics } from "../base/metrics.ts";
 import type { Slices } from "../base/slices.ts";
 import type { World } from "../base/timers.ts";
 import { traced } from "../base/tracing.ts";
-import type { Priority } from "../queue/work-queue.ts";
-import { WorkQueue } from "../queue/work-queue.ts";
+import { WorkQueue, type Priority } from "../queue/work-queue.ts";
 import { Driver } from "./driver.ts";
 import { OwnWrites, stateId } from "./own-writes.ts";
 import { runPass } from "./pass-limit.ts";

@@ -1,10 +1,8 @@
 import type { Logger } from "#api/base/index.ts";
-import type { Condition } from "#api/meta/index.ts";
-import { conditions as types, REASONS } from "#api/meta/index.ts";
+import { conditions as types, REASONS, type Condition } from "#api/meta/index.ts";
 
 import type { Applier } from "../apply/apply-set.ts";
-import type { Parent } from "../apply/stamp.ts";
-import { needsFinalizer } from "../apply/stamp.ts";
+import { needsFinalizer, type Parent } from "../apply/stamp.ts";
 import type { Informers } from "../cache/informers.ts";
 import type { CacheReader } from "../cache/reader.ts";
 import type { Client } from "../client/client.ts";
@@ -13,8 +11,7 @@ import type { StatusWriter } from "../conditions/status-writer.ts";
 import { withoutUnknown } from "../conditions/unknown-status.ts";
 import { explainField } from "../fields/explain.ts";
 import { findUnsupported } from "../fields/unsupported.ts";
-import type { Kind, Live, ObjectKey } from "../kinds/kind.ts";
-import { keyText } from "../kinds/kind.ts";
+import { keyText, type Kind, type Live, type ObjectKey } from "../kinds/kind.ts";
 import type { World } from "../base/timers.ts";
 import type { OwnWrites } from "./own-writes.ts";
 import type { WriteLimits } from "./write-limits.ts";

@@ -1,6 +1,5 @@
 import { errorMessage } from "#api/base/index.ts";
-import type { Condition } from "#api/meta/index.ts";
-import { conditions as types, REASONS } from "#api/meta/index.ts";
+import { conditions as types, REASONS, type Condition } from "#api/meta/index.ts";
 
 import { ApiError, NotLeaderError } from "../client/errors.ts";
 import type { Live } from "../kinds/kind.ts";

@@ -6,8 +6,7 @@ import { apiVersionOf } from "#api/meta/index.ts";
 
 import type { Client, JsonPatchOperation } from "../client/client.ts";
 import { ApiError } from "../client/errors.ts";
-import type { Kind, Live } from "../kinds/kind.ts";
-import { keyOf } from "../kinds/kind.ts";
+import { keyOf, type Kind, type Live } from "../kinds/kind.ts";
 
 /** True if the object carries the finalizer. */
 export function hasFinalizer(object: Live, name: string): boolean {

@@ -27,8 +27,7 @@ import type {
 } from "kubernetes-types/rbac/v1.js";
 import type { StorageClass } from "kubernetes-types/storage/v1.js";
 
-import type { Kind } from "./kind.ts";
-import { defineKind } from "./kind.ts";
+import { defineKind, type Kind } from "./kind.ts";
 
 function namespaced<T extends object>(apiVersion: string, kind: string, plural: string): Kind<T> {
   return defineKind<T>({ ...groupVersion(apiVersion), kind, plural, namespaced: true });

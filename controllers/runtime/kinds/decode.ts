@@ -1,8 +1,7 @@
 // Converts decoded JSON to an object for the cache. managedFields is 78 % of the heap of a small
 // object, so only the managers and the kind of their fields are kept, shared between objects.
 
-import type { KindId } from "#api/meta/index.ts";
-import { apiVersionOf } from "#api/meta/index.ts";
+import { apiVersionOf, type KindId } from "#api/meta/index.ts";
 
 import type { Live } from "./kind.ts";
 

@@ -2,8 +2,7 @@
 // TypeScript type of its objects attached, so that reads are typed and no discovery request is ever
 // made. This file does not depend on the project's own kinds.
 
-import type { KindId } from "#api/meta/index.ts";
-import { apiVersionOf } from "#api/meta/index.ts";
+import { apiVersionOf, type KindId } from "#api/meta/index.ts";
 import { assert } from "#api/base/index.ts";
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 

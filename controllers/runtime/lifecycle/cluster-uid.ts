@@ -1,11 +1,9 @@
 // Identifies a cluster by the uid of its namespace kube-system, which lives as long as the cluster.
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 
 import type { Client } from "../client/client.ts";
 import { KINDS } from "../kinds/builtin.ts";
-import type { Timers } from "../base/timers.ts";
-import { sleep, systemTimers } from "../base/timers.ts";
+import { sleep, systemTimers, type Timers } from "../base/timers.ts";
 
 const RETRY_MS = 2_000;
 

@@ -2,8 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { KINDS } from "../kinds/builtin.ts";
 import { FakeApiServer } from "../testing/fake-api-server.ts";
-import type { WidgetWorld } from "../testing/widgets.ts";
-import { inShop, WIDGET, widget, widgetWorld } from "../testing/widgets.ts";
+import { inShop, WIDGET, widget, widgetWorld, type WidgetWorld } from "../testing/widgets.ts";
 
 const map = { apiVersion: "v1", kind: "ConfigMap", metadata: { namespace: "ns", name: "m" } };
 const key = { namespace: "ns", name: "m" };

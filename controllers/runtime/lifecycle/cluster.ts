@@ -1,15 +1,12 @@
-import type { Logger } from "#api/base/index.ts";
-import { assert, errorMessage } from "#api/base/index.ts";
+import { assert, errorMessage, type Logger } from "#api/base/index.ts";
 
-import type { InformersOptions } from "../cache/informers.ts";
-import { Informers } from "../cache/informers.ts";
+import { Informers, type InformersOptions } from "../cache/informers.ts";
 import { BreakerTransport } from "../client/breaker.ts";
 import { Client } from "../client/client.ts";
 import type { ClusterConfig } from "../client/config.ts";
 import { openCredentials } from "../client/credentials.ts";
 import type { RequestLogEntry } from "../client/request-log.ts";
-import type { WriteFence } from "../client/rest-client.ts";
-import { RestClient } from "../client/rest-client.ts";
+import { RestClient, type WriteFence } from "../client/rest-client.ts";
 import type { Transport } from "../client/transport.ts";
 import { UndiciTransport } from "../client/undici-transport.ts";
 import type { Metrics } from "../base/metrics.ts";

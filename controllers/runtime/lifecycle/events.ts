@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
 
-import type { Logger } from "#api/base/index.ts";
-import { backoffMs, cutUtf8, errorMessage } from "#api/base/index.ts";
+import { backoffMs, cutUtf8, errorMessage, type Logger } from "#api/base/index.ts";
 
 import type { Client } from "../client/client.ts";
 import { ApiError, isStatus, TransportError } from "../client/errors.ts";
@@ -9,8 +8,7 @@ import { KINDS } from "../kinds/builtin.ts";
 import type { KubeObject, Live } from "../kinds/kind.ts";
 import type { Metrics } from "../base/metrics.ts";
 import { microTime } from "./micro-time.ts";
-import type { CancelTimer, World } from "../base/timers.ts";
-import { sleep } from "../base/timers.ts";
+import { sleep, type CancelTimer, type World } from "../base/timers.ts";
 
 /** An Event to record for an object. */
 export interface EventInput {

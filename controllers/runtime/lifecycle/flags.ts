@@ -1,11 +1,9 @@
 // The command-line flags that every operator has, and the settings derived from them. The
 // environment is an argument, because only an operator's own options.ts may read it.
-import { InvalidArgumentError, Option } from "commander";
-import type { Command } from "commander";
+import { InvalidArgumentError, Option, type Command } from "commander";
 
 import { ANY_HOST } from "#api/base/index.ts";
-import type { ClusterConfig } from "../client/config.ts";
-import { SERVICE_ACCOUNT_DIR } from "../client/config.ts";
+import { SERVICE_ACCOUNT_DIR, type ClusterConfig } from "../client/config.ts";
 import type { ObjectKey } from "../kinds/kind.ts";
 import type { LogLevel } from "./json-logger.ts";
 import type { ShardOptions } from "./shard.ts";

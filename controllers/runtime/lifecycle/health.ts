@@ -5,8 +5,7 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
-import type { Logger } from "#api/base/index.ts";
-import { ANY_HOST, errorMessage, hostToBind } from "#api/base/index.ts";
+import { ANY_HOST, errorMessage, hostToBind, type Logger } from "#api/base/index.ts";
 
 import { AnonymousConnections } from "./anonymous-connections.ts";
 

@@ -1,10 +1,8 @@
 // Logs of an operator: one JSON line per event on standard output, by pino.
 
-import { pino, stdTimeFunctions } from "pino";
-import type { DestinationStream, Logger as Pino } from "pino";
+import { pino, stdTimeFunctions, type DestinationStream, type Logger as Pino } from "pino";
 
-import type { LogFields, Logger } from "#api/base/index.ts";
-import { errorReasons, lineFields } from "#api/base/index.ts";
+import { errorReasons, lineFields, type LogFields, type Logger } from "#api/base/index.ts";
 
 import { spanFields } from "../base/tracing.ts";
 

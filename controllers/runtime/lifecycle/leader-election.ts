@@ -1,5 +1,4 @@
-import type { Logger } from "#api/base/index.ts";
-import { assert, errorMessage } from "#api/base/index.ts";
+import { assert, errorMessage, type Logger } from "#api/base/index.ts";
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 
 import type { Client } from "../client/client.ts";
@@ -11,8 +10,7 @@ import type { LeaseFence } from "./fence.ts";
 import type { Metrics } from "../base/metrics.ts";
 import { microTime } from "./micro-time.ts";
 import type { LeaderElectionOptions } from "./options.ts";
-import type { World } from "../base/timers.ts";
-import { sleep, whenAborted } from "../base/timers.ts";
+import { sleep, whenAborted, type World } from "../base/timers.ts";
 
 /** The settings and dependencies of a {@link LeaderElector}. */
 export interface ElectorOptions extends LeaderElectionOptions {

@@ -7,8 +7,7 @@ import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
 import { KINDS } from "../kinds/builtin.ts";
 import { FakeApiServer } from "../testing/fake-api-server.ts";
-import type { FakeClock } from "../testing/fake-clock.ts";
-import { fakeWorld } from "../testing/fake-clock.ts";
+import { fakeWorld, type FakeClock } from "../testing/fake-clock.ts";
 import { memoryLogger } from "../testing/memory-logger.ts";
 import { WIDGET, widget, widgetController } from "../testing/widgets.ts";
 import { Manager } from "./operator-process.ts";

@@ -1,7 +1,6 @@
 // Checks once at start-up that the cluster is new enough for the operator. An older cluster
 // silently drops fields of the operator's kinds, and the caches would never sync.
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 
 import type { Client } from "../client/client.ts";
 

@@ -1,8 +1,7 @@
 import { afterEach, describe, expect, it } from "@jest/globals";
 
 import { KINDS } from "../kinds/builtin.ts";
-import type { RunningManager } from "../testing/widgets.ts";
-import { inShop, WIDGET, widget, widgetWorld } from "../testing/widgets.ts";
+import { inShop, WIDGET, widget, widgetWorld, type RunningManager } from "../testing/widgets.ts";
 
 let running: RunningManager | undefined;
 

@@ -7,16 +7,13 @@
 // of pods, or the responses of programs outside Kubernetes. Such a step ends in a wait that names
 // its reason.
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
-import type { Condition } from "#api/meta/index.ts";
-import { apiVersionOf, REASONS } from "#api/meta/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
+import { apiVersionOf, REASONS, type Condition } from "#api/meta/index.ts";
 
 import { claimOf } from "../apply/claim.ts";
 import type { DecideContext, Planned } from "../apply/decide.ts";
 import { decideChildren, inventoryOf, placeOf as childPlace } from "../apply/decide.ts";
-import type { Parent } from "../apply/stamp.ts";
-import { stampNames } from "../apply/stamp.ts";
+import { stampNames, type Parent } from "../apply/stamp.ts";
 import { CacheReader } from "../cache/reader.ts";
 import { computeConditions } from "../conditions/conditions.ts";
 import { finalizerOf, isHeld, renderChildren } from "../controller/steps.ts";
@@ -25,8 +22,7 @@ import { KINDS } from "../kinds/builtin.ts";
 import type { Kind, KubeObject, Live, ObjectKey } from "../kinds/kind.ts";
 import { describeObject, isOfKind, keyOf, keyText, kindId, parseKey } from "../kinds/kind.ts";
 import { changedFields, predictApply, predictSpecReplacement } from "./predict-write.ts";
-import type { LiveState } from "./live-state.ts";
-import { remembered } from "./live-state.ts";
+import { remembered, type LiveState } from "./live-state.ts";
 import type {
   PlannedCalls,
   PlannedChange,

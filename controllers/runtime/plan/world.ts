@@ -1,12 +1,10 @@
-import type { Logger } from "#api/base/index.ts";
-import { AssertionError } from "#api/base/index.ts";
+import { AssertionError, type Logger } from "#api/base/index.ts";
 
 import { stampNames } from "../apply/stamp.ts";
 import type { Target, Targets } from "../apply/target.ts";
 import { ApplyMemory } from "../apply/memory.ts";
 import type { Informer } from "../cache/informers.ts";
-import type { View } from "../cache/reader.ts";
-import { ownerIndex, ownerIndexValues, viewOf } from "../cache/reader.ts";
+import { ownerIndex, ownerIndexValues, viewOf, type View } from "../cache/reader.ts";
 import { Store } from "../cache/store.ts";
 import type { Client } from "../client/client.ts";
 import { compileSelector } from "../client/paths.ts";

@@ -3,8 +3,7 @@ import fc from "fast-check";
 
 import { createMetrics } from "../base/metrics.ts";
 import { fakeWorld } from "../testing/fake-clock.ts";
-import type { Priority } from "./work-queue.ts";
-import { WorkQueue } from "./work-queue.ts";
+import { WorkQueue, type Priority } from "./work-queue.ts";
 
 function openQueue(metrics = createMetrics()) {
   const world = fakeWorld();

@@ -1,6 +1,5 @@
 import { assert } from "#api/base/index.ts";
-import type { RemoteProblem, RemoteWrite } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
+import { REASONS, type RemoteProblem, type RemoteWrite } from "#api/meta/index.ts";
 
 import type { Informer } from "../cache/informers.ts";
 import { CacheReader, viewOf } from "../cache/reader.ts";

@@ -2,8 +2,7 @@
 // same name in other clusters. Unlike children with `clusters: "Any"`, it needs rights only in that
 // namespace, deletes only what the plan names, and a cluster that fails affects no other.
 
-import type { RemoteProblem, RemoteWrite } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
+import { REASONS, type RemoteProblem, type RemoteWrite } from "#api/meta/index.ts";
 
 import type { InformerRequest } from "../cache/informers.ts";
 import type { Reader, Source } from "../controller/types.ts";

@@ -1,6 +1,5 @@
 import { errorMessage } from "#api/base/index.ts";
-import type { RemoteProblem } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
+import { REASONS, type RemoteProblem } from "#api/meta/index.ts";
 
 import { ApiError } from "../client/errors.ts";
 

@@ -3,8 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { RemoteProblem } from "#api/meta/index.ts";
 
 import { Cluster } from "../lifecycle/cluster.ts";
-import type { RemoteClusters, RemotePort, RemoteUse } from "./port.ts";
-import { unknownCluster } from "./port.ts";
+import { unknownCluster, type RemoteClusters, type RemotePort, type RemoteUse } from "./port.ts";
 import { WatchingPort } from "./watching-port.ts";
 
 /**

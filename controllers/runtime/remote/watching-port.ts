@@ -4,8 +4,7 @@ import { assert } from "#api/base/index.ts";
 import type { RemoteProblem, RemoteWrite } from "#api/meta/index.ts";
 
 import { TransportError } from "../client/errors.ts";
-import type { ObjectKey } from "../kinds/kind.ts";
-import { describeObject, keyOf } from "../kinds/kind.ts";
+import { describeObject, keyOf, type ObjectKey } from "../kinds/kind.ts";
 import { Cluster } from "../lifecycle/cluster.ts";
 import { NamespaceCache } from "./namespace-cache.ts";
 import type { RemoteNamespace, RemotePort, RemoteUse } from "./port.ts";

@@ -1,6 +1,5 @@
 import { assert } from "#api/base/index.ts";
-import type { KindId } from "#api/meta/index.ts";
-import { apiVersionOf } from "#api/meta/index.ts";
+import { apiVersionOf, type KindId } from "#api/meta/index.ts";
 
 import type { CancelTimer } from "../base/timers.ts";
 import { TransportError } from "../client/errors.ts";
@@ -11,15 +10,12 @@ import type { Kind, KubeObject, Live, ObjectKey } from "../kinds/kind.ts";
 import { keyOf, kindId } from "../kinds/kind.ts";
 import type { FakeClock } from "./fake-clock.ts";
 import { FakeCollector } from "./fake-collector.ts";
-import type { Backup, Stored } from "./fake-storage.ts";
-import { FakeStorage } from "./fake-storage.ts";
+import { FakeStorage, type Backup, type Stored } from "./fake-storage.ts";
 import { FakeWatch } from "./fake-watch.ts";
-import type { Write, Written } from "./fake-writes.ts";
-import { FakeWrites, isCustom } from "./fake-writes.ts";
+import { FakeWrites, isCustom, type Write, type Written } from "./fake-writes.ts";
 import { managedFieldsOf } from "./field-ownership.ts";
 import { frozen } from "./json.ts";
-import type { Answer } from "./status-error.ts";
-import { StatusError } from "./status-error.ts";
+import { StatusError, type Answer } from "./status-error.ts";
 
 export { StatusError } from "./status-error.ts";
 

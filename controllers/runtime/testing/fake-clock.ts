@@ -1,8 +1,7 @@
 // A clock for tests that moves only when advanced. Timers run in order of their due time, and all
 // pending promises settle between two timers.
 
-import type { Clock } from "#api/base/index.ts";
-import { VirtualClock } from "#api/base/index.ts";
+import { VirtualClock, type Clock } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
 import type { CancelTimer, Timers, World } from "../base/timers.ts";

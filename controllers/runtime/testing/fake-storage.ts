@@ -1,10 +1,8 @@
 import type { KindId } from "#api/meta/index.ts";
 
-import { kindId, keyText } from "../kinds/kind.ts";
-import type { ObjectKey } from "../kinds/kind.ts";
+import { kindId, keyText, type ObjectKey } from "../kinds/kind.ts";
 import type { ManagerFields } from "./field-ownership.ts";
-import type { Json } from "./json.ts";
-import { frozen } from "./json.ts";
+import { frozen, type Json } from "./json.ts";
 
 /** Finalizer of a foreground deletion. */
 export const FOREGROUND = "foregroundDeletion";

@@ -1,5 +1,4 @@
-import type { KindId } from "#api/meta/index.ts";
-import { apiVersionOf } from "#api/meta/index.ts";
+import { apiVersionOf, type KindId } from "#api/meta/index.ts";
 
 import type { WatchLine } from "../client/transport.ts";
 import type { FakeClock } from "./fake-clock.ts";

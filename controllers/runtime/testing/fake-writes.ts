@@ -1,16 +1,13 @@
 import type { Clock } from "#api/base/index.ts";
-import type { KindId } from "#api/meta/index.ts";
-import { apiVersionOf } from "#api/meta/index.ts";
+import { apiVersionOf, type KindId } from "#api/meta/index.ts";
 
 import type { ObjectKey } from "../kinds/kind.ts";
 import type { Stored, StoredMeta } from "./fake-storage.ts";
 import type { FakeStorage } from "./fake-storage.ts";
 import { FOREGROUND, keyOfStored, ORPHAN } from "./fake-storage.ts";
-import type { ManagerFields } from "./field-ownership.ts";
-import { applyFields, parseFields, updateFields } from "./field-ownership.ts";
+import { applyFields, parseFields, updateFields, type ManagerFields } from "./field-ownership.ts";
 import { sameFields } from "./field-set.ts";
-import type { Json } from "./json.ts";
-import { frozen, jsonPatch, mergePatch, sameJson } from "./json.ts";
+import { frozen, jsonPatch, mergePatch, sameJson, type Json } from "./json.ts";
 import { StatusError } from "./status-error.ts";
 
 /** The result of a write: the object (for a dry-run, as it would be stored), or a Status. */

@@ -8,8 +8,7 @@ import { isAtomicMap, isSet, listKeys } from "../apply/list-keys.ts";
 import type { FieldSet } from "./field-set.ts";
 import { abandoned, difference, EMPTY, intersection, isEmpty, LEAF } from "./field-set.ts";
 import { sameFields, union } from "./field-set.ts";
-import type { Json } from "./json.ts";
-import { frozen, isMap, sameJson } from "./json.ts";
+import { frozen, isMap, sameJson, type Json } from "./json.ts";
 
 /** One writer's fields in one part of the object. */
 export interface ManagerFields {

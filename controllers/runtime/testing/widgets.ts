@@ -14,8 +14,7 @@ import { defineKind } from "../kinds/kind.ts";
 import type { ManagerOptions } from "../lifecycle/options.ts";
 import { Manager } from "../lifecycle/operator-process.ts";
 import { FakeApiServer } from "./fake-api-server.ts";
-import type { FakeClock } from "./fake-clock.ts";
-import { fakeWorld, settle } from "./fake-clock.ts";
+import { fakeWorld, settle, type FakeClock } from "./fake-clock.ts";
 import { memoryLogger } from "./memory-logger.ts";
 
 export interface Widget {

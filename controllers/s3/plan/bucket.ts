@@ -3,8 +3,7 @@
 import { REASONS } from "#api/meta/index.ts";
 import type { S3Bucket, S3Store } from "#api/rawstor/v1alpha1/index.ts";
 import type { S3BucketReport, S3BucketSettings } from "#api/workload/s3/s3-admin.ts";
-import type { Halt } from "#controllers/objects/index.ts";
-import { haltAt, present } from "#controllers/objects/index.ts";
+import { haltAt, present, type Halt } from "#controllers/objects/index.ts";
 
 import { renderDeletion } from "../render/deletion.ts";
 import type { Asked, BucketDeletion, Ending, S3Call, Stored, Trouble } from "./model.ts";

@@ -29,7 +29,8 @@ export interface Trouble {
 
 /** A gateway's response, or the reason why there is none. */
 export type Asked<T> =
-  { readonly kind: "known"; readonly value: T } | ({ readonly kind: "unknown" } & Trouble);
+  | { readonly kind: "known"; readonly value: T }
+  | ({ readonly kind: "unknown" } & Trouble);
 
 /** A call of a store's admin API. */
 export type AdminCall = { readonly store: string } & (

@@ -7,8 +7,7 @@ import type { S3RestoreOrigin, S3Store } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import { counted } from "#controllers/objects/index.ts";
 
-import type { ObservedDisks } from "./disks.ts";
-import { RUNBOOK, unknownData } from "./disks.ts";
+import { RUNBOOK, unknownData, type ObservedDisks } from "./disks.ts";
 import type { Trouble } from "./model.ts";
 import type { RetainedSegment } from "./segments.ts";
 

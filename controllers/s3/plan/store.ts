@@ -11,17 +11,13 @@ import type { OdgmBackup, OdgmCollection, OdgmRestore } from "#api/oaas/v1alpha1
 import type { S3Store, SegmentCounts } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_NAMESPACE, s3Master } from "#api/workload/s3/s3.ts";
 import type { S3StoreReport } from "#api/workload/s3/s3-admin.ts";
-import type { Halt } from "#controllers/objects/index.ts";
-import { haltAt, present } from "#controllers/objects/index.ts";
+import { haltAt, present, type Halt } from "#controllers/objects/index.ts";
 
-import type { ObservedDisks } from "./disks.ts";
-import { RUNBOOK, unknownData } from "./disks.ts";
+import { RUNBOOK, unknownData, type ObservedDisks } from "./disks.ts";
 import type { Asked, BucketDeletion, S3Call, Stored, Trouble } from "./model.ts";
 import { bytesOf, conditionOf, isSameJson, storeHost, storeNames } from "./model.ts";
-import type { Recovery } from "./recovery.ts";
-import { planRecovery, restoreOriginOf } from "./recovery.ts";
-import type { RetainedSegment } from "./segments.ts";
-import { adoptionCalls } from "./segments.ts";
+import { planRecovery, restoreOriginOf, type Recovery } from "./recovery.ts";
+import { adoptionCalls, type RetainedSegment } from "./segments.ts";
 
 const INDEX_SIZE_MIN = "16Mi";
 

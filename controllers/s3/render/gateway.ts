@@ -2,8 +2,7 @@
 import type { PodTemplateSpec, Volume } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS, LABELS, labelValue } from "#api/meta/index.ts";
-import type { S3StoreSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { S3_STORE_DEFAULTS } from "#api/rawstor/v1alpha1/index.ts";
+import { S3_STORE_DEFAULTS, type S3StoreSpec } from "#api/rawstor/v1alpha1/index.ts";
 import {
   MDS_AUDIENCE,
   MDS_TLS_FOLDER,

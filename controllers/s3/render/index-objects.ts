@@ -8,12 +8,10 @@ import type {
 } from "#api/oaas/v1alpha1/index.ts";
 import { S3_STORE_DEFAULTS } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
-import type { Rendered } from "#controllers/objects/index.ts";
-import { metadataOf, present } from "#controllers/objects/index.ts";
+import { metadataOf, present, type Rendered } from "#controllers/objects/index.ts";
 
 import { storeNames } from "../plan/model.ts";
-import type { ObservedStore, StorePlan } from "../plan/store.ts";
-import { isIndexEmpty } from "../plan/store.ts";
+import { isIndexEmpty, type ObservedStore, type StorePlan } from "../plan/store.ts";
 
 /** The number of Raft replicas of every index. */
 export const INDEX_REPLICAS = 3;

@@ -4,11 +4,9 @@ import type { Secret } from "kubernetes-types/core/v1.js";
 import { LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import type { S3Key, S3Tls } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_REGION, s3KeyEntries } from "#api/workload/s3/s3.ts";
-import type { Rendered } from "#controllers/objects/index.ts";
-import { present } from "#controllers/objects/index.ts";
+import { present, type Rendered } from "#controllers/objects/index.ts";
 
-import type { Stored } from "../plan/model.ts";
-import { accessKeyIdOf, httpsEndpoint, storeEndpoint } from "../plan/model.ts";
+import { accessKeyIdOf, httpsEndpoint, storeEndpoint, type Stored } from "../plan/model.ts";
 
 /** The Secret. config/optional/s3/secret-policy.yaml admits it by its owner. */
 export function renderKeySecret(

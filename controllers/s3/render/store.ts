@@ -13,8 +13,7 @@ import {
   service,
 } from "#controllers/objects/index.ts";
 
-import type { KeptChild } from "../plan/model.ts";
-import { storeNames } from "../plan/model.ts";
+import { storeNames, type KeptChild } from "../plan/model.ts";
 import type { ObservedStore, StoreDefaults, StorePlan } from "../plan/store.ts";
 import { gatewayPorts, renderGatewayPod } from "./gateway.ts";
 import { renderIndex } from "./index-objects.ts";

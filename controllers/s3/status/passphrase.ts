@@ -1,6 +1,5 @@
 // The state of a store's passphrase, from what a gateway reports.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import { S3_STORE_DEFAULTS } from "#api/rawstor/v1alpha1/index.ts";
 import { PREVIOUS_SUFFIX } from "#api/workload/rawstor/volume/volume-passphrase.ts";
 import { oneLine } from "#controllers/objects/index.ts";

@@ -1,6 +1,5 @@
 // The condition Ready of the three kinds, with Reconciling or Stalled as kstatus wants them.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 
 import type { Trouble } from "../plan/model.ts";
 

@@ -1,17 +1,14 @@
 // The part of a store's status that is about the loss of its index: whether the store would survive
 // it, and how far a restore has come.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { S3RecoveredStatus } from "#api/rawstor/v1alpha1/index.ts";
 import type { S3JournalReport } from "#api/workload/s3/s3-journal.ts";
 import { counted, oneLine, present } from "#controllers/objects/index.ts";
 
 import { RUNBOOK } from "../plan/disks.ts";
-import type { Trouble } from "../plan/model.ts";
-import { conditionOf, timeOf } from "../plan/model.ts";
+import { conditionOf, timeOf, type Trouble } from "../plan/model.ts";
 import { restoreOriginOf } from "../plan/recovery.ts";
-import type { ObservedStore, StorePlan } from "../plan/store.ts";
-import { isIndexReady } from "../plan/store.ts";
+import { isIndexReady, type ObservedStore, type StorePlan } from "../plan/store.ts";
 import { secretTrouble } from "./passphrase.ts";
 import { conditionFor } from "./ready.ts";
 

@@ -1,11 +1,9 @@
 // Whether a store has lost data, and whether its segments, index and gateways have all replicas.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import { counted, oneLine } from "#controllers/objects/index.ts";
 
-import type { Trouble } from "../plan/model.ts";
-import { conditionOf } from "../plan/model.ts";
+import { conditionOf, type Trouble } from "../plan/model.ts";
 import type { ObservedStore } from "../plan/store.ts";
 import { gatewayShortage } from "./gateways.ts";
 import { conditionFor } from "./ready.ts";

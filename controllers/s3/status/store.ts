@@ -1,15 +1,13 @@
 // The status of a store. DataReady: a gateway answers from an initialized index. Ready adds that
 // writes work, all data can be read, and no rollout is under way. A store that serves with fewer
 // gateways than it should have is Ready with the reason Degraded.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { S3StoreStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import { counted, oneLine, present } from "#controllers/objects/index.ts";
 
 import { RUNBOOK } from "../plan/disks.ts";
-import type { Trouble } from "../plan/model.ts";
-import { conditionOf, storeEndpoint, storeNames, timeOf } from "../plan/model.ts";
+import { conditionOf, storeEndpoint, storeNames, timeOf, type Trouble } from "../plan/model.ts";
 import type { ObservedStore, StorePlan } from "../plan/store.ts";
 import { gatewayShortage, passphraseTrouble, podsTrouble, rolloutTrouble } from "./gateways.ts";
 import { passphraseConditions, secretTrouble } from "./passphrase.ts";

@@ -1,6 +1,5 @@
 // The status of buckets and keys, from the observed content of the index and the Secret.
-import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import type { S3BucketStatus, S3KeyStatus, S3Store } from "#api/rawstor/v1alpha1/index.ts";
 import { counted, present } from "#controllers/objects/index.ts";
 
@@ -8,8 +7,7 @@ import type { BucketPlan, ObservedBucket } from "../plan/bucket.ts";
 import type { KeyPlan, ObservedKey } from "../plan/key.ts";
 import type { S3Call, Trouble } from "../plan/model.ts";
 import { accessKeyIdOf, conditionOf, storeEndpoint, timeOf } from "../plan/model.ts";
-import type { PassOutcome } from "./ready.ts";
-import { degradedReady, readyConditions, troubleOf } from "./ready.ts";
+import { degradedReady, readyConditions, troubleOf, type PassOutcome } from "./ready.ts";
 
 /** The status fields, without those that the framework adds. */
 export type Fields<Status> = Omit<Status, "conditions" | "observedGeneration">;

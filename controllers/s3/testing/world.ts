@@ -2,8 +2,7 @@
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { Condition, StatusBase } from "#api/meta/index.ts";
-import { LABELS } from "#api/meta/index.ts";
+import { LABELS, type Condition, type StatusBase } from "#api/meta/index.ts";
 import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import type {
   S3BackupRecord,

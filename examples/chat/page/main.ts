@@ -1,12 +1,10 @@
 // The chat page: signs the user in, follows a room, and posts to it.
-import { CallError, connect, watch } from "oaas/client";
-import type { Remote } from "oaas/client";
+import { CallError, connect, watch, type Remote } from "oaas/client";
 
 import type Room from "../room.ts";
 import { byId, element } from "./elements.ts";
 import { MessageList } from "./messages.ts";
-import { beginSignIn, developmentToken, fetchJson, finishSignIn } from "./sign-in.ts";
-import type { Oidc } from "./sign-in.ts";
+import { beginSignIn, developmentToken, fetchJson, finishSignIn, type Oidc } from "./sign-in.ts";
 
 /** config.json. Without `oidc`, the page works only with `oaas dev`. */
 interface Config {

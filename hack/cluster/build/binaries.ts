@@ -7,14 +7,12 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { findInPath } from "../in-path.ts";
 import { withLock } from "../lock.ts";
-import { ClusterError } from "../run.ts";
-import type { CommandRunner, Say } from "../run.ts";
+import { ClusterError, type CommandRunner, type Say } from "../run.ts";
 export type { Say } from "../run.ts";
 import { compile } from "./compile.ts";
 import { FIREWALL } from "./firewall.ts";
 import { fetchReadyBuilt, readyBuiltPorts } from "./ready-built.ts";
-import { METRICS_SERVER, RECIPES } from "./sources.ts";
-import type { Recipe } from "./sources.ts";
+import { METRICS_SERVER, RECIPES, type Recipe } from "./sources.ts";
 
 /** The recipes that every cluster needs, and the optional ones that are requested by name. */
 const ALL: readonly Recipe[] = [...RECIPES, METRICS_SERVER, FIREWALL];

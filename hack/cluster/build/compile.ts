@@ -2,13 +2,10 @@
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { PROGRESS_INTERVAL_MS } from "../progress.ts";
-import { check, ClusterError } from "../run.ts";
-import type { CommandRunner, Say } from "../run.ts";
+import { check, ClusterError, type CommandRunner, type Say } from "../run.ts";
 import { GO_VERSION_MIN } from "../versions.ts";
-import { PROVISIONER, renderSharedGoMod } from "./published.ts";
-import type { PublishedProgram } from "./published.ts";
-import { renderGoMod } from "./sources.ts";
-import type { Recipe } from "./sources.ts";
+import { PROVISIONER, renderSharedGoMod, type PublishedProgram } from "./published.ts";
+import { renderGoMod, type Recipe } from "./sources.ts";
 
 const BUILD_DEADLINE_MS = 40 * 60_000;
 /**

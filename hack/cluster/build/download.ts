@@ -9,8 +9,7 @@ import { createGunzip } from "node:zlib";
 import { extract } from "tar-stream";
 import { EnvHttpProxyAgent, request } from "undici";
 import { ClusterError } from "../run.ts";
-import { checksumIn } from "./releases.ts";
-import type { ReleaseFile } from "./releases.ts";
+import { checksumIn, type ReleaseFile } from "./releases.ts";
 
 /** The timeouts of a download, in milliseconds. */
 export interface DownloadLimits {

@@ -4,8 +4,7 @@ import { join } from "node:path";
 
 import { findInPath } from "../in-path.ts";
 import { withLock } from "../lock.ts";
-import { ClusterError } from "../run.ts";
-import type { CommandRunner, Say } from "../run.ts";
+import { ClusterError, type CommandRunner, type Say } from "../run.ts";
 import { PROMETHEUS_VERSION } from "../versions.ts";
 import { cachesFolder } from "./binaries.ts";
 import { fetchReadyBuilt, readyBuiltPorts } from "./ready-built.ts";

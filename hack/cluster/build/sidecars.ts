@@ -8,13 +8,10 @@ import { writeAtomic } from "#hack/images/base-layer.ts";
 
 import { archiveOf } from "../engines/local/base-images.ts";
 import { withLock } from "../lock.ts";
-import { check } from "../run.ts";
-import type { CommandRunner } from "../run.ts";
-import type { Say } from "./binaries.ts";
-import { cachesFolder } from "./binaries.ts";
+import { check, type CommandRunner } from "../run.ts";
+import { cachesFolder, type Say } from "./binaries.ts";
 import { compilePublished } from "./compile.ts";
-import type { PublishedProgram } from "./published.ts";
-import { SIDECARS } from "./published.ts";
+import { SIDECARS, type PublishedProgram } from "./published.ts";
 
 const BUILD_DEADLINE_MS = 40 * 60_000;
 

@@ -1,7 +1,6 @@
 // Tests which commands the kind engine runs and in which order, with a recording runner.
 import { expect, test } from "@jest/globals";
-import { recordedFiles, recordedRunner } from "../testing/recorded-runner.ts";
-import type { RecordedAnswer } from "../testing/recorded-runner.ts";
+import { recordedFiles, recordedRunner, type RecordedAnswer } from "../testing/recorded-runner.ts";
 import { kindConfig, kindEngine, releaserScript } from "./kind.ts";
 
 const UP: readonly RecordedAnswer[] = [

@@ -14,17 +14,14 @@ import type {
 } from "../engine.ts";
 import type { StateFiles } from "../files.ts";
 import { runKubectl, runKubectlInteractive } from "../kubectl.ts";
-import { check, ClusterError } from "../run.ts";
-import type { CommandRunner } from "../run.ts";
+import { check, ClusterError, type CommandRunner } from "../run.ts";
 import { KIND_NODE_IMAGE } from "../versions.ts";
 import { nodeReadyByKubectl } from "../node-ready.ts";
 import { waitFor } from "../wait.ts";
 import { DISKS_DEFAULT } from "./local/disks.ts";
 import { assertClusterName } from "./local/layout.ts";
-import { formatScript, mountLines, NODE_HOME, nodeDisks } from "./local/node-config.ts";
-import type { Disk } from "./local/node-config.ts";
-import { nodeVolumes, objectList, storageClass } from "./local/objects.ts";
-import type { KubeObject } from "./local/objects.ts";
+import { formatScript, mountLines, NODE_HOME, nodeDisks, type Disk } from "./local/node-config.ts";
+import { nodeVolumes, objectList, storageClass, type KubeObject } from "./local/objects.ts";
 
 const READY_DEADLINE_MS = 120_000;
 /**

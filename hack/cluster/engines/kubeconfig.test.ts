@@ -1,7 +1,6 @@
 // Tests the kubeconfig engine with a runner that records the commands.
 import { expect, test } from "@jest/globals";
-import { recordedFiles, recordedRunner } from "../testing/recorded-runner.ts";
-import type { RecordedAnswer } from "../testing/recorded-runner.ts";
+import { recordedFiles, recordedRunner, type RecordedAnswer } from "../testing/recorded-runner.ts";
 import { kubeconfigEngine } from "./kubeconfig.ts";
 
 const SPEC = { name: "dev", context: "prod-east" };

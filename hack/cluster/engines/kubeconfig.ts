@@ -8,8 +8,7 @@ import { collectObjects } from "../collect.ts";
 import type { Cluster, ClusterEngine, ClusterSpec } from "../engine.ts";
 import type { StateFiles } from "../files.ts";
 import { runKubectl, runKubectlInteractive } from "../kubectl.ts";
-import { check, ClusterError } from "../run.ts";
-import type { CommandRunner } from "../run.ts";
+import { check, ClusterError, type CommandRunner } from "../run.ts";
 import { assertClusterName } from "./local/layout.ts";
 
 /** The dependencies of the kubeconfig engine. */

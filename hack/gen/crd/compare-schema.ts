@@ -2,8 +2,7 @@
 // refuses or prunes.
 
 import type { Finding } from "./finding.ts";
-import type { Schema } from "./schema.ts";
-import { asList, asSchema, isSchema } from "./schema.ts";
+import { asList, asSchema, isSchema, type Schema } from "./schema.ts";
 
 interface Pair {
   readonly old: Schema;

@@ -4,8 +4,7 @@
 
 import { schemaFindings } from "./compare-schema.ts";
 import type { Finding } from "./finding.ts";
-import type { Schema } from "./schema.ts";
-import { asList, asSchema } from "./schema.ts";
+import { asList, asSchema, type Schema } from "./schema.ts";
 
 /** Returns the changes in `now` that could break a user of `old`, in the order of the document. */
 export function compareCrds(old: Schema, now: Schema): readonly Finding[] {

@@ -14,8 +14,7 @@ import type { ProgramOptions } from "./program.ts";
 import { rulesOf } from "./rules.ts";
 import type { Schema } from "./schema.ts";
 import { descriptionOf, SCHEMA_TAGS, Sources, tagsOf } from "./source.ts";
-import { StructuralCompiler } from "./structural.ts";
-import type { Definitions, StructuralOptions } from "./structural.ts";
+import { StructuralCompiler, type Definitions, type StructuralOptions } from "./structural.ts";
 import { structuralProblems } from "./structural-rules.ts";
 
 /** The sources to compile and the compiler's options. */

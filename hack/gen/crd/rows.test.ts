@@ -11,8 +11,7 @@ import { parse } from "yaml";
 import { yamlText } from "#hack/gen/yaml-text.ts";
 import { expectGolden } from "#test/support/golden.ts";
 
-import { compileCrds } from "./compile.ts";
-import type { CompileOptions } from "./compile.ts";
+import { compileCrds, type CompileOptions } from "./compile.ts";
 import type { Schema } from "./schema.ts";
 import { structuralProblems } from "./structural-rules.ts";
 

@@ -5,8 +5,7 @@
 // pkg/apis/apiextensions/validation/validation.go.
 
 import { valueProblems } from "./defaults.ts";
-import type { Schema } from "./schema.ts";
-import { asList, asSchema, isSchema } from "./schema.ts";
+import { asList, asSchema, isSchema, type Schema } from "./schema.ts";
 
 type Level = "root" | "field" | "item";
 

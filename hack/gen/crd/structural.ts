@@ -4,8 +4,7 @@
 // pkg/apis/apiextensions/validation/validation.go; conventions of kubernetes/community.
 
 import { valueProblems } from "./defaults.ts";
-import { rootPlace } from "./place.ts";
-import type { Place } from "./place.ts";
+import { rootPlace, type Place } from "./place.ts";
 import { ruleList, rulesOf } from "./rules.ts";
 import type { Schema } from "./schema.ts";
 import type { Sources } from "./source.ts";

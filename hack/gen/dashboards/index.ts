@@ -1,8 +1,7 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { Generator } from "../generator.ts";
-import { repositoryRoot, settle } from "../generator.ts";
+import { repositoryRoot, settle, type Generator } from "../generator.ts";
 import { grafanaJson } from "./model.ts";
 import { DASHBOARDS } from "./pages.ts";
 

@@ -8,8 +8,7 @@ import { parse } from "yaml";
 import { oaasCommands } from "#cli/main.ts";
 
 import { asSchema } from "../crd/schema.ts";
-import type { GeneratedFile, Generator } from "../generator.ts";
-import { repositoryRoot, settle } from "../generator.ts";
+import { repositoryRoot, settle, type GeneratedFile, type Generator } from "../generator.ts";
 import { renderCliPage } from "./cli.ts";
 import { renderKindPage } from "./kind.ts";
 

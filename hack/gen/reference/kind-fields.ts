@@ -1,7 +1,6 @@
 // The cells that describe one field of a CRD: its type, bounds, default and description.
 
-import type { Schema } from "../crd/schema.ts";
-import { asList, asSchema, isSchema } from "../crd/schema.ts";
+import { asList, asSchema, isSchema, type Schema } from "../crd/schema.ts";
 
 /** Types of Kubernetes that the kinds embed, each recognized by exactly these fields. */
 const KUBERNETES_TYPES: Readonly<Record<string, string>> = {

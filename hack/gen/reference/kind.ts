@@ -3,8 +3,7 @@
 
 import { anchorOf } from "#hack/docs-site/markdown.ts";
 
-import type { Schema } from "../crd/schema.ts";
-import { asList, asSchema } from "../crd/schema.ts";
+import { asList, asSchema, type Schema } from "../crd/schema.ts";
 import {
   boundsOf,
   checksOf,

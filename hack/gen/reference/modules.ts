@@ -11,13 +11,11 @@ import type {
   SignatureReflection,
 } from "typedoc";
 import { Application, Comment, Converter, OptionDefaults, ReflectionKind } from "typedoc";
-import { load } from "typedoc-plugin-markdown";
-import type { PluginOptions } from "typedoc-plugin-markdown";
+import { load, type PluginOptions } from "typedoc-plugin-markdown";
 import ts from "typescript";
 
 import { repositoryRoot } from "../generator.ts";
-import type { ModulePage } from "./module-page.ts";
-import { membersOf, renderModulePage } from "./module-page.ts";
+import { membersOf, renderModulePage, type ModulePage } from "./module-page.ts";
 
 const COMPILER_OPTIONS: ts.CompilerOptions = {
   target: ts.ScriptTarget.ES2023,

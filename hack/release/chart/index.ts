@@ -10,11 +10,9 @@ import { packLayer } from "#hack/images/layer.ts";
 import type { Manifest } from "./manifest.ts";
 import { PRODUCTION_FILE, productionNotes, productionValuesText } from "./production.ts";
 import { readmeOf } from "./readme.ts";
-import type { Group } from "./schema.ts";
-import { defaultsOf, schemaOf } from "./schema.ts";
+import { defaultsOf, schemaOf, type Group } from "./schema.ts";
 import { crdTemplate, PARTS, templateOf } from "./templates.ts";
-import type { ImageSource } from "./values.ts";
-import { valuesOf } from "./values.ts";
+import { valuesOf, type ImageSource } from "./values.ts";
 
 /** Name of the chart and of its folder in the archive. */
 export const CHART = "oaas-operator";

@@ -1,6 +1,5 @@
 // The values under `networkPolicy`.
-import type { Group, Value } from "./schema.ts";
-import { closed, group, listOf, SWITCH, value } from "./schema.ts";
+import { closed, group, listOf, SWITCH, value, type Group, type Value } from "./schema.ts";
 
 /** The schema of a selector. The API server validates its fields. */
 const SELECTOR = { type: "object" };

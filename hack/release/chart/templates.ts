@@ -1,13 +1,11 @@
 // Turns the folders of config/ into the chart's templates: which folder becomes which file, when it
 // is installed, and which of its objects depend on values.
 import { markGatewayTls } from "./gateway-tls.ts";
-import type { Manifest } from "./manifest.ts";
-import { isWorkload } from "./manifest.ts";
+import { isWorkload, type Manifest } from "./manifest.ts";
 import { markNetworkPolicy } from "./network-policy.ts";
 import { markOptional } from "./optional.ts";
 import { TemplateText } from "./template-text.ts";
-import type { WorkloadValues } from "./workload.ts";
-import { markWorkload } from "./workload.ts";
+import { markWorkload, type WorkloadValues } from "./workload.ts";
 import { markZenohRouter } from "./zenoh.ts";
 
 /** One file of templates/. */

@@ -2,8 +2,7 @@
 import { OTEL_ENV, OTLP_PROTOCOLS } from "#api/workload/tracing.ts";
 
 import type { Variables } from "./manifest.ts";
-import type { Group } from "./schema.ts";
-import { group, oneOf, SWITCH, value } from "./schema.ts";
+import { group, oneOf, SWITCH, value, type Group } from "./schema.ts";
 import type { TemplateText } from "./template-text.ts";
 
 const TRACING = "($.Values.tracing)";

@@ -1,8 +1,7 @@
 // The values of the chart. Defaults of replicas, resources and placement are those of config/.
 import { assert } from "#api/base/index.ts";
 
-import type { Manifest, Workload } from "./manifest.ts";
-import { isWorkload } from "./manifest.ts";
+import { isWorkload, type Manifest, type Workload } from "./manifest.ts";
 import { networkPolicyValues } from "./network-policy-values.ts";
 import type { Group, Value } from "./schema.ts";
 import {

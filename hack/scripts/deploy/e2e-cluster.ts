@@ -6,8 +6,7 @@ import { join } from "node:path";
 
 import { ensureBinaries } from "#hack/cluster/build/binaries.ts";
 import { provideFirewall } from "#hack/cluster/engines/local/firewall.ts";
-import type { Cluster } from "#hack/cluster/index.ts";
-import { chooseEngine, nameInCheckout, openCluster } from "#hack/cluster/index.ts";
+import { chooseEngine, nameInCheckout, openCluster, type Cluster } from "#hack/cluster/index.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 
 import { deploySystem, renderSystem, shipImages } from "./deploy.ts";

@@ -6,8 +6,7 @@ import { join } from "node:path";
 import { parse, stringify } from "yaml";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { Cluster } from "#hack/cluster/index.ts";
-import { startMetricsServer, startPrometheus } from "#hack/cluster/index.ts";
+import { startMetricsServer, startPrometheus, type Cluster } from "#hack/cluster/index.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 
 import type { Say } from "./deploy.ts";

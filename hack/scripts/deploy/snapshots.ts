@@ -11,8 +11,7 @@ import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 
-import type { Say } from "./deploy.ts";
-import { applyManifest } from "./deploy.ts";
+import { applyManifest, type Say } from "./deploy.ts";
 
 const CLASS = join(import.meta.dirname, "..", "..", "..", "config", "optional", "snapshots");
 const GROUP = "snapshot.storage.k8s.io";

@@ -8,8 +8,7 @@ import { sidecarImages } from "#hack/cluster/build/sidecars.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 
-import type { ImageTag, Say } from "./deploy.ts";
-import { applyManifest } from "./deploy.ts";
+import { applyManifest, type ImageTag, type Say } from "./deploy.ts";
 
 const MANIFESTS = join(import.meta.dirname, "..", "..", "..", "config", "csi");
 

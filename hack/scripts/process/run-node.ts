@@ -1,6 +1,5 @@
 // Starts Node for the scripts, as a process group: what a program starts itself ends with it.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { statSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";

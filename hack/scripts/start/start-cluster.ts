@@ -1,18 +1,15 @@
 // `npm start` with a cluster. Brings the cluster `dev` up, builds and loads the images,
 // installs kinds, operators and gateway, applies the samples, calls them, and says
 // what to try next. Running it again does only what is not done yet.
-import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { errorMessage } from "#api/base/index.ts";
 import { assertPrivileges } from "#hack/cluster/engines/local/host.ts";
-import { chooseEngine, openCluster } from "#hack/cluster/index.ts";
-import type { Cluster } from "#hack/cluster/index.ts";
+import { chooseEngine, openCluster, type Cluster } from "#hack/cluster/index.ts";
 import type { ClusterOptions } from "#hack/cluster/options.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { waitFor } from "#hack/cluster/wait.ts";
-import { archivesOf, buildClusterImages } from "#hack/images/index.ts";
-import type { BuiltImage } from "#hack/images/index.ts";
+import { archivesOf, buildClusterImages, type BuiltImage } from "#hack/images/index.ts";
 import { applyManifest, deploySystem, readSample, SAMPLES } from "../deploy/deploy.ts";
 import { writeToClaim } from "./first-claim.ts";
 import { ensureHostPrograms, STORAGE_PROGRAMS } from "../../cluster/host-packages.ts";

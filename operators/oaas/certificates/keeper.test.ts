@@ -1,8 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { Clock, Logger } from "#api/base/index.ts";
-import type { Peer } from "#api/workload/oaas/programs/peers.ts";
-import { encodePeers, PEERS_FILE } from "#api/workload/oaas/programs/peers.ts";
+import { encodePeers, PEERS_FILE, type Peer } from "#api/workload/oaas/programs/peers.ts";
 import { defaultAuthorityPolicy as policy } from "#controllers/certificates/authority.ts";
 import type { SecretStore, SecretView } from "#controllers/certificates/keeper.ts";
 import { recheckDelayMs, SecretChangedError } from "#controllers/certificates/keeper.ts";

@@ -1,6 +1,5 @@
 // Reports a new CA that waits for peer clusters, in a metric and to the Environment controller.
-import type { Registry } from "prom-client";
-import { Gauge } from "prom-client";
+import { Gauge, type Registry } from "prom-client";
 
 import type { CertificateKeeper } from "#controllers/certificates/keeper.ts";
 import { ENVIRONMENTS } from "#controllers/environment/observe.ts";

@@ -4,11 +4,9 @@ import type { Secret } from "kubernetes-types/core/v1.js";
 
 import { LABELS } from "#api/meta/index.ts";
 import type { PrometheusAccess } from "#api/oaas/v1alpha1/index.ts";
-import type { Client, ObjectKey } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type Client, type ObjectKey } from "#controllers/runtime/index.ts";
 
-import type { Login } from "./prometheus.ts";
-import { PrometheusError } from "./prometheus.ts";
+import { PrometheusError, type Login } from "./prometheus.ts";
 
 /** `data` of a Secret: values in base64. */
 export type SecretData = Readonly<Record<string, string>>;

@@ -1,8 +1,7 @@
 // Polls every Prometheus that a ClassRuntime's environment uses, caches the latest metrics, and
 // queues the affected ClassRuntimes for reconciliation. A failed query appears in their status.
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import type { ClassRuntime, EnvironmentSpec, PrometheusAccess } from "#api/oaas/v1alpha1/index.ts";
 import { DEFAULT_ENVIRONMENT, effectiveEnforcement } from "#api/oaas/v1alpha1/index.ts";
 import { ENVIRONMENTS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
@@ -11,10 +10,8 @@ import type { Measured } from "#controllers/class-runtime/plan/goals/figures.ts"
 import type { GoalsPort, MeasuredClass } from "#controllers/class-runtime/port.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 
-import type { Snapshot } from "./figures.ts";
-import { figuresOf, takeSnapshot } from "./figures.ts";
-import type { SecretData } from "./login.ts";
-import { loginOf } from "./login.ts";
+import { figuresOf, takeSnapshot, type Snapshot } from "./figures.ts";
+import { loginOf, type SecretData } from "./login.ts";
 import { queryOf } from "./prometheus.ts";
 
 /** Dependencies and settings of {@link Measurements}. */

@@ -2,11 +2,9 @@
 // peers are authorised by the one URI SAN of their certificate (SPIFFE id), never by host name.
 import type { PeerCertificate } from "node:tls";
 
-import type { ChannelCredentials, ServerCredentials } from "@grpc/grpc-js";
-import { experimental } from "@grpc/grpc-js";
+import { experimental, type ChannelCredentials, type ServerCredentials } from "@grpc/grpc-js";
 
-import type { MemberWay, Peer } from "#api/workload/oaas/programs/peers.ts";
-import { wayToMember } from "#api/workload/oaas/programs/peers.ts";
+import { wayToMember, type MemberWay, type Peer } from "#api/workload/oaas/programs/peers.ts";
 import { uriNames } from "#controllers/certificates/peer-names.ts";
 
 /** CA bundle, certificate and key, all PEM. */

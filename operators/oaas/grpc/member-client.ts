@@ -2,8 +2,7 @@
 // itself, and the calls that change something. Its only state is the last status that arrived.
 import { isDeepStrictEqual } from "node:util";
 
-import type { MessageInitShape } from "@bufbuild/protobuf";
-import { create } from "@bufbuild/protobuf";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import type { ClientReadableStream, ServiceError } from "@grpc/grpc-js";
 import { Client, status as grpcStatus } from "@grpc/grpc-js";
 
@@ -18,14 +17,12 @@ import {
   ProposeRequestSchema,
   ResignRequestSchema,
 } from "#api/gen/oaas-admin_pb.ts";
-import type { Retry } from "#api/base/index.ts";
-import { backoffMs, PlatformError } from "#api/base/index.ts";
+import { backoffMs, PlatformError, type Retry } from "#api/base/index.ts";
 import type { MemberWay } from "#api/workload/oaas/programs/peers.ts";
 import type { MemberTarget, MemberView } from "#controllers/odgm-collection/port.ts";
 
 import { methodDefinition } from "./definition.ts";
-import type { OwnCertificate } from "./identity.ts";
-import { clientCredentials } from "./identity.ts";
+import { clientCredentials, type OwnCertificate } from "./identity.ts";
 import { plainWords } from "./plain-words.ts";
 
 const getStatusWatch = methodDefinition(OdgmAdmin.method.watchStatus);
@@ -48,7 +45,10 @@ const RELAYED_FIRST_STATUS_MS = 5_000;
 
 /** Codes of {@link MemberError}. */
 export type MemberErrorCode =
-  "MEMBER_UNREACHABLE" | "MEMBER_REFUSED" | "GENERATION_CONFLICT" | "NOT_LEADER";
+  | "MEMBER_UNREACHABLE"
+  | "MEMBER_REFUSED"
+  | "GENERATION_CONFLICT"
+  | "NOT_LEADER";
 
 /** The transient refusals: the observed state is out of date, or an election is in progress. */
 const PASSING: ReadonlySet<string> = new Set(["GENERATION_CONFLICT", "NOT_LEADER"]);

@@ -1,8 +1,7 @@
 // Distinguishes urgent changes in a member's status from changes of counts, which can wait.
 import { equals } from "@bufbuild/protobuf";
 
-import type { MemberStatus, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
-import { MemberStatusSchema } from "#api/gen/oaas-admin_pb.ts";
+import { MemberStatusSchema, type MemberStatus, type RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 import type { MemberView } from "#controllers/odgm-collection/port.ts";
 
 /** True if the two views differ in more than their counters (objects, bytes, entries, times). */

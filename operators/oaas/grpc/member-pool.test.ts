@@ -5,8 +5,7 @@ import { MemberStatusSchema, ShardState } from "#api/gen/oaas-admin_pb.ts";
 import type { MemberTarget, MemberView } from "#controllers/odgm-collection/port.ts";
 import { FakeClock, settle } from "#controllers/runtime/testing/fake-clock.ts";
 
-import type { PooledMember } from "./member-pool.ts";
-import { COUNTS_MS, MemberPool } from "./member-pool.ts";
+import { COUNTS_MS, MemberPool, type PooledMember } from "./member-pool.ts";
 
 const KEY = { namespace: "shop", name: "cart" };
 const OTHER = { namespace: "shop", name: "order" };

@@ -3,8 +3,7 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { CollectionKey, MemberTarget, MemberView } from "#controllers/odgm-collection/port.ts";
 
-import type { CancelTimer, Timers } from "#controllers/runtime/index.ts";
-import { systemTimers } from "#controllers/runtime/index.ts";
+import { systemTimers, type CancelTimer, type Timers } from "#controllers/runtime/index.ts";
 
 import { isOtherThanCounts } from "./member-news.ts";
 

@@ -1,8 +1,7 @@
 // oprc.RoutingService for the gateways: every replica of the operator serves it, leader or not, so
 // that a gateway which starts while there is no leader still learns where everything is.
 import { once } from "node:events";
-import type { AddressInfo } from "node:net";
-import { createServer } from "node:net";
+import { createServer, type AddressInfo } from "node:net";
 
 import { create } from "@bufbuild/protobuf";
 import type {
@@ -12,8 +11,7 @@ import type {
 } from "@grpc/grpc-js";
 import { Server, status as grpcStatus } from "@grpc/grpc-js";
 
-import type { Logger } from "#api/base/index.ts";
-import { assert, errorReasons, hostToBind } from "#api/base/index.ts";
+import { assert, errorReasons, hostToBind, type Logger } from "#api/base/index.ts";
 import type {
   ClsRouting,
   ClsRoutingRequest,
@@ -26,8 +24,7 @@ import { AnonymousConnections } from "#controllers/runtime/index.ts";
 
 import { sameIssuers } from "../issuers/routes.ts";
 import { serviceDefinition } from "./definition.ts";
-import type { OwnCertificate } from "./identity.ts";
-import { peerIdentity, serverCredentials } from "./identity.ts";
+import { peerIdentity, serverCredentials, type OwnCertificate } from "./identity.ts";
 
 /** Provides the newest routing table, and notifies of changes. */
 export interface RouteSource {

@@ -2,14 +2,11 @@
 // account tokens. Gateways have no access to the API server, so the operator reads both for them.
 import { create, equals } from "@bufbuild/protobuf";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons, PlatformError } from "#api/base/index.ts";
-import type { IssuerRoute } from "#api/gen/oprc-route_pb.ts";
-import { IssuerRouteSchema } from "#api/gen/oprc-route_pb.ts";
+import { errorReasons, PlatformError, type Logger } from "#api/base/index.ts";
+import { IssuerRouteSchema, type IssuerRoute } from "#api/gen/oprc-route_pb.ts";
 import { BUILT_IN_ISSUERS, SERVICE_ACCOUNT_AUDIENCE } from "#api/workload/oaas/access/principal.ts";
 import { fieldsOf, signingKeysOf } from "#controllers/issuer/plan.ts";
-import type { Client, Timers } from "#controllers/runtime/index.ts";
-import { sleep } from "#controllers/runtime/index.ts";
+import { sleep, type Client, type Timers } from "#controllers/runtime/index.ts";
 
 /**
  * Paths on the API server. The document's `jwks_uri` is ignored: EKS, GKE and AKS name another host

@@ -3,8 +3,7 @@ import { errorMessage } from "#api/base/index.ts";
 import { readText, sendRequest } from "#api/node/index.ts";
 import type { ProviderAddress, Variables } from "#api/workload/oaas/access/issuer-provider.ts";
 import { proxyOf, proxyProblemOf } from "#api/workload/oaas/access/issuer-provider.ts";
-import type { Fetched } from "#controllers/issuer/plan.ts";
-import { discoveryFieldOf, fieldsOf } from "#controllers/issuer/plan.ts";
+import { discoveryFieldOf, fieldsOf, type Fetched } from "#controllers/issuer/plan.ts";
 
 import type { QueryLimits } from "../goals/prometheus.ts";
 

@@ -1,8 +1,7 @@
 // Tests that Issuers get from the API server into the routing table and its ConfigMap.
 import { afterEach, expect, it } from "@jest/globals";
 
-import type { Issuer } from "#api/oaas/v1alpha1/index.ts";
-import { CLASS_RUNTIME, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import { CLASS_RUNTIME, ODGM_COLLECTION, type Issuer } from "#api/oaas/v1alpha1/index.ts";
 import { ISSUERS } from "#controllers/issuer/observe.ts";
 import { KINDS, Manager } from "#controllers/runtime/index.ts";
 import {

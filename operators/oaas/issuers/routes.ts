@@ -1,8 +1,7 @@
 // The issuers in the routing table. Pure.
 import { create, equals } from "@bufbuild/protobuf";
 
-import type { IssuerRoute } from "#api/gen/oprc-route_pb.ts";
-import { IssuerRouteSchema } from "#api/gen/oprc-route_pb.ts";
+import { IssuerRouteSchema, type IssuerRoute } from "#api/gen/oprc-route_pb.ts";
 import type { Issuer } from "#api/oaas/v1alpha1/index.ts";
 import { conflictOf } from "#controllers/issuer/plan.ts";
 

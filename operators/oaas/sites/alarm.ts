@@ -1,5 +1,4 @@
-import type { Timers } from "#controllers/runtime/index.ts";
-import { sleep } from "#controllers/runtime/index.ts";
+import { sleep, type Timers } from "#controllers/runtime/index.ts";
 
 /**
  * An interruptible pause for a loop. `ring` ends the current pause or, if none is running, the next

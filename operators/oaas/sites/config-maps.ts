@@ -1,8 +1,7 @@
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 
 import { FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
-import type { Client, ObjectKey } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type Client, type ObjectKey } from "#controllers/runtime/index.ts";
 
 /** Writes oaas-site or oaas-peers, unless `present` already has this data. */
 export async function writeConfigMap(

@@ -9,8 +9,7 @@ import {
 } from "#controllers/certificates/authority.ts";
 import { parseAuthorities } from "#workloads/platform/tls/index.ts";
 
-import type { SiteReport } from "./documents.ts";
-import { encodeDocument, parsePeersOffer, parseSiteReport } from "./documents.ts";
+import { encodeDocument, parsePeersOffer, parseSiteReport, type SiteReport } from "./documents.ts";
 
 const EDGE = {
   name: "edge",

@@ -3,10 +3,8 @@
 // clusters may differ by a release.
 import { X509Certificate } from "node:crypto";
 
-import type { Peer } from "#api/workload/oaas/programs/peers.ts";
-import { parsePeers } from "#api/workload/oaas/programs/peers.ts";
-import type { ProbeOutcome } from "#api/workload/oaas/programs/relay-probe.ts";
-import { PROBE_OUTCOMES } from "#api/workload/oaas/programs/relay-probe.ts";
+import { parsePeers, type Peer } from "#api/workload/oaas/programs/peers.ts";
+import { PROBE_OUTCOMES, type ProbeOutcome } from "#api/workload/oaas/programs/relay-probe.ts";
 import type { EnvironmentReport } from "#controllers/environment/plan/site.ts";
 
 /** Key of the document in both ConfigMaps. */

@@ -1,9 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 
-import type { RemoteProblem } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
-import type { Environment } from "#api/oaas/v1alpha1/index.ts";
-import { DEFAULT_ENVIRONMENT, isGivenUp } from "#api/oaas/v1alpha1/index.ts";
+import { REASONS, type RemoteProblem } from "#api/meta/index.ts";
+import { DEFAULT_ENVIRONMENT, isGivenUp, type Environment } from "#api/oaas/v1alpha1/index.ts";
 import { ENVIRONMENTS } from "#controllers/environment/observe.ts";
 import type { ObservedRelay, ObservedSite } from "#controllers/environment/plan/site.ts";
 import type { SitesPort } from "#controllers/environment/port.ts";
@@ -12,8 +10,7 @@ import { Remotes, whenAborted } from "#controllers/runtime/index.ts";
 
 import type { PeersOffer } from "./documents.ts";
 import { computeOffer, stillTrusting, trustedClusterOf } from "./ledger.ts";
-import type { LinkOptions } from "./link.ts";
-import { Link, NOT_PROBED } from "./link.ts";
+import { Link, NOT_PROBED, type LinkOptions } from "./link.ts";
 import { observedRelayOf } from "./observed-relay.ts";
 import type { OwnSite } from "./own-site.ts";
 

@@ -1,8 +1,7 @@
 import type { Secret } from "kubernetes-types/core/v1.js";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { RemoteProblem } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
+import { REASONS, type RemoteProblem } from "#api/meta/index.ts";
 import type { Environment } from "#api/oaas/v1alpha1/index.ts";
 import {
   effectiveEnvironment,
@@ -25,8 +24,7 @@ import { Alarm } from "./alarm.ts";
 import { writeConfigMap } from "./config-maps.ts";
 import type { KnownCluster, PeersOffer, SiteReport } from "./documents.ts";
 import { DOCUMENT_KEY, DocumentError, encodeDocument, parseSiteReport } from "./documents.ts";
-import type { Joined } from "./ledger.ts";
-import { claimProblem, staysRevoked } from "./ledger.ts";
+import { claimProblem, staysRevoked, type Joined } from "./ledger.ts";
 import { HEARTBEAT_MS } from "./own-site.ts";
 
 const PROBE_PAUSE_MS = 3_000;

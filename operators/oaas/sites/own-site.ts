@@ -2,11 +2,9 @@ import { isDeepStrictEqual } from "node:util";
 
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { conditions } from "#api/meta/index.ts";
-import type { Environment } from "#api/oaas/v1alpha1/index.ts";
-import { HUB_KEY, SITE_CONFIG_MAPS } from "#api/oaas/v1alpha1/index.ts";
+import { HUB_KEY, SITE_CONFIG_MAPS, type Environment } from "#api/oaas/v1alpha1/index.ts";
 import type { Peer } from "#api/workload/oaas/programs/peers.ts";
 import { ENVIRONMENTS } from "#controllers/environment/observe.ts";
 import type { EnvironmentReport } from "#controllers/environment/plan/site.ts";
@@ -18,8 +16,7 @@ import { Alarm } from "./alarm.ts";
 import { writeConfigMap } from "./config-maps.ts";
 import type { KnownCluster, PeersOffer } from "./documents.ts";
 import { DOCUMENT_KEY, encodeDocument, parsePeersOffer, parseSiteReport } from "./documents.ts";
-import type { ClusterIdentity } from "./ledger.ts";
-import { acceptOffer, peersOf } from "./ledger.ts";
+import { acceptOffer, peersOf, type ClusterIdentity } from "./ledger.ts";
 import { probeRelay } from "./probe-relay.ts";
 import { RelayProbes } from "./relay-probes.ts";
 

@@ -1,7 +1,6 @@
 import type { Peer } from "#api/workload/oaas/programs/peers.ts";
 import type { ProbeOutcome } from "#api/workload/oaas/programs/relay-probe.ts";
-import type { Timers } from "#controllers/runtime/index.ts";
-import { sleep } from "#controllers/runtime/index.ts";
+import { sleep, type Timers } from "#controllers/runtime/index.ts";
 
 import type { RelayResult } from "./documents.ts";
 

@@ -1,6 +1,5 @@
 // The components that an operator runs with `--sites`, besides the controllers.
-import type { OperatorParts } from "#controllers/runtime/index.ts";
-import { whenAborted } from "#controllers/runtime/index.ts";
+import { whenAborted, type OperatorParts } from "#controllers/runtime/index.ts";
 
 import type { OwnCertificate } from "../grpc/identity.ts";
 import type { OperatorOptions } from "../options.ts";

@@ -1,7 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import type { LoadSample } from "./demand.ts";
-import { loadOf, planReplicas, withSample } from "./demand.ts";
+import { loadOf, planReplicas, withSample, type LoadSample } from "./demand.ts";
 
 const TARGET = { concurrency: 10, min: 2, max: 8 };
 

@@ -7,8 +7,7 @@ import { once } from "node:events";
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 import { ANNOTATIONS, FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import { GATEWAY_PORTS } from "#api/workload/oaas/programs/gateway.ts";
 import { formatHostPort } from "#api/workload/host-port.ts";
@@ -27,10 +26,8 @@ import type {
 } from "#controllers/runtime/index.ts";
 import { isStatus, KINDS, sleep, systemClock, systemTimers } from "#controllers/runtime/index.ts";
 
-import type { LoadSample } from "./demand.ts";
-import { loadOf, planReplicas, withSample } from "./demand.ts";
-import type { Caller, Sleeper, Step } from "./step.ts";
-import { planStep } from "./step.ts";
+import { loadOf, planReplicas, withSample, type LoadSample } from "./demand.ts";
+import { planStep, type Caller, type Sleeper, type Step } from "./step.ts";
 import { UseWatch } from "./use-watch.ts";
 
 /** The longest and the shortest interval between two passes. */

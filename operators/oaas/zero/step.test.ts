@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { Caller, Sleeper, Step } from "./step.ts";
-import { DRAIN_MS, planStep } from "./step.ts";
+import { DRAIN_MS, planStep, type Caller, type Sleeper, type Step } from "./step.ts";
 
 const IDLE_MS = 300_000;
 const NOW = 1_000_000;

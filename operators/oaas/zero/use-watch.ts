@@ -1,5 +1,4 @@
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 import { requestText } from "#api/node/index.ts";
 import type { UseReport } from "#api/workload/oaas/programs/function-use.ts";
 import { parseUseReport, USE_HOLD_MS, USE_PATH } from "#api/workload/oaas/programs/function-use.ts";

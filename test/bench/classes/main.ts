@@ -13,12 +13,10 @@ import { ROOT } from "#test/integration/cli/project-folder.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
 
 import { Probes } from "./counts.ts";
-import type { NamedLoad } from "./loads.ts";
-import { LOADS } from "./loads.ts";
+import { LOADS, type NamedLoad } from "./loads.ts";
 import { oursOnRaft } from "./raft-class.ts";
 import { report, tablesOf } from "./report.ts";
-import type { Results } from "./rounds.ts";
-import { measure } from "./rounds.ts";
+import { measure, type Results } from "./rounds.ts";
 import type { Server } from "./server.ts";
 import { installPeers, oursInDev, PEER_VERSIONS, restateWith, startWorkerd } from "./subjects.ts";
 

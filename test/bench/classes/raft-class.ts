@@ -10,15 +10,13 @@ import { collectionOf } from "#cli/dev/collection.ts";
 import type { ClassInit } from "#test/conformance/gateway/support/routes.ts";
 import { hashedClass, writeRoutes } from "#test/conformance/gateway/support/routes.ts";
 import { BackupBed } from "#test/conformance/odgm/support/backup-bed.ts";
-import type { Grid } from "#test/conformance/odgm/support/members.ts";
-import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
+import { COLLECTION, type Grid } from "#test/conformance/odgm/support/members.ts";
 import { freePorts } from "#test/support/free-ports.ts";
 import { PROGRAM_ENV } from "#test/support/program-env.ts";
 import { checkSource } from "#workloads/runner/check.ts";
 
 import { Server } from "./server.ts";
-import type { Ours, Start } from "./subjects.ts";
-import { OUR_COUNTER_WITH_ORDER } from "./subjects.ts";
+import { OUR_COUNTER_WITH_ORDER, type Ours, type Start } from "./subjects.ts";
 
 const SHAPE = { shardType: "Raft", members: 3, replicas: 3, partitions: 1 } as const;
 /** The first member leads the partition. */

@@ -1,11 +1,8 @@
 // Presents the results as JSON lines, and as two Markdown tables.
-import type { Reporter } from "#test/bench/odgm/report.ts";
-import { atLeastTimes, exactly, median } from "#test/bench/odgm/report.ts";
+import { atLeastTimes, exactly, median, type Reporter } from "#test/bench/odgm/report.ts";
 
-import type { Counts } from "./counts.ts";
-import { QUANTITIES } from "./counts.ts";
-import type { NamedLoad } from "./loads.ts";
-import { writesCounters } from "./loads.ts";
+import { QUANTITIES, type Counts } from "./counts.ts";
+import { writesCounters, type NamedLoad } from "./loads.ts";
 import type { Measured, Results } from "./rounds.ts";
 
 const NAMES = Object.keys(QUANTITIES) as readonly (keyof Counts)[];

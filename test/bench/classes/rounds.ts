@@ -4,10 +4,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Say } from "#hack/cluster/run.ts";
 import { median } from "#test/bench/odgm/report.ts";
 
-import type { Counts, Pass, Probes } from "./counts.ts";
-import { combined, PASSES } from "./counts.ts";
-import type { NamedLoad, Run } from "./loads.ts";
-import { makeCalls, makeWholeCalls, runLoad } from "./loads.ts";
+import { combined, PASSES, type Counts, type Pass, type Probes } from "./counts.ts";
+import { makeCalls, makeWholeCalls, runLoad, type NamedLoad, type Run } from "./loads.ts";
 import type { Server } from "./server.ts";
 
 /** Options of the measuring rounds. */

@@ -6,8 +6,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
 import { hostRunner } from "#hack/cluster/run-host.ts";
-import type { Say } from "#hack/cluster/run.ts";
-import { check } from "#hack/cluster/run.ts";
+import { check, type Say } from "#hack/cluster/run.ts";
 import { ROOT, writeFiles } from "#test/integration/cli/project-folder.ts";
 import { freePort, freePorts } from "#test/support/free-ports.ts";
 

@@ -1,6 +1,5 @@
 // Controls a client in another process, so that it can be killed with requests in flight.
-import type { ChildProcess } from "node:child_process";
-import { fork } from "node:child_process";
+import { fork, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 

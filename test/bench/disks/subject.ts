@@ -5,12 +5,10 @@ import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { Target, VolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { ID, startVolumeBed } from "#test/conformance/mds/volume-bed.ts";
-import type { BlockDevice, OpenedVolume } from "#workloads/rawstor/index.ts";
-import { openVolume } from "#workloads/rawstor/index.ts";
+import { openVolume, type BlockDevice, type OpenedVolume } from "#workloads/rawstor/index.ts";
 
 import { inParallel } from "./in-parallel.ts";
-import type { WriteBlock } from "./ledger.ts";
-import { BLOCK_BYTES, contentOf, Ledger } from "./ledger.ts";
+import { BLOCK_BYTES, contentOf, Ledger, type WriteBlock } from "./ledger.ts";
 
 const ACCESS_MS = 10;
 /** One block is written beforehand in every 64 MiB, or closer together on a small volume. */

@@ -8,10 +8,8 @@ import { RawstorError } from "#workloads/rawstor/index.ts";
 import { connectWith, objectIdOf } from "#workloads/rawstor/volume/open-volume.ts";
 
 import { inParallel } from "./in-parallel.ts";
-import type { Expected } from "./ledger.ts";
-import { acceptedVersionOf, BLOCK_BYTES } from "./ledger.ts";
-import type { Subject } from "./subject.ts";
-import { say } from "./subject.ts";
+import { acceptedVersionOf, BLOCK_BYTES, type Expected } from "./ledger.ts";
+import { say, type Subject } from "./subject.ts";
 
 const VOLUME = objectIdOf(ID);
 const PROBLEMS_SHOWN = 5;

@@ -1,7 +1,6 @@
 // The samples as an SVG: a row for each scenario, with load, replicas, latency and errors over
 // time.
-import type { Sample } from "#test/e2e/support/goals/subject.ts";
-import { SAMPLE_SECONDS } from "#test/e2e/support/goals/subject.ts";
+import { SAMPLE_SECONDS, type Sample } from "#test/e2e/support/goals/subject.ts";
 
 /** The plotted data of one scenario. */
 export interface Row {

@@ -4,8 +4,7 @@ import { Command, InvalidArgumentError } from "commander";
 
 import { REPAIR_CAPACITY } from "#workloads/mds/repair-queue.ts";
 
-import type { Healing } from "./scenario.ts";
-import { heal } from "./scenario.ts";
+import { heal, type Healing } from "./scenario.ts";
 
 /** The small run has fewer volumes than the large one by this factor. */
 const FACTOR = 4;

@@ -11,8 +11,7 @@ import type { KubeMaps } from "#workloads/mds/maps.ts";
 import { openVolume } from "#workloads/rawstor/volume/open-volume.ts";
 
 import { SegmentMarks } from "./segment-marks.ts";
-import type { Usage } from "./world.ts";
-import { LOST, World } from "./world.ts";
+import { LOST, World, type Usage } from "./world.ts";
 
 const VOLUMES = { ...RAWSTOR_VOLUME, namespace: "default" };
 const CLIENTS = 8;

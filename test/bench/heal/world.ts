@@ -1,6 +1,5 @@
 // A real API server, the operator, mds and four targets, each a process on loopback.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,10 +9,8 @@ import { CustomObjectsApi, KubeConfig } from "@kubernetes/client-node";
 import { OST_TARGET } from "#api/rawstor/v1alpha1/index.ts";
 import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
-import type { Cluster } from "#hack/cluster/index.ts";
-import { openControlPlane } from "#hack/cluster/index.ts";
-import type { OstProcess } from "#test/conformance/ost/ost-process.ts";
-import { keyFile, Scratch, startOst } from "#test/conformance/ost/ost-process.ts";
+import { openControlPlane, type Cluster } from "#hack/cluster/index.ts";
+import { keyFile, Scratch, startOst, type OstProcess } from "#test/conformance/ost/ost-process.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { KubeMaps } from "#workloads/mds/maps.ts";
 import { sharedApiOf } from "#workloads/mds/shared-connections.ts";

@@ -2,13 +2,11 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { Agent, request } from "node:http";
 
-import type { Reporter } from "#test/bench/odgm/report.ts";
-import { below, exactly } from "#test/bench/odgm/report.ts";
+import { below, exactly, type Reporter } from "#test/bench/odgm/report.ts";
 import { memoryMb } from "#test/bench/operator/proc.ts";
 import type { OidcProvider } from "#test/support/oidc-provider.ts";
 
-import type { Bed, User } from "./bed.ts";
-import { pathOf, signIn } from "./bed.ts";
+import { pathOf, signIn, type Bed, type User } from "./bed.ts";
 import { OBJECT_JSON } from "./pairs.ts";
 
 /** The options of the flood. */

@@ -4,12 +4,10 @@ import { join } from "node:path";
 
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
-import type { Reporter } from "#test/bench/odgm/report.ts";
-import { atLeastTimes, median } from "#test/bench/odgm/report.ts";
+import { atLeastTimes, median, type Reporter } from "#test/bench/odgm/report.ts";
 import { scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 
-import type { Bed, Side, User } from "./bed.ts";
-import { pathOf } from "./bed.ts";
+import { pathOf, type Bed, type Side, type User } from "./bed.ts";
 
 /** The options of the load. */
 export interface PairOptions {

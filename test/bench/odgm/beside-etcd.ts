@@ -7,11 +7,9 @@ import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { EtcdSubject } from "./etcd.ts";
-import type { OperationSource, Outcome } from "./load.ts";
-import { runLoad } from "./load.ts";
+import { runLoad, type OperationSource, type Outcome } from "./load.ts";
 import { RecordClient, RecordRequests } from "./records.ts";
-import type { Reporter } from "./report.ts";
-import { atLeastTimes, below, median, outage } from "./report.ts";
+import { atLeastTimes, below, median, outage, type Reporter } from "./report.ts";
 import { GridSubject } from "./subject.ts";
 import { valueOf } from "./ycsb.ts";
 

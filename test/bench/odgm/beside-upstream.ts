@@ -7,10 +7,8 @@ import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
 
 import { runLoad } from "./load.ts";
 import { RecordClient, RecordRequests } from "./records.ts";
-import type { Reporter } from "./report.ts";
-import { atLeastTimes, median } from "./report.ts";
-import type { Flags, Run } from "./surface.ts";
-import { buildTool, runTool, Surface } from "./surface.ts";
+import { atLeastTimes, median, type Reporter } from "./report.ts";
+import { buildTool, runTool, Surface, type Flags, type Run } from "./surface.ts";
 import { failuresText, valueOf } from "./ycsb.ts";
 
 /** The addresses of the upstream programs. */

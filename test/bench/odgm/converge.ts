@@ -17,8 +17,7 @@ import { encodeMstMessage, HybridClock, MstReplica } from "#workloads/core/grid/
 import { xxh128Text } from "#workloads/platform/hash/index.ts";
 
 import { recordId } from "./mixes.ts";
-import type { Reporter } from "./report.ts";
-import { below, exactly } from "./report.ts";
+import { below, exactly, type Reporter } from "./report.ts";
 
 const NODES = ["a", "b"] as const;
 const EPOCH_MS = STAMP_EPOCH_MS + 1_000_000;

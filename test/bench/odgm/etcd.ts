@@ -1,6 +1,5 @@
 // An etcd cluster of three members on loopback, and the load of etcd's own client (go/etcd) on it.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 

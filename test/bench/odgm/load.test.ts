@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { Execute, OperationSource, Outcome } from "./load.ts";
-import { runLoad } from "./load.ts";
+import { runLoad, type Execute, type OperationSource, type Outcome } from "./load.ts";
 import type { Operation } from "./mixes.ts";
 
 /** An operation source that numbers its records from 0 upwards. */

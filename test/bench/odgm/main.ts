@@ -8,17 +8,14 @@ import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
 import { clearAll } from "#test/conformance/odgm/support/odgm-process.ts";
 
-import type { BesideEtcdOptions } from "./beside-etcd.ts";
-import { besideEtcd, failover } from "./beside-etcd.ts";
+import { besideEtcd, failover, type BesideEtcdOptions } from "./beside-etcd.ts";
 import { besideUpstream } from "./beside-upstream.ts";
 import { converge } from "./converge.ts";
 import type { Loop } from "./load.ts";
 import { million } from "./million.ts";
-import type { MixName } from "./mixes.ts";
-import { MIXES } from "./mixes.ts";
+import { MIXES, type MixName } from "./mixes.ts";
 import { Reporter } from "./report.ts";
-import type { ShardType } from "./subject.ts";
-import { bundle, removeBundles } from "./subject.ts";
+import { bundle, removeBundles, type ShardType } from "./subject.ts";
 import { unary } from "./unary.ts";
 import { ycsb } from "./ycsb.ts";
 

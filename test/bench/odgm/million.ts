@@ -4,10 +4,8 @@ import { readFileSync } from "node:fs";
 import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
 
 import { RecordClient, RecordRequests } from "./records.ts";
-import type { Reporter } from "./report.ts";
-import { below, exactly } from "./report.ts";
-import type { ShardType } from "./subject.ts";
-import { GridSubject } from "./subject.ts";
+import { below, exactly, type Reporter } from "./report.ts";
+import { GridSubject, type ShardType } from "./subject.ts";
 import { load, valueOf } from "./ycsb.ts";
 
 /** The largest page size of a listing. */

@@ -2,8 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
-import type { MixName } from "./mixes.ts";
-import { MIXES, Operations, recordId, SCAN_LENGTH_MAX } from "./mixes.ts";
+import { MIXES, Operations, recordId, SCAN_LENGTH_MAX, type MixName } from "./mixes.ts";
 
 const NAMES = Object.keys(MIXES) as MixName[];
 

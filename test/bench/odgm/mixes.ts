@@ -1,6 +1,5 @@
 // YCSB's core workloads A to F: shares of operations, which keys, how long scans are.
-import type { Draw, KeyChooser } from "./zipfian.ts";
-import { latest, scattered } from "./zipfian.ts";
+import { latest, scattered, type Draw, type KeyChooser } from "./zipfian.ts";
 
 /** The kind of operation on a record. `modify` reads it and then writes it. */
 export type Kind = "read" | "update" | "insert" | "scan" | "modify";

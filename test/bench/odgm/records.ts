@@ -18,8 +18,7 @@ import type { StreamCall, WireReply } from "#workloads/platform/index.ts";
 import { silentLogger, StreamClient } from "#workloads/platform/index.ts";
 
 import type { Execute, Outcome } from "./load.ts";
-import type { Operation } from "./mixes.ts";
-import { recordId } from "./mixes.ts";
+import { recordId, type Operation } from "./mixes.ts";
 
 const TIMEOUT_MS = 20_000;
 const DONE: Outcome = { kind: "done" };

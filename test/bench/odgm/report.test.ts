@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { Line } from "./report.ts";
-import { atLeastTimes, below, exactly, median, outage, Reporter } from "./report.ts";
+import { atLeastTimes, below, exactly, median, outage, Reporter, type Line } from "./report.ts";
 
 const versions = { odgm: "1" };
 

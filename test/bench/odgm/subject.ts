@@ -9,8 +9,7 @@ import { RaftRole, ShardState } from "#api/gen/oaas-admin_pb.ts";
 import { ENTRYPOINT, parseDockerfile } from "#hack/images/dockerfile.ts";
 import { PROGRAM_OPTIONS } from "#hack/images/program.ts";
 import { cpuSeconds, memoryMb } from "#test/bench/operator/proc.ts";
-import type { MemberPod } from "#test/conformance/odgm/support/members.ts";
-import { GATEWAY, Grid, options } from "#test/conformance/odgm/support/members.ts";
+import { GATEWAY, Grid, options, type MemberPod } from "#test/conformance/odgm/support/members.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 /** Kinds of shards. */

@@ -2,14 +2,12 @@ import { join } from "node:path";
 
 import { Partitioning } from "#api/gen/oprc-route_pb.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
-import type { HostProgram } from "#hack/cluster/host-packages.ts";
-import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
+import { ensureHostPrograms, type HostProgram } from "#hack/cluster/host-packages.ts";
 import { check } from "#hack/cluster/run.ts";
 import { cpuSeconds } from "#test/bench/operator/proc.ts";
 import type { GatewayProgram } from "#test/conformance/gateway/support/process.ts";
 import { makeFolder, startGatewayProgram } from "#test/conformance/gateway/support/process.ts";
-import type { ClassInit } from "#test/conformance/gateway/support/routes.ts";
-import { writeRoutes } from "#test/conformance/gateway/support/routes.ts";
+import { writeRoutes, type ClassInit } from "#test/conformance/gateway/support/routes.ts";
 import { COLLECTION, MEMBER } from "#test/conformance/odgm/support/members.ts";
 import { buildGoProgram } from "#test/support/go-program.ts";
 

@@ -4,11 +4,9 @@
 import { FUNCTION_ENV } from "#api/workload/oaas/programs/function.ts";
 import { startProgram } from "#test/conformance/gateway/support/process.ts";
 
-import type { Reporter } from "./report.ts";
-import { below, median } from "./report.ts";
+import { below, median, type Reporter } from "./report.ts";
 import { nodeArgs } from "./subject.ts";
-import type { CountedRun, Run } from "./surface.ts";
-import { buildTool, runTool, Surface } from "./surface.ts";
+import { buildTool, runTool, Surface, type CountedRun, type Run } from "./surface.ts";
 
 const WARM_UP_SECONDS = 1;
 /** The rate of calls at which the target for a stateless echo applies. */

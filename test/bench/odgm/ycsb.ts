@@ -2,15 +2,11 @@
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
 
-import type { LoadResult, Loop, OperationSource } from "./load.ts";
-import { runLoad } from "./load.ts";
-import type { MixName } from "./mixes.ts";
-import { Operations } from "./mixes.ts";
+import { runLoad, type LoadResult, type Loop, type OperationSource } from "./load.ts";
+import { Operations, type MixName } from "./mixes.ts";
 import { RecordClient, RecordRequests } from "./records.ts";
-import type { Reporter } from "./report.ts";
-import { exactly } from "./report.ts";
-import type { ShardType } from "./subject.ts";
-import { GridSubject } from "./subject.ts";
+import { exactly, type Reporter } from "./report.ts";
+import { GridSubject, type ShardType } from "./subject.ts";
 
 /** The subject of a YCSB run and the workloads to run on it. */
 export interface YcsbOptions {

@@ -12,8 +12,7 @@ import { parseArgs } from "node:util";
 
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 
-import type { Client, Live } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type Client, type Live } from "#controllers/runtime/index.ts";
 
 import { Load, siteName } from "../operator/load.ts";
 import { cpuSeconds, descriptors, memoryMb } from "../operator/proc.ts";

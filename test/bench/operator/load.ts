@@ -1,8 +1,7 @@
 import { collectionPath } from "#controllers/runtime/client/paths.ts";
 import type { Client, Transport, WatchResponse } from "#controllers/runtime/index.ts";
 
-import type { Site } from "./site.ts";
-import { isReady, SITE, site } from "./site.ts";
+import { isReady, SITE, site, type Site } from "./site.ts";
 
 const IN_FLIGHT = 16;
 const FIELD_MANAGER = "bench-load";

@@ -19,8 +19,7 @@ import { parseArgs } from "node:util";
 
 import { plot } from "./plot.ts";
 import { report } from "./report.ts";
-import type { RunResult } from "./run.ts";
-import { runOnce } from "./run.ts";
+import { runOnce, type RunResult } from "./run.ts";
 import { buildOurs, buildTheirs } from "./subject.ts";
 import { pinSelf } from "./testbed.ts";
 

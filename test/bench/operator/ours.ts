@@ -8,8 +8,7 @@ import type { ConfigMap, Service } from "kubernetes-types/core/v1.js";
 import type { AnyController, Live, Outcome } from "#controllers/runtime/index.ts";
 import { createJsonLogger, defineController, KINDS, Manager } from "#controllers/runtime/index.ts";
 
-import type { Site } from "./site.ts";
-import { SITE, SITE_FINALIZER } from "./site.ts";
+import { SITE, SITE_FINALIZER, type Site } from "./site.ts";
 
 const NAME = "bench-ts";
 

@@ -2,8 +2,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { plot } from "./plot.ts";
-import type { ReportLine } from "./report.ts";
-import { report } from "./report.ts";
+import { report, type ReportLine } from "./report.ts";
 import type { RunResult } from "./run.ts";
 
 const none = { byVerb: {}, writes: 0, reads: 0, watches: 0, events: 0, leases: 0, conflicts: 0 };

@@ -1,14 +1,11 @@
 import { join } from "node:path";
 
-import type { Requests } from "./audit.ts";
-import { auditPosition, requestsSince } from "./audit.ts";
+import { auditPosition, requestsSince, type Requests } from "./audit.ts";
 import { Load } from "./load.ts";
 import { cpuSeconds, memoryMb } from "./proc.ts";
 import { scrape } from "./prometheus.ts";
-import type { RunningSubject, Subject } from "./subject.ts";
-import { startSubject, whenLeading } from "./subject.ts";
-import type { Testbed } from "./testbed.ts";
-import { namespace, openTestbed } from "./testbed.ts";
+import { startSubject, whenLeading, type RunningSubject, type Subject } from "./subject.ts";
+import { namespace, openTestbed, type Testbed } from "./testbed.ts";
 
 /** Options of one benchmark run. */
 export interface RunOptions {

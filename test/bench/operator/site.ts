@@ -1,6 +1,5 @@
 import type { Condition } from "#api/meta/index.ts";
-import type { Kind, KubeObject } from "#controllers/runtime/index.ts";
-import { defineKind } from "#controllers/runtime/index.ts";
+import { defineKind, type Kind, type KubeObject } from "#controllers/runtime/index.ts";
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 
 /**

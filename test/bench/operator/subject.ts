@@ -1,7 +1,6 @@
 // Builds each of the two operators, starts it on its own core, and stops it.
 
-import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
   closeSync,
@@ -24,8 +23,7 @@ import { PROGRAM_OPTIONS } from "#hack/images/program.ts";
 import { freePort } from "#test/support/free-ports.ts";
 
 import { scrape } from "./prometheus.ts";
-import type { SubjectAccess } from "./testbed.ts";
-import { SYSTEM_NAMESPACE } from "./testbed.ts";
+import { SYSTEM_NAMESPACE, type SubjectAccess } from "./testbed.ts";
 
 /** One of the two operators. */
 export interface Subject {

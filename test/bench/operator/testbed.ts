@@ -1,8 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import type { KubeObject } from "#controllers/runtime/index.ts";
-import { Client } from "#controllers/runtime/index.ts";
+import { Client, type KubeObject } from "#controllers/runtime/index.ts";
 import { openCredentials } from "#controllers/runtime/client/credentials.ts";
 import { RestClient } from "#controllers/runtime/client/rest-client.ts";
 import type { Transport } from "#controllers/runtime/client/transport.ts";

@@ -11,8 +11,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import type { RemoteObject } from "#workloads/rawstor/index.ts";
-import { OstClient } from "#workloads/rawstor/index.ts";
+import { OstClient, type RemoteObject } from "#workloads/rawstor/index.ts";
 
 const OBJECT_BYTES = 256 << 20;
 const id = "0190aaaa-bbbb-7ccc-8ddd-000000000001" as ObjectId;

@@ -6,13 +6,6 @@
 import { parseArgs } from "node:util";
 
 import { joined } from "#api/base/index.ts";
-import type {
-  GroupId,
-  GroupMessage,
-  MemberId,
-  NodeEffects,
-  Outbox,
-} from "#workloads/core/grid/raft/index.ts";
 import {
   decodeFrame,
   DEFAULT_SETTINGS,
@@ -22,6 +15,11 @@ import {
   makeConfiguration,
   MemoryLog,
   RaftNode,
+  type GroupId,
+  type GroupMessage,
+  type MemberId,
+  type NodeEffects,
+  type Outbox,
 } from "#workloads/core/grid/raft/index.ts";
 
 const MEMBERS = ["n1", "n2", "n3"] as MemberId[];

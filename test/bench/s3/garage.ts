@@ -10,8 +10,7 @@ import { ensureCondaProgram } from "#test/support/conda.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import type { Defer, Subject } from "./subject.ts";
-import { BUCKET, KEY, REGION } from "./subject.ts";
+import { BUCKET, KEY, REGION, type Defer, type Subject } from "./subject.ts";
 
 const run = promisify(execFile);
 

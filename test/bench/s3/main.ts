@@ -11,8 +11,7 @@ import { removeBundles } from "#test/bench/odgm/subject.ts";
 
 import { startGarage } from "./garage.ts";
 import { startOurs } from "./ours.ts";
-import type { Sample } from "./round.ts";
-import { putRanged, runRound } from "./round.ts";
+import { putRanged, runRound, type Sample } from "./round.ts";
 import type { Defer } from "./subject.ts";
 
 const NAMES = ["ours", "garage"] as const;

@@ -6,8 +6,7 @@ import { join } from "node:path";
 import { assert } from "#api/base/index.ts";
 import { bundle, nodeArgs } from "#test/bench/odgm/subject.ts";
 import { KEY as CLUSTER_KEY, Target } from "#test/conformance/mds/volume-bed.ts";
-import type { OstProcess } from "#test/conformance/ost/ost-process.ts";
-import { startOst, stopOst } from "#test/conformance/ost/ost-process.ts";
+import { startOst, stopOst, type OstProcess } from "#test/conformance/ost/ost-process.ts";
 import { IndexBed } from "#test/conformance/s3/index-bed.ts";
 import { SegmentBed } from "#test/conformance/s3/segment-bed.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
@@ -18,8 +17,7 @@ import { createMetrics } from "#workloads/s3/metrics.ts";
 import { runStore } from "#workloads/s3/running-store.ts";
 import { openVolumeSegments } from "#workloads/s3/segments/volume-segments.ts";
 
-import type { Defer, Subject } from "./subject.ts";
-import { BUCKET, KEY } from "./subject.ts";
+import { BUCKET, KEY, type Defer, type Subject } from "./subject.ts";
 
 const NAME = "bench";
 const log = createLogger({ service: "s3", level: "warn", format: "plain" });

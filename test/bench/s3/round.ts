@@ -9,8 +9,7 @@ import { assert } from "#api/base/index.ts";
 import { cpuSeconds } from "#test/bench/operator/proc.ts";
 import { ensureCondaProgram } from "#test/support/conda.ts";
 
-import type { Subject } from "./subject.ts";
-import { BUCKET, KEY, REGION } from "./subject.ts";
+import { BUCKET, KEY, REGION, type Subject } from "./subject.ts";
 
 const SMALL = { name: "16KiB", bytes: 16 << 10, count: 400 };
 const LARGE = { name: "16MiB", bytes: 16 << 20, count: 4 };

@@ -2,8 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { Audit } from "./audit.ts";
 import { Faults, Ledger } from "./ledger.ts";
-import type { SeedRecord } from "./seed.ts";
-import { seedRecords } from "./seed.ts";
+import { seedRecords, type SeedRecord } from "./seed.ts";
 
 const POPULATION = { objects: 20, expired: 0 };
 /** Two alarms, their two index entries, and then the objects. */

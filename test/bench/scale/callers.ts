@@ -7,8 +7,7 @@ import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
 
 import type { Cluster } from "./cluster.ts";
 import type { Faults, Ledger } from "./ledger.ts";
-import type { MethodName } from "./objects.ts";
-import { objectIdOf } from "./objects.ts";
+import { objectIdOf, type MethodName } from "./objects.ts";
 
 const TICK_MS = 10;
 /** The most calls in flight. Further calls are skipped. */

@@ -7,8 +7,7 @@ import { Callers } from "./callers.ts";
 import { Elections } from "./elections.ts";
 import { Faults } from "./ledger.ts";
 import type { Phase } from "./phases.ts";
-import type { Result } from "./report.ts";
-import { DISK_MB_MAX } from "./report.ts";
+import { DISK_MB_MAX, type Result } from "./report.ts";
 import type { Session } from "./session.ts";
 
 const WATCH_MS = 500;

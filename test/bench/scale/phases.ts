@@ -6,11 +6,9 @@ import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
 
 import type { Mix } from "./callers.ts";
 import { ORDINALS } from "./cluster.ts";
-import type { ByGroup } from "./elections.ts";
-import { electionsOfKill, electionsOfPlacement } from "./elections.ts";
+import { electionsOfKill, electionsOfPlacement, type ByGroup } from "./elections.ts";
 import type { Faults } from "./ledger.ts";
-import type { Trend } from "./level.ts";
-import { trendsOf } from "./level.ts";
+import { trendsOf, type Trend } from "./level.ts";
 import { objectIdOf } from "./objects.ts";
 import type { Footprint } from "./probes.ts";
 import type { Session } from "./session.ts";

@@ -1,7 +1,6 @@
 // Event loop and memory of the programs under test, as probe.ts and the kernel report them.
 import { once } from "node:events";
-import type { AddressInfo, Socket } from "node:net";
-import { createServer } from "node:net";
+import { createServer, type AddressInfo, type Socket } from "node:net";
 import { createInterface } from "node:readline";
 
 import { cpuSeconds, ownMemoryMb } from "../operator/proc.ts";

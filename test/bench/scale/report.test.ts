@@ -5,8 +5,7 @@ import { MemberStatusSchema } from "#api/gen/oaas-admin_pb.ts";
 
 import { Elections } from "./elections.ts";
 import { trendsOf } from "./level.ts";
-import type { Result } from "./report.ts";
-import { grownFigures, missedAims, renderComparison } from "./report.ts";
+import { grownFigures, missedAims, renderComparison, type Result } from "./report.ts";
 
 const SMALL: Result = {
   bench: "scale",

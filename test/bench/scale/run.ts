@@ -3,8 +3,7 @@ import { freePorts } from "#test/support/free-ports.ts";
 
 import { LISTENERS, ORDINALS } from "./cluster.ts";
 import type { Kept, KeptState } from "./kept.ts";
-import type { MeasureSettings } from "./measure.ts";
-import { measure } from "./measure.ts";
+import { measure, type MeasureSettings } from "./measure.ts";
 import type { Phase } from "./phases.ts";
 import type { Programs } from "./programs.ts";
 import type { Result } from "./report.ts";

@@ -2,8 +2,7 @@
 // parts of a thousand records, which costs far less than one call per object.
 import { create, toBinary } from "@bufbuild/protobuf";
 
-import type { ExportPart } from "#api/gen/oaas-backup_pb.ts";
-import { ExportPartSchema } from "#api/gen/oaas-backup_pb.ts";
+import { ExportPartSchema, type ExportPart } from "#api/gen/oaas-backup_pb.ts";
 import { ValDataSchema } from "#api/gen/oprc-data_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
@@ -20,16 +19,14 @@ import {
 } from "#workloads/core/grid/backup/index.ts";
 import { INVOCATION_KINDS, queueLater } from "#workloads/core/grid/invocations/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
-import type { Entry } from "#workloads/core/grid/store/index.ts";
-import { encodeRecord, objectKey, parseKey } from "#workloads/core/grid/store/index.ts";
+import { encodeRecord, objectKey, parseKey, type Entry } from "#workloads/core/grid/store/index.ts";
 import { FolderStore } from "#workloads/odgm/backup/job/folder-store.ts";
 import { writePartition } from "#workloads/odgm/backup/job/partition-file.ts";
 import { textChunks } from "#workloads/odgm/backup/job/store.ts";
 import { KEY_OPTION } from "#workloads/odgm/invoke/inner/send.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-import type { Population } from "./objects.ts";
-import { ALARM_METHOD, hasAlarm, objectIdOf, textJsonOf } from "./objects.ts";
+import { ALARM_METHOD, hasAlarm, objectIdOf, textJsonOf, type Population } from "./objects.ts";
 
 /** The name of the collection in backups. */
 export const BACKUP_NAME = "cart";

@@ -6,13 +6,10 @@ import { Members } from "#workloads/odgm/backup/job/members.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
 import { Audit } from "./audit.ts";
-import type { ClusterOptions } from "./cluster.ts";
-import { Cluster, ORDINALS } from "./cluster.ts";
+import { Cluster, ORDINALS, type ClusterOptions } from "./cluster.ts";
 import type { Kept, KeptState } from "./kept.ts";
-import type { Faults } from "./ledger.ts";
-import { Ledger } from "./ledger.ts";
-import type { SeedRecord } from "./seed.ts";
-import { seedRecords, writeSeed } from "./seed.ts";
+import { Ledger, type Faults } from "./ledger.ts";
+import { seedRecords, writeSeed, type SeedRecord } from "./seed.ts";
 
 /** The cluster and the state that the phases work on. */
 export class Session {

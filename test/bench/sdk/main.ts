@@ -10,8 +10,7 @@ import { stop } from "esbuild";
 
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
-import type { Program } from "#test/conformance/gateway/support/process.ts";
-import { startProgram } from "#test/conformance/gateway/support/process.ts";
+import { startProgram, type Program } from "#test/conformance/gateway/support/process.ts";
 import { COLLECTION, Grid } from "#test/conformance/odgm/support/members.ts";
 import { clearAll, scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";

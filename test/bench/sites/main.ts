@@ -3,15 +3,13 @@
 // targets.
 //   npm run bench -- sites [--only raft|mst|snapshot|log] [--calls 100] [--megabytes 8]
 import { once } from "node:events";
-import type { AddressInfo } from "node:net";
-import { connect, createServer } from "node:net";
+import { connect, createServer, type AddressInfo } from "node:net";
 
 import { Command, InvalidArgumentError, Option } from "commander";
 
 import { Callers } from "#test/conformance/peers/callers.ts";
 import { catchUp } from "#test/conformance/peers/catch-up.ts";
-import type { Content, Site } from "#test/conformance/peers/sites.ts";
-import { Sites } from "#test/conformance/peers/sites.ts";
+import { Sites, type Content, type Site } from "#test/conformance/peers/sites.ts";
 import { clearAll } from "#test/conformance/odgm/support/odgm-process.ts";
 
 /** The delay of an uplink. A round trip crosses uplinks four times. */

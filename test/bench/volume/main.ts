@@ -6,8 +6,7 @@
 // One JSON line per load: operations per second, medians of all rounds, and medians of the ratios
 // within a round. Client, targets and load share the cores, so a ratio says what a volume costs on
 // one machine, not what a network of them can do.
-import type { ChildProcess } from "node:child_process";
-import { execFile, spawn } from "node:child_process";
+import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { mkdtemp, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -16,8 +15,7 @@ import { parseArgs, promisify } from "node:util";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 
-import type { Defer } from "./qemu.ts";
-import { QEMU_PROGRAMS, startQemuMirror } from "./qemu.ts";
+import { QEMU_PROGRAMS, startQemuMirror, type Defer } from "./qemu.ts";
 
 const SIZE_MIB = 128;
 const SIZE_BYTES = SIZE_MIB << 20;

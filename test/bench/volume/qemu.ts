@@ -1,8 +1,7 @@
 // The peer of the benchmark: qemu-storage-daemon mirrors over two qemu-nbd servers and exports the
 // mirror through FUSE, with a loop device on top. It has no checksums, fencing or dirty regions.
 // It uses Unix sockets: over TCP, QEMU 7.2 stalls for 40 ms at a time when requests overlap.
-import type { ChildProcess } from "node:child_process";
-import { execFile, spawn } from "node:child_process";
+import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { truncate, writeFile } from "node:fs/promises";

@@ -12,8 +12,7 @@ import { APPLY_CASES } from "./cases-apply.ts";
 import { READ_CASES } from "./cases-reads.ts";
 import { WRITE_CASES } from "./cases-writes.ts";
 import { GIZMO, GIZMO_CRD } from "./gizmo.ts";
-import type { ApiDriver } from "./session.ts";
-import { Session } from "./session.ts";
+import { Session, type ApiDriver } from "./session.ts";
 
 const CASES = [...WRITE_CASES, ...APPLY_CASES, ...READ_CASES];
 

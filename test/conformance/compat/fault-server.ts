@@ -5,10 +5,8 @@ import type { AddressInfo, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import type { KindId } from "#api/meta/index.ts";
-import { apiVersionOf } from "#api/meta/index.ts";
-import type { ApiRequest } from "#controllers/runtime/index.ts";
-import { defineKind } from "#controllers/runtime/index.ts";
+import { apiVersionOf, type KindId } from "#api/meta/index.ts";
+import { defineKind, type ApiRequest } from "#controllers/runtime/index.ts";
 import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 import { FakeClock } from "#controllers/runtime/testing/fake-clock.ts";
 import { makeServerCertificate } from "./server-certificate.ts";

@@ -10,8 +10,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "@jest/glo
 import { waitUntil } from "#test/support/wait.ts";
 
 import { CRD, FaultServer, WIDGET } from "./fault-server.ts";
-import type { Fact, RunningSample, Side } from "./sample.ts";
-import { Sample } from "./sample.ts";
+import { Sample, type Fact, type RunningSample, type Side } from "./sample.ts";
 
 const SIDES = ["theirs", "ours"] as const;
 

@@ -1,8 +1,7 @@
 // Runs the sample operator on one of the two packages, in a process of its own: an operator that
 // ends its process must not end the test.
 
-import { fork } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { fork, type ChildProcess } from "node:child_process";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -10,8 +10,7 @@ import ts from "typescript";
 
 import * as ours from "#controllers/compat/index.ts";
 
-import { IMPORTS, SAMPLE } from "./sample.ts";
-import type { Side } from "./sample.ts";
+import { IMPORTS, SAMPLE, type Side } from "./sample.ts";
 
 const PACKAGE = "@dot-i/k8s-operator";
 

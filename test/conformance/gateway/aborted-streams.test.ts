@@ -10,8 +10,7 @@ import { expect, it } from "@jest/globals";
 import { assert } from "#api/base/index.ts";
 import type { Exchange, ResponseStream } from "#workloads/gateway/serve/exchange.ts";
 import { Http2Exchange } from "#workloads/gateway/serve/http2-exchange.ts";
-import type { FrontHandlers } from "#workloads/gateway/serve/shared-port.ts";
-import { startFront } from "#workloads/gateway/serve/shared-port.ts";
+import { startFront, type FrontHandlers } from "#workloads/gateway/serve/shared-port.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 /** Larger than the kernel's socket buffers, so that it backs up if the client does not read. */

@@ -10,8 +10,7 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 import { serveFunctions } from "#workloads/sdk/index.ts";
 
 import { startOst, stopOst } from "../ost/ost-process.ts";
-import type { Program } from "./support/process.ts";
-import { makeFolder, startProgram } from "./support/process.ts";
+import { makeFolder, startProgram, type Program } from "./support/process.ts";
 
 const ends: (() => Promise<unknown>)[] = [];
 

@@ -13,8 +13,7 @@ import { createGrpcClient } from "#workloads/platform/index.ts";
 
 import { COLLECTION, GATEWAY, Grid, MEMBER } from "../odgm/support/members.ts";
 import { clearAll } from "../odgm/support/odgm-process.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 import { hashedClass, writeRoutes } from "./support/routes.ts";
 
 let folder: Awaited<ReturnType<typeof makeFolder>>;

@@ -7,8 +7,7 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { COLLECTION, GATEWAY, Grid, MEMBER } from "../odgm/support/members.ts";
 import { clearAll } from "../odgm/support/odgm-process.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 import { explicitClass, writeRoutes } from "./support/routes.ts";
 
 const CLASS = {

@@ -1,10 +1,8 @@
 // Tests that the real gateway distinguishes anonymous callers by address, on each protocol. The
 // clients connect from different loopback addresses.
 import { once } from "node:events";
-import type { IncomingMessage } from "node:http";
-import { get } from "node:http";
-import type { IncomingHttpHeaders } from "node:http2";
-import { connect as connectHttp2 } from "node:http2";
+import { get, type IncomingMessage } from "node:http";
+import { connect as connectHttp2, type IncomingHttpHeaders } from "node:http2";
 import { connect } from "node:net";
 import { join } from "node:path";
 
@@ -14,10 +12,8 @@ import { waitUntil } from "#test/support/wait.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { frameMessage } from "#workloads/platform/grpc/index.ts";
 
-import type { ScriptedMember } from "./support/member.ts";
-import { startMember } from "./support/member.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
+import { startMember, type ScriptedMember } from "./support/member.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 import { explicitClass, writeRoutes } from "./support/routes.ts";
 
 /** Sends one request from a local address; resolves with whether the rate limit refused it. */

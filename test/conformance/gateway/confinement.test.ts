@@ -10,15 +10,12 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 
 import { InvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import type { FunctionCall } from "#workloads/platform/functions/index.ts";
-import { FunctionPool } from "#workloads/platform/functions/index.ts";
+import { FunctionPool, type FunctionCall } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { EventTarget } from "../odgm/support/event-target.ts";
-import type { ScriptedMember } from "./support/member.ts";
-import { startMember } from "./support/member.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
+import { startMember, type ScriptedMember } from "./support/member.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 import { explicitClass, hashedClass, writeRoutes } from "./support/routes.ts";
 
 const PUBLIC_ONLY = { refusal: "", address: "", ranges: [] };

@@ -1,20 +1,17 @@
 // Requests that a browser sends for any page without a preflight, at real gateways and `oaas dev`.
 import { once } from "node:events";
-import type { IncomingMessage } from "node:http";
-import { createServer, request } from "node:http";
+import { createServer, request, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import type { Platform } from "#cli/dev/platform.ts";
-import { startPlatform } from "#cli/dev/platform.ts";
+import { startPlatform, type Platform } from "#cli/dev/platform.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { http2Request } from "./support/http2.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 import { hashedClass, writeRoutes } from "./support/routes.ts";
 
 type Headers = Readonly<Record<string, string>>;

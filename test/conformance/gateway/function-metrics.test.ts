@@ -6,11 +6,9 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { waitUntil } from "#test/support/wait.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
-import type { FunctionServer } from "#workloads/sdk/index.ts";
-import { FunctionError, serveFunctions } from "#workloads/sdk/index.ts";
+import { FunctionError, serveFunctions, type FunctionServer } from "#workloads/sdk/index.ts";
 
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 import { explicitClass, writeRoutes } from "./support/routes.ts";
 
 let folder: Awaited<ReturnType<typeof makeFolder>>;

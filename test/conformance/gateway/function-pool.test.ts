@@ -1,12 +1,10 @@
 // Tests how calls of a stateless function spread over connections, because Kubernetes balances
 // connections.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";
-import type { AddressInfo, Server, Socket } from "node:net";
-import { connect, createServer } from "node:net";
+import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
 import { create, toBinary } from "@bufbuild/protobuf";
 import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
@@ -21,8 +19,7 @@ import type { FunctionCall, FunctionPoolLimits } from "#workloads/platform/funct
 import { FUNCTION_POOL_LIMITS, FunctionPool } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
-import type { FunctionServer } from "#workloads/sdk/index.ts";
-import { serveFunctions } from "#workloads/sdk/index.ts";
+import { serveFunctions, type FunctionServer } from "#workloads/sdk/index.ts";
 
 let functions: FunctionServer;
 let proxy: Server;

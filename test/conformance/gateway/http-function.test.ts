@@ -1,7 +1,6 @@
 // Tests functions that speak plain HTTP, with a server from Python's standard library behind the
 // real programs. Calls on objects go through odgm, and stateless calls come from the gateway.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -9,8 +8,7 @@ import { createInterface } from "node:readline";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { clearAll, startStandalone } from "../odgm/support/odgm-process.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 import { hashedClass, writeRoutes } from "./support/routes.ts";
 
 const CLASS = "shop.Cart";

@@ -1,9 +1,7 @@
 // Tests the gateway's HTTP/1.1 over real sockets, with both valid and invalid behaviour of clients
 // and handlers.
-import type { IncomingMessage } from "node:http";
-import { Agent, request as httpRequest } from "node:http";
-import type { AddressInfo, Socket } from "node:net";
-import { connect } from "node:net";
+import { Agent, request as httpRequest, type IncomingMessage } from "node:http";
+import { connect, type AddressInfo, type Socket } from "node:net";
 
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 

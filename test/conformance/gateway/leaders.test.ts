@@ -16,13 +16,10 @@ import {
   SESSION_HEADER,
 } from "#workloads/core/grid/call-metadata/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import type { Responder, WireCall } from "#workloads/platform/index.ts";
-import { GrpcFailure } from "#workloads/platform/index.ts";
+import { GrpcFailure, type Responder, type WireCall } from "#workloads/platform/index.ts";
 
-import type { ScriptedMember, Script } from "./support/member.ts";
-import { refuse, startMember } from "./support/member.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
+import { refuse, startMember, type Script, type ScriptedMember } from "./support/member.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 import { explicitClass, writeRoutes } from "./support/routes.ts";
 
 type Trio = [ScriptedMember, ScriptedMember, ScriptedMember];

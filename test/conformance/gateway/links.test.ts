@@ -3,8 +3,7 @@
 // must end once, none may run twice, and a call reported as not sent must not have run. The faults
 // are seeded, but socket timing is not, so a seed that fails once may pass the next time.
 import { once } from "node:events";
-import type { ServerHttp2Session } from "node:http2";
-import { createServer } from "node:http2";
+import { createServer, type ServerHttp2Session } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 

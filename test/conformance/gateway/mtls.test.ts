@@ -6,8 +6,7 @@ import { join } from "node:path";
 import { create } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import type { ClsRoutingTable } from "#api/gen/oprc-route_pb.ts";
-import { ClsRoutingTableSchema } from "#api/gen/oprc-route_pb.ts";
+import { ClsRoutingTableSchema, type ClsRoutingTable } from "#api/gen/oprc-route_pb.ts";
 import type { AuthorityPolicy, KeyPair } from "#controllers/certificates/authority.ts";
 import {
   createAuthority,
@@ -16,20 +15,15 @@ import {
   trustBundle,
 } from "#controllers/certificates/authority.ts";
 import { OwnCertificate } from "#operators/oaas/grpc/identity.ts";
-import type { RouteSource } from "#operators/oaas/grpc/routing-server.ts";
-import { RoutingServer } from "#operators/oaas/grpc/routing-server.ts";
+import { RoutingServer, type RouteSource } from "#operators/oaas/grpc/routing-server.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
-import type { TlsFolder } from "#workloads/platform/tls/index.ts";
-import { CallerCredentials, openTlsFolder } from "#workloads/platform/tls/index.ts";
+import { CallerCredentials, openTlsFolder, type TlsFolder } from "#workloads/platform/tls/index.ts";
 
-import type { ScriptedMember } from "./support/member.ts";
-import { startMember } from "./support/member.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
-import type { ClassInit } from "./support/routes.ts";
-import { explicitClass, writeRoutes } from "./support/routes.ts";
+import { startMember, type ScriptedMember } from "./support/member.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
+import { explicitClass, writeRoutes, type ClassInit } from "./support/routes.ts";
 
 const GATEWAY = "spiffe://uid/ns/oaas-system/gateway";
 const OPERATOR = "spiffe://uid/ns/oaas-system/operator";

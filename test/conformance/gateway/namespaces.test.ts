@@ -8,15 +8,11 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "@jest/glo
 import { DataService, ShardStatsSchema, StatsResponseSchema } from "#api/gen/oprc-data_pb.ts";
 import { InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
-import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
+import { createGrpcClient, type GrpcClient } from "#workloads/platform/grpc/index.ts";
 
-import type { ScriptedMember } from "./support/member.ts";
-import { startMember } from "./support/member.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
-import type { ClassInit } from "./support/routes.ts";
-import { explicitClass, writeRoutes } from "./support/routes.ts";
+import { startMember, type ScriptedMember } from "./support/member.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
+import { explicitClass, writeRoutes, type ClassInit } from "./support/routes.ts";
 
 const CLASS = "shop.Cart";
 const HEADER = "x-oprc-namespace";

@@ -5,10 +5,8 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 
-import type { ScriptedMember } from "./support/member.ts";
-import { refuse, startMember } from "./support/member.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
+import { refuse, startMember, type ScriptedMember } from "./support/member.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 import { explicitClass, writeRoutes } from "./support/routes.ts";
 
 const SHOP = "https://shop.example";

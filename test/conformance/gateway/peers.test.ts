@@ -12,8 +12,7 @@ import { frameMessage, methodPath } from "#workloads/platform/grpc/index.ts";
 
 import { clearAll, startStandalone } from "../odgm/support/odgm-process.ts";
 import { http2Request } from "./support/http2.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { startGatewayProgram } from "./support/process.ts";
+import { startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 
 const CLASS = "shop.Cart";
 const OBJECT = `/api/class/${CLASS}/0/objects/c1`;

@@ -10,12 +10,10 @@ import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
-import type { FunctionServer } from "#workloads/sdk/index.ts";
-import { serveFunctions } from "#workloads/sdk/index.ts";
+import { serveFunctions, type FunctionServer } from "#workloads/sdk/index.ts";
 
 import { http2Request } from "./support/http2.ts";
-import type { ScriptedMember } from "./support/member.ts";
-import { startMember } from "./support/member.ts";
+import { startMember, type ScriptedMember } from "./support/member.ts";
 import type { GatewayProgram } from "./support/process.ts";
 import { makeFolder, startGatewayProgram, startProgram } from "./support/process.ts";
 import { explicitClass, hashedClass, writeRoutes } from "./support/routes.ts";

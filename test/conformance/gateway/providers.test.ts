@@ -5,8 +5,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import type { Server } from "node:https";
-import { createServer } from "node:https";
+import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 
@@ -30,12 +29,9 @@ import { TOKEN_BYTES_MAX } from "#workloads/gateway/identity/jwt.ts";
 import { frameMessage } from "#workloads/platform/grpc/index.ts";
 
 import { http2Request } from "./support/http2.ts";
-import type { ScriptedMember } from "./support/member.ts";
-import { startMember } from "./support/member.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
-import type { ProviderShape } from "./support/provider-tokens.ts";
-import { PROVIDER_SHAPES } from "./support/provider-tokens.ts";
+import { startMember, type ScriptedMember } from "./support/member.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
+import { PROVIDER_SHAPES, type ProviderShape } from "./support/provider-tokens.ts";
 import { explicitClass } from "./support/routes.ts";
 
 jest.setTimeout(120_000);

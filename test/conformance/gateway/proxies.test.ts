@@ -1,8 +1,7 @@
 // A real gateway, data pod and runner behind nginx and HAProxy, configured as the guide shows.
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import type { IncomingMessage, ServerResponse } from "node:http";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { request } from "node:https";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
@@ -18,11 +17,9 @@ import { TOKEN_BYTES_MAX } from "#workloads/gateway/identity/jwt.ts";
 import { COLLECTION } from "../odgm/support/members.ts";
 import { http2Request } from "./support/http2.ts";
 import { makeFolder } from "./support/process.ts";
-import type { Proxy } from "./support/proxies.ts";
-import { PROXIES, startProxy } from "./support/proxies.ts";
+import { PROXIES, startProxy, type Proxy } from "./support/proxies.ts";
 import { hashedClass } from "./support/routes.ts";
-import type { ServerCertificate } from "./support/server-certificate.ts";
-import { serverCertificate } from "./support/server-certificate.ts";
+import { serverCertificate, type ServerCertificate } from "./support/server-certificate.ts";
 import { keyOf, pathOf, WatchBed } from "./support/watch-bed.ts";
 import { openWatch } from "./support/watch-stream.ts";
 

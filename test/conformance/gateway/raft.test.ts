@@ -8,13 +8,11 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { RaftRole } from "#api/gen/oaas-admin_pb.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import type { Begun } from "../odgm/support/held-function.ts";
-import { handedOn, HeldFunction } from "../odgm/support/held-function.ts";
+import { handedOn, HeldFunction, type Begun } from "../odgm/support/held-function.ts";
 import type { MemberPod } from "../odgm/support/members.ts";
 import { COLLECTION, GATEWAY, Grid, MEMBER, options } from "../odgm/support/members.ts";
 import { clearAll } from "../odgm/support/odgm-process.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 import { explicitClass, writeRoutes } from "./support/routes.ts";
 
 let folder: Awaited<ReturnType<typeof makeFolder>>;

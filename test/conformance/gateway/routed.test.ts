@@ -20,17 +20,14 @@ import {
 } from "#api/gen/oprc-invoke_pb.ts";
 import { AccessModifier } from "#api/gen/oprc-route_pb.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
-import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
-import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
+import { createGrpcClient, GrpcFailure, type GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { waitUntil } from "#test/support/wait.ts";
 
 import { HeldFunction } from "../odgm/support/held-function.ts";
-import type { ScriptedMember } from "./support/member.ts";
-import { refuse, startMember } from "./support/member.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
+import { refuse, startMember, type ScriptedMember } from "./support/member.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 import { explicitClass, hashedClass, writeRoutes } from "./support/routes.ts";
 
 const functions = [

@@ -11,17 +11,14 @@ import { AccessModifier } from "#api/gen/oprc-route_pb.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
-import type { FunctionServer } from "#workloads/sdk/index.ts";
-import { serveFunctions } from "#workloads/sdk/index.ts";
+import { serveFunctions, type FunctionServer } from "#workloads/sdk/index.ts";
 import { Admission } from "#workloads/sdk/admission.ts";
 
 import { COLLECTION, GATEWAY, Grid, MEMBER } from "../odgm/support/members.ts";
 import { clearAll } from "../odgm/support/odgm-process.ts";
 import { encoded, LinkCaller, PRINCIPAL, requestOf } from "../odgm/support/principal-calls.ts";
-import type { ScriptedMember } from "./support/member.ts";
-import { startMember } from "./support/member.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
+import { startMember, type ScriptedMember } from "./support/member.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 import { explicitClass, writeRoutes } from "./support/routes.ts";
 
 const deadlineMs = 20_000;

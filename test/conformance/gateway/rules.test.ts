@@ -22,8 +22,7 @@ import {
   principalOf,
 } from "#api/workload/oaas/access/principal.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
-import type { OidcProvider } from "#test/support/oidc-provider.ts";
-import { start as startProvider } from "#test/support/oidc-provider.ts";
+import { start as startProvider, type OidcProvider } from "#test/support/oidc-provider.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
@@ -35,12 +34,9 @@ import { EventTarget } from "../odgm/support/event-target.ts";
 import { COLLECTION, GATEWAY, Grid, MEMBER } from "../odgm/support/members.ts";
 import { clearAll } from "../odgm/support/odgm-process.ts";
 import { http2Request } from "./support/http2.ts";
-import type { ScriptedMember } from "./support/member.ts";
-import { startMember } from "./support/member.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
-import type { ClassInit } from "./support/routes.ts";
-import { explicitClass } from "./support/routes.ts";
+import { startMember, type ScriptedMember } from "./support/member.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
+import { explicitClass, type ClassInit } from "./support/routes.ts";
 
 type Fields = Readonly<Record<string, string>>;
 

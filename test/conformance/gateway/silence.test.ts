@@ -1,7 +1,6 @@
 // Tests links over a network that goes silent without closing the connection, as when a pod loses
 // its network before its program's last packet. TCP would notice only after minutes.
-import type { Socket } from "node:net";
-import { connect, createServer } from "node:net";
+import { connect, createServer, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 
 import { create } from "@bufbuild/protobuf";

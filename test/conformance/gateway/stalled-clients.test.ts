@@ -3,8 +3,7 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import type { IncomingMessage } from "node:http";
-import { request } from "node:http";
+import { request, type IncomingMessage } from "node:http";
 import { join } from "node:path";
 
 import { afterEach, expect, it } from "@jest/globals";
@@ -14,8 +13,7 @@ import { grpcPrefix, StalledClients } from "#test/support/stalled-clients.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { startMember } from "./support/member.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 import { serverCertificate } from "./support/server-certificate.ts";
 
 const MIB = 1024 * 1024;

@@ -21,8 +21,7 @@ import {
 } from "#api/gen/oprc-data_pb.ts";
 import { ObjectInvocationRequestSchema, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
-import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
-import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
+import { createGrpcClient, GrpcFailure, type GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 import { ObjectClient, serveFunctions, FunctionError } from "#workloads/sdk/index.ts";
 import type { FunctionServer } from "#workloads/sdk/index.ts";

@@ -12,11 +12,9 @@ import { waitUntil } from "#test/support/wait.ts";
 
 import { DurableBed } from "../odgm/support/durable-bed.ts";
 import { DurableFunction, eventually } from "../odgm/support/durable-function.ts";
-import type { MemberProgram } from "../odgm/support/members.ts";
-import { COLLECTION, GATEWAY, Grid, MEMBER } from "../odgm/support/members.ts";
+import { COLLECTION, GATEWAY, Grid, MEMBER, type MemberProgram } from "../odgm/support/members.ts";
 import { clearAll, scratch } from "../odgm/support/odgm-process.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { startGatewayProgram } from "./support/process.ts";
+import { startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 import { hashedClass, writeRoutes } from "./support/routes.ts";
 import { keyOf } from "./support/watch-bed.ts";
 

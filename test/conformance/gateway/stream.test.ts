@@ -1,7 +1,6 @@
 // oaas.DataStream and oaas.Link on real sockets: a control and a bulk stream per
 // peer, frames of at most 256 KiB, queues bounded in bytes, deadline and cancel per operation.
-import type { ClientDuplexStream } from "@grpc/grpc-js";
-import { Metadata } from "@grpc/grpc-js";
+import { Metadata, type ClientDuplexStream } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { DataStream, Method } from "#api/gen/oaas-stream_pb.ts";

@@ -3,12 +3,10 @@ import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
-import type { Socket } from "node:net";
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import type { TLSSocket } from "node:tls";
-import { connect as connectTls } from "node:tls";
+import { connect as connectTls, type TLSSocket } from "node:tls";
 
 import { Client, credentials } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
@@ -16,17 +14,14 @@ import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import { waitUntil } from "#test/support/wait.ts";
 import type { Exchange } from "#workloads/gateway/serve/exchange.ts";
 import { Http2Exchange } from "#workloads/gateway/serve/http2-exchange.ts";
-import type { Front } from "#workloads/gateway/serve/shared-port.ts";
-import { startFront } from "#workloads/gateway/serve/shared-port.ts";
+import { startFront, type Front } from "#workloads/gateway/serve/shared-port.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
-import type { TlsFolder } from "#workloads/platform/tls/index.ts";
-import { openTlsFolder } from "#workloads/platform/tls/index.ts";
+import { openTlsFolder, type TlsFolder } from "#workloads/platform/tls/index.ts";
 
 import { http2Request } from "./support/http2.ts";
 import { startMember } from "./support/member.ts";
 import { makeFolder, startGatewayProgram } from "./support/process.ts";
-import type { ServerCertificate } from "./support/server-certificate.ts";
-import { serverCertificate } from "./support/server-certificate.ts";
+import { serverCertificate, type ServerCertificate } from "./support/server-certificate.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 const wait = { deadlineMs: 20_000, intervalMs: 10 };

@@ -1,8 +1,7 @@
 // The gateway's token verifier against a real OIDC provider, faulty providers and forged tokens.
 import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
-import type { RequestListener } from "node:http";
-import { createServer } from "node:http";
+import { createServer, type RequestListener } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 
@@ -16,8 +15,7 @@ import { parsePrincipal } from "#api/workload/oaas/access/principal.ts";
 import { FakeClock } from "#controllers/runtime/testing/fake-clock.ts";
 import { ConnectProxy } from "#test/support/connect-proxy.ts";
 import { loopbackCertificate } from "#test/support/loopback-certificate.ts";
-import type { OidcProvider } from "#test/support/oidc-provider.ts";
-import { start } from "#test/support/oidc-provider.ts";
+import { start, type OidcProvider } from "#test/support/oidc-provider.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { RUNNING_MAX, WAITING_MAX } from "#workloads/gateway/identity/check-queue.ts";
 import { DOCUMENT_BYTES_MAX } from "#workloads/gateway/identity/discovery.ts";

@@ -3,14 +3,12 @@
 import { connect as connectHttp2, constants } from "node:http2";
 import { once } from "node:events";
 import { get } from "node:http";
-import type { Socket } from "node:net";
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
 import { silentLogger } from "#workloads/platform/index.ts";
-import type { Front } from "#workloads/gateway/serve/shared-port.ts";
-import { startFront } from "#workloads/gateway/serve/shared-port.ts";
+import { startFront, type Front } from "#workloads/gateway/serve/shared-port.ts";
 import { Http2Exchange } from "#workloads/gateway/serve/http2-exchange.ts";
 import { waitUntil } from "#test/support/wait.ts";
 

@@ -4,8 +4,7 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { USERS, WatchBed } from "./support/watch-bed.ts";
-import type { WatchStream } from "./support/watch-stream.ts";
-import { openWatch } from "./support/watch-stream.ts";
+import { openWatch, type WatchStream } from "./support/watch-stream.ts";
 
 const WATCHERS = 5_000;
 const AT_ONCE = 250;

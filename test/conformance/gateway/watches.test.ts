@@ -6,8 +6,7 @@ import { connect, watch } from "#workloads/sdk/client/index.ts";
 
 import { COLLECTION } from "../odgm/support/members.ts";
 import { keyOf, ORIGIN, pathOf, USERS, WatchBed } from "./support/watch-bed.ts";
-import type { Watched, WatchStream } from "./support/watch-stream.ts";
-import { openWatch, PROTOCOLS } from "./support/watch-stream.ts";
+import { openWatch, PROTOCOLS, type Watched, type WatchStream } from "./support/watch-stream.ts";
 
 const TEST_MS = 120_000;
 const bed = new WatchBed();

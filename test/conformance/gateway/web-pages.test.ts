@@ -1,7 +1,6 @@
 // Tests web pages of another origin. The browser's requests and their responses are always tested.
 // A page in a real browser is tested where Chromium is installed.
-import type { Server } from "node:http";
-import { createServer } from "node:http";
+import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 
@@ -11,8 +10,7 @@ import { Chromium, CHROMIUM_SKIP_REASON } from "#test/support/chromium.ts";
 import { describeOrSkip } from "#test/support/skip.ts";
 
 import { clearAll, startStandalone } from "../odgm/support/odgm-process.ts";
-import type { GatewayProgram } from "./support/process.ts";
-import { makeFolder, startGatewayProgram } from "./support/process.ts";
+import { makeFolder, startGatewayProgram, type GatewayProgram } from "./support/process.ts";
 
 const OBJECT = "/api/class/shop.Cart/0/objects/c1";
 

@@ -1,8 +1,7 @@
 // The shared HTTP client against servers on loopback.
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { createServer } from "node:http";
-import type { RequestListener } from "node:http";
+import { createServer, type RequestListener } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import { createServer as createTcpServer } from "node:net";
 import type { AddressInfo, LookupFunction, Server, Socket } from "node:net";
@@ -13,8 +12,7 @@ import { Readable } from "node:stream";
 import { afterEach, describe, expect, it } from "@jest/globals";
 
 import { HandshakeTimeout, readText, requestText } from "#api/node/index.ts";
-import type { ProxyOptions } from "#test/support/connect-proxy.ts";
-import { ConnectProxy } from "#test/support/connect-proxy.ts";
+import { ConnectProxy, type ProxyOptions } from "#test/support/connect-proxy.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { loopbackCertificate } from "#test/support/loopback-certificate.ts";
 import { waitUntil } from "#test/support/wait.ts";

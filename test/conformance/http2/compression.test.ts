@@ -5,8 +5,7 @@ import { connect } from "node:http2";
 import { deflateSync, gzipSync } from "node:zlib";
 
 import { create, fromBinary } from "@bufbuild/protobuf";
-import type { Client } from "@grpc/grpc-js";
-import { compressionAlgorithms, status } from "@grpc/grpc-js";
+import { compressionAlgorithms, status, type Client } from "@grpc/grpc-js";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "@jest/globals";
 
 import { DataStream, Method } from "#api/gen/oaas-stream_pb.ts";
@@ -27,8 +26,7 @@ import {
   same,
 } from "#workloads/platform/index.ts";
 
-import type { OdgmProcess } from "../odgm/support/odgm-process.ts";
-import { clearAll, startStandalone } from "../odgm/support/odgm-process.ts";
+import { clearAll, startStandalone, type OdgmProcess } from "../odgm/support/odgm-process.ts";
 
 const TO = { clsId: "example.record", partitionId: 0, objectId: "one" };
 const SET = methodPath(DataService.method.set);

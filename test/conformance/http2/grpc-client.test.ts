@@ -13,8 +13,7 @@ import type {
 import { DataService, ObjectResponseSchema, ValueEnvelopeSchema } from "#api/gen/oprc-data_pb.ts";
 import { serviceDefinition } from "#operators/oaas/grpc/definition.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
-import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
+import { createGrpcClient, type GrpcClient } from "#workloads/platform/grpc/index.ts";
 
 const TO = { clsId: "a.B", partitionId: 0, objectId: "" };
 const options = { timeoutMs: 10_000 };

@@ -2,10 +2,8 @@
 // server that handles only frames. Our decoder reads the client's headers, and our encoder sends
 // them back.
 import { once } from "node:events";
-import type { ClientHttp2Session } from "node:http2";
-import { connect } from "node:http2";
-import type { AddressInfo, Socket } from "node:net";
-import { createServer } from "node:net";
+import { connect, type ClientHttp2Session } from "node:http2";
+import { createServer, type AddressInfo, type Socket } from "node:net";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import fc from "fast-check";

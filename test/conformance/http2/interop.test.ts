@@ -11,8 +11,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
 import { encodeFields, fieldOf } from "#workloads/core/net/http2/index.ts";
 
-import type { SmallServer } from "./server.ts";
-import { startServer } from "./server.ts";
+import { startServer, type SmallServer } from "./server.ts";
 
 const OK = encodeFields([":status", "200"]);
 const BIG_BYTES = 20 * 1024 * 1024;

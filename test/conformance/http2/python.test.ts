@@ -1,7 +1,6 @@
 // Python's gRPC, which many functions and callers are made with: a function that compresses its
 // answers, and a caller whose metadata ends with a space.
-import type { ChildProcess } from "node:child_process";
-import { execFile, spawn } from "node:child_process";
+import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";

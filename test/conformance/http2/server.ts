@@ -1,9 +1,7 @@
 import { once } from "node:events";
-import type { AddressInfo, Socket } from "node:net";
-import { createServer } from "node:net";
+import { createServer, type AddressInfo, type Socket } from "node:net";
 
-import type { OnStream } from "#workloads/platform/http2/index.ts";
-import { Http2Connections } from "#workloads/platform/http2/index.ts";
+import { Http2Connections, type OnStream } from "#workloads/platform/http2/index.ts";
 
 /** A small server on our HTTP/2 implementation, for tests with third-party clients. */
 export interface SmallServer {

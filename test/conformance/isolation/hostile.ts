@@ -3,8 +3,7 @@
 import fc from "fast-check";
 
 import type { Manifest } from "../kinds/api-server.ts";
-import type { Schema } from "../mutation/schema.ts";
-import { specSchema } from "../mutation/schema.ts";
+import { specSchema, type Schema } from "../mutation/schema.ts";
 
 const PIECES = [
   ...["🚀", "é", "\u212a", "\u0000", "\u007f", "\u0085", "\u2028", "\ufeff", "\uffff", "\ud83d"],

@@ -8,8 +8,7 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import fc from "fast-check";
 import { parse } from "yaml";
 
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
 import { principalOf } from "#api/workload/oaas/access/principal.ts";
@@ -18,10 +17,8 @@ import { Guard } from "#workloads/gateway/access/guard.ts";
 import type { RouteTable } from "#workloads/gateway/routing/table.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
-import type { Manifest } from "../kinds/api-server.ts";
-import { repositoryRoot } from "../kinds/api-server.ts";
-import type { RoutingInput } from "../mutation/world.ts";
-import { MutationWorld } from "../mutation/world.ts";
+import { repositoryRoot, type Manifest } from "../kinds/api-server.ts";
+import { MutationWorld, type RoutingInput } from "../mutation/world.ts";
 import { hostileVariants } from "./hostile.ts";
 import { Publication } from "./publication.ts";
 

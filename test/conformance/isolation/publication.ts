@@ -5,12 +5,10 @@ import { writeFile } from "node:fs/promises";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { ClsRouting } from "#api/gen/oprc-route_pb.ts";
-import { ClsRoutingSchema } from "#api/gen/oprc-route_pb.ts";
+import { ClsRoutingSchema, type ClsRouting } from "#api/gen/oprc-route_pb.ts";
 import { wantedAddresses } from "#operators/oaas/addresses.ts";
 import { routingChanges } from "#operators/oaas/grpc/routing-server.ts";
-import type { OnRouteFailure } from "#operators/oaas/routed.ts";
-import { routedClasses } from "#operators/oaas/routed.ts";
+import { routedClasses, type OnRouteFailure } from "#operators/oaas/routed.ts";
 import { routesFile, RouteTable as OperatorTable } from "#operators/oaas/routes.ts";
 import { FileSource } from "#workloads/gateway/routing/file-source.ts";
 import { RouteTable } from "#workloads/gateway/routing/table.ts";

@@ -26,8 +26,7 @@ import {
   S3_STORE,
 } from "#api/rawstor/v1alpha1/index.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
-import { openControlPlane } from "#hack/cluster/index.ts";
-import type { Cluster } from "#hack/cluster/index.ts";
+import { openControlPlane, type Cluster } from "#hack/cluster/index.ts";
 
 /** Folder of the repository. */
 export const repositoryRoot = join(import.meta.dirname, "..", "..", "..");

@@ -9,8 +9,7 @@ import { BUILT_IN_ISSUERS } from "#api/workload/oaas/access/principal.ts";
 
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import { deploymentRecords, packageRecord } from "#test/support/upstream-records.ts";
-import { ApiServer, KINDS, repositoryRoot } from "./api-server.ts";
-import type { Manifest } from "./api-server.ts";
+import { ApiServer, KINDS, repositoryRoot, type Manifest } from "./api-server.ts";
 import { odgmGroupRefusals } from "./refusals/group.ts";
 import { issuerRefusals } from "./refusals/issuer.ts";
 import { opackageRefusals } from "./refusals/opackage.ts";

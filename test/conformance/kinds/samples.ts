@@ -5,8 +5,7 @@ import { join } from "node:path";
 
 import { parseAllDocuments } from "yaml";
 
-import { repositoryRoot } from "./api-server.ts";
-import type { Manifest } from "./api-server.ts";
+import { repositoryRoot, type Manifest } from "./api-server.ts";
 
 /** One document from `config/samples`. */
 export interface Sample {

@@ -4,8 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import type { KvEngine, Store } from "#workloads/core/grid/store/index.ts";
-import type { EngineLimits, OpenOutcome } from "#workloads/platform/kv/index.ts";
-import { openLogStore } from "#workloads/platform/kv/index.ts";
+import { openLogStore, type EngineLimits, type OpenOutcome } from "#workloads/platform/kv/index.ts";
 import { openLmdbStore } from "#workloads/platform/kv/testing/lmdb-store.ts";
 import { memoryBackend, openMemoryEngine } from "#workloads/platform/kv/testing/memory-engine.ts";
 import { VirtualTimers } from "#workloads/platform/kv/testing/virtual-timers.ts";

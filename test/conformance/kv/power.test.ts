@@ -6,8 +6,7 @@ import { join } from "node:path";
 
 import { afterAll, describe, expect, it } from "@jest/globals";
 
-import type { Recording } from "#test/support/power/index.ts";
-import { startRecording } from "#test/support/power/index.ts";
+import { startRecording, type Recording } from "#test/support/power/index.ts";
 
 import { openLogStore } from "#workloads/platform/kv/index.ts";
 

@@ -1,8 +1,7 @@
 // Which ServiceAccount reaches which volume through mds. A server on loopback plays the Kubernetes
 // API, for which a token is the name of its ServiceAccount.
 import { once } from "node:events";
-import type { Server } from "node:http";
-import { createServer } from "node:http";
+import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 

@@ -10,11 +10,9 @@ import { waitUntil } from "#test/support/wait.ts";
 import { addMds } from "#workloads/mds/services.ts";
 import { targetObjects } from "#workloads/mds/target-objects.ts";
 import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
-import type { OpenedVolume } from "#workloads/rawstor/index.ts";
-import { NodeAttachments, openVolume } from "#workloads/rawstor/index.ts";
+import { NodeAttachments, openVolume, type OpenedVolume } from "#workloads/rawstor/index.ts";
 
-import type { VolumeBed } from "./volume-bed.ts";
-import { ID, keyOf, startVolumeBed } from "./volume-bed.ts";
+import { ID, keyOf, startVolumeBed, type VolumeBed } from "./volume-bed.ts";
 
 jest.setTimeout(120_000);
 

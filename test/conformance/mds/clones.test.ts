@@ -20,8 +20,7 @@ import type { BlockDevice } from "#workloads/rawstor/index.ts";
 import { openRedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
 
 import { ID as SOURCE, openCopy, startTarget } from "../ost/layer-copy.ts";
-import type { OstProcess } from "../ost/ost-process.ts";
-import { KEY, Scratch } from "../ost/ost-process.ts";
+import { KEY, Scratch, type OstProcess } from "../ost/ost-process.ts";
 
 jest.setTimeout(120_000);
 

@@ -4,8 +4,7 @@ import type { ObjectId, TargetObject } from "#workloads/core/rawstor/ost/index.t
 import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import { connectVolumeTarget } from "#workloads/rawstor/index.ts";
 
-import type { Target } from "./volume-bed.ts";
-import { keyOf } from "./volume-bed.ts";
+import { keyOf, type Target } from "./volume-bed.ts";
 
 /** Writes to the first 128 regions of one copy, as a client does that dies before the others. */
 export function interruptWrites(

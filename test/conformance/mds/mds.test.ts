@@ -1,15 +1,13 @@
 // rawstor.v1.Mds as clients see it: the real service and the client of the volume library over
 // loopback, on a map in memory.
-import type { AddressInfo, Socket } from "node:net";
-import { connect, createServer } from "node:net";
+import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { addMds } from "#workloads/mds/services.ts";
-import type { GrpcServer } from "#workloads/platform/grpc/index.ts";
-import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
+import { startGrpcServer, type GrpcServer } from "#workloads/platform/grpc/index.ts";
 import { MdsClient } from "#workloads/rawstor/volume/mds-client.ts";
 
 const ID = "0195f6c2-7a1e-7c3d-9b40-5e2f10a4c6d8";

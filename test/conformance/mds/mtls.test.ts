@@ -15,11 +15,9 @@ import {
 } from "#controllers/certificates/authority.ts";
 import type { MapStore } from "#workloads/mds/maps.ts";
 import { addMds } from "#workloads/mds/services.ts";
-import type { GrpcServer } from "#workloads/platform/grpc/index.ts";
-import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
+import { startGrpcServer, type GrpcServer } from "#workloads/platform/grpc/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
-import type { TlsFolder } from "#workloads/platform/tls/index.ts";
-import { openTlsFolder } from "#workloads/platform/tls/index.ts";
+import { openTlsFolder, type TlsFolder } from "#workloads/platform/tls/index.ts";
 import { MdsClient } from "#workloads/rawstor/volume/mds-client.ts";
 import { dialMds } from "#workloads/rawstor/volume/mds-dial.ts";
 

@@ -6,8 +6,7 @@ import { join } from "node:path";
 
 import { assert } from "#api/base/index.ts";
 import type { MapSnapshot, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import type { MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
-import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
+import { newMap, type MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { stripeBytesOf, stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
@@ -27,13 +26,10 @@ import { targetObjects } from "#workloads/mds/target-objects.ts";
 import { Worker } from "#workloads/mds/worker.ts";
 import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
-import type { OpenedVolume } from "#workloads/rawstor/index.ts";
-import { openVolume } from "#workloads/rawstor/index.ts";
-import type { OpenVolumeOptions } from "#workloads/rawstor/volume/open-volume.ts";
-import { connectWith } from "#workloads/rawstor/volume/open-volume.ts";
+import { openVolume, type OpenedVolume } from "#workloads/rawstor/index.ts";
+import { connectWith, type OpenVolumeOptions } from "#workloads/rawstor/volume/open-volume.ts";
 
-import type { TargetOptions } from "./volume-bed.ts";
-import { ID, keyOf, Target } from "./volume-bed.ts";
+import { ID, keyOf, Target, type TargetOptions } from "./volume-bed.ts";
 
 /** The size of a chunk of a striped volume. */
 export const CHUNK_BYTES = 1 << 20;

@@ -17,15 +17,12 @@ import { addMds } from "#workloads/mds/services.ts";
 import { SnapshotWorker } from "#workloads/mds/snapshot-worker.ts";
 import { targetObjects } from "#workloads/mds/target-objects.ts";
 import { Worker } from "#workloads/mds/worker.ts";
-import type { RunningOst } from "#workloads/ost/ost.ts";
-import { startOst } from "#workloads/ost/ost.ts";
-import type { GrpcServer } from "#workloads/platform/grpc/index.ts";
-import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
+import { startOst, type RunningOst } from "#workloads/ost/ost.ts";
+import { startGrpcServer, type GrpcServer } from "#workloads/platform/grpc/index.ts";
 import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
-import type { OstProcess } from "../ost/ost-process.ts";
-import { startOst as startOstProcess } from "../ost/ost-process.ts";
+import { startOst as startOstProcess, type OstProcess } from "../ost/ost-process.ts";
 
 /** Busy polling would take the processor from the other programs of a test. */
 const PROCESS_ARGS = ["--overcommit-percent", "10000", "--spin-microseconds", "0"];

@@ -10,8 +10,7 @@ import type { Macro, OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { testBundle } from "#controllers/class-runtime/testing/bundles.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 
-import { repositoryRoot } from "../kinds/api-server.ts";
-import type { Manifest } from "../kinds/api-server.ts";
+import { repositoryRoot, type Manifest } from "../kinds/api-server.ts";
 import { samples } from "../kinds/samples.ts";
 
 /** A valid spec from which mutations start. */

@@ -1,6 +1,5 @@
 // Reads the value at a path in a spec, and copies a spec with another value at that path.
-import type { Schema, Step } from "./schema.ts";
-import { schemaAt } from "./schema.ts";
+import { schemaAt, type Schema, type Step } from "./schema.ts";
 import { leastValue } from "./values.ts";
 
 /** A spec, or a part of one. */

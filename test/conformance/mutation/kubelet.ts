@@ -4,8 +4,7 @@ import { createHash } from "node:crypto";
 
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 
-import type { KubeObject, Live } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type KubeObject, type Live } from "#controllers/runtime/index.ts";
 import type { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 
 /** The annotation that records the fate of a claim when its StatefulSet is deleted. */

@@ -4,8 +4,7 @@
 // Source of the idea: Acto (SOSP 2023).
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import { ApiServer, KINDS } from "../kinds/api-server.ts";
-import type { Manifest } from "../kinds/api-server.ts";
+import { ApiServer, KINDS, type Manifest } from "../kinds/api-server.ts";
 import { BASES } from "./bases.ts";
 import { namesPlace, placeOf, withValue } from "./documents.ts";
 import { CHOSEN_ONCE, NEEDS_GROUP, NOT_PLAYED, REMEMBERED, SILENT, VALUES } from "./exceptions.ts";

@@ -1,12 +1,9 @@
 // Records the effects of a custom resource, so that a test can tell what a changed field does.
 import { toJson } from "@bufbuild/protobuf";
 
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
-import type { KindId } from "#api/meta/index.ts";
-import { ANNOTATIONS } from "#api/meta/index.ts";
-import type { Live, ObjectKey } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { ANNOTATIONS, type KindId } from "#api/meta/index.ts";
+import { KINDS, type Live, type ObjectKey } from "#controllers/runtime/index.ts";
 import type { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 
 import { KINDS as OWN_KINDS } from "../kinds/api-server.ts";

@@ -7,8 +7,7 @@ import { applied, fixtures, keyOf } from "./bases.ts";
 import { namesPlace } from "./documents.ts";
 import type { Mutation } from "./plan.ts";
 import type { Step } from "./schema.ts";
-import type { Snapshot } from "./snapshot.ts";
-import { differing } from "./snapshot.ts";
+import { differing, type Snapshot } from "./snapshot.ts";
 import { MutationWorld } from "./world.ts";
 
 /** The result of a mutation. */

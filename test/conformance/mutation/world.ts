@@ -38,12 +38,10 @@ import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { FakeClock } from "#controllers/runtime/testing/fake-clock.ts";
-import type { LogLine } from "#controllers/runtime/testing/memory-logger.ts";
-import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
+import { memoryLogger, type LogLine } from "#controllers/runtime/testing/memory-logger.ts";
 
 import { runPods } from "./kubelet.ts";
-import type { Snapshot } from "./snapshot.ts";
-import { snapshotOf } from "./snapshot.ts";
+import { snapshotOf, type Snapshot } from "./snapshot.ts";
 
 /** No pod runs here, so no data is sent to this collector. */
 const COLLECTOR = { endpoint: "http://127.0.0.1:4317", protocol: "grpc", isDefault: true } as const;

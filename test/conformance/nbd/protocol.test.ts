@@ -9,8 +9,7 @@ import type { NbdServerOptions } from "#workloads/ost/nbd/server.ts";
 import { HANDSHAKES_MAX, NbdServer, READERS_MAX } from "#workloads/ost/nbd/server.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
-import type { RawRequest } from "./raw-client.ts";
-import { integer, nameData, optionMessage, RawClient } from "./raw-client.ts";
+import { integer, nameData, optionMessage, RawClient, type RawRequest } from "./raw-client.ts";
 
 jest.setTimeout(60_000);
 

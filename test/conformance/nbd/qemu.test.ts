@@ -1,6 +1,5 @@
 // qemu-img and qemu-io against the real program `ost nbd`, over a volume with two copies.
-import type { ChildProcess } from "node:child_process";
-import { execFile, spawn } from "node:child_process";
+import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
@@ -12,8 +11,7 @@ import { promisify } from "node:util";
 import { afterEach, beforeAll, beforeEach, expect, it, jest } from "@jest/globals";
 
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
-import type { VolumeBed } from "#test/conformance/mds/volume-bed.ts";
-import { ID, keyOf, startVolumeBed } from "#test/conformance/mds/volume-bed.ts";
+import { ID, keyOf, startVolumeBed, type VolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { MUTANT_NODE_ARGS } from "#test/conformance/ost/ost-process.ts";
 import { ensureQemu, exportImage, keyArguments } from "#test/support/qemu.ts";
 import { waitUntil } from "#test/support/wait.ts";

@@ -2,8 +2,7 @@
 // would. Its numbers are written out from the specification, so that it shares nothing with the
 // server.
 import { once } from "node:events";
-import type { Socket } from "node:net";
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 
 import { waitUntil } from "#test/support/wait.ts";

@@ -1,7 +1,6 @@
 // Tests which callers may close a disk, with the real program and the operator's own client.
 import { readFileSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
-import type { AddressInfo } from "node:net";
+import { createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 
 import { afterEach, beforeAll, expect, it, jest } from "@jest/globals";
@@ -9,14 +8,12 @@ import { afterEach, beforeAll, expect, it, jest } from "@jest/globals";
 import { mdsClientIdentity } from "#api/workload/rawstor/mds.ts";
 import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 import { ostIdentity, ostTls, rawstorOperatorIdentity } from "#api/workload/rawstor/ost.ts";
-import type { TargetTls } from "#operators/rawstor/target-http.ts";
-import { tellTarget } from "#operators/rawstor/target-http.ts";
+import { tellTarget, type TargetTls } from "#operators/rawstor/target-http.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { ADMIN_CONNECTIONS_MAX } from "#workloads/ost/serve/admin.ts";
 
-import type { Authority } from "../odgm/support/certificates.ts";
-import { makeAuthority, writeLeaf } from "../odgm/support/certificates.ts";
+import { makeAuthority, writeLeaf, type Authority } from "../odgm/support/certificates.ts";
 import { Scratch, startOst, stopOst } from "./ost-process.ts";
 import { RawPeer } from "./raw-peer.ts";
 

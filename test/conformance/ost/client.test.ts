@@ -1,8 +1,7 @@
 // Tests the client against a scripted target, with the scenarios for "another client". Where our
 // client differs on purpose, the test's name says so: it treats a refusal as an answer, not as a
 // reason to reconnect.
-import { createServer } from "node:net";
-import type { AddressInfo, Server, Socket } from "node:net";
+import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 

@@ -4,12 +4,10 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
-import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { encodeRequest } from "#workloads/core/rawstor/ost/index.ts";
+import { encodeRequest, type ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-import type { OstProcess } from "./ost-process.ts";
-import { Scratch, startOst, stopOst } from "./ost-process.ts";
+import { Scratch, startOst, stopOst, type OstProcess } from "./ost-process.ts";
 import { RawPeer } from "./raw-peer.ts";
 
 const MIB = 1 << 20;

@@ -3,8 +3,7 @@ import { closeSync, openSync, readFileSync, readSync } from "node:fs";
 import { join } from "node:path";
 
 import { waitUntil } from "#test/support/wait.ts";
-import type { TargetObject } from "#workloads/core/rawstor/ost/index.ts";
-import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
+import { REGION_BYTES, type TargetObject } from "#workloads/core/rawstor/ost/index.ts";
 import { dataPosition } from "#workloads/ost/disk/layout.ts";
 
 import { ID } from "./layer-copy.ts";

@@ -15,12 +15,10 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
-import type { OstStatus } from "#api/workload/rawstor/ost.ts";
-import { ostExitCodes } from "#api/workload/rawstor/ost.ts";
+import { ostExitCodes, type OstStatus } from "#api/workload/rawstor/ost.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
-import type { StartOptions } from "./ost-process.ts";
-import { runOst, Scratch, startOst, stopOst } from "./ost-process.ts";
+import { runOst, Scratch, startOst, stopOst, type StartOptions } from "./ost-process.ts";
 import { RawPeer } from "./raw-peer.ts";
 
 const scratch = new Scratch();

@@ -7,8 +7,7 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
-import type { OstProcess } from "./ost-process.ts";
-import { failing, Scratch, startOst, stopOst } from "./ost-process.ts";
+import { failing, Scratch, startOst, stopOst, type OstProcess } from "./ost-process.ts";
 import { RawPeer } from "./raw-peer.ts";
 
 const scratch = new Scratch();

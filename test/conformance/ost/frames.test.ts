@@ -1,7 +1,6 @@
 // Volume frames over a real socket, written past Node's stream and read into shared memory.
 import { once } from "node:events";
-import { connect, createServer } from "node:net";
-import type { AddressInfo, Socket } from "node:net";
+import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 

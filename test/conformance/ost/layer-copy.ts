@@ -12,8 +12,7 @@ import type {
 import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 import { connectVolumeTarget } from "#workloads/rawstor/index.ts";
 
-import type { OstProcess, Scratch } from "./ost-process.ts";
-import { KEY, keyFile, startOst } from "./ost-process.ts";
+import { KEY, keyFile, startOst, type OstProcess, type Scratch } from "./ost-process.ts";
 
 /** The id of the volume and of its object. */
 export const ID = "0190aaaa-bbbb-7ccc-8ddd-000000000001" as ObjectId;

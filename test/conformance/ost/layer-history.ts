@@ -4,8 +4,7 @@ import { errorMessage } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { TargetLayers } from "#workloads/core/rawstor/ost/index.ts";
 
-import type { Copy } from "./layer-copy.ts";
-import { deletionsEnded, ID, openLayer } from "./layer-copy.ts";
+import { deletionsEnded, ID, openLayer, type Copy } from "./layer-copy.ts";
 
 const BLOCK = 4096;
 /** The initial size: two groups, of which the second is incomplete. */

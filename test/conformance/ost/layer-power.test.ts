@@ -5,8 +5,7 @@ import { rm } from "node:fs/promises";
 import { afterEach, describe, expect, it, jest } from "@jest/globals";
 
 import { parseOstSettings } from "#api/workload/rawstor/ost.ts";
-import type { CrashImage, Recording } from "#test/support/power/index.ts";
-import { startRecording } from "#test/support/power/index.ts";
+import { startRecording, type CrashImage, type Recording } from "#test/support/power/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { startOst as serve } from "#workloads/ost/ost.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";

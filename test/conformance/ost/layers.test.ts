@@ -6,8 +6,7 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it, jest } from "@jest/globals";
 
-import type { NewLayer, ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { LAYERS_MAX } from "#workloads/core/rawstor/ost/index.ts";
+import { LAYERS_MAX, type NewLayer, type ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import {

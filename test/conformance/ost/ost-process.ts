@@ -1,13 +1,11 @@
 // The real ost program as a process, over loopback, on a folder of its own.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { ostPoolThreads } from "#api/workload/rawstor/ost.ts";
-import type { SimulatedDisk } from "#test/support/disk/index.ts";
-import { DISK_NODE_ARGS } from "#test/support/disk/index.ts";
+import { DISK_NODE_ARGS, type SimulatedDisk } from "#test/support/disk/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import type { OstClient } from "#workloads/rawstor/index.ts";
 

@@ -7,8 +7,7 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
-import type { Recording } from "#test/support/power/index.ts";
-import { recordRun } from "#test/support/power/index.ts";
+import { recordRun, type Recording } from "#test/support/power/index.ts";
 
 const folders: string[] = [];
 const recordings: Recording[] = [];

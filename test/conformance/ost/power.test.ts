@@ -4,8 +4,7 @@
 // damage. The same check must fail when fdatasync does nothing.
 import { afterEach, describe, expect, it } from "@jest/globals";
 
-import type { CrashImage, Recording } from "#test/support/power/index.ts";
-import { startRecording } from "#test/support/power/index.ts";
+import { startRecording, type CrashImage, type Recording } from "#test/support/power/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { parseOstSettings } from "#api/workload/rawstor/ost.ts";
 import { startOst as serve } from "#workloads/ost/ost.ts";

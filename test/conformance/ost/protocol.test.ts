@@ -7,8 +7,7 @@ import { decodeListPage, ID_ZERO, parseObjectId } from "#workloads/core/rawstor/
 import { OstClient } from "#workloads/rawstor/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-import type { OstProcess } from "./ost-process.ts";
-import { allIds, Scratch, startOst } from "./ost-process.ts";
+import { allIds, Scratch, startOst, type OstProcess } from "./ost-process.ts";
 import { RawPeer } from "./raw-peer.ts";
 
 const scratch = new Scratch();

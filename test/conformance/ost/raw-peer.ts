@@ -1,7 +1,6 @@
 // A client on one TCP connection that sends exactly the messages of a test, without retries or
 // checks.
-import { connect } from "node:net";
-import type { Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 
 import type { OstCall, OstResponse } from "#workloads/core/rawstor/ost/index.ts";
 import { encodeRequest, ResponseDecoder } from "#workloads/core/rawstor/ost/index.ts";

@@ -6,8 +6,7 @@ import { afterEach, describe, expect, it, jest } from "@jest/globals";
 
 import { ostPoolThreads } from "#api/workload/rawstor/ost.ts";
 import { SimulatedDisk } from "#test/support/disk/index.ts";
-import type { DataRegions } from "#workloads/core/rawstor/ost/index.ts";
-import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
+import { REGION_BYTES, type DataRegions } from "#workloads/core/rawstor/ost/index.ts";
 
 import { ID, openCopy, openLayer, startTarget } from "./layer-copy.ts";
 import { keyFile, Scratch, startOst, stopOst } from "./ost-process.ts";

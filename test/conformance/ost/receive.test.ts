@@ -1,7 +1,6 @@
 // Large payloads that are read from the descriptor past Node's stream keep their order and bytes.
 import { once } from "node:events";
-import { connect, createServer } from "node:net";
-import type { AddressInfo } from "node:net";
+import { connect, createServer, type AddressInfo } from "node:net";
 
 import { expect, it } from "@jest/globals";
 

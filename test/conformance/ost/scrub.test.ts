@@ -10,8 +10,7 @@ import { waitUntil } from "#test/support/wait.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { dataPosition } from "#workloads/ost/disk/layout.ts";
 
-import type { OstProcess } from "./ost-process.ts";
-import { Scratch, startOst, stopOst } from "./ost-process.ts";
+import { Scratch, startOst, stopOst, type OstProcess } from "./ost-process.ts";
 import { RawPeer } from "./raw-peer.ts";
 
 jest.setTimeout(90_000);

@@ -12,8 +12,7 @@ import { volumeKeyOf, volumeProof, xxh3 } from "#workloads/platform/hash/index.t
 import { connectVolumeTarget, listVolumes } from "#workloads/rawstor/index.ts";
 import { VolumeConnection } from "#workloads/rawstor/volume-connection.ts";
 
-import type { OstProcess } from "./ost-process.ts";
-import { KEY, keyFile, Scratch, startOst, stopOst } from "./ost-process.ts";
+import { KEY, keyFile, Scratch, startOst, stopOst, type OstProcess } from "./ost-process.ts";
 import { RawPeer } from "./raw-peer.ts";
 
 const MIB = 1 << 20;

@@ -8,8 +8,7 @@ import { waitUntil } from "#test/support/wait.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { values } from "../odgm/support/data-client.ts";
-import type { Site } from "./sites.ts";
-import { soon } from "./sites.ts";
+import { soon, type Site } from "./sites.ts";
 
 const CALL = { timeoutMs: 2_000 };
 const CALLERS_PER_SITE = 2;

@@ -7,8 +7,7 @@ import { waitUntil } from "#test/support/wait.ts";
 
 import { COLLECTION } from "../odgm/support/members.ts";
 import type { Callers } from "./callers.ts";
-import type { Site, Sites } from "./sites.ts";
-import { soon } from "./sites.ts";
+import { soon, type Site, type Sites } from "./sites.ts";
 
 const BITS_PER_SECOND = 10_000_000;
 const VALUE_BYTES = 32 * 1024;

@@ -4,8 +4,7 @@ import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { collectionIdentity, gatewayIdentity } from "#api/workload/oaas/programs/odgm-names.ts";
-import type { Peer } from "#api/workload/oaas/programs/peers.ts";
-import { encodePeers, PEERS_FILE } from "#api/workload/oaas/programs/peers.ts";
+import { encodePeers, PEERS_FILE, type Peer } from "#api/workload/oaas/programs/peers.ts";
 import { encodeRelayTargets } from "#api/workload/oaas/programs/relay.ts";
 import type { KeyPair } from "#controllers/certificates/authority.ts";
 import {
@@ -14,11 +13,9 @@ import {
   issueLeaf,
 } from "#controllers/certificates/authority.ts";
 import { operatorIdentity } from "#controllers/odgm-collection/plan/san.ts";
-import type { TlsFolder } from "#workloads/platform/index.ts";
-import { openTlsFolder, silentLogger } from "#workloads/platform/index.ts";
+import { openTlsFolder, silentLogger, type TlsFolder } from "#workloads/platform/index.ts";
 
-import type { Program } from "../gateway/support/process.ts";
-import { startProgram } from "../gateway/support/process.ts";
+import { startProgram, type Program } from "../gateway/support/process.ts";
 import { scratch } from "../odgm/support/odgm-process.ts";
 
 /** The OdgmCollection of every site. */

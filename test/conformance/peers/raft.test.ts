@@ -11,8 +11,7 @@ import { COLLECTION } from "../odgm/support/members.ts";
 import { clearAll } from "../odgm/support/odgm-process.ts";
 import { Callers } from "./callers.ts";
 import { catchUp } from "./catch-up.ts";
-import type { Site } from "./sites.ts";
-import { ADMIN_CALL, Sites, soon } from "./sites.ts";
+import { ADMIN_CALL, Sites, soon, type Site } from "./sites.ts";
 
 /** A round trip takes 80 to 120 ms. */
 const UPLINK = { oneWayMs: 20, jitterMs: 10 };

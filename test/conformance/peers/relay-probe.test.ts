@@ -1,7 +1,6 @@
 // The operator's probe against the relay, and against what a wrong address may lead to.
 import { once } from "node:events";
-import type { AddressInfo, Server, Socket } from "node:net";
-import { connect, createServer } from "node:net";
+import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
 
 import { afterAll, expect, it } from "@jest/globals";

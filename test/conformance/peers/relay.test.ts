@@ -2,8 +2,7 @@
 // back shows what was passed on.
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import type { AddressInfo, Server } from "node:net";
-import { connect, createServer, Socket } from "node:net";
+import { connect, createServer, Socket, type AddressInfo, type Server } from "node:net";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
@@ -17,8 +16,7 @@ import { helloOf } from "#workloads/gateway/relay/testing/hello.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
 import { clearAll } from "../odgm/support/odgm-process.ts";
-import type { RelayProgram } from "./cluster.ts";
-import { startRelayProgram } from "./cluster.ts";
+import { startRelayProgram, type RelayProgram } from "./cluster.ts";
 
 const soon = (what: string) => ({ what, deadlineMs: 30_000, intervalMs: 20 });
 

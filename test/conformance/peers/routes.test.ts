@@ -16,16 +16,14 @@ import { waitUntil } from "#test/support/wait.ts";
 import { runJob } from "#workloads/odgm/backup/job/job.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
-import type { GatewayProgram } from "../gateway/support/process.ts";
-import { startGatewayProgram } from "../gateway/support/process.ts";
+import { startGatewayProgram, type GatewayProgram } from "../gateway/support/process.ts";
 import { writeRoutes } from "../gateway/support/routes.ts";
 import { DataClient, failureOf } from "../odgm/support/data-client.ts";
 import { HeldFunction } from "../odgm/support/held-function.ts";
 import { COLLECTION } from "../odgm/support/members.ts";
 import { clearAll, scratch } from "../odgm/support/odgm-process.ts";
 import { COLLECTION_KEY } from "./cluster.ts";
-import type { Site } from "./sites.ts";
-import { ADMIN_CALL, Sites, soon } from "./sites.ts";
+import { ADMIN_CALL, Sites, soon, type Site } from "./sites.ts";
 
 const RESOLVED: ResolvedClass = {
   consistency: "Strong",

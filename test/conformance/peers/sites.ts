@@ -1,29 +1,23 @@
 // Sites in clusters of their own, as real processes on loopback: each has a CA, one member, a relay
 // and an uplink. All traffic between two sites crosses both uplinks and the receiver's relay. Site
 // 0 is the hub; the generation is written by hand.
-import type { MessageInitShape } from "@bufbuild/protobuf";
-import { create } from "@bufbuild/protobuf";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
 
 import type { CollectionSpec, ShardStatus } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, OdgmAdmin, RaftRole, ShardState } from "#api/gen/oaas-admin_pb.ts";
-import type { HostPort } from "#api/workload/host-port.ts";
-import { formatHostPort } from "#api/workload/host-port.ts";
+import { formatHostPort, type HostPort } from "#api/workload/host-port.ts";
 import { firstOrdinalOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { freePortRange } from "#test/support/free-ports.ts";
-import type { LinkShape } from "#test/support/slow-link.ts";
-import { SlowLink } from "#test/support/slow-link.ts";
+import { SlowLink, type LinkShape } from "#test/support/slow-link.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { evenSlots } from "#workloads/core/grid/slots/index.ts";
-import type { GrpcClient, TlsFolder } from "#workloads/platform/index.ts";
-import { createGrpcClient } from "#workloads/platform/index.ts";
+import { createGrpcClient, type GrpcClient, type TlsFolder } from "#workloads/platform/index.ts";
 
 import { DataClient } from "../odgm/support/data-client.ts";
 import { COLLECTION } from "../odgm/support/members.ts";
-import type { OdgmProcess } from "../odgm/support/odgm-process.ts";
-import { scratch, startOdgm, stopOdgm } from "../odgm/support/odgm-process.ts";
-import type { RelayProgram } from "./cluster.ts";
-import { COLLECTION_KEY, startRelayProgram, TestCluster } from "./cluster.ts";
+import { scratch, startOdgm, stopOdgm, type OdgmProcess } from "../odgm/support/odgm-process.ts";
+import { COLLECTION_KEY, startRelayProgram, TestCluster, type RelayProgram } from "./cluster.ts";
 
 /** Options of a call of an operator. */
 export const ADMIN_CALL = { timeoutMs: 20_000 };

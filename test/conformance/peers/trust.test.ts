@@ -21,8 +21,7 @@ import {
 
 import { failureOf } from "../odgm/support/data-client.ts";
 import { clearAll } from "../odgm/support/odgm-process.ts";
-import type { RelayProgram } from "./cluster.ts";
-import { startRelayProgram, TestCluster } from "./cluster.ts";
+import { startRelayProgram, TestCluster, type RelayProgram } from "./cluster.ts";
 
 const CALL = { timeoutMs: 60_000 };
 

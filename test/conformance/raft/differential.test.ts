@@ -13,8 +13,7 @@ import { describe, expect, it } from "@jest/globals";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 
-import type { Side } from "./pair.ts";
-import { MEMBERS, OurSide, TheirSide } from "./pair.ts";
+import { MEMBERS, OurSide, TheirSide, type Side } from "./pair.ts";
 
 const OPTIONS = [
   { preVote: true, checkQuorum: true },

@@ -4,13 +4,6 @@
 // protocol state is compared: role, term, vote, leader, commit index, configuration and log.
 
 import { assert } from "#api/base/index.ts";
-import type {
-  Effects,
-  Input,
-  MemberId,
-  Message,
-  SnapshotHandle,
-} from "#workloads/core/grid/raft/index.ts";
 import {
   DEFAULT_SETTINGS,
   foundingBase,
@@ -18,6 +11,11 @@ import {
   MemoryLog,
   RaftGroup,
   snapshotMessage,
+  type Effects,
+  type Input,
+  type MemberId,
+  type Message,
+  type SnapshotHandle,
 } from "#workloads/core/grid/raft/index.ts";
 
 import type { TheirConfiguration, TheirMessage, TheirNode, TheirStorage } from "./port.ts";

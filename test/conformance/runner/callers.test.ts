@@ -9,14 +9,11 @@ import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
 import { classPrincipal, encodePrincipal } from "#api/workload/oaas/access/principal.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
-import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
+import { createGrpcClient, type GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { checkSource } from "#workloads/runner/check.ts";
 
-import type { Program } from "../gateway/support/process.ts";
-import { startProgram } from "../gateway/support/process.ts";
-import type { ProtectedClass } from "../sdk/protected-class.ts";
-import { CLASS, startProtectedClass, user } from "../sdk/protected-class.ts";
+import { startProgram, type Program } from "../gateway/support/process.ts";
+import { CLASS, startProtectedClass, user, type ProtectedClass } from "../sdk/protected-class.ts";
 
 const SOURCE = `import { currentCaller, method, OaaSObject } from "oaas";
 

@@ -8,8 +8,7 @@ import { stop } from "esbuild";
 
 import { encodeCodeReport, parseCodeReport } from "#api/workload/oaas/classes/code.ts";
 import type { CodeReport } from "#api/workload/oaas/classes/code.ts";
-import type { Place } from "#test/support/class-suite/everywhere.ts";
-import { describeClasses, PROBE } from "#test/support/class-suite/everywhere.ts";
+import { describeClasses, PROBE, type Place } from "#test/support/class-suite/everywhere.ts";
 import { LEDGER_SOURCE } from "#test/support/class-suite/ledger-source.ts";
 import { describeLedger, LEDGER } from "#test/support/class-suite/ledger.ts";
 import { PROBE_SOURCE } from "#test/support/class-suite/source.ts";

@@ -4,8 +4,7 @@ import { join } from "node:path";
 
 import { create } from "@bufbuild/protobuf";
 
-import type { ShardStatus } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema, RaftRole } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, RaftRole, type ShardStatus } from "#api/gen/oaas-admin_pb.ts";
 import { SERVER_IDENTITY_FILE } from "#api/workload/oaas/programs/odgm-names.ts";
 import type { MemberProgram } from "#test/conformance/odgm/support/members.ts";
 import {

@@ -9,8 +9,7 @@ import { scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 import type { IndexEffect, IndexFeed, IndexPosition } from "#workloads/s3/index/feed.ts";
-import type { Index } from "#workloads/s3/index/port.ts";
-import { batchBytes, INDEX_LIMITS, itemBytes } from "#workloads/s3/index/port.ts";
+import { batchBytes, INDEX_LIMITS, itemBytes, type Index } from "#workloads/s3/index/port.ts";
 
 import { IndexBed } from "./index-bed.ts";
 import { batch, bytes } from "./index-contract.ts";

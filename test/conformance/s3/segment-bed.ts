@@ -12,15 +12,13 @@ import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { place, type Place } from "#controllers/rawstor-volume/plan/placement.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import type { Caller } from "#workloads/mds/admission.ts";
-import type { MapStore } from "#workloads/mds/maps.ts";
-import { MapRefusedError } from "#workloads/mds/maps.ts";
+import { MapRefusedError, type MapStore } from "#workloads/mds/maps.ts";
 import { Repair } from "#workloads/mds/repair.ts";
 import { addMds } from "#workloads/mds/services.ts";
 import { targetObjects } from "#workloads/mds/target-objects.ts";
 import { Worker } from "#workloads/mds/worker.ts";
 import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
-import type { KubeRequest } from "#workloads/platform/kube/index.ts";
-import { KubeError } from "#workloads/platform/kube/index.ts";
+import { KubeError, type KubeRequest } from "#workloads/platform/kube/index.ts";
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
 import type { SegmentVolume } from "#workloads/s3/segments/segment-volumes.ts";
 

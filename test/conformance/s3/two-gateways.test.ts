@@ -14,13 +14,11 @@ import { afterAll, beforeAll, expect, test } from "@jest/globals";
 
 import type { Rng } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { Model, Operation } from "#test/support/linearizability.ts";
-import { checkLinearizable } from "#test/support/linearizability.ts";
+import { checkLinearizable, type Model, type Operation } from "#test/support/linearizability.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { MemoryDisks } from "#workloads/s3/testing/memory-segments.ts";
 
-import type { TestGateway } from "./gateway-bed.ts";
-import { BUCKET, startTestGateway } from "./gateway-bed.ts";
+import { BUCKET, startTestGateway, type TestGateway } from "./gateway-bed.ts";
 import { IndexBed } from "./index-bed.ts";
 
 interface Input {

@@ -15,8 +15,7 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { MemoryIndex } from "#workloads/s3/testing/memory-index.ts";
 
-import type { TestGateway } from "./gateway-bed.ts";
-import { BUCKET as Bucket, startTestGateway } from "./gateway-bed.ts";
+import { BUCKET as Bucket, startTestGateway, type TestGateway } from "./gateway-bed.ts";
 
 const PART_BYTES = 5 * 2 ** 20;
 

@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, it } from "@jest/globals";
 
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import type { FunctionConfig } from "#api/workload/oaas/programs/function.ts";
-import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
+import { renderFunctionEnv, type FunctionConfig } from "#api/workload/oaas/programs/function.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 import { ObjectClient } from "#workloads/sdk/index.ts";

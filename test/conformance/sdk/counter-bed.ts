@@ -10,15 +10,11 @@ import { waitUntil } from "#test/support/wait.ts";
 import type { GrpcClient } from "#workloads/platform/index.ts";
 import { createGrpcClient, GrpcFailure, silentLogger } from "#workloads/platform/index.ts";
 import { checkSource } from "#workloads/runner/check.ts";
-import type { FunctionServer } from "#workloads/sdk/index.ts";
-import { serveFunctions } from "#workloads/sdk/index.ts";
+import { serveFunctions, type FunctionServer } from "#workloads/sdk/index.ts";
 
-import type { Program } from "../gateway/support/process.ts";
-import { startProgram } from "../gateway/support/process.ts";
-import type { BedShape } from "../odgm/support/backup-bed.ts";
-import { BackupBed } from "../odgm/support/backup-bed.ts";
-import type { MemberProgram } from "../odgm/support/members.ts";
-import { COLLECTION } from "../odgm/support/members.ts";
+import { startProgram, type Program } from "../gateway/support/process.ts";
+import { BackupBed, type BedShape } from "../odgm/support/backup-bed.ts";
+import { COLLECTION, type MemberProgram } from "../odgm/support/members.ts";
 import { scratch } from "../odgm/support/odgm-process.ts";
 
 /** The class. Most methods log `ran METHOD ID COUNT`. `more` is added to its module. */

@@ -15,8 +15,7 @@ import { checkSource } from "#workloads/runner/check.ts";
 import { GridWorld } from "#workloads/sdk/classes/host/grid-world.ts";
 import { ObjectProxy, ObjectRef } from "#workloads/sdk/classes/index.ts";
 
-import type { Program } from "../gateway/support/process.ts";
-import { startProgram } from "../gateway/support/process.ts";
+import { startProgram, type Program } from "../gateway/support/process.ts";
 import { COLLECTION, Grid } from "../odgm/support/members.ts";
 import { clearAll, scratch } from "../odgm/support/odgm-process.ts";
 

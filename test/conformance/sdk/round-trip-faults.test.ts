@@ -15,8 +15,7 @@ import { waitUntil } from "#test/support/wait.ts";
 import { CARRIED_BYTES_MAX } from "#workloads/core/grid/store/index.ts";
 
 import { DataClient } from "../odgm/support/data-client.ts";
-import type { Shape } from "../odgm/support/expansion.ts";
-import { Expander } from "../odgm/support/expansion.ts";
+import { Expander, type Shape } from "../odgm/support/expansion.ts";
 import { COLLECTION, options } from "../odgm/support/members.ts";
 import { clearAll, ODGM_MAIN, startOdgm } from "../odgm/support/odgm-process.ts";
 import { movingId } from "../odgm/support/slot-bed.ts";

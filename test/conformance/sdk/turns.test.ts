@@ -2,8 +2,7 @@
 // cycles end, across partitions, members, packages and namespaces.
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import type { ServerResponse } from "node:http";
-import { createServer } from "node:http";
+import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
@@ -15,8 +14,7 @@ import { sourcesAt } from "#test/support/release-at.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 
-import type { TwoClasses } from "./two-classes.ts";
-import { startTwoClasses } from "./two-classes.ts";
+import { startTwoClasses, type TwoClasses } from "./two-classes.ts";
 
 jest.setTimeout(120_000);
 

@@ -2,8 +2,7 @@
 // runner, they reach each other through a gateway, and all links use mutual TLS.
 import { join } from "node:path";
 
-import type { MessageInitShape } from "@bufbuild/protobuf";
-import { create } from "@bufbuild/protobuf";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
 
 import type { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, OdgmAdmin } from "#api/gen/oaas-admin_pb.ts";
@@ -20,8 +19,7 @@ import { startGatewayProgram, startProgram } from "../gateway/support/process.ts
 import { hashedClass, writeRoutes } from "../gateway/support/routes.ts";
 import { makeAuthority, writeLeaf } from "../odgm/support/certificates.ts";
 import { GATEWAY, OPERATOR, options } from "../odgm/support/members.ts";
-import type { OdgmProcess } from "../odgm/support/odgm-process.ts";
-import { clearAll, scratch, startOdgm } from "../odgm/support/odgm-process.ts";
+import { clearAll, scratch, startOdgm, type OdgmProcess } from "../odgm/support/odgm-process.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 

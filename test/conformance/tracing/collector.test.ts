@@ -3,8 +3,7 @@ import { randomBytes } from "node:crypto";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import type { OtlpProtocol } from "#api/workload/tracing.ts";
-import { renderTracingEnv } from "#api/workload/tracing.ts";
+import { renderTracingEnv, type OtlpProtocol } from "#api/workload/tracing.ts";
 import type { OtelCollector, ReceivedSpan } from "#test/support/otel-collector.ts";
 import { startCollector } from "#test/support/otel-collector.ts";
 import { waitUntil } from "#test/support/wait.ts";

@@ -6,8 +6,7 @@ import { text } from "node:stream/consumers";
 
 import { afterAll, expect, it } from "@jest/globals";
 
-import type { ReceivedSpan } from "#test/support/otel-collector.ts";
-import { spansIn } from "#test/support/otel-collector.ts";
+import { spansIn, type ReceivedSpan } from "#test/support/otel-collector.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 import { startSpan, startTracing } from "#workloads/platform/tracing/index.ts";

@@ -10,8 +10,7 @@ import { parseTracingEnv } from "#api/workload/tracing.ts";
 import { traced } from "#controllers/runtime/base/tracing.ts";
 import { createJsonLogger, exportSpans } from "#controllers/runtime/index.ts";
 import { inShop, WIDGET, widget, widgetWorld } from "#controllers/runtime/testing/widgets.ts";
-import type { ReceivedSpan } from "#test/support/otel-collector.ts";
-import { spansIn } from "#test/support/otel-collector.ts";
+import { spansIn, type ReceivedSpan } from "#test/support/otel-collector.ts";
 
 it("exports reconciles with their correlation id and requests, and no other requests", async () => {
   const spans: ReceivedSpan[] = [];

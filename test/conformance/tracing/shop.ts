@@ -14,11 +14,9 @@ import { checkSource } from "#workloads/runner/check.ts";
 
 import type { GatewayProgram, Program } from "../gateway/support/process.ts";
 import { startGatewayProgram, startProgram } from "../gateway/support/process.ts";
-import type { ClassInit } from "../gateway/support/routes.ts";
-import { explicitClass, writeRoutes } from "../gateway/support/routes.ts";
+import { explicitClass, writeRoutes, type ClassInit } from "../gateway/support/routes.ts";
 import { Grid, options } from "../odgm/support/members.ts";
-import type { OdgmProcess } from "../odgm/support/odgm-process.ts";
-import { scratch } from "../odgm/support/odgm-process.ts";
+import { scratch, type OdgmProcess } from "../odgm/support/odgm-process.ts";
 
 const SOURCE = `import { method, OaaSError, OaaSObject } from "oaas";
 

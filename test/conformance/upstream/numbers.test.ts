@@ -1,8 +1,7 @@
 // Tests upstream's published Python client (oprc-py 0.3.5), which names objects and entries only by
 // numbers, with the real odgm over a Zenoh router. Its writes must be stored, it must read the
 // writes of others, and the functions that it serves must receive their object.
-import type { ChildProcess } from "node:child_process";
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 

@@ -9,8 +9,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { ChunkReader } from "#workloads/rawstor/immutable/chunk-reader.ts";
 import { openVolume } from "#workloads/rawstor/index.ts";
 
-import type { Target, VolumeBed } from "../mds/volume-bed.ts";
-import { ID, keyOf, startVolumeBed } from "../mds/volume-bed.ts";
+import { ID, keyOf, startVolumeBed, type Target, type VolumeBed } from "../mds/volume-bed.ts";
 
 jest.setTimeout(180_000);
 

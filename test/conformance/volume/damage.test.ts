@@ -17,8 +17,7 @@ import { dataPosition } from "#workloads/ost/disk/layout.ts";
 import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
-import type { OstProcess } from "../ost/ost-process.ts";
-import { startOst, stopOst } from "../ost/ost-process.ts";
+import { startOst, stopOst, type OstProcess } from "../ost/ost-process.ts";
 
 jest.setTimeout(120_000);
 

@@ -6,11 +6,9 @@ import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { NEW_ENCRYPTION } from "#api/workload/rawstor/volume/volume-access.ts";
-import type { VolumeBed } from "#test/conformance/mds/volume-bed.ts";
-import { ID, startVolumeBed } from "#test/conformance/mds/volume-bed.ts";
+import { ID, startVolumeBed, type VolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import type { OpenedVolume, VolumeKeys } from "#workloads/rawstor/index.ts";
-import { openVolume } from "#workloads/rawstor/index.ts";
+import { openVolume, type OpenedVolume, type VolumeKeys } from "#workloads/rawstor/index.ts";
 
 jest.setTimeout(120_000);
 

@@ -1,8 +1,7 @@
 // mds changes the passphrase of encrypted volumes on real targets. The test plays the operator, and
 // a server on loopback plays the API server for the Secret.
 import { once } from "node:events";
-import type { Server } from "node:http";
-import { createServer } from "node:http";
+import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
@@ -11,8 +10,7 @@ import { KubeConfig } from "@kubernetes/client-node";
 import type { RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { NEW_ENCRYPTION } from "#api/workload/rawstor/volume/volume-access.ts";
 import type { MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
-import type { VolumeBed } from "#test/conformance/mds/volume-bed.ts";
-import { ID, keyOf, startVolumeBed } from "#test/conformance/mds/volume-bed.ts";
+import { ID, keyOf, startVolumeBed, type VolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { MapStore } from "#workloads/mds/maps.ts";

@@ -10,8 +10,7 @@ import { CallerCredentials } from "#workloads/platform/tls/index.ts";
 import { DataClient } from "../odgm/support/data-client.ts";
 import { COLLECTION, Grid, MEMBER } from "../odgm/support/members.ts";
 import { clearAll } from "../odgm/support/odgm-process.ts";
-import type { HeardEvent } from "./runtime.ts";
-import { endNodes, ZenohNode } from "./runtime.ts";
+import { endNodes, ZenohNode, type HeardEvent } from "./runtime.ts";
 
 const ASKED = { zenoh_event_publish: "true" };
 

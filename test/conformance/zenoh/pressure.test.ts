@@ -2,8 +2,7 @@
 // bounded, and nothing is lost. The router is a few lines around the codec, so that it sends at
 // once.
 import { once } from "node:events";
-import type { AddressInfo, Socket } from "node:net";
-import { createServer } from "node:net";
+import { createServer, type AddressInfo, type Socket } from "node:net";
 
 import { afterAll, expect, it } from "@jest/globals";
 

@@ -1,6 +1,5 @@
 // Runs routers and clients of Zenoh's own runtime as separate processes, using its Python package.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 
@@ -122,6 +121,7 @@ interface NodeRequest {
 interface NodeAnswer {
   readonly id: number;
   readonly result?:
-    readonly ({ readonly ok: string; readonly key?: string } | { readonly error: string })[] | null;
+    | readonly ({ readonly ok: string; readonly key?: string } | { readonly error: string })[]
+    | null;
   readonly refused?: string;
 }

@@ -1,8 +1,7 @@
 // Setup and teardown for tests of consensus: Raft groups on three nodes, with outside clients.
 import { Collection } from "./collection.ts";
 import { Traffic } from "./traffic.ts";
-import type { World } from "./world.ts";
-import { gatewayOnEveryNode, oneGatewayLess, openWorld } from "./world.ts";
+import { gatewayOnEveryNode, oneGatewayLess, openWorld, type World } from "./world.ts";
 
 /** A Strong collection with three replicas per partition on different nodes, and the load on it. */
 export interface Agreed {

@@ -1,6 +1,5 @@
 // A collection that a test applies by itself, and its objects through the gateway.
-import type { AnyObject, Condition } from "./kube.ts";
-import { condition, eventually } from "./kube.ts";
+import { condition, eventually, type AnyObject, type Condition } from "./kube.ts";
 import type { World } from "./world.ts";
 
 /**

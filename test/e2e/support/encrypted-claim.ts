@@ -7,8 +7,7 @@ import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 
 import { claimOf, claimUser } from "./claim-user.ts";
 import { onNode } from "./faults.ts";
-import type { Kube } from "./kube.ts";
-import { eventually, waitCondition } from "./kube.ts";
+import { eventually, waitCondition, type Kube } from "./kube.ts";
 import type { TargetDisk } from "./targets.ts";
 import { loadToolImage } from "./tool-image.ts";
 import type { World } from "./world.ts";

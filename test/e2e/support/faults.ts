@@ -1,7 +1,6 @@
 // Injects faults into the processes, links and disks of a collection's pods, using the nodes' own
 // tools. A caller that breaks a link or a disk must repair it.
-import type { AnyObject, Kube } from "./kube.ts";
-import { condition, eventually } from "./kube.ts";
+import { condition, eventually, type AnyObject, type Kube } from "./kube.ts";
 import type { World } from "./world.ts";
 
 /** Where a data pod runs and what it stores on. */
@@ -59,7 +58,8 @@ export async function onNode(
 /** Container of a pod that runs, as containerd names it. */
 async function containerOf({ kube }: World, pod: string): Promise<string | undefined> {
   const statuses = (await kube.get("pod", pod))?.status?.["containerStatuses"] as
-    readonly { readonly containerID?: string; readonly state?: object }[] | undefined;
+    | readonly { readonly containerID?: string; readonly state?: object }[]
+    | undefined;
   const [first] = statuses ?? [];
   if (first?.state === undefined || !("running" in first.state)) return undefined;
   return first.containerID?.replace("containerd://", "");

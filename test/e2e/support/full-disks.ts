@@ -7,8 +7,7 @@ import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 
 import { claimOf } from "./claim-user.ts";
-import type { Kube } from "./kube.ts";
-import { eventually } from "./kube.ts";
+import { eventually, type Kube } from "./kube.ts";
 import { fromSnapshot, takeSnapshot, waitBound } from "./snapshots.ts";
 
 /** The StorageClass, and the label by which it selects targets. */

@@ -2,10 +2,8 @@
 // its own gets only these, so a pod with another one cannot start.
 import { expect } from "@jest/globals";
 
-import { buildImages } from "#hack/images/index.ts";
-import type { BuiltImage } from "#hack/images/index.ts";
-import type { E2eSuite } from "#hack/scripts/runner/e2e-suites.ts";
-import { e2eSuiteOf } from "#hack/scripts/runner/e2e-suites.ts";
+import { buildImages, type BuiltImage } from "#hack/images/index.ts";
+import { e2eSuiteOf, type E2eSuite } from "#hack/scripts/runner/e2e-suites.ts";
 
 /** The entry of the running test file. */
 export function thisSuite(): E2eSuite {

@@ -2,8 +2,7 @@
 // It first checks the lines of its predecessors, and exits at the first wrong line or I/O error.
 import { BUSYBOX_IMAGE } from "#hack/cluster/engines/local/node-config.ts";
 
-import type { Kube } from "./kube.ts";
-import { eventually } from "./kube.ts";
+import { eventually, type Kube } from "./kube.ts";
 
 const DEADLINE_MS = 180_000;
 /** The number of new lines that proves that writes continue. */

@@ -4,8 +4,7 @@ import { expect } from "@jest/globals";
 
 import { ensureQemu, exportImage, keyArguments, QEMU_IMG } from "#test/support/qemu.ts";
 
-import type { Kube } from "./kube.ts";
-import { eventually, waitCondition } from "./kube.ts";
+import { eventually, waitCondition, type Kube } from "./kube.ts";
 import { loadToolImage } from "./tool-image.ts";
 import type { World } from "./world.ts";
 

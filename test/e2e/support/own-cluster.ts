@@ -2,8 +2,7 @@
 import { join } from "node:path";
 
 import type { DiskSpec } from "#hack/cluster/engine.ts";
-import type { Cluster } from "#hack/cluster/index.ts";
-import { nameInCheckout, openCluster } from "#hack/cluster/index.ts";
+import { nameInCheckout, openCluster, type Cluster } from "#hack/cluster/index.ts";
 import { FAILURE_LOGS } from "#hack/scripts/deploy/e2e-cluster.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");

@@ -6,11 +6,9 @@ import { connect } from "#workloads/sdk/client/index.ts";
 
 import { MockProvider } from "../../../examples/shop/mock/provider.ts";
 
-import type { BankAccount, Transfer } from "./bank.ts";
-import { bankPackage, OPENING_CENTS } from "./bank.ts";
+import { bankPackage, OPENING_CENTS, type BankAccount, type Transfer } from "./bank.ts";
 import { eventually } from "./kube.ts";
-import type { World } from "./world.ts";
-import { hostAddress } from "./world.ts";
+import { hostAddress, type World } from "./world.ts";
 
 const WAIT_MS = 180_000;
 const PACKAGES = {

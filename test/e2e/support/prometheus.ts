@@ -1,11 +1,9 @@
 // A Prometheus beside the cluster: it scrapes the gateways at the addresses of their pods, and pods
 // reach it at this host's address in the nodes' network.
-import { createServer, connect } from "node:net";
-import type { AddressInfo, Socket } from "node:net";
+import { createServer, connect, type AddressInfo, type Socket } from "node:net";
 
 import { startService } from "../../support/services/index.ts";
-import type { World } from "./world.ts";
-import { hostAddress } from "./world.ts";
+import { hostAddress, type World } from "./world.ts";
 
 const METRICS_PORT = 9090;
 

@@ -9,8 +9,7 @@ import { writeRelease } from "#hack/release/write.ts";
 import { GatewayClient } from "./gateway.ts";
 import { thisSuite } from "./images.ts";
 import { eventually } from "./kube.ts";
-import type { NodeRegistry } from "./node-registry.ts";
-import { startNodeRegistry } from "./node-registry.ts";
+import { startNodeRegistry, type NodeRegistry } from "./node-registry.ts";
 import { openOwnCluster } from "./own-cluster.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");

@@ -1,10 +1,8 @@
 // VolumeSnapshots of claims, and a backup of one by the steps of Velero's data mover.
 import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 
-import type { DataSource } from "./claim-user.ts";
-import { claimOf } from "./claim-user.ts";
-import type { Kube } from "./kube.ts";
-import { eventually } from "./kube.ts";
+import { claimOf, type DataSource } from "./claim-user.ts";
+import { eventually, type Kube } from "./kube.ts";
 
 const GROUP = "snapshot.storage.k8s.io";
 const DEADLINE_MS = 180_000;

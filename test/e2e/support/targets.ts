@@ -2,8 +2,7 @@
 import { conditions } from "#api/meta/index.ts";
 
 import { onNode } from "./faults.ts";
-import type { AnyObject, Kube } from "./kube.ts";
-import { condition, eventually, waitCondition } from "./kube.ts";
+import { condition, eventually, waitCondition, type AnyObject, type Kube } from "./kube.ts";
 import type { World } from "./world.ts";
 
 const READY_MS = 300_000;

@@ -8,8 +8,7 @@ import type { Cluster } from "#hack/cluster/index.ts";
 import { check } from "#hack/cluster/run.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { parseLdd, writeAtomic } from "#hack/images/base-layer.ts";
-import type { LayerEntry } from "#hack/images/layer.ts";
-import { digestOf, packLayer } from "#hack/images/layer.ts";
+import { digestOf, packLayer, type LayerEntry } from "#hack/images/layer.ts";
 
 const FOLDER = join(import.meta.dirname, "..", "..", "..", ".build", "images");
 const BUSYBOX = "/usr/bin/busybox";

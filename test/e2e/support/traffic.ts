@@ -6,8 +6,7 @@ import { Agent, request } from "node:http";
 import { setTimeout as delay } from "node:timers/promises";
 
 import { isNotDone } from "#api/workload/reasons.ts";
-import type { Operation } from "#test/support/linearizability.ts";
-import { checkLinearizable, tellViolation } from "#test/support/linearizability.ts";
+import { checkLinearizable, tellViolation, type Operation } from "#test/support/linearizability.ts";
 import type { VersionedInput, VersionedOutput } from "#test/support/versioned-register.ts";
 import { readOutput, versionedModel } from "#test/support/versioned-register.ts";
 import { evenSlots, makeSlotTable, slotOf } from "#workloads/core/grid/slots/index.ts";

@@ -4,8 +4,7 @@
 import { ensureFio, FIO } from "#test/support/fio.ts";
 
 import { claimUser } from "./claim-user.ts";
-import type { Kube } from "./kube.ts";
-import { eventually } from "./kube.ts";
+import { eventually, type Kube } from "./kube.ts";
 import { loadToolImage } from "./tool-image.ts";
 import type { World } from "./world.ts";
 

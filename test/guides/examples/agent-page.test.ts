@@ -12,8 +12,7 @@ import { describeOrSkip } from "#test/support/skip.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { connect } from "#workloads/sdk/client/index.ts";
 
-import type { Site } from "./chat-page.ts";
-import { startSite } from "./chat-page.ts";
+import { startSite, type Site } from "./chat-page.ts";
 import { Example } from "./project.ts";
 
 jest.setTimeout(240_000);

@@ -8,8 +8,7 @@ import type Agent from "../../../examples/agent/agent.ts";
 import { MockModel, replyTo } from "../../../examples/agent/mock/model.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { OaasDev, SHELL_ENV } from "#test/support/oaas-dev.ts";
-import { connect } from "#workloads/sdk/client/index.ts";
-import type { Remote } from "#workloads/sdk/client/index.ts";
+import { connect, type Remote } from "#workloads/sdk/client/index.ts";
 
 import { Example } from "./project.ts";
 

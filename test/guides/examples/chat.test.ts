@@ -10,11 +10,9 @@ import { createRemoteJWKSet, jwtVerify } from "jose";
 
 import { devTokenOf } from "#cli/dev/dev-token.ts";
 import type Room from "../../../examples/chat/room.ts";
-import type { Page } from "#test/support/chromium.ts";
-import { Chromium, CHROMIUM_SKIP_REASON } from "#test/support/chromium.ts";
+import { Chromium, CHROMIUM_SKIP_REASON, type Page } from "#test/support/chromium.ts";
 import { freePort } from "#test/support/free-ports.ts";
-import type { LoginProvider } from "#test/support/login-provider.ts";
-import { startLoginProvider } from "#test/support/login-provider.ts";
+import { startLoginProvider, type LoginProvider } from "#test/support/login-provider.ts";
 import { OaasDev } from "#test/support/oaas-dev.ts";
 import { describeOrSkip } from "#test/support/skip.ts";
 import { connect } from "#workloads/sdk/client/index.ts";

@@ -9,8 +9,7 @@ import type Order from "../../../examples/shop/order.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { OaasDev } from "#test/support/oaas-dev.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { connect, watch } from "#workloads/sdk/client/index.ts";
-import type { Client, Remote } from "#workloads/sdk/client/index.ts";
+import { connect, watch, type Client, type Remote } from "#workloads/sdk/client/index.ts";
 
 import { Example } from "./project.ts";
 

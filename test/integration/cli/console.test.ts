@@ -3,8 +3,7 @@ import { once } from "node:events";
 import { readFile, rm, stat } from "node:fs/promises";
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from "node:http";
 import { createServer, request as httpRequest } from "node:http";
-import type { AddressInfo } from "node:net";
-import { connect } from "node:net";
+import { connect, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 
@@ -12,8 +11,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "@jest/glo
 import { WebSocketServer } from "ws";
 
 import { CONSOLE_PATHS, TOKEN_HEADER } from "#cli/console/protocol.ts";
-import type { Backend } from "#cli/console/server.ts";
-import { startConsole } from "#cli/console/server.ts";
+import { startConsole, type Backend } from "#cli/console/server.ts";
 import { consoleFile } from "#cli/dev/state.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import {

@@ -6,15 +6,13 @@ import type { AddressInfo } from "node:net";
 import { text as readText } from "node:stream/consumers";
 
 import { afterAll, beforeAll, beforeEach, expect, it } from "@jest/globals";
-import type { KubernetesObject } from "@kubernetes/client-node";
-import { KubeConfig } from "@kubernetes/client-node";
+import { KubeConfig, type KubernetesObject } from "@kubernetes/client-node";
 import { parse } from "yaml";
 
 import { LABELS } from "#api/meta/index.ts";
 import { bundleCheckArgs } from "#api/workload/oaas/programs/runner.ts";
 import { packBundle } from "#cli/bundle/parts.ts";
-import type { PackagedClass } from "#cli/cluster/deploy.ts";
-import { deploy, packageOf } from "#cli/cluster/deploy.ts";
+import { deploy, packageOf, type PackagedClass } from "#cli/cluster/deploy.ts";
 import type { ProjectRules } from "#cli/rules/parse.ts";
 
 const READY = { conditions: [{ type: "Ready", status: "True" }] };

@@ -14,8 +14,7 @@ import { parse } from "yaml";
 
 import { LABELS } from "#api/meta/index.ts";
 import type { OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
-import type { PackageObject } from "#cli/cluster/deploy.ts";
-import { deploy, packageOf } from "#cli/cluster/deploy.ts";
+import { deploy, packageOf, type PackageObject } from "#cli/cluster/deploy.ts";
 import { SHELL_ENV } from "#test/support/oaas-dev.ts";
 
 import { makeFolder, orderText, ROOT, runProgram, writeFiles } from "./project-folder.ts";

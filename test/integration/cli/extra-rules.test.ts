@@ -2,13 +2,11 @@
 import { KubeConfig } from "@kubernetes/client-node";
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
-import type { PackageObject } from "#cli/cluster/deploy.ts";
-import { deploy, packageOf, packageText } from "#cli/cluster/deploy.ts";
+import { deploy, packageOf, packageText, type PackageObject } from "#cli/cluster/deploy.ts";
 import type { ProjectRules } from "#cli/rules/parse.ts";
 import type { Settings } from "#cli/settings/parse.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
-import type { Cluster } from "#hack/cluster/index.ts";
-import { openControlPlane } from "#hack/cluster/index.ts";
+import { openControlPlane, type Cluster } from "#hack/cluster/index.ts";
 
 jest.setTimeout(180_000);
 

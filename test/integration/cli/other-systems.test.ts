@@ -9,8 +9,7 @@ import koffi from "koffi";
 
 import { GatewayClient } from "#cli/calls/gateway.ts";
 import { deleteObject, getObject, setFields } from "#cli/calls/objects.ts";
-import type { Platform } from "#cli/dev/platform.ts";
-import { startPlatform } from "#cli/dev/platform.ts";
+import { startPlatform, type Platform } from "#cli/dev/platform.ts";
 import { memoryLogger } from "#controllers/runtime/testing/index.ts";
 import { lockExclusive as flock } from "#workloads/platform/files/libc.ts";
 

@@ -5,8 +5,7 @@ import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
 import { waitUntil } from "#test/support/wait.ts";
 
-import type { Hotel } from "./hotel.ts";
-import { startHotel } from "./hotel.ts";
+import { startHotel, type Hotel } from "./hotel.ts";
 import { runProgram } from "./project-folder.ts";
 
 jest.setTimeout(120_000);

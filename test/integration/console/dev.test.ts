@@ -9,8 +9,7 @@ import { CHROMIUM_SKIP_REASON } from "#test/support/chromium.ts";
 import { launchBrowser } from "#test/support/playwright.ts";
 import { describeOrSkip } from "#test/support/skip.ts";
 
-import type { Hotel } from "../cli/hotel.ts";
-import { startHotel } from "../cli/hotel.ts";
+import { startHotel, type Hotel } from "../cli/hotel.ts";
 
 jest.setTimeout(180_000);
 

@@ -1,7 +1,6 @@
 // PostgreSQL on a mounted volume of two copies while its targets are killed in turn, without a
 // cluster. Needs root, /dev/fuse and loop devices.
-import type { ChildProcess } from "node:child_process";
-import { execFile, spawn } from "node:child_process";
+import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { chmod, mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

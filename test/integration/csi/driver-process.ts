@@ -1,13 +1,11 @@
 // The real programs of a node on this machine: a target, the keeper, the driver. Needs root,
 // /dev/fuse and loop devices; clear() removes what a test leaves behind, including mounts and loop
 // devices.
-import type { ChildProcess } from "node:child_process";
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { Scratch, startOst } from "../../conformance/ost/ost-process.ts";
-import type { OstProcess } from "../../conformance/ost/ost-process.ts";
+import { Scratch, startOst, type OstProcess } from "../../conformance/ost/ost-process.ts";
 
 const MAIN = join(import.meta.dirname, "..", "..", "..", "workloads", "csi-driver", "main.ts");
 

@@ -1,12 +1,10 @@
 // Tests that the real driver exits when it must, and only then. Needs root, /dev/fuse and loop
 // devices.
-import type { ChildProcess } from "node:child_process";
-import { execFile } from "node:child_process";
+import { execFile, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
-import type { AddressInfo, Server } from "node:net";
-import { connect, createServer } from "node:net";
+import { connect, createServer, type AddressInfo, type Server } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
@@ -17,8 +15,7 @@ import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { publishedVolumes } from "#workloads/csi-driver/controller/published.ts";
 import { mountAt } from "#workloads/csi-driver/node/mount-table.ts";
-import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
-import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
+import { createGrpcClient, type GrpcClient } from "#workloads/platform/grpc/index.ts";
 
 import type { OstProcess } from "../../conformance/ost/ost-process.ts";
 import { end, NodeOfTest } from "./driver-process.ts";

@@ -15,8 +15,7 @@ import {
   VolumeCapability_AccessMode_Mode as Mode,
 } from "#api/gen/csi_pb.ts";
 import { KeeperClient } from "#workloads/csi-driver/keeper/client.ts";
-import type { RunningKeeper } from "#workloads/csi-driver/keeper/keeper.ts";
-import { startKeeper } from "#workloads/csi-driver/keeper/keeper.ts";
+import { startKeeper, type RunningKeeper } from "#workloads/csi-driver/keeper/keeper.ts";
 import { nodeService } from "#workloads/csi-driver/node/service.ts";
 import { NodeVolumes } from "#workloads/csi-driver/node/volumes.ts";
 import { mayUseReservedResources } from "#workloads/platform/kernel/index.ts";

@@ -12,8 +12,7 @@ import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import { waitUntil } from "#test/support/wait.ts";
 import { KeeperClient } from "#workloads/csi-driver/keeper/client.ts";
-import type { RunningKeeper } from "#workloads/csi-driver/keeper/keeper.ts";
-import { startKeeper } from "#workloads/csi-driver/keeper/keeper.ts";
+import { startKeeper, type RunningKeeper } from "#workloads/csi-driver/keeper/keeper.ts";
 import type { FileSystem } from "#workloads/csi-driver/node/file-system.ts";
 import { mountAt, readMounts } from "#workloads/csi-driver/node/mount-table.ts";
 import type { VolumeDevice } from "#workloads/csi-driver/node/source-ports.ts";

@@ -6,8 +6,7 @@ import { join } from "node:path";
 
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
-import type { Credentials } from "#controllers/runtime/client/credentials.ts";
-import { openCredentials } from "#controllers/runtime/client/credentials.ts";
+import { openCredentials, type Credentials } from "#controllers/runtime/client/credentials.ts";
 import { ExecPlugin } from "#controllers/runtime/client/exec-plugin.ts";
 
 let folder: string;

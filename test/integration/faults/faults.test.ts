@@ -4,14 +4,12 @@
 
 import { afterAll, afterEach, beforeAll, describe, expect, it, jest } from "@jest/globals";
 
-import type { CacheView, ManagerOptions } from "#controllers/runtime/index.ts";
-import { KINDS, Manager } from "#controllers/runtime/index.ts";
+import { KINDS, Manager, type CacheView, type ManagerOptions } from "#controllers/runtime/index.ts";
 import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
 import { WIDGET, widget, widgetController } from "#controllers/runtime/testing/widgets.ts";
 
 import { eventually, freshNamespace, userApply } from "../runtime/support.ts";
-import type { FaultyServer } from "./support.ts";
-import { faultyServer } from "./support.ts";
+import { faultyServer, type FaultyServer } from "./support.ts";
 
 jest.setTimeout(60_000);
 

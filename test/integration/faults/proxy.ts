@@ -1,6 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { Server } from "node:https";
-import { Agent, createServer, request as httpsRequest } from "node:https";
+import { Agent, createServer, request as httpsRequest, type Server } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 
 import type { ServerIdentity } from "./authority.ts";

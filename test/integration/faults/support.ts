@@ -16,10 +16,8 @@ import {
 import { readState, stateBase } from "#hack/cluster/engines/local/state.ts";
 import { nameInCheckout } from "#hack/cluster/index.ts";
 
-import type { RealServer } from "../runtime/support.ts";
-import { eventually, realServer } from "../runtime/support.ts";
-import type { ServerIdentity } from "./authority.ts";
-import { createServerIdentity } from "./authority.ts";
+import { eventually, realServer, type RealServer } from "../runtime/support.ts";
+import { createServerIdentity, type ServerIdentity } from "./authority.ts";
 import { FaultProxy } from "./proxy.ts";
 
 const NAME = "faults";

@@ -2,8 +2,7 @@
 // Secret is wrong.
 
 import { once } from "node:events";
-import type { Server } from "node:https";
-import { createServer } from "node:https";
+import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";

@@ -2,11 +2,9 @@
 // supplies the pods' state and the measurements.
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 
-import type { RunningService } from "../../support/services/index.ts";
-import { startService } from "../../support/services/index.ts";
+import { startService, type RunningService } from "../../support/services/index.ts";
 import { waitUntil } from "../../support/wait.ts";
-import type { KubeObject, Running } from "../rights/world.ts";
-import { World } from "../rights/world.ts";
+import { World, type KubeObject, type Running } from "../rights/world.ts";
 import { Exporter } from "./exporter.ts";
 
 jest.setTimeout(240_000);

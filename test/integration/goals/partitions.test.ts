@@ -11,8 +11,7 @@ import { queryOf } from "#operators/oaas/goals/prometheus.ts";
 import type { GatewayProgram } from "../../conformance/gateway/support/process.ts";
 import { makeFolder, startGatewayProgram } from "../../conformance/gateway/support/process.ts";
 import { hashedClass, writeRoutes } from "../../conformance/gateway/support/routes.ts";
-import type { RunningService } from "../../support/services/index.ts";
-import { startService } from "../../support/services/index.ts";
+import { startService, type RunningService } from "../../support/services/index.ts";
 import { waitUntil } from "../../support/wait.ts";
 import { Exporter } from "./exporter.ts";
 

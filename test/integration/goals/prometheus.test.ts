@@ -1,7 +1,6 @@
 // Tests the figures of classes from a real Prometheus, and the messages for a Prometheus that
 // answers incorrectly.
-import { createServer } from "node:http";
-import type { RequestListener } from "node:http";
+import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
@@ -9,8 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { figuresOf, takeSnapshot } from "#operators/oaas/goals/figures.ts";
 import { queryOf } from "#operators/oaas/goals/prometheus.ts";
 
-import type { RunningService } from "../../support/services/index.ts";
-import { startService } from "../../support/services/index.ts";
+import { startService, type RunningService } from "../../support/services/index.ts";
 import { waitUntil } from "../../support/wait.ts";
 import { Exporter } from "./exporter.ts";
 

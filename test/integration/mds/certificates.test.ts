@@ -7,8 +7,7 @@ import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 import { mdsTls } from "#api/workload/rawstor/mds.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import type { Running } from "../rights/world.ts";
-import { repositoryRoot, World } from "../rights/world.ts";
+import { repositoryRoot, World, type Running } from "../rights/world.ts";
 
 jest.setTimeout(180_000);
 

@@ -9,14 +9,11 @@ import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 import { parseOstSettings } from "#api/workload/rawstor/ost.ts";
 import { MAP_FINALIZER, newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
-import type { Cluster } from "#hack/cluster/index.ts";
-import { openControlPlane } from "#hack/cluster/index.ts";
+import { openControlPlane, type Cluster } from "#hack/cluster/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import type { RunningMds } from "#workloads/mds/program.ts";
-import { startMds } from "#workloads/mds/program.ts";
+import { startMds, type RunningMds } from "#workloads/mds/program.ts";
 import { reconstruct } from "#workloads/mds/reconstruct/command.ts";
-import type { RunningOst } from "#workloads/ost/ost.ts";
-import { startOst } from "#workloads/ost/ost.ts";
+import { startOst, type RunningOst } from "#workloads/ost/ost.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 import { openVolume } from "#workloads/rawstor/index.ts";
 

@@ -9,13 +9,11 @@ import { stringify } from "yaml";
 
 import { COLLECTION, GATEWAY, Grid } from "#test/conformance/odgm/support/members.ts";
 import { clearAll, scratch } from "#test/conformance/odgm/support/odgm-process.ts";
-import { Scratch, startOst, stopOst } from "#test/conformance/ost/ost-process.ts";
-import type { OstProcess } from "#test/conformance/ost/ost-process.ts";
+import { Scratch, startOst, stopOst, type OstProcess } from "#test/conformance/ost/ost-process.ts";
 import type { GatewayProgram } from "#test/conformance/gateway/support/process.ts";
 import { startGatewayProgram } from "#test/conformance/gateway/support/process.ts";
 import { explicitClass, writeRoutes } from "#test/conformance/gateway/support/routes.ts";
-import type { TestGateway } from "#test/conformance/s3/gateway-bed.ts";
-import { startTestGateway } from "#test/conformance/s3/gateway-bed.ts";
+import { startTestGateway, type TestGateway } from "#test/conformance/s3/gateway-bed.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { recordBackups } from "#workloads/s3/sweeper/index.ts";
 import { MemoryIndex } from "#workloads/s3/testing/memory-index.ts";
@@ -24,8 +22,7 @@ import { startPrometheus } from "#hack/cluster/index.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 
 import { packageOf } from "../rights/flows.ts";
-import type { Running } from "../rights/world.ts";
-import { eventually, World } from "../rights/world.ts";
+import { eventually, World, type Running } from "../rights/world.ts";
 import { dashboardQueries, metricsIn, ruleFile } from "./queries.ts";
 import { waitingAuthority } from "./waiting-authority.ts";
 

@@ -4,8 +4,7 @@
 import { afterAll, afterEach, beforeAll, expect, it, jest } from "@jest/globals";
 
 import { LABELS } from "#api/meta/index.ts";
-import type { OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
-import { collectionNameOf } from "#api/oaas/v1alpha1/index.ts";
+import { collectionNameOf, type OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
 import type { GroupPort } from "#controllers/odgm-collection/group-port.ts";
 import { odgmGroupController } from "#controllers/odgm-collection/group-reconcile.ts";
 import { GROUPS } from "#controllers/opackage/observe-sites.ts";

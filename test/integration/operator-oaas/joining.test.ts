@@ -16,8 +16,7 @@ import { SlowLink } from "#test/support/slow-link.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { makeFolder, runProgram } from "../cli/project-folder.ts";
-import type { Running } from "../rights/world.ts";
-import { World } from "../rights/world.ts";
+import { World, type Running } from "../rights/world.ts";
 
 jest.setTimeout(300_000);
 

@@ -3,8 +3,7 @@
 import { once } from "node:events";
 
 import { create } from "@bufbuild/protobuf";
-import { Client, Metadata, Server, status as grpcStatus } from "@grpc/grpc-js";
-import type { ServiceError } from "@grpc/grpc-js";
+import { Client, Metadata, Server, status as grpcStatus, type ServiceError } from "@grpc/grpc-js";
 import { afterEach, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { MemberStatusSchema, OdgmAdmin, StoreState } from "#api/gen/oaas-admin_pb.ts";

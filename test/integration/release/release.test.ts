@@ -7,8 +7,7 @@ import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 import { parseDocument } from "yaml";
 
 import { waitForCrds } from "#hack/cluster/crds.ts";
-import { openControlPlane } from "#hack/cluster/index.ts";
-import type { Cluster } from "#hack/cluster/index.ts";
+import { openControlPlane, type Cluster } from "#hack/cluster/index.ts";
 
 import { UnpackedRelease, VALUES } from "./unpacked.ts";
 

@@ -5,8 +5,7 @@ import { join } from "node:path";
 
 import { parseAllDocuments } from "yaml";
 
-import type { CommandResult } from "#hack/cluster/run.ts";
-import { check } from "#hack/cluster/run.ts";
+import { check, type CommandResult } from "#hack/cluster/run.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { writeRelease } from "#hack/release/write.ts";
 

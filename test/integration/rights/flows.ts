@@ -1,6 +1,5 @@
 // User flows that exercise every way in which the operators act on the API server.
-import type { Reported, World } from "./world.ts";
-import { eventually } from "./world.ts";
+import { eventually, type Reported, type World } from "./world.ts";
 
 const OAAS = "oaas.io/v1alpha1";
 const RAWSTOR = "rawstor.io/v1alpha1";

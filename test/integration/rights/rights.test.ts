@@ -17,10 +17,8 @@ import {
   storage,
 } from "./flows.ts";
 import type { AuditedRequest } from "./recording.ts";
-import type { Part } from "./unused.ts";
-import { UNUSED } from "./unused.ts";
-import type { Reported, Running } from "./world.ts";
-import { World } from "./world.ts";
+import { UNUSED, type Part } from "./unused.ts";
+import { World, type Reported, type Running } from "./world.ts";
 
 jest.setTimeout(180_000);
 

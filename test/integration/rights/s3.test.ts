@@ -4,8 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { ObjectKey } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type ObjectKey } from "#controllers/runtime/index.ts";
 import { OperatorKubePort } from "#controllers/s3/kube-port.ts";
 
 import { userOf } from "../runtime/support.ts";

@@ -1,16 +1,13 @@
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { waitForCrds } from "#hack/cluster/crds.ts";
-import { openControlPlane } from "#hack/cluster/index.ts";
-import type { Cluster } from "#hack/cluster/index.ts";
+import { openControlPlane, type Cluster } from "#hack/cluster/index.ts";
 
-import type { AuditedRequest } from "./recording.ts";
-import { readRecording } from "./recording.ts";
+import { readRecording, type AuditedRequest } from "./recording.ts";
 
 /** Folder of the repository. */
 export const repositoryRoot = join(import.meta.dirname, "..", "..", "..");

@@ -4,8 +4,7 @@
 
 import { describe, expect, it, jest } from "@jest/globals";
 
-import type { KubeObject, Rendered } from "#controllers/runtime/index.ts";
-import { isStatus, KINDS } from "#controllers/runtime/index.ts";
+import { isStatus, KINDS, type KubeObject, type Rendered } from "#controllers/runtime/index.ts";
 import { WIDGET, widget } from "#controllers/runtime/testing/widgets.ts";
 
 import { eventually, freshNamespace, realServerOfFile, untilQuiet, userApply } from "./support.ts";

@@ -7,14 +7,12 @@ import { Client, isStatus, keyOf, Manager } from "#controllers/runtime/index.ts"
 import { openCredentials } from "#controllers/runtime/client/credentials.ts";
 import { RestClient } from "#controllers/runtime/client/rest-client.ts";
 import { UndiciTransport } from "#controllers/runtime/client/undici-transport.ts";
-import type { Kind } from "#controllers/runtime/kinds/kind.ts";
-import { defineKind } from "#controllers/runtime/kinds/kind.ts";
+import { defineKind, type Kind } from "#controllers/runtime/kinds/kind.ts";
 import { createMetrics } from "#controllers/runtime/base/metrics.ts";
 import type { ManagerOptions } from "#controllers/runtime/lifecycle/options.ts";
 import { systemClock, systemRng, systemTimers } from "#controllers/runtime/base/timers.ts";
 import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
-import type { WidgetPort } from "#controllers/runtime/testing/widgets.ts";
-import { WIDGET, widgetController } from "#controllers/runtime/testing/widgets.ts";
+import { WIDGET, widgetController, type WidgetPort } from "#controllers/runtime/testing/widgets.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
 
 const CRD = defineKind<

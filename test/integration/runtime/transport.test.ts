@@ -1,8 +1,7 @@
 // Tests the transport on real sockets: connections are shared, credentials are re-read, and every
 // connection failure gives the same kind of error. The server is a simple one of our own.
 
-import type { IncomingMessage, Server, ServerResponse } from "node:http";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 
 import { afterEach, describe, expect, it } from "@jest/globals";

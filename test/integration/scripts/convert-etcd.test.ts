@@ -3,25 +3,21 @@
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import type { AddressInfo } from "node:net";
-import { createServer } from "node:net";
+import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
-import type { IRangeRequest } from "etcd3";
-import { Etcd3, Range } from "etcd3";
+import { Etcd3, Range, type IRangeRequest } from "etcd3";
 import { parse } from "yaml";
 
 import type { StoredRecord } from "#api/convert/index.ts";
 import { readEtcd, readRecords } from "#hack/convert/etcd.ts";
-import type { EtcdFlags } from "#hack/convert/etcd-settings.ts";
-import { readEtcdSettings } from "#hack/convert/etcd-settings.ts";
+import { readEtcdSettings, type EtcdFlags } from "#hack/convert/etcd-settings.ts";
 import { freePorts } from "#test/support/free-ports.ts";
 import { loopbackCertificate } from "#test/support/loopback-certificate.ts";
 import { PROGRAM_ENV } from "#test/support/program-env.ts";
-import type { RunningService } from "#test/support/services/index.ts";
-import { startService } from "#test/support/services/index.ts";
+import { startService, type RunningService } from "#test/support/services/index.ts";
 import { deploymentRecords, packageRecord } from "#test/support/upstream-records.ts";
 
 jest.setTimeout(180_000);

@@ -1,7 +1,6 @@
 // The guard route of the local engine, in a network namespace of the test's own. No packet is sent:
 // `ip route get` asks the kernel which way one would take.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -4,8 +4,7 @@
 import { createHash } from "node:crypto";
 import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
-import { createServer } from "node:http";
-import type { ServerResponse } from "node:http";
+import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,8 +16,7 @@ import { pack } from "tar-stream";
 import { download } from "#hack/cluster/build/download.ts";
 import { fetchReadyBuilt } from "#hack/cluster/build/ready-built.ts";
 import type { ReleaseFile } from "#hack/cluster/build/releases.ts";
-import { RECIPES } from "#hack/cluster/build/sources.ts";
-import type { Recipe } from "#hack/cluster/build/sources.ts";
+import { RECIPES, type Recipe } from "#hack/cluster/build/sources.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 
 const [KUBE, ETCD] = RECIPES as readonly [Recipe, Recipe];

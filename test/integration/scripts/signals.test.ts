@@ -1,7 +1,6 @@
 // Tests that a signal ends a whole run of several steps, such as `npm test`, including the
 // processes that it started.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
 
 import { afterEach, expect, it } from "@jest/globals";

@@ -1,6 +1,5 @@
 // `npm run workload -- NAME & kill $!`: the signal that npm gets ends the program, too.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { connect } from "node:net";
 import { join } from "node:path";
 

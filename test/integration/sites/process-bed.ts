@@ -24,8 +24,7 @@ import { SlowLink } from "#test/support/slow-link.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { ProcessNode } from "./node/process-node.ts";
-import type { Programs } from "./node/programs.ts";
-import { writePrograms } from "./node/programs.ts";
+import { writePrograms, type Programs } from "./node/programs.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 const IMAGES = ["operator-oaas", "gateway", "odgm", "runner"];

@@ -5,13 +5,11 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
-import type { Cluster } from "#hack/cluster/index.ts";
-import { openControlPlane } from "#hack/cluster/index.ts";
+import { openControlPlane, type Cluster } from "#hack/cluster/index.ts";
 import { eventually, Kube } from "#test/e2e/support/kube.ts";
 import { openRunbook } from "#test/e2e/support/runbook.ts";
 import { tellShortages } from "#workloads/csi-driver/controller/shortage.ts";
-import type { KubeClient } from "#workloads/platform/kube/index.ts";
-import { KubeError } from "#workloads/platform/kube/index.ts";
+import { KubeError, type KubeClient } from "#workloads/platform/kube/index.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 const NS = "shop";

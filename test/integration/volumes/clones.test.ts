@@ -7,20 +7,17 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, it, jest } from "@jest/globals";
 
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import type { SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
-import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { snapshotOf, type SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import { OperatorVolumePort } from "#operators/rawstor/map-port.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { reconstruct } from "#workloads/mds/reconstruct/command.ts";
 import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
-import type { OpenedVolume, OpenVolumeOptions } from "#workloads/rawstor/index.ts";
-import { openVolume } from "#workloads/rawstor/index.ts";
+import { openVolume, type OpenedVolume, type OpenVolumeOptions } from "#workloads/rawstor/index.ts";
 import { connectWith } from "#workloads/rawstor/volume/open-volume.ts";
 
-import type { StorageBed } from "./storage-bed.ts";
-import { startStorageBed } from "./storage-bed.ts";
+import { startStorageBed, type StorageBed } from "./storage-bed.ts";
 
 jest.setTimeout(300_000);
 

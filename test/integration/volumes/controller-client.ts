@@ -4,8 +4,7 @@ import { join } from "node:path";
 
 import { assert } from "#api/base/index.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
-import type { KubeClient } from "#workloads/platform/kube/index.ts";
-import { podKubeClient } from "#workloads/platform/kube/index.ts";
+import { podKubeClient, type KubeClient } from "#workloads/platform/kube/index.ts";
 
 /** The client; its token and the CA are written into `folder`. */
 export async function controllerClient(cluster: Cluster, folder: string): Promise<KubeClient> {

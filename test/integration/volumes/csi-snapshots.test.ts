@@ -16,12 +16,10 @@ import type {
   Snapshots,
   Volumes,
 } from "#workloads/csi-driver/controller/volumes.ts";
-import type { BlockDevice } from "#workloads/rawstor/index.ts";
-import { NodeAttachments, openVolume } from "#workloads/rawstor/index.ts";
+import { NodeAttachments, openVolume, type BlockDevice } from "#workloads/rawstor/index.ts";
 
 import { controllerClient } from "./controller-client.ts";
-import type { StorageBed } from "./storage-bed.ts";
-import { startStorageBed } from "./storage-bed.ts";
+import { startStorageBed, type StorageBed } from "./storage-bed.ts";
 
 jest.setTimeout(180_000);
 

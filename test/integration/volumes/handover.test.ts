@@ -10,8 +10,7 @@ import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { claimVolumeMetadata } from "#api/workload/rawstor/claim-volume.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 import { objectsOf } from "#hack/release/config.ts";
-import type { Running } from "#test/integration/rights/world.ts";
-import { eventually, repositoryRoot, World } from "#test/integration/rights/world.ts";
+import { eventually, repositoryRoot, World, type Running } from "#test/integration/rights/world.ts";
 import { rawstorVolumes } from "#workloads/csi-driver/controller/rawstor-volumes.ts";
 
 import { controllerClient } from "./controller-client.ts";

@@ -20,8 +20,7 @@ import { ImmutableClient } from "#workloads/rawstor/index.ts";
 import type { ChunkPlace } from "#workloads/s3/segments/port.ts";
 import { openVolumeSegments } from "#workloads/s3/segments/volume-segments.ts";
 
-import type { StorageBed } from "./storage-bed.ts";
-import { startStorageBed } from "./storage-bed.ts";
+import { startStorageBed, type StorageBed } from "./storage-bed.ts";
 
 jest.setTimeout(300_000);
 

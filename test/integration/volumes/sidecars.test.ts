@@ -11,10 +11,8 @@ import {
 import { Kube } from "#test/e2e/support/kube.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import type { Sidecars } from "./sidecars.ts";
-import { startSidecars } from "./sidecars.ts";
-import type { StorageBed } from "./storage-bed.ts";
-import { startStorageBed } from "./storage-bed.ts";
+import { startSidecars, type Sidecars } from "./sidecars.ts";
+import { startStorageBed, type StorageBed } from "./storage-bed.ts";
 
 jest.setTimeout(400_000);
 

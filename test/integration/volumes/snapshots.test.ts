@@ -9,8 +9,7 @@ import { waitUntil } from "#test/support/wait.ts";
 import { openVolume } from "#workloads/rawstor/index.ts";
 import { MdsClient } from "#workloads/rawstor/volume/mds-client.ts";
 
-import type { StorageBed } from "./storage-bed.ts";
-import { startStorageBed } from "./storage-bed.ts";
+import { startStorageBed, type StorageBed } from "./storage-bed.ts";
 
 jest.setTimeout(180_000);
 

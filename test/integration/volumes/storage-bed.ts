@@ -6,20 +6,17 @@ import { join } from "node:path";
 
 import { parseOstSettings } from "#api/workload/rawstor/ost.ts";
 import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
-import type { Client } from "#controllers/runtime/index.ts";
-import { Manager, systemClock, systemTimers } from "#controllers/runtime/index.ts";
+import { Manager, systemClock, systemTimers, type Client } from "#controllers/runtime/index.ts";
 import { memoryLogger } from "#controllers/runtime/testing/index.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
-import type { Cluster } from "#hack/cluster/index.ts";
-import { openControlPlane } from "#hack/cluster/index.ts";
+import { openControlPlane, type Cluster } from "#hack/cluster/index.ts";
 import { keepAttachments } from "#operators/rawstor/attachments.ts";
 import { OperatorVolumePort } from "#operators/rawstor/map-port.ts";
 import { keepRetainedVolumes } from "#operators/rawstor/retained-volumes.ts";
 import { keepSnapshotReaders } from "#operators/rawstor/snapshot-readers.ts";
 import { keepStripeMaps } from "#operators/rawstor/stripe-maps.ts";
 import { startMds } from "#workloads/mds/program.ts";
-import type { RunningOst } from "#workloads/ost/ost.ts";
-import { startOst } from "#workloads/ost/ost.ts";
+import { startOst, type RunningOst } from "#workloads/ost/ost.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 import { OstClient } from "#workloads/rawstor/index.ts";
 

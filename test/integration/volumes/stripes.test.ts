@@ -16,8 +16,7 @@ import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
 import type { BlockDevice, OpenedVolume } from "#workloads/rawstor/index.ts";
 import { NodeAttachments, openVolume } from "#workloads/rawstor/index.ts";
 
-import type { StorageBed } from "./storage-bed.ts";
-import { startStorageBed } from "./storage-bed.ts";
+import { startStorageBed, type StorageBed } from "./storage-bed.ts";
 
 jest.setTimeout(180_000);
 

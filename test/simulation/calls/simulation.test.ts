@@ -1,7 +1,6 @@
 // Tests that the stories and a few seeds keep the contract. `npm run sim -- calls` runs thousands.
 // The simulation replaces the timers of its process, so it runs in a worker.
-import type { ChildProcess } from "node:child_process";
-import { fork } from "node:child_process";
+import { fork, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 

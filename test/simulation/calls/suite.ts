@@ -5,16 +5,14 @@ import { join } from "node:path";
 import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
 import { violationsOf } from "./check/index.ts";
 import { flowViolationsOf } from "./check/workflows.ts";
-import type { Product, Versions } from "./cluster/product.ts";
-import { loadProduct } from "./cluster/product.ts";
+import { loadProduct, type Product, type Versions } from "./cluster/product.ts";
 import { replaceGlobals } from "./machine/globals.ts";
 import { describeFlows, describeIndexes, describePlan } from "./program/describe.ts";
 import { flowPlan } from "./program/flows.ts";
 import { asUpgrade, generatePlan } from "./program/generate.ts";
 import type { History } from "./program/history.ts";
 import { indexPlan } from "./program/index-plan.ts";
-import type { Plan } from "./program/plan.ts";
-import { FAULT_KINDS } from "./program/plan.ts";
+import { FAULT_KINDS, type Plan } from "./program/plan.ts";
 import { shrink } from "./program/shrink.ts";
 import { storyPlan } from "./program/stories.ts";
 

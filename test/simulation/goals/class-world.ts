@@ -5,8 +5,7 @@ import type { ConfigMap, Pod } from "kubernetes-types/core/v1.js";
 
 import { LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, ClassRuntimeSpec, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import type { ObservedRuntime } from "#controllers/class-runtime/plan.ts";
-import { plan } from "#controllers/class-runtime/plan.ts";
+import { plan, type ObservedRuntime } from "#controllers/class-runtime/plan.ts";
 import { dataPods } from "#controllers/class-runtime/plan/goals/class-goals.ts";
 import type { ClassFigures, PodFigures } from "#controllers/class-runtime/plan/goals/figures.ts";
 import { formatTime } from "#controllers/class-runtime/plan/goals/memory.ts";

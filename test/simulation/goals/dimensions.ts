@@ -2,8 +2,7 @@
 import type { ClassRuntimeSpec, EnforcementDimension } from "#api/oaas/v1alpha1/index.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 
-import type { ClassModel, InForce } from "./class-world.ts";
-import { ClassWorld } from "./class-world.ts";
+import { ClassWorld, type ClassModel, type InForce } from "./class-world.ts";
 
 const PASS_MS = 30_000;
 const PHASE_MS = 80 * 60_000;

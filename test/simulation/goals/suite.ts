@@ -9,8 +9,7 @@ import { Dice } from "#controllers/runtime/testing/index.ts";
 
 import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
 import { simulateDimensions } from "./dimensions.ts";
-import type { Faults, Shape } from "./world.ts";
-import { FunctionWorld } from "./world.ts";
+import { FunctionWorld, type Faults, type Shape } from "./world.ts";
 
 const PHASES = 4;
 const PHASE_SECONDS = 45 * 60;

@@ -5,8 +5,7 @@ import { describe, expect, it } from "@jest/globals";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { GroupId } from "#workloads/core/grid/raft/index.ts";
 
-import type { ReadMachine } from "./grid/events.ts";
-import { EventWatch } from "./grid/events.ts";
+import { EventWatch, type ReadMachine } from "./grid/events.ts";
 import { Grid } from "./grid/grid.ts";
 import { runMstGrid } from "./grid/mst-grid.ts";
 import { runGrid, tuningOf } from "./grid/run.ts";

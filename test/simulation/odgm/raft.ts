@@ -4,8 +4,7 @@ import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { Cluster } from "#workloads/core/grid/raft/testing/cluster.ts";
 
 import { casModel, checkLinearizable, tellViolation } from "../../support/linearizability.ts";
-import type { ClientBug } from "./clients.ts";
-import { Clients } from "./clients.ts";
+import { Clients, type ClientBug } from "./clients.ts";
 import type { Recorder } from "./recorder.ts";
 
 const STEPS = 1_500;

@@ -3,12 +3,10 @@ import type { SievePlan, SimulationReport } from "#controllers/runtime/testing/i
 import { Dice, sieve } from "#controllers/runtime/testing/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 
-import type { OaasOptions } from "./oaas.ts";
-import { oaasSimulation } from "./oaas.ts";
+import { oaasSimulation, type OaasOptions } from "./oaas.ts";
 import type { RawstorWorld } from "./rawstor/rawstor.ts";
 import { mend as mendTargets, rawstorIntents, rawstorSimulation } from "./rawstor/rawstor.ts";
-import type { Shape } from "./world/specs.ts";
-import { badSpec, goodSpec, SHAPES } from "./world/specs.ts";
+import { badSpec, goodSpec, SHAPES, type Shape } from "./world/specs.ts";
 import { PLAIN_KINDS } from "./world/users.ts";
 import type { World } from "./world/world.ts";
 

@@ -6,10 +6,8 @@ import { Command, InvalidArgumentError } from "commander";
 import { sourcesAt } from "#test/support/release-at.ts";
 
 import { REGRESSION_SEEDS } from "./regressions.ts";
-import type { RunResult } from "./runner.ts";
-import { runSeeds } from "./runner.ts";
-import type { SeedReport } from "./suite.ts";
-import { loadSuite, SUITES } from "./suite.ts";
+import { runSeeds, type RunResult } from "./runner.ts";
+import { loadSuite, SUITES, type SeedReport } from "./suite.ts";
 
 interface Flags {
   readonly seeds: number;

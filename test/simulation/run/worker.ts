@@ -1,7 +1,6 @@
 // A worker of the runner. It receives seeds and returns reports, one at a time. The report of a
 // passing seed has no trace.
-import type { SeedOptions } from "./suite.ts";
-import { loadSuite } from "./suite.ts";
+import { loadSuite, type SeedOptions } from "./suite.ts";
 
 // A seed throws thousands of expected errors, and recording their stacks would take a tenth of its
 // time. `--seed` runs without a worker, and shows the stacks.

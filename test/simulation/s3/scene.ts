@@ -31,7 +31,8 @@ export interface Scene {
   readonly feedDownUntilMs: number;
   readonly hasBackups: boolean;
   readonly backup:
-    { readonly startMs: number; readonly entries: readonly IndexEntry[] } | undefined;
+    | { readonly startMs: number; readonly entries: readonly IndexEntry[] }
+    | undefined;
   note(line: () => string): void;
   count(name: string): void;
   violate(invariant: string, what: string): void;

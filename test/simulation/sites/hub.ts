@@ -5,15 +5,12 @@ import type { OdgmCollectionSpec, OdgmGroup, OdgmGroupSpec } from "#api/oaas/v1a
 import { effectiveOdgmGroup, siteOrdersOf } from "#api/oaas/v1alpha1/index.ts";
 import { historyOf, newestServer } from "#controllers/odgm-collection/plan/group/history.ts";
 import type { ObservedGroup, SiteView } from "#controllers/odgm-collection/plan/group/observed.ts";
-import type { GroupCall } from "#controllers/odgm-collection/plan/group/plan.ts";
-import { planGroup } from "#controllers/odgm-collection/plan/group/plan.ts";
+import { planGroup, type GroupCall } from "#controllers/odgm-collection/plan/group/plan.ts";
 import { membersToAsk } from "#controllers/odgm-collection/plan/group/targets.ts";
 import { computeGroupStatus } from "#controllers/odgm-collection/status/group.ts";
 
-import type { Surroundings } from "./process.ts";
-import { OperatorProcess } from "./process.ts";
-import type { SimSite } from "./site.ts";
-import { NAMESPACE, targetOf } from "./site.ts";
+import { OperatorProcess, type Surroundings } from "./process.ts";
+import { NAMESPACE, targetOf, type SimSite } from "./site.ts";
 
 /** The hub's location, as network cuts name it. */
 export const HUB = "hub";

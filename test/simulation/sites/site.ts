@@ -13,10 +13,8 @@ import type {
 import { computeStatus } from "#controllers/odgm-collection/status.ts";
 
 import { MemberError } from "../operators/world/stores.ts";
-import type { Disk } from "./fleet.ts";
-import { addressOf } from "./fleet.ts";
-import type { Surroundings } from "./process.ts";
-import { OperatorProcess } from "./process.ts";
+import { addressOf, type Disk } from "./fleet.ts";
+import { OperatorProcess, type Surroundings } from "./process.ts";
 
 /** The namespace of everything. */
 export const NAMESPACE = "shop";

@@ -5,8 +5,7 @@ import type { GroupSite, OdgmGroupSpec } from "#api/oaas/v1alpha1/index.ts";
 import { siteNumberOf, siteOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
 
-import type { Disk } from "./fleet.ts";
-import { SiteFleet } from "./fleet.ts";
+import { SiteFleet, type Disk } from "./fleet.ts";
 import { collectionSpecOf, SimHub } from "./hub.ts";
 import type { Surroundings } from "./process.ts";
 import { SimSite } from "./site.ts";

@@ -8,8 +8,7 @@ import {
   unverified,
 } from "#workloads/core/rawstor/ost/index.ts";
 
-import type { SimDisk } from "./sim-disk.ts";
-import { checksumOf } from "./sim-disk.ts";
+import { checksumOf, type SimDisk } from "./sim-disk.ts";
 import type { SimMaps } from "./sim-maps.ts";
 import type { SimTarget } from "./sim-target.ts";
 

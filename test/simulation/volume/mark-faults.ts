@@ -1,6 +1,5 @@
 // Faults that undermine what a target remembers about its changes.
-import type { Fault } from "./faults.ts";
-import { currentTargets } from "./faults.ts";
+import { currentTargets, type Fault } from "./faults.ts";
 
 /** The faults of marks, for volumes without snapshots. */
 export const MARK_FAULTS: readonly Fault[] = [

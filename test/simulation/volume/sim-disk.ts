@@ -10,8 +10,7 @@ import {
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-import type { Grain } from "./sim-chain.ts";
-import { SimChain } from "./sim-chain.ts";
+import { SimChain, type Grain } from "./sim-chain.ts";
 import { SimMarks } from "./sim-marks.ts";
 
 const BLOCK = CHECKSUM_BLOCK_BYTES;

@@ -1,25 +1,22 @@
 // The layer operations of a simulated connection, as `layer-port.ts` of the protocol has them.
-import type {
-  ByteRange,
-  DataRegions,
-  LayerInfo,
-  NewLayer,
-  ObjectId,
-  TargetLayer,
-  TargetLayers,
-} from "#workloads/core/rawstor/ost/index.ts";
 import {
   CHECKSUM_BLOCK_BYTES,
   LAYER_NAME_PATTERN,
   membersBetween,
   standsFor,
   UNKNOWN_CHECKSUM,
+  type ByteRange,
+  type DataRegions,
+  type LayerInfo,
+  type NewLayer,
+  type ObjectId,
+  type TargetLayer,
+  type TargetLayers,
 } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 
 import type { SimChain, StoredLayer } from "./sim-chain.ts";
-import type { SimDisk } from "./sim-disk.ts";
-import { checksumOf, checksumsOf, knownBad, regionsOf } from "./sim-disk.ts";
+import { checksumOf, checksumsOf, knownBad, regionsOf, type SimDisk } from "./sim-disk.ts";
 import { accessesOf, pageReadsOf } from "./slow-disk.ts";
 
 const BLOCK = CHECKSUM_BLOCK_BYTES;

@@ -1,28 +1,24 @@
 // A target as the volume protocol describes it (workloads/core/rawstor/ost/README.md), over a
 // simulated disk and a network that loses, delays and cuts.
 import type { Dice } from "#controllers/runtime/testing/index.ts";
-import type {
-  BlockRequest,
-  DataRegions,
-  FillToken,
-  ObjectId,
-  TargetObject,
-  VolumeMapDocument,
-  VolumeTarget,
-} from "#workloads/core/rawstor/ost/index.ts";
 import {
   CHECKSUM_BLOCK_BYTES,
   FEATURE_KNOWN_BAD,
   FEATURE_LAYERS,
+  type BlockRequest,
+  type DataRegions,
+  type FillToken,
+  type ObjectId,
+  type TargetObject,
+  type VolumeMapDocument,
+  type VolumeTarget,
 } from "#workloads/core/rawstor/ost/index.ts";
-import type { RawstorErrorCode } from "#workloads/rawstor/index.ts";
 import { submitByPromise } from "#workloads/rawstor/block-request.ts";
-import { RawstorError } from "#workloads/rawstor/index.ts";
+import { RawstorError, type RawstorErrorCode } from "#workloads/rawstor/index.ts";
 
 import type { Step } from "./sim-chain.ts";
 import { regionsOf, SimDisk } from "./sim-disk.ts";
-import type { AskOptions } from "./sim-layers.ts";
-import { SimLayers } from "./sim-layers.ts";
+import { SimLayers, type AskOptions } from "./sim-layers.ts";
 import type { SimTime } from "./sim-time.ts";
 import { accessesOf, pageReadsOf } from "./slow-disk.ts";
 

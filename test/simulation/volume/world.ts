@@ -16,8 +16,7 @@ import { watchReadable } from "./bad-sectors.ts";
 import type { FaultWorld } from "./faults.ts";
 import { History } from "./history.ts";
 import { SimMaps } from "./sim-maps.ts";
-import type { SimClient } from "./sim-target.ts";
-import { connectSim, SimTarget } from "./sim-target.ts";
+import { connectSim, SimTarget, type SimClient } from "./sim-target.ts";
 import { SimTime } from "./sim-time.ts";
 
 const BLOCK = CHECKSUM_BLOCK_BYTES;

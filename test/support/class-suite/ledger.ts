@@ -3,8 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { isOaaSError } from "#workloads/sdk/classes/index.ts";
 
-import type { Place } from "./everywhere.ts";
-import { until } from "./everywhere.ts";
+import { until, type Place } from "./everywhere.ts";
 
 /** Wire id of the class in ledger-source.ts. */
 export const LEDGER = "suite.Ledger";

@@ -8,8 +8,7 @@ import { silentLogger } from "#workloads/platform/index.ts";
 import { GridWorld } from "#workloads/sdk/classes/host/grid-world.ts";
 import { ObjectProxy, ObjectRef } from "#workloads/sdk/classes/index.ts";
 
-import type { Place } from "./everywhere.ts";
-import { describeClasses, logged, PROBE, until } from "./everywhere.ts";
+import { describeClasses, logged, PROBE, until, type Place } from "./everywhere.ts";
 import { describeLedger, LEDGER } from "./ledger.ts";
 import { LONG_MS } from "./source.ts";
 

@@ -2,8 +2,7 @@
 import koffi from "koffi";
 
 import type { Medium } from "./medium.ts";
-import type { DiskFiles } from "./system.ts";
-import { unsupported } from "./system.ts";
+import { unsupported, type DiskFiles } from "./system.ts";
 
 type Preadv2 = (fd: number, iov: Buffer, count: number, at: number, flags: number) => number;
 type Fallocate = (fd: number, mode: number, offset: number, length: number) => number;

@@ -1,7 +1,6 @@
 // The model of a disk and its page cache. It decides what a request costs and whether it fails;
 // the bytes stay in the real files.
-import type { BadSector, DiskSetup, DiskSpeed } from "./messages.ts";
-import { PAGE_BYTES } from "./messages.ts";
+import { PAGE_BYTES, type BadSector, type DiskSetup, type DiskSpeed } from "./messages.ts";
 
 /** A byte range of an open file. */
 export interface Access {

@@ -5,8 +5,7 @@ import { open } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 
 import type { Medium, Verdict } from "./medium.ts";
-import type { DiskFiles } from "./system.ts";
-import { blockLoop, blockPoolThread, isDirect, unsupported } from "./system.ts";
+import { blockLoop, blockPoolThread, isDirect, unsupported, type DiskFiles } from "./system.ts";
 
 type Call = (...args: unknown[]) => unknown;
 type Callback = (error: unknown, ...results: unknown[]) => void;

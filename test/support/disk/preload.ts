@@ -1,8 +1,7 @@
 // Loaded with `--import` in front of a target: installs the disk and obeys the test.
 import { interceptLibcCalls } from "./libc-calls.ts";
 import { Medium } from "./medium.ts";
-import type { DiskCommand, DiskReport, DiskSetup } from "./messages.ts";
-import { SETUP_VARIABLE } from "./messages.ts";
+import { SETUP_VARIABLE, type DiskCommand, type DiskReport, type DiskSetup } from "./messages.ts";
 import { interceptNodeCalls } from "./node-calls.ts";
 import { DiskFiles, keepAcrossExec, unsupported } from "./system.ts";
 

@@ -4,8 +4,7 @@
 // O_DSYNC descriptor; a name is durable once its folder was fsynced after it was made.
 import { dirname, join, relative } from "node:path";
 
-import type { TracedCall } from "./strace.ts";
-import { decodeBytes, decodeFd, decodeText, decodeVector } from "./strace.ts";
+import { decodeBytes, decodeFd, decodeText, decodeVector, type TracedCall } from "./strace.ts";
 
 /** A file, independent of its name. Files that existed at the start have their path as `origin`. */
 export interface Inode {

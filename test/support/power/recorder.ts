@@ -1,19 +1,15 @@
 // Records what a process does to a folder, so that the folder can be rebuilt as a power loss would
 // leave it. strace follows every thread; the folder is copied before the start.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { cp, mkdir, mkdtemp, readdir, readFile, realpath, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
-import type { LossMode } from "./images.ts";
-import { buildImage } from "./images.ts";
-import type { Journal } from "./journal.ts";
-import { readJournal, tracedCalls } from "./journal.ts";
-import type { TracedCall } from "./strace.ts";
-import { parseLine } from "./strace.ts";
+import { buildImage, type LossMode } from "./images.ts";
+import { readJournal, tracedCalls, type Journal } from "./journal.ts";
+import { parseLine, type TracedCall } from "./strace.ts";
 
 /** The command to run and the folder to watch. */
 export interface RecordOptions {

@@ -4,8 +4,7 @@ import { expect, it } from "@jest/globals";
 import { connect } from "#workloads/sdk/client/index.ts";
 
 import { waitUntil } from "../wait.ts";
-import type { WorkflowBed } from "./sources.ts";
-import { bookingSource } from "./sources.ts";
+import { bookingSource, type WorkflowBed } from "./sources.ts";
 
 interface Page {
   readonly objects: readonly { readonly object_id: string; readonly fields: object }[];

@@ -8,8 +8,7 @@ import { connect, start, stream } from "#workloads/sdk/client/index.ts";
 
 import { waitUntil } from "../wait.ts";
 import { describeQueries } from "./queries.ts";
-import type { WorkflowBed } from "./sources.ts";
-import { bookingSource } from "./sources.ts";
+import { bookingSource, type WorkflowBed } from "./sources.ts";
 
 interface Booking {
   book(order: { cents: number; waitMs: number; eveMs: number }): string;

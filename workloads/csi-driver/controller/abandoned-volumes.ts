@@ -12,8 +12,7 @@ import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { attemptAll } from "./attempt-all.ts";
-import type { Claim, Stored } from "./kube-objects.ts";
-import { GROUP, listAll, listClaims } from "./kube-objects.ts";
+import { GROUP, listAll, listClaims, type Claim, type Stored } from "./kube-objects.ts";
 import { discardUnbound } from "./removal.ts";
 import { readMap } from "./snapshot-entries.ts";
 

@@ -8,8 +8,7 @@ import { CreateVolumeRequestSchema, ListVolumesRequestSchema } from "#api/gen/cs
 import { CSI_TOPOLOGY } from "#api/workload/rawstor/csi.ts";
 import { create } from "@bufbuild/protobuf";
 import { status } from "#workloads/platform/grpc/index.ts";
-import type { KubeRequest } from "#workloads/platform/kube/index.ts";
-import { KubeError } from "#workloads/platform/kube/index.ts";
+import { KubeError, type KubeRequest } from "#workloads/platform/kube/index.ts";
 import { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { parseLocation, parseTargetObject } from "../source.ts";

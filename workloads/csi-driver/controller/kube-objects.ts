@@ -2,8 +2,7 @@
 import { errorMessage } from "#api/base/index.ts";
 import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
-import type { KubeClient } from "#workloads/platform/kube/index.ts";
-import { KubeError } from "#workloads/platform/kube/index.ts";
+import { KubeError, type KubeClient } from "#workloads/platform/kube/index.ts";
 
 /** Path of the API group. */
 export const GROUP = "/apis/rawstor.io/v1alpha1";

@@ -1,6 +1,5 @@
 // The parameters of a StorageClass that spread its volumes over several targets.
-import type { ChunkSize, StoragePolicy } from "#api/rawstor/v1alpha1/index.ts";
-import { CHUNK_SIZES } from "#api/rawstor/v1alpha1/index.ts";
+import { CHUNK_SIZES, type ChunkSize, type StoragePolicy } from "#api/rawstor/v1alpha1/index.ts";
 import { STRIPES_MAX } from "#api/workload/rawstor/volume/volume-stripes.ts";
 
 import { invalid } from "../refusals.ts";

@@ -1,8 +1,7 @@
 // Regularly removes the objects that the sidecars leave behind when claims and snapshots are
 // deleted before they are ready. Every replica of the controller sweeps; all steps are harmless to
 // repeat.
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
 import type { UnboundVolume } from "./abandoned-volumes.ts";

@@ -6,8 +6,7 @@ import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { DEFAULT_FILE_SYSTEM } from "../refusals.ts";
-import type { Stored } from "./kube-objects.ts";
-import { answered, mapPath, orMissing, volumePath } from "./kube-objects.ts";
+import { answered, mapPath, orMissing, volumePath, type Stored } from "./kube-objects.ts";
 
 const PERSISTENT_VOLUMES = "/api/v1/persistentvolumes";
 

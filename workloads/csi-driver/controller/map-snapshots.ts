@@ -12,14 +12,12 @@ import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { MapSnapshot, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { parseSnapshotFailure } from "#api/workload/older-texts.ts";
 import { parseVolumeHandle } from "#api/workload/rawstor/claim-volume.ts";
-import type { SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
-import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { snapshotOf, type SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { notFound, notNow, unavailable } from "../refusals.ts";
-import type { Stored } from "./kube-objects.ts";
-import { orMissing, SNAPSHOT_GROUP } from "./kube-objects.ts";
+import { orMissing, SNAPSHOT_GROUP, type Stored } from "./kube-objects.ts";
 import { locate } from "./locate.ts";
 import { nameUuidOf } from "./names.ts";
 import { RoomRefusals } from "./room-refusals.ts";

@@ -8,8 +8,7 @@
 //
 // The finalizers stay on the objects of other drivers, which may depend on them.
 import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
-import type { KubeClient } from "#workloads/platform/kube/index.ts";
-import { KubeError } from "#workloads/platform/kube/index.ts";
+import { KubeError, type KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { attemptAll } from "./attempt-all.ts";
 import type { Claim, ObjectMetadata } from "./kube-objects.ts";

@@ -5,8 +5,7 @@ import { csiParameters } from "#api/workload/rawstor/csi.ts";
 import { parseSelector } from "#api/workload/rawstor/target-selector.ts";
 
 import { invalid } from "../refusals.ts";
-import type { ClassLayout } from "./layout-parameters.ts";
-import { parseLayout } from "./layout-parameters.ts";
+import { parseLayout, type ClassLayout } from "./layout-parameters.ts";
 
 /** Added by external-provisioner with --extra-create-metadata. */
 export const CLAIM_NAMESPACE = "csi.storage.k8s.io/pvc/namespace";

@@ -1,8 +1,7 @@
 // Stores volumes as plain objects on one standalone rawstor-ost, through the published protocol.
 // Such a volume has one copy, a fixed size, and no owner in the cluster.
 import { csiParameters } from "#api/workload/rawstor/csi.ts";
-import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { parseObjectId, type ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import { OstClient, RawstorError } from "#workloads/rawstor/index.ts";
 

@@ -8,8 +8,7 @@ import type { RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { claimVolumeMetadata, isDataDeleted } from "#api/workload/rawstor/claim-volume.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
-import type { KubeClient } from "#workloads/platform/kube/index.ts";
-import { KubeError } from "#workloads/platform/kube/index.ts";
+import { KubeError, type KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { invalid, notFound, unavailable } from "../refusals.ts";
 import { VOLUME_ID_KEY } from "../source.ts";

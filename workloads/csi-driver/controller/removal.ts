@@ -12,12 +12,10 @@ import {
 import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
-import type { KubeClient } from "#workloads/platform/kube/index.ts";
-import { KubeError } from "#workloads/platform/kube/index.ts";
+import { KubeError, type KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { notNow } from "../refusals.ts";
-import type { Stored } from "./kube-objects.ts";
-import { listTargets, mapPath, orMissing, volumePath } from "./kube-objects.ts";
+import { listTargets, mapPath, orMissing, volumePath, type Stored } from "./kube-objects.ts";
 import { findPersistentVolume, findVolume, locate } from "./locate.ts";
 import { assertNotPaused, readMap } from "./snapshot-entries.ts";
 

@@ -15,8 +15,7 @@ import {
   ValidateVolumeCapabilitiesResponseSchema,
 } from "#api/gen/csi_pb.ts";
 import { CSI_TOPOLOGY } from "#api/workload/rawstor/csi.ts";
-import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
+import { GrpcFailure, status, type ServiceHandlers } from "#workloads/platform/grpc/index.ts";
 import type { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { XFS_BYTES_MIN } from "../node/file-system.ts";

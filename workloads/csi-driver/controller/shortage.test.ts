@@ -2,8 +2,7 @@
 // table of paths.
 import { expect, it } from "@jest/globals";
 
-import type { KubeClient } from "#workloads/platform/kube/index.ts";
-import { KubeError } from "#workloads/platform/kube/index.ts";
+import { KubeError, type KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { tellShortages } from "./shortage.ts";
 

@@ -4,17 +4,14 @@
 // and creates an Event for each claim that is too large for its class or whose class is invalid.
 import { createHash } from "node:crypto";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { CSI_DRIVER_NAME, csiParameters } from "#api/workload/rawstor/csi.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
-import type { KubeClient } from "#workloads/platform/kube/index.ts";
-import { KubeError } from "#workloads/platform/kube/index.ts";
+import { KubeError, type KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { missingRoom } from "./capacity.ts";
-import type { Claim } from "./kube-objects.ts";
-import { listTargets } from "./kube-objects.ts";
+import { listTargets, type Claim } from "./kube-objects.ts";
 import { parsePolicy } from "./parameters.ts";
 import { bytesOf } from "./quantity.ts";
 

@@ -3,18 +3,14 @@
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { MapSnapshot, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import type { MapRefusal } from "#api/workload/rawstor/volume/volume-map.ts";
-import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
+import { changeMap, type MapRefusal } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused, PAUSED_MESSAGE } from "#api/workload/rawstor/volume/volume-pause.ts";
-import type { SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
-import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { snapshotOf, type SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
-import type { KubeClient } from "#workloads/platform/kube/index.ts";
-import { KubeError } from "#workloads/platform/kube/index.ts";
+import { KubeError, type KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { invalid, notNow, unavailable } from "../refusals.ts";
-import type { Stored } from "./kube-objects.ts";
-import { failureOf, GROUP, listAll, mapPath, orMissing } from "./kube-objects.ts";
+import { failureOf, GROUP, listAll, mapPath, orMissing, type Stored } from "./kube-objects.ts";
 
 /** Maximum attempts of a change that keeps conflicting with other writers of the map. */
 const ATTEMPTS_MAX = 20;

@@ -8,8 +8,7 @@ import {
   DeleteSnapshotResponseSchema,
   ListSnapshotsResponseSchema,
 } from "#api/gen/csi_pb.ts";
-import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
+import { GrpcFailure, status, type ServiceHandlers } from "#workloads/platform/grpc/index.ts";
 import type { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { invalid, required } from "../refusals.ts";

@@ -3,8 +3,7 @@ import type { RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts"
 import { stripeIdsOf, volumeBytesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
-import type { Stored } from "./kube-objects.ts";
-import { mapPath, orMissing } from "./kube-objects.ts";
+import { mapPath, orMissing, type Stored } from "./kube-objects.ts";
 
 /**
  * Reads the specs of the existing stripes, in order. For a volume without stripes, returns only the

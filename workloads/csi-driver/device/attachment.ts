@@ -3,8 +3,7 @@
 // process as long as another process holds the descriptor (keeper.ts).
 import { closeSync } from "node:fs";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import {
   attachLoop,
   backingMinor,
@@ -22,8 +21,7 @@ import {
 import type { BlockDevice } from "#workloads/rawstor/index.ts";
 
 import { guarded } from "./exit-guard.ts";
-import type { FuseServerOptions } from "./fuse-server.ts";
-import { FuseServer, resendRequests } from "./fuse-server.ts";
+import { FuseServer, resendRequests, type FuseServerOptions } from "./fuse-server.ts";
 import { withoutSpawns } from "./spawn-gate.ts";
 
 /** The resources that all attachments of a process share. */

@@ -3,8 +3,7 @@
 // the device: its outcome is unknown, and it could still overwrite a newer write.
 import { writevSync } from "node:fs";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import type { FuseRequest, KernelFeatures } from "#workloads/core/rawstor/fuse/index.ts";
 import {
   decodeRequestIn,
@@ -14,16 +13,13 @@ import {
   fuseErrno,
   replyAtOnce,
 } from "#workloads/core/rawstor/fuse/index.ts";
-import type { Readiness } from "#workloads/platform/kernel/index.ts";
-import { readFuse } from "#workloads/platform/kernel/index.ts";
+import { readFuse, type Readiness } from "#workloads/platform/kernel/index.ts";
 import { beginBatch, endBatch } from "#workloads/platform/sockets/index.ts";
-import type { BlockDevice } from "#workloads/rawstor/index.ts";
-import { NO_DATA, RawstorError, submitTo } from "#workloads/rawstor/index.ts";
+import { NO_DATA, RawstorError, submitTo, type BlockDevice } from "#workloads/rawstor/index.ts";
 
 import { replyData, replyEncoded, replyError, replyWritten } from "./fuse-replies.ts";
 import { RequestMemory } from "./request-memory.ts";
-import type { OnResult, Slot } from "./request-slots.ts";
-import { OPERATION_NAMES, RequestSlots } from "./request-slots.ts";
+import { OPERATION_NAMES, RequestSlots, type OnResult, type Slot } from "./request-slots.ts";
 
 /** The maximum number of concurrent requests to the device. The kernel queues the rest. */
 const RUNNING_MAX = 64;

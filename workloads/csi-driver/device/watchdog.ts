@@ -3,13 +3,11 @@
 // line of JSON, and sends a second line when the operation has ended.
 import { closeSync, existsSync, readFileSync, writeSync } from "node:fs";
 import { rm } from "node:fs/promises";
-import type { Socket } from "node:net";
-import { connect, createServer } from "node:net";
+import { connect, createServer, type Socket } from "node:net";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { takeDescriptor } from "#workloads/platform/kernel/index.ts";
 
 /** A volume that an operation waits for. */

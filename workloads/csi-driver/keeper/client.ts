@@ -2,8 +2,7 @@
 import { requestText } from "#api/node/index.ts";
 import { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 
-import type { Held } from "./held.ts";
-import { HELD_PATH } from "./held.ts";
+import { HELD_PATH, type Held } from "./held.ts";
 
 const SILENCE = { ms: 5000, message: "the keeper does not answer" };
 

@@ -3,15 +3,12 @@
 // changes.
 import { closeSync } from "node:fs";
 import { rm } from "node:fs/promises";
-import type { IncomingMessage, ServerResponse } from "node:http";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { takeDescriptor } from "#workloads/platform/kernel/index.ts";
 
-import type { Held } from "./held.ts";
-import { HELD_BYTES_MAX, HELD_PATH, parseHeld } from "./held.ts";
+import { HELD_BYTES_MAX, HELD_PATH, parseHeld, type Held } from "./held.ts";
 
 /** The keeper's socket, and how long it waits for an absent driver. */
 export interface KeeperOptions {

@@ -8,8 +8,7 @@ import { errorMessage } from "#api/base/index.ts";
 import { detachLoop, takeDescriptor } from "#workloads/platform/kernel/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 
-import type { AttachmentOptions } from "../device/attachment.ts";
-import { Attachment } from "../device/attachment.ts";
+import { Attachment, type AttachmentOptions } from "../device/attachment.ts";
 import type { KeeperClient } from "../keeper/client.ts";
 import type { Held } from "../keeper/held.ts";
 import type { OpenVolume, VolumeDevice } from "./source-ports.ts";

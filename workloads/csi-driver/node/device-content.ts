@@ -3,8 +3,7 @@
 //
 // An interrupted mkfs leaves data without a signature. A marker that is written before mkfs and
 // removed after it tells these remains from foreign data.
-import type { FileHandle } from "node:fs/promises";
-import { open } from "node:fs/promises";
+import { open, type FileHandle } from "node:fs/promises";
 
 import { blockingCall } from "#workloads/platform/kernel/index.ts";
 

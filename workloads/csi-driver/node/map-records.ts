@@ -3,8 +3,7 @@
 // it.
 import { setTimeout as delay } from "node:timers/promises";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 
 import type { Held } from "../keeper/held.ts";
 import { VOLUME_ID_KEY } from "../source.ts";

@@ -5,11 +5,9 @@ import { mkdir } from "node:fs/promises";
 import { detachLoopWithLastUser, mountDevice, unmount } from "#workloads/platform/kernel/index.ts";
 
 import type { Attachment } from "../device/attachment.ts";
-import type { Usage } from "../refusals.ts";
-import { notNow } from "../refusals.ts";
+import { notNow, type Usage } from "../refusals.ts";
 import { probe } from "./device-content.ts";
-import type { FileSystem } from "./file-system.ts";
-import { checkFileSystem, format } from "./file-system.ts";
+import { checkFileSystem, format, type FileSystem } from "./file-system.ts";
 import { canGrow, growMounted, growsMounted, growUnmounted } from "./growth.ts";
 import { mountOptions } from "./mount-options.ts";
 import { mountAt } from "./mount-table.ts";

@@ -11,8 +11,7 @@ import {
   RegistrationStatusResponseSchema,
 } from "#api/gen/kubelet-registration_pb.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
-import type { GrpcServer } from "#workloads/platform/grpc/index.ts";
-import { addService, startGrpcServer } from "#workloads/platform/grpc/index.ts";
+import { addService, startGrpcServer, type GrpcServer } from "#workloads/platform/grpc/index.ts";
 
 /** The location that the kubelet watches, and the driver's socket as the kubelet sees it. */
 export interface RegistrationOptions {

@@ -5,17 +5,6 @@ import { dirname } from "node:path";
 
 import { create } from "@bufbuild/protobuf";
 
-import type {
-  Node,
-  NodeExpandVolumeRequest,
-  NodeGetVolumeHealthRequest,
-  NodeGetVolumeHealthResponse,
-  NodeGetVolumeStatsRequest,
-  NodeGetVolumeStatsResponse,
-  NodePublishVolumeRequest,
-  NodeStageVolumeRequest,
-  NodeUnpublishVolumeRequest,
-} from "#api/gen/csi_pb.ts";
 import {
   NodeExpandVolumeResponseSchema,
   NodeGetCapabilitiesResponseSchema,
@@ -29,21 +18,27 @@ import {
   NodeUnstageVolumeResponseSchema,
   VolumeHealthErrorType as HealthError,
   VolumeUsage_Unit as Unit,
+  type Node,
+  type NodeExpandVolumeRequest,
+  type NodeGetVolumeHealthRequest,
+  type NodeGetVolumeHealthResponse,
+  type NodeGetVolumeStatsRequest,
+  type NodeGetVolumeStatsResponse,
+  type NodePublishVolumeRequest,
+  type NodeStageVolumeRequest,
+  type NodeUnpublishVolumeRequest,
 } from "#api/gen/csi_pb.ts";
 import { CSI_TOPOLOGY } from "#api/workload/rawstor/csi.ts";
-import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
+import { GrpcFailure, status, type ServiceHandlers } from "#workloads/platform/grpc/index.ts";
 import { bindMount, blockingCall, unmount } from "#workloads/platform/kernel/index.ts";
 import type { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { notFound, notNow, required, requiredUsage } from "../refusals.ts";
-import type { FileSystem } from "./file-system.ts";
-import { FILE_SYSTEMS } from "./file-system.ts";
+import { FILE_SYSTEMS, type FileSystem } from "./file-system.ts";
 import type { MountHealth } from "./health.ts";
 import { mountAt, otherMounts } from "./mount-table.ts";
 import { growFileSystem } from "./mount-volume.ts";
-import type { Staging } from "./staging.ts";
-import { stage, unstage } from "./staging.ts";
+import { stage, unstage, type Staging } from "./staging.ts";
 import type { NodeVolumes } from "./volumes.ts";
 
 /** The dependencies of the Node service. */

@@ -4,8 +4,7 @@ import { errorMessage } from "#api/base/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 
 import type { Attachment } from "../device/attachment.ts";
-import type { Usage } from "../refusals.ts";
-import { notFound, notNow, unavailable } from "../refusals.ts";
+import { notFound, notNow, unavailable, type Usage } from "../refusals.ts";
 import type { Served } from "./adoption.ts";
 import { otherMounts } from "./mount-table.ts";
 import { mountVolume, unmountVolume } from "./mount-volume.ts";

@@ -1,8 +1,7 @@
 // Unstages volumes that no pod has had for a while. A kubelet that restarts between NodeUnpublish
 // and NodeUnstage forgets the volume, which would stay attached to this node for good. If it still
 // believes the volume staged, its next NodePublish stages it again.
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import type { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { readMounts } from "./mount-table.ts";

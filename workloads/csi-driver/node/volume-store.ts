@@ -2,13 +2,11 @@
 // they are staged, why they have failed, and which pods still have a failed mount. One JSON file.
 import { readFile, rename, writeFile } from "node:fs/promises";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import type { Held } from "../keeper/held.ts";
-import type { MountPoint } from "./mount-table.ts";
-import { pathsOfDevice } from "./mount-table.ts";
+import { pathsOfDevice, type MountPoint } from "./mount-table.ts";
 
 /** A pod's mount of a block device that has ended. */
 export interface DeadMount {

@@ -3,8 +3,7 @@
 import { createHash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import {
   isLinuxAtLeast,
   LOOP_NAME_BYTES_MAX,
@@ -13,18 +12,14 @@ import {
 import { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 import type { VolumeKeys } from "#workloads/rawstor/index.ts";
 
-import type { AttachmentOptions } from "../device/attachment.ts";
-import { Attachment } from "../device/attachment.ts";
+import { Attachment, type AttachmentOptions } from "../device/attachment.ts";
 import type { KeeperClient } from "../keeper/client.ts";
 import type { Held } from "../keeper/held.ts";
 import { unavailable } from "../refusals.ts";
-import type { Lost, Served } from "./adoption.ts";
-import { adopt, numberOf } from "./adoption.ts";
-import type { MountHealth } from "./health.ts";
-import { deviceFailure, observeHealth } from "./health.ts";
+import { adopt, numberOf, type Lost, type Served } from "./adoption.ts";
+import { deviceFailure, observeHealth, type MountHealth } from "./health.ts";
 import { MapRecords } from "./map-records.ts";
-import type { MountPoint } from "./mount-table.ts";
-import { pathsOfDevice, readMounts } from "./mount-table.ts";
+import { pathsOfDevice, readMounts, type MountPoint } from "./mount-table.ts";
 import { SnapshotSyncs } from "./snapshot-sync.ts";
 import type { Attachments, OpenVolume, VolumeContext } from "./source-ports.ts";
 import type { DeadMount } from "./volume-store.ts";

@@ -1,7 +1,6 @@
 // Writes a volume's data from the kernel's cache back to its copies. A sync or an unmount cannot be
 // interrupted, so both start only after the copies have answered.
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { syncDevice, syncFileSystem } from "#workloads/platform/kernel/index.ts";
 
 import type { Served } from "./adoption.ts";

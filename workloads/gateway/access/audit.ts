@@ -1,9 +1,7 @@
 // The audit log, written through the gateway's logger. Anyone can cause refusals and errors, so
 // their lines are limited, and the number of dropped lines is logged. No line holds a credential.
-import type { LogFields, Logger } from "#api/base/index.ts";
-import { cutText } from "#api/base/index.ts";
-import type { Method } from "#api/gen/oaas-stream_pb.ts";
-import { MethodSchema } from "#api/gen/oaas-stream_pb.ts";
+import { cutText, type LogFields, type Logger } from "#api/base/index.ts";
+import { MethodSchema, type Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 

@@ -1,6 +1,5 @@
 // The guard inside a dispatcher, with a fake token verifier and a scripted link.
-import type { MessageInitShape } from "@bufbuild/protobuf";
-import { create, fromBinary } from "@bufbuild/protobuf";
+import { create, fromBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import type { LogFields } from "#api/base/index.ts";
@@ -12,8 +11,7 @@ import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { scanTarget } from "#workloads/core/net/rest/index.ts";
 import { ByteBudget } from "#workloads/platform/bytes/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
-import type { StreamCall, WireReply } from "#workloads/platform/stream/index.ts";
-import { failedReply } from "#workloads/platform/stream/index.ts";
+import { failedReply, type StreamCall, type WireReply } from "#workloads/platform/stream/index.ts";
 
 import { Dispatcher } from "../calls/dispatcher.ts";
 import type { DispatcherOptions } from "../calls/options.ts";

@@ -4,15 +4,13 @@ import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
 import { ANONYMOUS } from "#api/workload/oaas/access/principal.ts";
-import type { Reason } from "#api/workload/reasons.ts";
-import { REASON_ROWS } from "#api/workload/reasons.ts";
+import { REASON_ROWS, type Reason } from "#api/workload/reasons.ts";
 import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 
 import type { TokenVerifier } from "../identity/tokens.ts";
 import type { ClassRoute } from "../routing/class-route.ts";
-import type { AuditedCall } from "./audit.ts";
-import { Audit } from "./audit.ts";
+import { Audit, type AuditedCall } from "./audit.ts";
 import type { Authenticated, Identity, Presented } from "./authenticate.ts";
 import { authenticate, isFromPackage } from "./authenticate.ts";
 import { networkOf, TrustedProxies } from "./client-address.ts";
@@ -20,8 +18,7 @@ import { isInspection, isInvocation, METHOD_RULES } from "./operations.ts";
 import type { Pass } from "./pass.ts";
 import type { ClassPolicy, ClassRules } from "./policy.ts";
 import { RateLimits } from "./rate-limits.ts";
-import type { ClassView } from "./visibility.ts";
-import { viewOf } from "./visibility.ts";
+import { viewOf, type ClassView } from "./visibility.ts";
 
 /** The operation that a client requests on a class. */
 export interface Intent {

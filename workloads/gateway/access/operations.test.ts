@@ -4,8 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { matchRoute } from "#workloads/core/net/rest/index.ts";
-import type { GrpcMethod, ServerCall } from "#workloads/platform/grpc/index.ts";
-import { GrpcServices } from "#workloads/platform/grpc/index.ts";
+import { GrpcServices, type GrpcMethod, type ServerCall } from "#workloads/platform/grpc/index.ts";
 
 import type { CallHead, Caller, GatewayCall } from "../calls/call.ts";
 import type { Dispatcher } from "../calls/dispatcher.ts";
@@ -14,8 +13,7 @@ import { addServices } from "../serve/grpc-services.ts";
 import { serveApi } from "../serve/rest-objects.ts";
 import { serveRest } from "../serve/rest.ts";
 import type { WatchRequest } from "../watch/parts.ts";
-import type { Operation } from "./operations.ts";
-import { GRPC_OPERATIONS, METHOD_RULES, restOperation } from "./operations.ts";
+import { GRPC_OPERATIONS, METHOD_RULES, restOperation, type Operation } from "./operations.ts";
 
 function ruleOf(operation: Operation | undefined): string | undefined {
   return typeof operation === "number" ? METHOD_RULES[operation] : operation;

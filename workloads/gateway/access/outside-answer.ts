@@ -10,8 +10,7 @@ import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_p
 import { GIVEN_UP_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { detailsOfText, quotedLimitOf } from "#api/workload/older-texts.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode, responseStatus } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, responseStatus, type CallFault } from "#workloads/core/net/rest/index.ts";
 
 import type { CallSink, ReplyAbout } from "../calls/call.ts";
 import { outcomeOfFault } from "../outcome.ts";

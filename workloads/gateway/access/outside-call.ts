@@ -3,8 +3,7 @@
 import { assert } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { decodeListObjectsRequest } from "#workloads/core/grid/store/index.ts";
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode, TIMEOUT_MS_MAX } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, TIMEOUT_MS_MAX, type CallFault } from "#workloads/core/net/rest/index.ts";
 
 import type { CallSink, GatewayCall } from "../calls/call.ts";
 import type { Audit } from "./audit.ts";

@@ -1,8 +1,7 @@
 // A pass is the guard's permission for one call of a protected class. The dispatcher compares it
 // with the class at every attempt, because the routing table can change while a body is read or a
 // call waits for a retry.
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, type CallFault } from "#workloads/core/net/rest/index.ts";
 
 import type { RuleName } from "./operations.ts";
 import type { ClassPolicy } from "./policy.ts";

@@ -8,8 +8,7 @@ import {
   encodePrincipal,
   principalOf,
 } from "#api/workload/oaas/access/principal.ts";
-import type { RuleCheck } from "#api/workload/oaas/access/rules.ts";
-import { compileRule } from "#api/workload/oaas/access/rules.ts";
+import { compileRule, type RuleCheck } from "#api/workload/oaas/access/rules.ts";
 
 /** The caller who presents an API key. */
 export interface KeyHolder {

@@ -3,8 +3,7 @@
 import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { SEAL_HEADER, SEALED_PREFIX } from "#workloads/core/grid/call-metadata/index.ts";
 import { withoutParent } from "#workloads/core/grid/turns/index.ts";
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode, withFunction } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, withFunction, type CallFault } from "#workloads/core/net/rest/index.ts";
 
 import { isInvocation } from "../access/operations.ts";
 import type { GatewayCall } from "./call.ts";

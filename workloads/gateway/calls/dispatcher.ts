@@ -4,13 +4,11 @@ import { Method, SessionRequestSchema } from "#api/gen/oaas-stream_pb.ts";
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { NO_CALL_HEADERS } from "#workloads/core/grid/call-metadata/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode, withFunction } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, withFunction, type CallFault } from "#workloads/core/net/rest/index.ts";
 import type { StreamCall, StreamClient, WireReply } from "#workloads/platform/stream/index.ts";
 import { failedReply } from "#workloads/platform/stream/index.ts";
 
-import type { Admission } from "../access/guard.ts";
-import { Guard } from "../access/guard.ts";
+import { Guard, type Admission } from "../access/guard.ts";
 import { isInvocation } from "../access/operations.ts";
 import { shownMessage } from "../access/outside-answer.ts";
 import { startOutside } from "../access/outside-call.ts";
@@ -25,8 +23,7 @@ import { Leaders } from "./leaders.ts";
 import { MEMBER_CALLS_MAX } from "./member-pool.ts";
 import type { DispatcherOptions, MemberAddress } from "./options.ts";
 import { CallRun } from "./run.ts";
-import type { Wanted } from "./sessions.ts";
-import { ClientSessions } from "./sessions.ts";
+import { ClientSessions, type Wanted } from "./sessions.ts";
 
 /**
  * Routes each call and sends it to a member's link or to a function. Retries are handled in run.ts.

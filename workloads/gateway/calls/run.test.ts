@@ -14,8 +14,7 @@ import type { SiteMember } from "../routing/sites.ts";
 import type { ReplyAbout } from "./call.ts";
 import type { DispatcherOptions } from "./options.ts";
 import { Leaders } from "./leaders.ts";
-import type { RunHost } from "./run.ts";
-import { CallRun } from "./run.ts";
+import { CallRun, type RunHost } from "./run.ts";
 import { ClientSessions } from "./sessions.ts";
 
 type Said = "ok" | keyof typeof REASON_ROWS | { readonly leads: string };

@@ -1,5 +1,4 @@
-import type { Rope } from "#api/base/index.ts";
-import { assert, joined } from "#api/base/index.ts";
+import { assert, joined, type Rope } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import { isNotDone, isPassing } from "#api/workload/reasons.ts";

@@ -1,8 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import type { Turn } from "./sessions.ts";
-import { ClientSessions } from "./sessions.ts";
+import { ClientSessions, type Turn } from "./sessions.ts";
 
 const at = { cls: "a.B", partition: 3, timeoutMs: 1000 };
 

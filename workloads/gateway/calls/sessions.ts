@@ -4,8 +4,7 @@
 import { randomUUID } from "node:crypto";
 
 import type { CallIdentity } from "#workloads/core/grid/call-metadata/index.ts";
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, type CallFault } from "#workloads/core/net/rest/index.ts";
 
 /** A partition of a class. */
 export interface PartitionName {

@@ -1,6 +1,5 @@
 // Decides from a failure whether a write that was sent may have been executed.
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, type CallFault } from "#workloads/core/net/rest/index.ts";
 
 /** Refusals that a member gives before it looks for the result of an earlier attempt. */
 const BEFORE_PARTITION: ReadonlySet<string> = new Set([

@@ -2,10 +2,8 @@
 import type { IssuerRoute } from "#api/gen/oprc-route_pb.ts";
 import { BUILT_IN_ISSUERS } from "#api/workload/oaas/access/principal.ts";
 
-import type { IssuerKeysOptions } from "./issuer-keys.ts";
-import { IssuerKeys } from "./issuer-keys.ts";
-import type { Jwt } from "./jwt.ts";
-import { unauthenticated } from "./jwt.ts";
+import { IssuerKeys, type IssuerKeysOptions } from "./issuer-keys.ts";
+import { unauthenticated, type Jwt } from "./jwt.ts";
 import type { RefusedToken } from "./tokens.ts";
 
 /** An issuer as the routing table describes it. */

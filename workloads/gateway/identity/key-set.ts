@@ -1,6 +1,5 @@
 // One version of an issuer's public keys, and signature checks against it.
-import type { CryptoKey, JSONWebKeySet } from "jose";
-import { compactVerify, createLocalJWKSet, errors } from "jose";
+import { compactVerify, createLocalJWKSet, errors, type CryptoKey, type JSONWebKeySet } from "jose";
 
 import { errorMessage } from "#api/base/index.ts";
 

@@ -4,8 +4,7 @@ import type { Registry } from "prom-client";
 import type { Logger, Scheduler } from "#api/base/index.ts";
 import type { Variables } from "#api/workload/oaas/access/issuer-provider.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
-import type { Line } from "#workloads/platform/metrics/index.ts";
-import { addMeasured } from "#workloads/platform/metrics/index.ts";
+import { addMeasured, type Line } from "#workloads/platform/metrics/index.ts";
 
 import type { RouteTable } from "../routing/table.ts";
 import { JwtVerifier } from "./verifier.ts";

@@ -9,8 +9,7 @@ import type { Clock } from "#api/base/index.ts";
 
 import { CheckQueue } from "./check-queue.ts";
 import type { IssuerKeysOptions } from "./issuer-keys.ts";
-import type { Issuer, IssuerSpec } from "./issuers.ts";
-import { Issuers } from "./issuers.ts";
+import { Issuers, type Issuer, type IssuerSpec } from "./issuers.ts";
 import type { Jwt } from "./jwt.ts";
 import { checkLifetime, parseJwt, TOKEN_BYTES_MAX, unauthenticated, verdictOf } from "./jwt.ts";
 import type { KeySet } from "./key-set.ts";

@@ -2,14 +2,12 @@
 import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { DescribedFunction } from "#workloads/core/net/openapi/index.ts";
 import { renderGatewayDocument, renderPackageDocument } from "#workloads/core/net/openapi/index.ts";
-import type { RestFault } from "#workloads/core/net/rest/index.ts";
-import { restFault, restFromCall } from "#workloads/core/net/rest/index.ts";
+import { restFault, restFromCall, type RestFault } from "#workloads/core/net/rest/index.ts";
 
 import type { ClassView } from "../access/visibility.ts";
 import type { Dispatcher } from "../calls/dispatcher.ts";
 import type { Targets } from "../calls/options.ts";
-import type { DocumentRoute, RestCall, RestOptions } from "../serve/rest.ts";
-import { headerOf } from "../serve/rest.ts";
+import { headerOf, type DocumentRoute, type RestCall, type RestOptions } from "../serve/rest.ts";
 import { InputSchemas } from "./input-schemas.ts";
 
 type PackageRoute = Extract<DocumentRoute, { readonly kind: "package-openapi" }>;

@@ -10,8 +10,7 @@ import { dial } from "#workloads/platform/http2/index.ts";
 
 import { HELLO_BYTES_MAX, parseClientHello } from "./client-hello.ts";
 import { dialMember } from "./dial-member.ts";
-import type { Passage } from "./drain.ts";
-import { drainInTurns } from "./drain.ts";
+import { drainInTurns, type Passage } from "./drain.ts";
 
 /** Why a connection was not passed on, or was closed by the relay. */
 export const REFUSALS = [

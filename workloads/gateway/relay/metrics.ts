@@ -2,8 +2,7 @@ import { collectDefaultMetrics, Counter, Registry } from "prom-client";
 
 import { addMeasured } from "#workloads/platform/metrics/index.ts";
 
-import type { Refusal, RelayConnections, RelayWatch } from "./connections.ts";
-import { REFUSALS } from "./connections.ts";
+import { REFUSALS, type Refusal, type RelayConnections, type RelayWatch } from "./connections.ts";
 
 /** The relay's metrics. No label holds data that a client has sent. */
 export class RelayMetrics implements RelayWatch {

@@ -4,8 +4,7 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage, hostToBind } from "#api/base/index.ts";
+import { errorMessage, hostToBind, type Logger } from "#api/base/index.ts";
 import type { RelayConfig } from "#api/workload/oaas/programs/relay.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 

@@ -2,10 +2,8 @@
 // into a ConfigMap that is mounted as optional, so a missing file is an empty list.
 import { readFile } from "node:fs/promises";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
-import type { RelayTargets } from "#api/workload/oaas/programs/relay.ts";
-import { parseRelayTargets } from "#api/workload/oaas/programs/relay.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
+import { parseRelayTargets, type RelayTargets } from "#api/workload/oaas/programs/relay.ts";
 
 /** Tracks the file that lists the relay's targets. */
 export class TargetsFile {

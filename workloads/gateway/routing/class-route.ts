@@ -6,13 +6,10 @@ import { AccessModifier, Partitioning } from "#api/gen/oprc-route_pb.ts";
 import { rulesDigest } from "#api/workload/oaas/access/class-access.ts";
 import type { Condition } from "#api/workload/oaas/classes/condition.ts";
 import { conditionOf, encodeDefaultArgs } from "#workloads/core/net/rest/index.ts";
-import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
-import { makeSlotTable } from "#workloads/core/grid/slots/index.ts";
+import { makeSlotTable, type SlotTable } from "#workloads/core/grid/slots/index.ts";
 
-import type { ClassPolicy } from "../access/policy.ts";
-import { policyOf } from "../access/policy.ts";
-import type { SiteMember } from "./sites.ts";
-import { nearestFirst, ownSiteOf } from "./sites.ts";
+import { policyOf, type ClassPolicy } from "../access/policy.ts";
+import { nearestFirst, ownSiteOf, type SiteMember } from "./sites.ts";
 
 /** Who may call a function. */
 export type FunctionAccess = "Public" | "Internal" | "Private";

@@ -3,11 +3,9 @@
 // an inode. A file that is missing or malformed changes nothing, and a malformed class is left out.
 import { readFile } from "node:fs/promises";
 
-import type { JsonObject, JsonValue } from "@bufbuild/protobuf";
-import { fromJson } from "@bufbuild/protobuf";
+import { fromJson, type JsonObject, type JsonValue } from "@bufbuild/protobuf";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import type { ClsRouting, IssuerRoute } from "#api/gen/oprc-route_pb.ts";
 import { ClsRoutingSchema, ClsRoutingTableSchema } from "#api/gen/oprc-route_pb.ts";
 

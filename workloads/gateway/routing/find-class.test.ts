@@ -1,13 +1,11 @@
-import type { MessageInitShape } from "@bufbuild/protobuf";
-import { create } from "@bufbuild/protobuf";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 
 import { ClsRoutingSchema } from "#api/gen/oprc-route_pb.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { callerIn } from "../callers.ts";
-import type { Caller, ClassSubject } from "./find-class.ts";
-import { findClass, noClass } from "./find-class.ts";
+import { findClass, noClass, type Caller, type ClassSubject } from "./find-class.ts";
 import { RouteTable } from "./table.ts";
 
 const GATEWAY = "spiffe://c/ns/oaas-system/gateway";

@@ -5,8 +5,7 @@ import { create } from "@bufbuild/protobuf";
 import { FailureDetailsSchema } from "#api/gen/oaas-stream_pb.ts";
 import { classPath } from "#api/workload/oaas/classes/class-address.ts";
 import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, type CallFault } from "#workloads/core/net/rest/index.ts";
 
 import type { ClassRoute } from "./class-route.ts";
 import type { Routes } from "./table.ts";

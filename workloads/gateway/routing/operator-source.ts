@@ -3,8 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { create } from "@bufbuild/protobuf";
 
-import type { Logger } from "#api/base/index.ts";
-import { backoffMs, errorMessage } from "#api/base/index.ts";
+import { backoffMs, errorMessage, type Logger } from "#api/base/index.ts";
 import { ClsRoutingRequestSchema, RoutingService } from "#api/gen/oprc-route_pb.ts";
 import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
 import type { TlsFolder } from "#workloads/platform/tls/index.ts";

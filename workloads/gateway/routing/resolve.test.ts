@@ -7,8 +7,7 @@ import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-import type { CallSubject } from "./resolve.ts";
-import { resolveCall } from "./resolve.ts";
+import { resolveCall, type CallSubject } from "./resolve.ts";
 import { RouteTable } from "./table.ts";
 
 const functions = [

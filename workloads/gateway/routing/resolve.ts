@@ -4,18 +4,14 @@
 import type { Hasher } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
-import type { CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
-import { mayCall } from "#workloads/core/grid/call-metadata/index.ts";
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+import { mayCall, type CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
+import { GrpcCode, type CallFault } from "#workloads/core/net/rest/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 
 import { isInspection } from "../access/operations.ts";
-import type { Pass } from "../access/pass.ts";
-import { mayReach, RULES_CHANGED } from "../access/pass.ts";
+import { mayReach, RULES_CHANGED, type Pass } from "../access/pass.ts";
 import type { ClassRoute, FunctionTarget, ReplicaLink } from "./class-route.ts";
-import type { Caller, ClassSubject } from "./find-class.ts";
-import { findClass, noClass } from "./find-class.ts";
+import { findClass, noClass, type Caller, type ClassSubject } from "./find-class.ts";
 import type { SiteMember } from "./sites.ts";
 import type { Routes } from "./table.ts";
 

@@ -1,5 +1,4 @@
-import type { RulesReport } from "#api/workload/oaas/access/class-access.ts";
-import { routeDigest } from "#api/workload/oaas/access/class-access.ts";
+import { routeDigest, type RulesReport } from "#api/workload/oaas/access/class-access.ts";
 
 import type { ClassRoute } from "./class-route.ts";
 import type { Routes } from "./table.ts";

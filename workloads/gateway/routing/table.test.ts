@@ -1,9 +1,7 @@
-import type { MessageInitShape } from "@bufbuild/protobuf";
-import { create } from "@bufbuild/protobuf";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { beforeEach, describe, expect, it } from "@jest/globals";
 
-import type { ClsRouting } from "#api/gen/oprc-route_pb.ts";
-import { ClsRoutingSchema, Partitioning } from "#api/gen/oprc-route_pb.ts";
+import { ClsRoutingSchema, Partitioning, type ClsRouting } from "#api/gen/oprc-route_pb.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { indexClass } from "./class-route.ts";

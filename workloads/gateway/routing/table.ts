@@ -1,12 +1,10 @@
 import { equals } from "@bufbuild/protobuf";
 
-import type { ClsRouting, IssuerRoute } from "#api/gen/oprc-route_pb.ts";
-import { IssuerRouteSchema } from "#api/gen/oprc-route_pb.ts";
+import { IssuerRouteSchema, type ClsRouting, type IssuerRoute } from "#api/gen/oprc-route_pb.ts";
 import type { Logger } from "#api/base/index.ts";
 import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 
-import type { ClassRoute } from "./class-route.ts";
-import { indexClass, rulesDigestOf } from "./class-route.ts";
+import { indexClass, rulesDigestOf, type ClassRoute } from "./class-route.ts";
 
 /** The read-only view of a routing table. */
 export interface Routes {

@@ -1,7 +1,5 @@
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode } from "#workloads/core/net/rest/index.ts";
-import type { Claim } from "#workloads/platform/incoming/index.ts";
-import { processIncoming } from "#workloads/platform/incoming/index.ts";
+import { GrpcCode, type CallFault } from "#workloads/core/net/rest/index.ts";
+import { processIncoming, type Claim } from "#workloads/platform/incoming/index.ts";
 
 import type { Admission } from "../access/guard.ts";
 

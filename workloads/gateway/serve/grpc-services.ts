@@ -9,8 +9,7 @@ import { DataService, file_oprc_data, StatsResponseSchema } from "#api/gen/oprc-
 import { file_oprc_invoke, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { file_grpc_health } from "#api/gen/grpc-health_pb.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode, scanTarget } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, scanTarget, type CallFault } from "#workloads/core/net/rest/index.ts";
 import type { GrpcServices } from "#workloads/platform/grpc/index.ts";
 import { addHealthService, addReflection } from "#workloads/platform/grpc/index.ts";
 import type { WireReply } from "#workloads/platform/stream/index.ts";
@@ -20,8 +19,7 @@ import { GRPC_OPERATIONS, isInvocation, isStreaming } from "../access/operations
 import type { Dispatcher } from "../calls/dispatcher.ts";
 import type { MemberAddress } from "../calls/options.ts";
 import { AdmissionWait } from "./admission-wait.ts";
-import type { EdgeCall } from "./grpc.ts";
-import { edgeMethod } from "./grpc.ts";
+import { edgeMethod, type EdgeCall } from "./grpc.ts";
 import { invocationSink } from "./grpc-invocations.ts";
 
 /** The dependencies of the gateway's gRPC services. */

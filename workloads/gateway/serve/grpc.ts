@@ -2,8 +2,7 @@
 // sink interface as the REST edge.
 import type { CallHeadersResult } from "#workloads/core/grid/call-metadata/index.ts";
 import { readCallHeaders, SESSION_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { REPEATED_HEADER, TIMEOUT_MS_MAX } from "#workloads/core/net/rest/index.ts";
+import { REPEATED_HEADER, TIMEOUT_MS_MAX, type CallFault } from "#workloads/core/net/rest/index.ts";
 import type { GrpcMethod, ServerCall } from "#workloads/platform/grpc/index.ts";
 import { GrpcFailure, unaryMethod } from "#workloads/platform/grpc/index.ts";
 

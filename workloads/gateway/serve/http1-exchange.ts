@@ -1,12 +1,10 @@
 import type { ServerResponse } from "node:http";
 
 import type { HeaderSource } from "#workloads/core/net/rest/index.ts";
-import type { BodyResult } from "#workloads/platform/bytes/index.ts";
-import { RequestBody } from "#workloads/platform/bytes/index.ts";
+import { RequestBody, type BodyResult } from "#workloads/platform/bytes/index.ts";
 import type { Inbound } from "#workloads/platform/incoming/index.ts";
 
-import type { Exchange, ResponseStream } from "./exchange.ts";
-import { splitTarget } from "./exchange.ts";
+import { splitTarget, type Exchange, type ResponseStream } from "./exchange.ts";
 import type { Http1Message } from "./http1-message.ts";
 
 /** A client that reads none of its answer for this long is disconnected. */

@@ -1,17 +1,14 @@
-import type { ServerResponse } from "node:http";
-import { Server, STATUS_CODES } from "node:http";
+import { Server, STATUS_CODES, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
 import { GATEWAY_IDLE_TIMEOUT_MS } from "#api/workload/oaas/programs/gateway.ts";
 import { renderFault, restFault } from "#workloads/core/net/rest/index.ts";
 import type { Reader } from "#workloads/platform/http2/index.ts";
-import type { Inbound } from "#workloads/platform/incoming/index.ts";
-import { Http1Occupant } from "#workloads/platform/incoming/index.ts";
+import { Http1Occupant, type Inbound } from "#workloads/platform/incoming/index.ts";
 
 import { TOKEN_BYTES_MAX } from "../identity/jwt.ts";
 import type { Exchange } from "./exchange.ts";
-import type { ExchangeHost } from "./http1-exchange.ts";
-import { Http1Exchange } from "./http1-exchange.ts";
+import { Http1Exchange, type ExchangeHost } from "./http1-exchange.ts";
 import { Http1Message } from "./http1-message.ts";
 
 const HEAD_MS_MAX = 60_000;

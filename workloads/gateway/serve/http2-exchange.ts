@@ -1,12 +1,10 @@
 import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
 import { encodeFields, fieldOf, Http2Code, joinedValues } from "#workloads/core/net/http2/index.ts";
 import type { HeaderSource } from "#workloads/core/net/rest/index.ts";
-import type { BodyResult } from "#workloads/platform/bytes/index.ts";
-import { RequestBody } from "#workloads/platform/bytes/index.ts";
+import { RequestBody, type BodyResult } from "#workloads/platform/bytes/index.ts";
 import type { Inbound } from "#workloads/platform/incoming/index.ts";
 
-import type { Exchange, ResponseStream } from "./exchange.ts";
-import { splitTarget } from "./exchange.ts";
+import { splitTarget, type Exchange, type ResponseStream } from "./exchange.ts";
 
 /** The "100 Continue" for a client that waits before sending its body (RFC 9110, 10.1.1). */
 const CONTINUE = encodeFields([":status", "100"]);

@@ -10,8 +10,7 @@ import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import { parseRedirect, parseUploadWish } from "#workloads/core/net/rest/index.ts";
 
-import type { ApiRoute, RestCall } from "./rest.ts";
-import { reader } from "./rest.ts";
+import { reader, type ApiRoute, type RestCall } from "./rest.ts";
 
 type FileRoute = Extract<ApiRoute, { readonly kind: "file" }>;
 

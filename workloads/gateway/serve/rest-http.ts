@@ -21,8 +21,7 @@ import {
 } from "#workloads/core/net/rest/index.ts";
 
 import { answerInvocation } from "./rest-invocations.ts";
-import type { ApiRoute, RestCall } from "./rest.ts";
-import { reader } from "./rest.ts";
+import { reader, type ApiRoute, type RestCall } from "./rest.ts";
 
 type HttpRoute = Extract<ApiRoute, { readonly kind: "http-class" | "http-object" }>;
 

@@ -1,6 +1,5 @@
 // Object ids of REST requests, checked and converted by the rule of their class.
-import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
-import { isPortableId, parseId } from "#api/workload/oaas/classes/object-ids.ts";
+import { isPortableId, parseId, type ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { matchRoute, restFault, withEscapedBytes } from "#workloads/core/net/rest/index.ts";
 
 import type { ApiRoute, RestCall } from "./rest.ts";

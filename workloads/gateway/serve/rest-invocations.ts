@@ -2,8 +2,7 @@
 // location of its result.
 import { randomUUID } from "node:crypto";
 
-import type { MessageShape } from "@bufbuild/protobuf";
-import { fromBinary } from "@bufbuild/protobuf";
+import { fromBinary, type MessageShape } from "@bufbuild/protobuf";
 
 import {
   GetInvocationRequestSchema,
@@ -37,8 +36,7 @@ import {
 } from "#workloads/core/net/rest/index.ts";
 
 import { isAcceptance } from "../calls/acceptance.ts";
-import type { ApiRoute, RestCall } from "./rest.ts";
-import { headerOf, reader } from "./rest.ts";
+import { headerOf, reader, type ApiRoute, type RestCall } from "./rest.ts";
 
 type Invoke = Extract<ApiRoute, { readonly kind: "invoke-class" | "invoke-object" }>;
 type Result = Extract<ApiRoute, { readonly kind: "result" }>;

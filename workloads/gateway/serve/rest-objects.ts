@@ -1,7 +1,6 @@
 // Objects and their entries over REST. Conditional writes are compare-and-set of the data service;
 // a condition that it cannot express is refused.
-import type { MessageShape } from "@bufbuild/protobuf";
-import { create, fromBinary } from "@bufbuild/protobuf";
+import { create, fromBinary, type MessageShape } from "@bufbuild/protobuf";
 
 import { assertNever, errorMessage } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -21,13 +20,6 @@ import {
 import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
-import type {
-  CallFault,
-  EntityTag,
-  FoundObject,
-  JsonDecoded,
-  ObjectPlace,
-} from "#workloads/core/net/rest/index.ts";
 import {
   decodeBatch,
   decodeValData,
@@ -50,6 +42,11 @@ import {
   restFromCall,
   valDataToJson,
   withMetadata,
+  type CallFault,
+  type EntityTag,
+  type FoundObject,
+  type JsonDecoded,
+  type ObjectPlace,
 } from "#workloads/core/net/rest/index.ts";
 
 import { base64 } from "./base64.ts";
@@ -60,8 +57,7 @@ import { objectIdsAt, withCheckedId } from "./rest-ids.ts";
 import { serveInvoke, serveResult } from "./rest-invocations.ts";
 import { serveChanges, serveStream, serveWatch } from "./rest-watches.ts";
 import { isQuery, serveQuery } from "./rest-queries.ts";
-import type { ApiRoute, RestCall } from "./rest.ts";
-import { headerOf, reader } from "./rest.ts";
+import { headerOf, reader, type ApiRoute, type RestCall } from "./rest.ts";
 
 /**
  * Caches need this header, because one entity tag covers several representations, and not every

@@ -12,8 +12,7 @@ import {
   restFromCall,
 } from "#workloads/core/net/rest/index.ts";
 
-import type { ApiRoute, RestCall } from "./rest.ts";
-import { reader } from "./rest.ts";
+import { reader, type ApiRoute, type RestCall } from "./rest.ts";
 
 const QUERY_PARAMETER = /(^|&)(index|where)=/;
 const IGNORED: CallFault = {

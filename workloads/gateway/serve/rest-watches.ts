@@ -12,8 +12,7 @@ import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 import type { GatewayCall } from "../calls/call.ts";
 import type { WatchClient } from "../watch/parts.ts";
 import { answerInvocation } from "./rest-invocations.ts";
-import type { ApiRoute, RestCall } from "./rest.ts";
-import { headerOf } from "./rest.ts";
+import { headerOf, type ApiRoute, type RestCall } from "./rest.ts";
 
 type Watch = Extract<ApiRoute, { readonly kind: "watch" }>;
 type Stream = Extract<ApiRoute, { readonly kind: "stream" }>;

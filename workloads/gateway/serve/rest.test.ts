@@ -4,8 +4,7 @@ import { Method } from "#api/gen/oaas-stream_pb.ts";
 
 import type { CallSink } from "../calls/call.ts";
 import type { Exchange } from "./exchange.ts";
-import type { ApiRoute, RestCall } from "./rest.ts";
-import { serveRest } from "./rest.ts";
+import { serveRest, type ApiRoute, type RestCall } from "./rest.ts";
 
 const BODY = Buffer.from("body");
 const FAULT = new Error("a fault of ours");

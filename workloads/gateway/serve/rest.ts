@@ -1,8 +1,7 @@
 // The REST front end. It turns a request into one call of the data service or of a function, and
 // the answer into a response. workloads/core/net/rest interprets paths, headers, queries and
 // bodies; this file only connects the parts.
-import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
-import { fromBinary } from "@bufbuild/protobuf";
+import { fromBinary, type DescMessage, type MessageShape } from "@bufbuild/protobuf";
 
 import { assertNever, errorMessage } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -10,12 +9,6 @@ import { HTTP_BODY_BYTES_MAX } from "#api/workload/oaas/calls/http.ts";
 import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
 import type { CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
 import { readCallHeaders, SESSION_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
-import type {
-  CallFault,
-  CorsPolicy,
-  RestFault,
-  RestRoute,
-} from "#workloads/core/net/rest/index.ts";
 import {
   corsHeaders,
   hostOf,
@@ -30,6 +23,10 @@ import {
   restFault,
   restFromCall,
   typedRequest,
+  type CallFault,
+  type CorsPolicy,
+  type RestFault,
+  type RestRoute,
 } from "#workloads/core/net/rest/index.ts";
 import type { BodyResult } from "#workloads/platform/bytes/index.ts";
 import { GrpcFailure, inflateInTurn } from "#workloads/platform/grpc/index.ts";

@@ -1,11 +1,9 @@
 // One port for HTTP/1.1, prior-knowledge h2c and gRPC: the first bytes of a connection say which,
 // and the socket goes to that protocol's server. The optional ports for outside clients, one plain
 // and one with TLS (tls-port.ts), feed the same servers, so that all ports share all limits.
-import type { AddressInfo, Server, Socket } from "node:net";
-import { createServer } from "node:net";
+import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons, hostToBind } from "#api/base/index.ts";
+import { errorReasons, hostToBind, type Logger } from "#api/base/index.ts";
 import type { HostPort } from "#api/workload/host-port.ts";
 import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
 import { PREFACE } from "#workloads/core/net/http2/index.ts";
@@ -17,8 +15,7 @@ import { ConnectionLimit, processIncoming } from "#workloads/platform/incoming/i
 import type { Exchange } from "./exchange.ts";
 import { Http1Server } from "./http1-server.ts";
 import { IDENTITY_HEADERS, withoutHeaders } from "./identity-headers.ts";
-import type { TlsPortOptions } from "./tls-port.ts";
-import { createTlsPort } from "./tls-port.ts";
+import { createTlsPort, type TlsPortOptions } from "./tls-port.ts";
 
 /** The handlers of the two protocols. */
 export interface FrontHandlers {

@@ -1,10 +1,8 @@
 // The TLS port, for clients outside the cluster. ALPN selects HTTP/2 (REST and gRPC) or HTTP/1.1.
 // A renewed certificate applies to new connections.
 import { constants } from "node:crypto";
-import type { Server, Socket } from "node:net";
-import { createServer } from "node:net";
-import type { SecureContextOptions } from "node:tls";
-import { createServer as createTlsServer } from "node:tls";
+import { createServer, type Server, type Socket } from "node:net";
+import { createServer as createTlsServer, type SecureContextOptions } from "node:tls";
 
 import type { Registry } from "prom-client";
 
@@ -12,8 +10,7 @@ import type { Logger } from "#api/base/index.ts";
 import type { GatewayTlsPort } from "#api/workload/oaas/programs/gateway.ts";
 import type { HostPort } from "#api/workload/host-port.ts";
 import { addMeasured } from "#workloads/platform/metrics/index.ts";
-import type { TlsFolder } from "#workloads/platform/tls/index.ts";
-import { openTlsFolder } from "#workloads/platform/tls/index.ts";
+import { openTlsFolder, type TlsFolder } from "#workloads/platform/tls/index.ts";
 
 /** The address and the certificate of the port. */
 export interface TlsPortOptions {

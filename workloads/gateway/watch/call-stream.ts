@@ -6,16 +6,14 @@
 // has taken the last events, so the gateway buffers at most one page.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
-import type { CancelTimer } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type CancelTimer } from "#api/base/index.ts";
 import type { ReadStreamResponse } from "#api/gen/oaas-steps_pb.ts";
 import { ReadStreamRequestSchema, ReadStreamResponseSchema } from "#api/gen/oaas-steps_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { STREAM_POLL_MS } from "#api/workload/oaas/calls/streams.ts";
-import type { StreamEvent } from "#workloads/core/grid/streams/index.ts";
-import { LOST_STREAM } from "#workloads/core/grid/streams/index.ts";
+import { LOST_STREAM, type StreamEvent } from "#workloads/core/grid/streams/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { restFault, restFromCall, resultHeaders } from "#workloads/core/net/rest/index.ts";
 

@@ -7,18 +7,15 @@ import type { CallFault, RestFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, restFault, restFromCall } from "#workloads/core/net/rest/index.ts";
 
 import type { GatewayCall } from "../calls/call.ts";
-import type { StreamRequest } from "./call-stream.ts";
-import { CallStream } from "./call-stream.ts";
+import { CallStream, type StreamRequest } from "./call-stream.ts";
 import { failureOf } from "./outcomes.ts";
 import type { WatchClient, WatchHost, WatchRequest } from "./parts.ts";
 import { Query } from "./query.ts";
 import { RunPlaces } from "./run-places.ts";
 import { findTarget, isOfVersions } from "./target.ts";
 import { VersionFeed } from "./version-feed.ts";
-import type { Feed } from "./watched-object.ts";
-import { WatchedObject } from "./watched-object.ts";
-import type { WatcherOwner } from "./watcher.ts";
-import { Watcher } from "./watcher.ts";
+import { WatchedObject, type Feed } from "./watched-object.ts";
+import { Watcher, type WatcherOwner } from "./watcher.ts";
 
 /** Timeouts and changes of the routing table are noticed within this time. */
 export const TICK_MS = 250;

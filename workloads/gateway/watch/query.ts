@@ -4,11 +4,9 @@
 // audience, and its outcome goes to other audiences only if the run reports it as shareable. The
 // previous run affects only the scheduling: after a shareable run, one run at a time is expected to
 // serve all audiences.
-import type { CancelTimer } from "#api/base/index.ts";
-import { backoffMs } from "#api/base/index.ts";
+import { backoffMs, type CancelTimer } from "#api/base/index.ts";
 
-import type { RunOutcome } from "./outcomes.ts";
-import { outcomeOfAnsweredRun, outcomeOfFailedRun } from "./outcomes.ts";
+import { outcomeOfAnsweredRun, outcomeOfFailedRun, type RunOutcome } from "./outcomes.ts";
 import type { WatchHost } from "./parts.ts";
 import type { RunPlaces } from "./run-places.ts";
 import type { Feed } from "./watched-object.ts";

@@ -1,6 +1,5 @@
 // Creates the watch hub of a running gateway, with real timers and with metrics.
-import type { Registry } from "prom-client";
-import { Counter } from "prom-client";
+import { Counter, type Registry } from "prom-client";
 
 import type { Scheduler } from "#api/base/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";

@@ -1,7 +1,6 @@
 // Whether a call can be watched, decided from the routing table.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, type CallFault } from "#workloads/core/net/rest/index.ts";
 
 import type { GatewayCall } from "../calls/call.ts";
 import type { Dispatcher } from "../calls/dispatcher.ts";

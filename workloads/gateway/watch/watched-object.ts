@@ -9,8 +9,7 @@ import {
   Method,
 } from "#api/gen/oaas-stream_pb.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, type CallFault } from "#workloads/core/net/rest/index.ts";
 
 import type { CallSubject } from "../routing/resolve.ts";
 import type { WatchHost } from "./parts.ts";

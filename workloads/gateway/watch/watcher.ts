@@ -1,7 +1,6 @@
 // One client's watch: its permission, and its stream. The watcher never buffers a result. If the
 // client cannot take one, the watcher notes the miss and asks for a new run once the client can.
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { restFault, restFromCall } from "#workloads/core/net/rest/index.ts";
+import { restFault, restFromCall, type CallFault } from "#workloads/core/net/rest/index.ts";
 
 import type { Admission } from "../access/guard.ts";
 import { TOKEN_EXPIRED } from "../access/outside-call.ts";
@@ -10,8 +9,7 @@ import type { ResponseStream } from "../serve/exchange.ts";
 import type { Result, RunOutcome } from "./outcomes.ts";
 import { errorEvent, failureOf, HEARTBEAT, mayPass } from "./outcomes.ts";
 import type { EndReason, Failure, WatchClient, WatchHost, WatchRequest } from "./parts.ts";
-import type { WatchTarget } from "./target.ts";
-import { findTarget } from "./target.ts";
+import { findTarget, type WatchTarget } from "./target.ts";
 
 /** A stream that was silent for this long gets a heartbeat comment. */
 export const HEARTBEAT_MS = 15_000;

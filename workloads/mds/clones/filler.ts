@@ -1,27 +1,22 @@
 // Fills clones from their snapshots (docs/design/snapshots.md). mds opens the clone under a
 // background lease, so only one instance writes at a time, and records its progress in the clone's
 // map, so any instance can continue. Clients cannot open the clone until its map has lost `source`.
-import type { Logger } from "#api/base/index.ts";
-import { PlatformError } from "#api/base/index.ts";
+import { PlatformError, type Logger } from "#api/base/index.ts";
 import type { MapSource, RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
 import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { readObstacleOf } from "#api/workload/rawstor/volume/volume-source.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
-import type { OpenedStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
-import { openStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
+import { openStripes, type OpenedStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
 import type { RedundantVolumeOptions } from "#workloads/rawstor/volume/redundant-volume.ts";
 import { withStoredKey } from "#workloads/rawstor/volume/stored-key.ts";
 
-import type { MapStore } from "../maps.ts";
-import { isBeingDeleted, MapRefusedError } from "../maps.ts";
+import { isBeingDeleted, MapRefusedError, type MapStore } from "../maps.ts";
 import type { Clones } from "../ports.ts";
-import type { Inquiry } from "../witnesses.ts";
-import { askTargets } from "../witnesses.ts";
+import { askTargets, type Inquiry } from "../witnesses.ts";
 import { copySnapshot } from "./copy-snapshot.ts";
-import type { ReadySnapshot } from "./snapshot-reader.ts";
-import { SnapshotReader } from "./snapshot-reader.ts";
+import { SnapshotReader, type ReadySnapshot } from "./snapshot-reader.ts";
 
 /** How often mds polls a snapshot that is still being taken, or the lease of another instance. */
 const POLL_MS = 250;

@@ -7,8 +7,7 @@ import type {
   RawstorMap,
   RawstorMapSpec,
 } from "#api/rawstor/v1alpha1/index.ts";
-import type { Wrapping } from "#api/workload/rawstor/volume/volume-passphrase.ts";
-import { isNewerWrapping } from "#api/workload/rawstor/volume/volume-passphrase.ts";
+import { isNewerWrapping, type Wrapping } from "#api/workload/rawstor/volume/volume-passphrase.ts";
 import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
 import type { Passphrases } from "#workloads/rawstor/encryption/passphrases.ts";
 import { unwrapDataKey, wrapDataKey } from "#workloads/rawstor/encryption/wrapped-key.ts";

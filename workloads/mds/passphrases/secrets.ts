@@ -3,8 +3,7 @@
 import { isUtf8 } from "node:buffer";
 
 import { getTextEncoding } from "@bufbuild/protobuf/wire";
-import type { KubeConfig } from "@kubernetes/client-node";
-import { ApiException, CoreV1Api } from "@kubernetes/client-node";
+import { ApiException, CoreV1Api, type KubeConfig } from "@kubernetes/client-node";
 
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";

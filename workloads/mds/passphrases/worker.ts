@@ -2,8 +2,7 @@
 // map that uses the same entry of the same Secret, also those that are retained or kept for their
 // snapshots, because its answer lets the user discard the previous passphrase. Every instance of
 // mds runs this without leader election.
-import type { Logger } from "#api/base/index.ts";
-import { backoffMs, errorMessage } from "#api/base/index.ts";
+import { backoffMs, errorMessage, type Logger } from "#api/base/index.ts";
 import type { MapEncryption, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { isSameDataKey } from "#api/workload/rawstor/volume/volume-passphrase.ts";
 import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
@@ -13,10 +12,8 @@ import {
   previousEntryOf,
 } from "#workloads/rawstor/encryption/passphrases.ts";
 
-import type { KeyChangeParts } from "./key-change.ts";
-import { KeyChange } from "./key-change.ts";
-import type { ReadSecret, SecretPlace } from "./secrets.ts";
-import { mayUseSecret, secretPlaceOf } from "./secrets.ts";
+import { KeyChange, type KeyChangeParts } from "./key-change.ts";
+import { mayUseSecret, secretPlaceOf, type ReadSecret, type SecretPlace } from "./secrets.ts";
 
 const LOOK_MS = 500;
 const RETRY = { baseMs: 500, maxMs: 30_000 };

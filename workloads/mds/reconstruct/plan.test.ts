@@ -5,8 +5,7 @@ import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { LayerInfo, ObjectId, VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
 
-import type { TargetRecords } from "./plan.ts";
-import { inStoringOrder, planMaps } from "./plan.ts";
+import { inStoringOrder, planMaps, type TargetRecords } from "./plan.ts";
 import { volumeTable } from "./table.ts";
 
 const ID = "0195f6c2-7a1e-7c3d-9b40-5e2f10a4c6d8" as ObjectId;

@@ -12,12 +12,10 @@ import type { NewerMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isNewerWrapping } from "#api/workload/rawstor/volume/volume-passphrase.ts";
 import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 import { isLaterStripe, stripeIdsOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
-import type { VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
-import { RELEASED } from "#workloads/core/rawstor/ost/index.ts";
+import { RELEASED, type VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
 import { storedAttachment } from "#workloads/rawstor/volume/stored-attachment.ts";
 
-import type { StoredFields } from "./stored-fields.ts";
-import { storedFieldsOf } from "./stored-fields.ts";
+import { storedFieldsOf, type StoredFields } from "./stored-fields.ts";
 
 /** The volume records of one target. */
 export interface TargetRecords {

@@ -2,12 +2,10 @@
 // an old backup.
 import { readFile } from "node:fs/promises";
 
-import type { KubeConfig } from "@kubernetes/client-node";
-import { ApiException, CustomObjectsApi } from "@kubernetes/client-node";
+import { ApiException, CustomObjectsApi, type KubeConfig } from "@kubernetes/client-node";
 
 import { errorMessage, PlatformError } from "#api/base/index.ts";
-import type { KindId } from "#api/meta/index.ts";
-import { ANNOTATIONS } from "#api/meta/index.ts";
+import { ANNOTATIONS, type KindId } from "#api/meta/index.ts";
 import type { OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import { changeMap, MAP_FINALIZER } from "#api/workload/rawstor/volume/volume-map.ts";
@@ -16,8 +14,7 @@ import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 import { listVolumes } from "#workloads/rawstor/index.ts";
 import { parseAddress } from "#workloads/rawstor/volume/open-volume.ts";
 
-import type { FoundVolume, TargetRecords } from "./plan.ts";
-import { planMaps } from "./plan.ts";
+import { planMaps, type FoundVolume, type TargetRecords } from "./plan.ts";
 import { incompleteMarksOf } from "./s3-stores.ts";
 
 /** The operator changes a map while it adopts it, so a compare-and-swap is tried this often. */

@@ -4,8 +4,7 @@
 // created with the annotation rawstor.io/s3-incomplete, which goes once the store has all its maps.
 import { ANNOTATIONS, LABELS } from "#api/meta/index.ts";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import type { SegmentMarks } from "#api/workload/s3/s3-marks.ts";
-import { segmentMarksOf } from "#api/workload/s3/s3-marks.ts";
+import { segmentMarksOf, type SegmentMarks } from "#api/workload/s3/s3-marks.ts";
 
 import type { FoundVolume } from "./plan.ts";
 

@@ -1,10 +1,8 @@
 // The errors of odgm, as gRPC callers see it: one reason per cause, one status per reason
 // (api/workload/reasons.ts).
 import { errorMessage } from "#api/base/index.ts";
-import type { Reason } from "#api/workload/reasons.ts";
-import { REASON_ROWS } from "#api/workload/reasons.ts";
-import type { FailureFields } from "#workloads/platform/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/index.ts";
+import { REASON_ROWS, type Reason } from "#api/workload/reasons.ts";
+import { GrpcFailure, status, type FailureFields } from "#workloads/platform/index.ts";
 import { StoreError } from "#workloads/core/grid/store/index.ts";
 
 export type { Reason };

@@ -1,10 +1,8 @@
 // The checks that apply to every request.
-import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
-import { fromBinary } from "@bufbuild/protobuf";
+import { fromBinary, type DescMessage, type MessageShape } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
-import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
+import { parseId, type ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 
 import { refuse } from "./errors.ts";
 

@@ -3,8 +3,7 @@
 import { fromBinary } from "@bufbuild/protobuf";
 
 import { errorMessage, utf8Encode } from "#api/base/index.ts";
-import type { SessionRequest } from "#api/gen/oaas-stream_pb.ts";
-import { SessionRequestSchema } from "#api/gen/oaas-stream_pb.ts";
+import { SessionRequestSchema, type SessionRequest } from "#api/gen/oaas-stream_pb.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import {
   isIdempotencyKey,

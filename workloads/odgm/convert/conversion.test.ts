@@ -34,8 +34,7 @@ import { CALL_FORMAT_LEVEL, PURGE_LEVEL } from "../shards/raft/raft-commands.ts"
 import { decodeSealed, readSessions } from "../shards/raft/raft-records.ts";
 import type { WriteOutcome } from "../shards/shard.ts";
 import { Committer } from "../storage/committer.ts";
-import type { ConversionHost } from "./conversion.ts";
-import { Conversion } from "./conversion.ts";
+import { Conversion, type ConversionHost } from "./conversion.ts";
 import { LiveDigest } from "./live-digest.ts";
 import { rewriteKeys } from "./records.ts";
 

@@ -1,10 +1,8 @@
 import { setImmediate as nextTurn, setTimeout as delay } from "node:timers/promises";
 
-import type { Hasher, Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Hasher, type Logger } from "#api/base/index.ts";
 import { ConversionState } from "#api/gen/oaas-admin_pb.ts";
-import type { MemberId } from "#workloads/core/grid/raft/index.ts";
-import { DEFAULT_SESSION_SETTINGS } from "#workloads/core/grid/raft/index.ts";
+import { DEFAULT_SESSION_SETTINGS, type MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { Store } from "#workloads/core/grid/store/index.ts";
 
 import type { BasicShard } from "../shards/basic/basic-shard.ts";

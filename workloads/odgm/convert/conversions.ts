@@ -1,7 +1,6 @@
 import { BasicShard } from "../shards/basic/basic-shard.ts";
 import type { Shard } from "../shards/shard.ts";
-import type { ConversionHost } from "./conversion.ts";
-import { Conversion } from "./conversion.ts";
+import { Conversion, type ConversionHost } from "./conversion.ts";
 import { hasGroup, hasRecords } from "./records.ts";
 
 /** A partition that the generation assigns to a Raft group of which this member is the founder. */

@@ -1,12 +1,10 @@
 import type { Hasher } from "#api/base/index.ts";
-import type { StoreRange, StoreWrite } from "#workloads/core/grid/store/index.ts";
-import { shardKey } from "#workloads/core/grid/store/index.ts";
+import { shardKey, type StoreRange, type StoreWrite } from "#workloads/core/grid/store/index.ts";
 
 import { keyAfter, keyBytes, keyText, stateRanges } from "../raft/keys.ts";
 import { StateDigest } from "../raft/state-digest.ts";
 import { isIdempotencyRecord } from "../shards/basic/idempotency-records.ts";
-import type { PartitionRecords } from "./records.ts";
-import { SLICE_RECORDS, slices } from "./records.ts";
+import { SLICE_RECORDS, slices, type PartitionRecords } from "./records.ts";
 
 /** When this many keys have been written, the scan catches up with them before it continues. */
 const WRITTEN_MAX = 10_000;

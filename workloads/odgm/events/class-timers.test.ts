@@ -2,8 +2,7 @@ import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
-import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
-import { EVENT_RECORD } from "#workloads/core/grid/events/index.ts";
+import { EVENT_RECORD, type OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import { ByteWriter } from "#workloads/core/grid/raft/index.ts";
 

@@ -1,7 +1,6 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { timerDue } from "#api/oaas/v1alpha1/index.ts";
-import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
-import { eventTarget, readTimers } from "#workloads/core/grid/events/index.ts";
+import { eventTarget, readTimers, type OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import { AHEAD_MS_MAX } from "#workloads/core/grid/invocations/index.ts";
 
 import type { ClassEvents } from "../shards/class-events.ts";

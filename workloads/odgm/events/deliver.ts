@@ -21,14 +21,12 @@ import {
 } from "#workloads/core/grid/events/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
-import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/index.ts";
+import { GrpcFailure, status, type Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { withPrincipal } from "../meta/principals.ts";
 import type { Attempt, DeliveryCallback } from "./dispatcher.ts";
-import type { OwnOutcome } from "./invoker.ts";
-import { Invoker } from "./invoker.ts";
+import { Invoker, type OwnOutcome } from "./invoker.ts";
 import { writerRefusal } from "./writer-access.ts";
 
 /** The two routes to a target function: within this member, or through the gateway. */

@@ -17,8 +17,7 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 import { keyBytes } from "../raft/keys.ts";
 import { TestDisk, VirtualTime } from "../raft/testing/grid.ts";
 import { LocalEvents } from "../shards/local-events.ts";
-import type { Attempt } from "./dispatcher.ts";
-import { Dispatcher } from "./dispatcher.ts";
+import { Dispatcher, type Attempt } from "./dispatcher.ts";
 
 const SHARD = 3;
 const RULES = rulesText("things", {

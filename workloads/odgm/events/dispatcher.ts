@@ -1,13 +1,5 @@
 import type { CancelTimer, Logger } from "#api/base/index.ts";
 import type { EffectiveEvents } from "#api/oaas/v1alpha1/index.ts";
-import type {
-  DeadEvent,
-  EventId,
-  EventProgress,
-  OutboxCommand,
-  StoredEvent,
-  Verdict,
-} from "#workloads/core/grid/events/index.ts";
 import {
   eventIdOf,
   eventIdText,
@@ -17,12 +9,17 @@ import {
   OutboxCursors,
   readDeadLetters,
   readEvents,
+  type DeadEvent,
+  type EventId,
+  type EventProgress,
+  type OutboxCommand,
+  type StoredEvent,
+  type Verdict,
 } from "#workloads/core/grid/events/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 
-import type { LastFailure } from "../base/last-failure.ts";
-import { lastFailureOf } from "../base/last-failure.ts";
+import { lastFailureOf, type LastFailure } from "../base/last-failure.ts";
 import type { Time } from "../base/timers.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";

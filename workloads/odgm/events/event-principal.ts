@@ -1,7 +1,6 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { ANONYMOUS, OBJECT_TRIGGER } from "#api/workload/oaas/access/principal.ts";
-import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
-import { isDeclaredTarget } from "#workloads/core/grid/events/index.ts";
+import { isDeclaredTarget, type StoredEvent } from "#workloads/core/grid/events/index.ts";
 
 import { isProtected } from "../meta/class-settings.ts";
 import { ownPrincipal } from "../meta/principals.ts";

@@ -7,8 +7,7 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { nodeTime } from "../base/timers.ts";
 import { Dispatcher } from "./dispatcher.ts";
-import type { EventHost } from "./events.ts";
-import { Events } from "./events.ts";
+import { Events, type EventHost } from "./events.ts";
 
 it("the timers of a class store nothing while the class is held", () => {
   const dispatch = jest.spyOn(Dispatcher.prototype, "poll").mockReturnValue();

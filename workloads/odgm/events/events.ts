@@ -9,20 +9,16 @@ import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { Time } from "../base/timers.ts";
 import type { ServedCollection } from "../member/collection.ts";
-import type { EventDefaults } from "../shards/class-events.ts";
-import { classEvents, eventSource } from "../shards/class-events.ts";
+import { classEvents, eventSource, type EventDefaults } from "../shards/class-events.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";
 import { traceToStore } from "../meta/stored-trace.ts";
 import type { Shard } from "../shards/shard.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
 import { ClassTimers } from "./class-timers.ts";
-import type { DeliveryRoutes } from "./deliver.ts";
-import { deliver, statusName } from "./deliver.ts";
-import type { EventObserver } from "./dispatcher.ts";
-import { Dispatcher } from "./dispatcher.ts";
+import { deliver, statusName, type DeliveryRoutes } from "./deliver.ts";
+import { Dispatcher, type EventObserver } from "./dispatcher.ts";
 import { eventPrincipal } from "./event-principal.ts";
-import type { EndHost } from "./function-ends.ts";
-import { reportEnd } from "./function-ends.ts";
+import { reportEnd, type EndHost } from "./function-ends.ts";
 
 /** The parts of the member that {@link Events} depends on. */
 export interface EventHost {

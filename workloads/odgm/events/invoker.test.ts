@@ -9,10 +9,8 @@ import {
 } from "#api/gen/oprc-invoke_pb.ts";
 
 import type { DataCall } from "../base/call.ts";
-import type { Reason } from "../base/errors.ts";
-import { refuse } from "../base/errors.ts";
-import type { OwnInvocation, OwnOutcome } from "./invoker.ts";
-import { Invoker } from "./invoker.ts";
+import { refuse, type Reason } from "../base/errors.ts";
+import { Invoker, type OwnInvocation, type OwnOutcome } from "./invoker.ts";
 
 const call: OwnInvocation = {
   cls: "shop.Cart",

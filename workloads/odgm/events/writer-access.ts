@@ -1,7 +1,6 @@
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { mayCall } from "#workloads/core/grid/call-metadata/index.ts";
-import type { EventTarget, Verdict } from "#workloads/core/grid/events/index.ts";
-import { writerOf } from "#workloads/core/grid/events/index.ts";
+import { writerOf, type EventTarget, type Verdict } from "#workloads/core/grid/events/index.ts";
 
 /**
  * Why the writer of a trigger may not call its target in the object's own class; undefined if it

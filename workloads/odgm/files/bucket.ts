@@ -4,8 +4,7 @@ import { readText, sendRequest } from "#api/node/index.ts";
 import type { FileStore } from "#api/oaas/v1alpha1/index.ts";
 
 import type { AccessKeys } from "./secrets.ts";
-import type { BucketRequest } from "./urls.ts";
-import { signedUrlOf } from "./urls.ts";
+import { signedUrlOf, type BucketRequest } from "./urls.ts";
 
 /**
  * The keys of a bucket below one prefix. Keys are given without that prefix. All methods may throw.

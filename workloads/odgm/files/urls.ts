@@ -1,6 +1,5 @@
 // Presigned URLs of the bucket of a class.
-import type { FileStore } from "#api/oaas/v1alpha1/index.ts";
-import { DEFAULT_S3_REGION } from "#api/oaas/v1alpha1/index.ts";
+import { DEFAULT_S3_REGION, type FileStore } from "#api/oaas/v1alpha1/index.ts";
 import { FILE_URL_SECONDS } from "#api/workload/oaas/classes/files.ts";
 import { presign } from "#workloads/core/s3/protocol/index.ts";
 import { signingHashes } from "#workloads/platform/hash/signing.ts";

@@ -9,8 +9,7 @@ import type { DataCall } from "../base/call.ts";
 import { deadlineExceeded, refuse, toFailure } from "../base/errors.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
-import type { InspectionHost, LedPartition } from "./partition.ts";
-import { ledPartitionOf } from "./partition.ts";
+import { ledPartitionOf, type InspectionHost, type LedPartition } from "./partition.ts";
 
 /** A request that is being answered. `endsAtMs` is its deadline on the monotonic clock. */
 export interface Inquiry {

@@ -13,8 +13,7 @@ import { outcomeOf, refuse } from "../base/errors.ts";
 import { DEAD_LETTERS_MAX } from "../events/dispatcher.ts";
 import { isSuccessReason } from "../invoke/durable/letter-rules.ts";
 import type { InvocationProposal } from "../shards/invocations.ts";
-import type { Found } from "./call-ids.ts";
-import { isCallSummary, placeOf } from "./call-ids.ts";
+import { isCallSummary, placeOf, type Found } from "./call-ids.ts";
 import type { LedPartition } from "./partition.ts";
 
 type Action = "cancel" | "retry";

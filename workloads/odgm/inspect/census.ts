@@ -1,7 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 
-import type { CancelTimer } from "#api/base/index.ts";
-import { cutText } from "#api/base/index.ts";
+import { cutText, type CancelTimer } from "#api/base/index.ts";
 import type { CallHealth, PendingIndex } from "#api/gen/oaas-admin_pb.ts";
 import { CallHealthSchema, PendingIndexSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
@@ -18,12 +17,10 @@ import type { Shard } from "../shards/shard.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
 import { summaryOf } from "./describe.ts";
 import { errorOf } from "./describe-steps.ts";
-import type { Found } from "./call-ids.ts";
-import { foundDeadEvent, foundLetter } from "./call-ids.ts";
+import { foundDeadEvent, foundLetter, type Found } from "./call-ids.ts";
 import { LETTERS_BYTES_MAX, trimLetters } from "./letter-limits.ts";
 import { FIRST_POSITION, PAGE_WORK_MAX, readPage, workOfBytes } from "./page.ts";
-import type { InspectionHost, LedPartition } from "./partition.ts";
-import { ledPartitionOf } from "./partition.ts";
+import { ledPartitionOf, type InspectionHost, type LedPartition } from "./partition.ts";
 
 /** A call counts as persistently failing after this many failed attempts. */
 const FAILED_ATTEMPTS_MIN = 5;

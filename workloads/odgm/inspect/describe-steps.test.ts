@@ -1,7 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import type { StepRecord } from "#api/workload/oaas/calls/step-records.ts";
-import { encodeStepRecord } from "#api/workload/oaas/calls/step-records.ts";
+import { encodeStepRecord, type StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 
 import { errorOf, stepsOf } from "./describe-steps.ts";
 

@@ -8,8 +8,7 @@ import {
   StoredCallStepSchema,
   StoredCallValueSchema,
 } from "#api/gen/oaas-calls_pb.ts";
-import type { Failure } from "#api/workload/oaas/calls/attempts.ts";
-import { parseAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
+import { parseAttemptReport, type Failure } from "#api/workload/oaas/calls/attempts.ts";
 import type { StepFacts, StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 import { parseStepRecord, stepTitleOf } from "#api/workload/oaas/calls/step-records.ts";
 import { parseStoredError } from "#api/workload/older-texts.ts";

@@ -2,11 +2,9 @@
 import { create, fromBinary } from "@bufbuild/protobuf";
 
 import { cutUtf8 } from "#api/base/index.ts";
-import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
-import { StoredCallSchema } from "#api/gen/oaas-calls_pb.ts";
+import { StoredCallSchema, type StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
-import { parseAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
+import { parseAttemptReport, type OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import type { CallKind, CallState } from "#api/workload/oaas/calls/call-inspection.ts";
 import { ALARM_NAME_PREFIX } from "#api/workload/oaas/calls/write-limits.ts";
 import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
@@ -26,8 +24,7 @@ import { isSuccessReason } from "../invoke/durable/letter-rules.ts";
 import { storedRequestOf } from "../invoke/durable/stored-request.ts";
 import type { KeptStep, ReportedFailure } from "./describe-steps.ts";
 import { errorOf, stepsOf, timedStep, valueOf } from "./describe-steps.ts";
-import type { Listed } from "./call-ids.ts";
-import { callIdOf, isCallSummary, objectOf } from "./call-ids.ts";
+import { callIdOf, isCallSummary, objectOf, type Listed } from "./call-ids.ts";
 import type { LedPartition } from "./partition.ts";
 
 /**

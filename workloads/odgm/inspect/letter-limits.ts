@@ -1,6 +1,5 @@
 // Trims the dead letters of a partition while the census counts its calls.
-import type { TrimmedLetters } from "../invoke/durable/letter-room.ts";
-import { sweepLetters } from "../invoke/durable/letter-room.ts";
+import { sweepLetters, type TrimmedLetters } from "../invoke/durable/letter-room.ts";
 import { workOfBytes } from "./page.ts";
 import type { LedPartition } from "./partition.ts";
 

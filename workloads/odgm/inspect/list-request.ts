@@ -3,8 +3,7 @@ import type { ListCallsRequest } from "#api/gen/oaas-calls_pb.ts";
 import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { refuse } from "../base/errors.ts";
-import type { PageQuery, Position } from "./page.ts";
-import { FIRST_POSITION } from "./page.ts";
+import { FIRST_POSITION, type PageQuery, type Position } from "./page.ts";
 
 const LIMIT_DEFAULT = 100;
 const LIMIT_MAX = 1_000;

@@ -1,15 +1,12 @@
 // One page of the calls of one partition. The work of a page is bounded, so a page can end early.
 import { joined } from "#api/base/index.ts";
 import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
-import type { StoreItem } from "#workloads/core/grid/store/index.ts";
-import { compareBytes } from "#workloads/core/grid/store/index.ts";
+import { compareBytes, type StoreItem } from "#workloads/core/grid/store/index.ts";
 
 import { summaryOf } from "./describe.ts";
-import type { Listed } from "./call-ids.ts";
-import { objectOf, placeOf } from "./call-ids.ts";
+import { objectOf, placeOf, type Listed } from "./call-ids.ts";
 import type { LedPartition } from "./partition.ts";
-import type { CallFilter, Section } from "./sections.ts";
-import { sectionsOf } from "./sections.ts";
+import { sectionsOf, type CallFilter, type Section } from "./sections.ts";
 
 /** The work budget of a page. A record costs one unit, plus one for each WORK_BYTES. */
 export const PAGE_WORK_MAX = 2_000;

@@ -19,13 +19,11 @@ import {
   TIME_DIGITS,
   timeText,
 } from "#workloads/core/grid/invocations/index.ts";
-import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
-import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
+import { recordKeyOf, type RecordReader } from "#workloads/core/grid/moves/index.ts";
 import type { StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts";
 import { byteText, compareBytes, parseKey, textBytes } from "#workloads/core/grid/store/index.ts";
 
-import type { Found, Listed } from "./call-ids.ts";
-import { foundDeadEvent, foundLetter, foundPending } from "./call-ids.ts";
+import { foundDeadEvent, foundLetter, foundPending, type Found, type Listed } from "./call-ids.ts";
 
 /** Which calls are listed. An empty object or function admits all. */
 export interface CallFilter {

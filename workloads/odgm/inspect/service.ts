@@ -16,15 +16,12 @@ import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
-import type { NameSettings } from "../base/request-checks.ts";
-import { checkedId, decodeRequestAs } from "../base/request-checks.ts";
+import { checkedId, decodeRequestAs, type NameSettings } from "../base/request-checks.ts";
 import { calledCollection } from "../member/called-collection.ts";
-import type { Inquiry } from "./at-leader.ts";
-import { atLeader } from "./at-leader.ts";
+import { atLeader, type Inquiry } from "./at-leader.ts";
 import { ClosedCalls } from "./closed-calls.ts";
 import { detailOf, summaryOf } from "./describe.ts";
-import type { Found } from "./call-ids.ts";
-import { findCall, parseCallId, placeOfAddress } from "./call-ids.ts";
+import { findCall, parseCallId, placeOfAddress, type Found } from "./call-ids.ts";
 import { encodeCursor, parseListRequest } from "./list-request.ts";
 import { FIRST_POSITION, readPage } from "./page.ts";
 import type { InspectionHost, LedPartition } from "./partition.ts";

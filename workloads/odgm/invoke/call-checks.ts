@@ -6,8 +6,7 @@ import { mayCall } from "#workloads/core/grid/call-metadata/index.ts";
 import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { ServedCollection } from "../member/collection.ts";
-import type { CallingHost } from "./function-call.ts";
-import { callerIn, isInner, needsObjectLock } from "./function-call.ts";
+import { callerIn, isInner, needsObjectLock, type CallingHost } from "./function-call.ts";
 import { refuseOwnFlow } from "./inner/macro.ts";
 
 /**

@@ -4,10 +4,8 @@ import { renderExclusiveToken } from "#workloads/core/grid/call-metadata/index.t
 import type { Cancel } from "../base/call.ts";
 import type { DurableHost } from "./durable/durable-call.ts";
 import { termsOf } from "./function-headers.ts";
-import type { PlacedJob } from "./plain-call.ts";
-import { runPlain } from "./plain-call.ts";
-import type { RunEnd, TurnCall } from "./run.ts";
-import { Run } from "./run.ts";
+import { runPlain, type PlacedJob } from "./plain-call.ts";
+import { Run, type RunEnd, type TurnCall } from "./run.ts";
 import { isLockConflict } from "./turns/chain.ts";
 import { noTurnInTime } from "./turns/refusals.ts";
 import type { Turn } from "./turns/turn.ts";

@@ -7,11 +7,9 @@ import { backoffMs } from "#api/base/index.ts";
 import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
-import type { Condition } from "#api/workload/oaas/classes/condition.ts";
-import { readCondition } from "#api/workload/oaas/classes/condition.ts";
+import { readCondition, type Condition } from "#api/workload/oaas/classes/condition.ts";
 import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
-import type { Reason } from "#api/workload/reasons.ts";
-import { isNotDone } from "#api/workload/reasons.ts";
+import { isNotDone, type Reason } from "#api/workload/reasons.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import {
   encodeDefaultArgs,
@@ -34,8 +32,7 @@ import type { Events } from "../events/events.ts";
 import type { Member } from "../member/member.ts";
 import { functionHeaders, passedOn } from "./function-headers.ts";
 import type { Pipeline } from "./pipeline.ts";
-import type { RunnerHost } from "./runner-call.ts";
-import { RunnerCallAttempt } from "./runner-call.ts";
+import { RunnerCallAttempt, type RunnerHost } from "./runner-call.ts";
 import { startFunctionSpan } from "./function-span.ts";
 import type { Sending } from "./sends/call-origin.ts";
 

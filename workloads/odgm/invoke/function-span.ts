@@ -1,8 +1,7 @@
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { SEND_FUNCTION } from "#workloads/core/grid/invocations/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
-import type { OpenSpan } from "#workloads/platform/tracing/index.ts";
-import { startSpan } from "#workloads/platform/tracing/index.ts";
+import { startSpan, type OpenSpan } from "#workloads/platform/tracing/index.ts";
 
 import type { DataCall } from "../base/call.ts";
 

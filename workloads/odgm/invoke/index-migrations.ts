@@ -1,10 +1,8 @@
 // Migrates the objects that an index waits for, each by an empty call. See docs/design/indexes.md.
 import { create, toBinary } from "@bufbuild/protobuf";
 
-import type { CancelTimer } from "#api/base/index.ts";
-import { backoffMs } from "#api/base/index.ts";
-import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
+import { backoffMs, type CancelTimer } from "#api/base/index.ts";
+import { CollectionFunctionSchema, type CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { ObjectInvocationRequestSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { MIGRATE_FUNCTION } from "#api/workload/oaas/classes/indexes.ts";
 import { readCatalog, unmigratedObjects } from "#workloads/core/grid/indexes/index.ts";

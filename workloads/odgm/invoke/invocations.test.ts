@@ -4,8 +4,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { expect, it, jest } from "@jest/globals";
 
 import type { Logger } from "#api/base/index.ts";
-import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionFunctionSchema, type CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";

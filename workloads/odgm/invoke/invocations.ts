@@ -24,8 +24,7 @@ import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
-import type { NameSettings } from "../base/request-checks.ts";
-import { checkedId, wellFormed } from "../base/request-checks.ts";
+import { checkedId, wellFormed, type NameSettings } from "../base/request-checks.ts";
 import { invocationIdOf } from "../base/request-identity.ts";
 import { nodeTime } from "../base/timers.ts";
 import { calledCollection } from "../member/called-collection.ts";
@@ -39,12 +38,10 @@ import { answering, findStored, newDurableCall } from "./durable/durable-call.ts
 import { DurableInvocations } from "./durable/durable-invocations.ts";
 import { DurableMethods } from "./durable/durable-methods.ts";
 import { METHOD_HEADERS, methodResponder } from "./durable/method-answers.ts";
-import type { QueueHost } from "./durable/queue.ts";
-import { InvocationQueue } from "./durable/queue.ts";
+import { InvocationQueue, type QueueHost } from "./durable/queue.ts";
 import { Stages } from "./durable/stages.ts";
 import { checkWorkflowCaller } from "./durable/workflow-rules.ts";
-import type { CallingHost, Job } from "./function-call.ts";
-import { needsObjectLock, refuseUnmet } from "./function-call.ts";
+import { needsObjectLock, refuseUnmet, type CallingHost, type Job } from "./function-call.ts";
 import { IndexMigrations } from "./index-migrations.ts";
 import { objectForFlow, withRun } from "./inner/macro.ts";
 import { commitsOnce, MethodRun } from "./method-run.ts";
@@ -61,8 +58,7 @@ import {
 } from "./call-checks.ts";
 import { prepareQueued } from "./durable/queued-call.ts";
 import { ExclusiveRun } from "./exclusive-run.ts";
-import type { LocalPartition, PlacedJob } from "./plain-call.ts";
-import { runPlain } from "./plain-call.ts";
+import { runPlain, type LocalPartition, type PlacedJob } from "./plain-call.ts";
 import { chained } from "./turns/chain.ts";
 import { inheritedTurn, runReentrant } from "./turns/reentry.ts";
 

@@ -4,8 +4,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 import type { EndedCall } from "../events/events.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import type { Shard } from "../shards/shard.ts";
-import type { CallingHost, Job } from "./function-call.ts";
-import { callFunction } from "./function-call.ts";
+import { callFunction, type CallingHost, type Job } from "./function-call.ts";
 import { isLockConflict } from "./turns/chain.ts";
 
 /** A function call together with the collection, partition and object that it runs on. */

@@ -22,8 +22,7 @@ import type {
   FunctionDone,
   FunctionPool,
 } from "#workloads/platform/functions/index.ts";
-import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/index.ts";
+import { GrpcFailure, status, type Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { deadlineExceeded, refuse } from "../base/errors.ts";

@@ -3,8 +3,7 @@
 import { create } from "@bufbuild/protobuf";
 
 import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
-import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
-import { SEALED_PREFIX } from "#workloads/core/grid/call-metadata/index.ts";
+import { SEALED_PREFIX, type Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import { withFunction } from "#workloads/core/net/rest/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 

@@ -14,8 +14,7 @@ import { OdgmMetrics } from "../process/metrics.ts";
 import { GroupHost } from "../raft/host.ts";
 import type { Replica } from "../raft/replica.ts";
 import { countedStore } from "../shards/testing/row-beds.ts";
-import type { CollectionHost } from "./collection.ts";
-import { ServedCollection } from "./collection.ts";
+import { ServedCollection, type CollectionHost } from "./collection.ts";
 import { groupLinks } from "./group-links.ts";
 import { Peers } from "./peers.ts";
 

@@ -1,7 +1,6 @@
 // One collection as this member serves it: the current generation, which member owns which
 // partition, and the shards that are here.
-import type { Hasher, Logger } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type Hasher, type Logger } from "#api/base/index.ts";
 import type {
   CollectionFunction,
   CollectionMember,
@@ -10,15 +9,12 @@ import type {
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 import { historyAt } from "#api/workload/oaas/programs/grid.ts";
-import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
-import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
+import { objectIdsOf, type ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import { isRaftPartition, PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
-import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
-import { slotSet } from "#workloads/core/grid/moves/index.ts";
+import { slotSet, type SlotSpan } from "#workloads/core/grid/moves/index.ts";
 import type { GroupId } from "#workloads/core/grid/raft/index.ts";
-import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
-import { makeSlotTable, slotOf } from "#workloads/core/grid/slots/index.ts";
+import { makeSlotTable, slotOf, type SlotTable } from "#workloads/core/grid/slots/index.ts";
 import type { Store } from "#workloads/core/grid/store/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -28,21 +24,17 @@ import { assignmentOf, replicasOf, retiringOf } from "../meta/replicas.ts";
 import { contentDigest } from "../meta/spec.ts";
 import type { GroupHost } from "../raft/host.ts";
 import { BasicShard } from "../shards/basic/basic-shard.ts";
-import type { EventDefaults } from "../shards/class-events.ts";
-import { classEvents } from "../shards/class-events.ts";
+import { classEvents, type EventDefaults } from "../shards/class-events.ts";
 import { mstSettings } from "../shards/mst/mst-settings.ts";
 import { MstShard } from "../shards/mst/mst-shard.ts";
-import type { MstShardPart } from "../shards/mst/mst-shards.ts";
-import { MstShards } from "../shards/mst/mst-shards.ts";
+import { MstShards, type MstShardPart } from "../shards/mst/mst-shards.ts";
 import { openRaftShard, type RaftPartition, raftSettings } from "../shards/raft/raft-settings.ts";
 import type { RaftShard } from "../shards/raft/raft-shard.ts";
 import type { Shard } from "../shards/shard.ts";
-import type { SlotPlaces } from "../shards/slots.ts";
-import { refusalOfMark, stillMoving } from "../shards/slots.ts";
+import { refusalOfMark, stillMoving, type SlotPlaces } from "../shards/slots.ts";
 import type { Committer } from "../storage/committer.ts";
 import type { Peers } from "./peers.ts";
-import type { ToOwnShard } from "./replica-group.ts";
-import { groupSlots, replicaGroup } from "./replica-group.ts";
+import { groupSlots, replicaGroup, type ToOwnShard } from "./replica-group.ts";
 import { SiteFunctions } from "./site-functions.ts";
 
 /** The member that serves a partition. */

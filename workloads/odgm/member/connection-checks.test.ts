@@ -3,8 +3,7 @@ import { expect, it } from "@jest/globals";
 import { ConnectionTarget } from "#api/gen/oaas-admin_pb.ts";
 
 import type { Time } from "../base/timers.ts";
-import type { CheckedTarget } from "./connection-checks.ts";
-import { ConnectionChecks } from "./connection-checks.ts";
+import { ConnectionChecks, type CheckedTarget } from "./connection-checks.ts";
 
 const FUNCTION = { target: ConnectionTarget.FUNCTION, address: "f.shop.svc:80" };
 

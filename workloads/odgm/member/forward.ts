@@ -8,8 +8,7 @@ import { withPartition } from "#workloads/core/net/rest/index.ts";
 import type { LeaderHint, Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, isEmptyListing, replyFailure, status } from "#workloads/platform/index.ts";
 
-import type { Cancel, DataCall } from "../base/call.ts";
-import { demandHere } from "../base/call.ts";
+import { demandHere, type Cancel, type DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import { replicasOf } from "../meta/replicas.ts";
 import type { Lead } from "../shards/shard.ts";

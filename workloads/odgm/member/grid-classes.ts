@@ -1,7 +1,6 @@
 import type { CollectionSpec, Grid } from "#api/gen/oaas-admin_pb.ts";
 
-import type { CollectionHost } from "./collection.ts";
-import { ServedCollection } from "./collection.ts";
+import { ServedCollection, type CollectionHost } from "./collection.ts";
 import { PositionEraser } from "./position-eraser.ts";
 
 /** A class of a grid as this member holds it. */

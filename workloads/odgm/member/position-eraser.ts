@@ -1,5 +1,4 @@
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 import type { Grid } from "#api/gen/oaas-admin_pb.ts";
 import type { GroupId } from "#workloads/core/grid/raft/index.ts";
 import { PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";

@@ -4,8 +4,7 @@ import { errorMessage } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 
 import { refuse } from "../base/errors.ts";
-import type { EventDefaults } from "../shards/class-events.ts";
-import { classEvents } from "../shards/class-events.ts";
+import { classEvents, type EventDefaults } from "../shards/class-events.ts";
 import { mstSettings } from "../shards/mst/mst-settings.ts";
 
 /** Derives the settings that opening the shards of each class needs. Throws INVALID_SPEC. */

@@ -1,7 +1,6 @@
 // One replica's view of the other replicas of its partition, and its messages to them over the
 // link.
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
+import { SlotMoveState, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
 

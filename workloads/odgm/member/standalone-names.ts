@@ -1,7 +1,6 @@
 // The collections of a store without an operator, by name. Their order is part of the shards'
 // numbers: a new collection is appended, and none is ever removed.
-import type { Store } from "#workloads/core/grid/store/index.ts";
-import { systemKey } from "#workloads/core/grid/store/index.ts";
+import { systemKey, type Store } from "#workloads/core/grid/store/index.ts";
 
 const KEY = "collections";
 

@@ -1,7 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import type { ClassSpec } from "./class-settings.ts";
-import { classSettings, classState, isProtected } from "./class-settings.ts";
+import { classSettings, classState, isProtected, type ClassSpec } from "./class-settings.ts";
 
 function specOf(resolvedClassJson: string): ClassSpec {
   return { collection: "shop.Cart", resolvedClassJson };

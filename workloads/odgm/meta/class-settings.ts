@@ -4,8 +4,7 @@ import { assert } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { ClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import { hasAllowRules, parseClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
-import type { ClassState } from "#workloads/core/grid/entries/index.ts";
-import { classStateOf } from "#workloads/core/grid/entries/index.ts";
+import { classStateOf, type ClassState } from "#workloads/core/grid/entries/index.ts";
 
 /** The part of a generation that names its class and holds the settings. */
 export type ClassSpec = Pick<CollectionSpec, "collection" | "resolvedClassJson">;

@@ -22,14 +22,12 @@ import {
   encodeCommand,
 } from "#workloads/core/grid/meta/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
-import type { Store } from "#workloads/core/grid/store/index.ts";
-import { systemKey } from "#workloads/core/grid/store/index.ts";
+import { systemKey, type Store } from "#workloads/core/grid/store/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { refuse } from "../base/errors.ts";
 import { eraseGroup } from "../raft/erase-group.ts";
-import type { CommandOutcome, Group } from "../raft/group.ts";
-import { META_GROUP } from "../raft/group.ts";
+import { META_GROUP, type CommandOutcome, type Group } from "../raft/group.ts";
 import type { GroupHost } from "../raft/host.ts";
 import { raftStatusOf } from "../raft/raft-status.ts";
 import type { MetaLog, ProposeOutcome } from "./meta-log.ts";

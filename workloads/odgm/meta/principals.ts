@@ -14,8 +14,7 @@ import {
 import type { LaterCall, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 
 import type { DataCall } from "../base/call.ts";
-import type { ClassSpec } from "./class-settings.ts";
-import { isProtected } from "./class-settings.ts";
+import { isProtected, type ClassSpec } from "./class-settings.ts";
 
 type Headers = DataCall["headers"];
 

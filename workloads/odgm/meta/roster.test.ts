@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { Answer, MemberView, OwnView, Roster } from "./roster.ts";
-import { planRoster } from "./roster.ts";
+import { planRoster, type Answer, type MemberView, type OwnView, type Roster } from "./roster.ts";
 
 const FOUNDED: Roster = [["a"], ["b"], ["c"]];
 const REPLACED: Roster = [["a"], ["b"], ["c", "c2"]];

@@ -3,8 +3,7 @@ import { createHash } from "node:crypto";
 
 import { clone, create, fromBinary, toBinary, toJson } from "@bufbuild/protobuf";
 
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 
 /** SHA-256 (hex) of the content, ignoring the generation number and the order of maps. */
 export function contentDigest(spec: CollectionSpec): string {

@@ -1,7 +1,6 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 
-import { backoffMs } from "#api/base/index.ts";
-import type { Scheduler } from "#api/base/index.ts";
+import { backoffMs, type Scheduler } from "#api/base/index.ts";
 import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import { GroupMessageSchema, Method } from "#api/gen/oaas-stream_pb.ts";
 import type { MoveCommand, MoveOutcome } from "#workloads/core/grid/moves/index.ts";

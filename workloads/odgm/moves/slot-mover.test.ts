@@ -10,8 +10,7 @@ import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, SlotMoveProgress, SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import { GroupMessageSchema } from "#api/gen/oaas-stream_pb.ts";
-import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
-import { readEvents, rulesText } from "#workloads/core/grid/events/index.ts";
+import { readEvents, rulesText, type StoredEvent } from "#workloads/core/grid/events/index.ts";
 import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
 import {
   dueReceipts,
@@ -23,13 +22,11 @@ import {
 } from "#workloads/core/grid/invocations/index.ts";
 import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
 import { decodeMoveCommand, encodeMoveOutcome, slotSet } from "#workloads/core/grid/moves/index.ts";
-import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
-import { FEATURE_LEVEL } from "#workloads/core/grid/raft/index.ts";
+import { FEATURE_LEVEL, type GroupId, type MemberId } from "#workloads/core/grid/raft/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import type { LaterCall } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
-import type { OnReply, StreamCall } from "#workloads/platform/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/index.ts";
+import { GrpcFailure, status, type OnReply, type StreamCall } from "#workloads/platform/index.ts";
 
 import type { Time } from "../base/timers.ts";
 import { Dispatcher } from "../events/dispatcher.ts";
@@ -38,10 +35,8 @@ import { TestGrid } from "../raft/testing/grid.ts";
 import { COMMAND_LEVELS } from "../shards/raft/raft-commands.ts";
 import { RaftShard } from "../shards/raft/raft-shard.ts";
 import type { WriteOutcome } from "../shards/shard.ts";
-import type { MoveCollection } from "./move-target.ts";
-import { needsRoom } from "./move-target.ts";
-import type { MoverHost } from "./slot-mover.ts";
-import { moveProgressOf, SlotMover } from "./slot-mover.ts";
+import { needsRoom, type MoveCollection } from "./move-target.ts";
+import { moveProgressOf, SlotMover, type MoverHost } from "./slot-mover.ts";
 
 const ABC = ["a", "b", "c"] as unknown as readonly MemberId[];
 const SLOTS = [{ first: 0, last: 2047 }];

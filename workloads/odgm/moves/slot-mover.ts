@@ -1,7 +1,5 @@
-import type { CancelTimer, Logger } from "#api/base/index.ts";
-import { assertNever, errorReasons } from "#api/base/index.ts";
-import type { SlotMove } from "#api/gen/oaas-admin_pb.ts";
-import { SlotMoveProgress, SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
+import { assertNever, errorReasons, type CancelTimer, type Logger } from "#api/base/index.ts";
+import { SlotMoveProgress, SlotMoveState, type SlotMove } from "#api/gen/oaas-admin_pb.ts";
 import type { OutboxCommand, StoredEvent } from "#workloads/core/grid/events/index.ts";
 import { eventRanges, readEvents } from "#workloads/core/grid/events/index.ts";
 import type { ListedInvocation } from "#workloads/core/grid/invocations/index.ts";
@@ -28,10 +26,8 @@ import type { Timers } from "../base/timers.ts";
 import { MstShard } from "../shards/mst/mst-shard.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";
 import type { Shard } from "../shards/shard.ts";
-import type { ShardSlots } from "../shards/slots.ts";
-import { MIRRORED_CALLS } from "../shards/slots.ts";
-import type { MoveCollection, MoveTargetHost } from "./move-target.ts";
-import { MoveTarget } from "./move-target.ts";
+import { MIRRORED_CALLS, type ShardSlots } from "../shards/slots.ts";
+import { MoveTarget, type MoveCollection, type MoveTargetHost } from "./move-target.ts";
 
 /** The interval at which moves are checked while any exist, in addition to checks on changes. */
 const POLL_MS = 250;

@@ -1,8 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, it, jest } from "@jest/globals";
 
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { Peer } from "#api/workload/oaas/programs/peers.ts";
 
 import { adminAdmission, linkAdmission, readmitOnNewGenerations } from "./admission.ts";

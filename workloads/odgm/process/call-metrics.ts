@@ -1,5 +1,4 @@
-import type { Registry } from "prom-client";
-import { Counter, Gauge } from "prom-client";
+import { Counter, Gauge, type Registry } from "prom-client";
 
 import type { CallCensus } from "../inspect/census.ts";
 import type { Member } from "../member/member.ts";

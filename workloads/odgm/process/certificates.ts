@@ -7,8 +7,7 @@ import { siteIdentityOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import type { OdgmRole } from "#api/workload/oaas/programs/odgm.ts";
 import { mayLink } from "#api/workload/oaas/programs/peers.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
-import type { TlsFolder } from "#workloads/platform/index.ts";
-import { CallerCredentials, openTlsFolder } from "#workloads/platform/index.ts";
+import { CallerCredentials, openTlsFolder, type TlsFolder } from "#workloads/platform/index.ts";
 import { CredentialReader } from "#workloads/platform/tls/index.ts";
 
 import type { Callers } from "../invoke/function-call.ts";

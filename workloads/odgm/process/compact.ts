@@ -1,10 +1,8 @@
 // `odgm compact`: shrinks the store file of a stopped member to the size of its data.
 import { existsSync } from "node:fs";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
-import type { CompactReport } from "#workloads/platform/kv/index.ts";
-import { compactStore } from "#workloads/platform/kv/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
+import { compactStore, type CompactReport } from "#workloads/platform/kv/index.ts";
 
 import { DataDir, DataDirError } from "../storage/data-dir.ts";
 

@@ -1,14 +1,12 @@
 // Decides which connections a data pod checks, and makes the connection attempts.
 import { connect } from "node:net";
 
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { ConnectionTarget } from "#api/gen/oaas-admin_pb.ts";
+import { ConnectionTarget, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import {
   checkedAddressOf,
   CONNECTION_CHECKS,
 } from "#api/workload/oaas/programs/connection-checks.ts";
-import type { HostPort } from "#api/workload/host-port.ts";
-import { formatHostPort, parseHostPort } from "#api/workload/host-port.ts";
+import { formatHostPort, parseHostPort, type HostPort } from "#api/workload/host-port.ts";
 import type { OdgmConfig } from "#api/workload/oaas/programs/odgm.ts";
 import { siteFunctionsOf, siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import { LOOKUP } from "#workloads/platform/http2/shared-lookup.ts";

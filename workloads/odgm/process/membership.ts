@@ -1,18 +1,15 @@
 // ODGM_NODE_ID and ODGM_MEMBERS: whether the program is a fixed member, and how it then starts.
 import { randomUUID } from "node:crypto";
 
-import type { Logger } from "#api/base/index.ts";
-import { ANY_HOST, PlatformError } from "#api/base/index.ts";
+import { ANY_HOST, PlatformError, type Logger } from "#api/base/index.ts";
 import type { HostPort } from "#api/workload/host-port.ts";
 import { formatHostPort, isLoopbackHost, parseHostPort } from "#api/workload/host-port.ts";
-import type { OdgmRole } from "#api/workload/oaas/programs/odgm.ts";
-import { ODGM_ENV } from "#api/workload/oaas/programs/odgm.ts";
+import { ODGM_ENV, type OdgmRole } from "#api/workload/oaas/programs/odgm.ts";
 
 import { FixedMember, fixedRecordOf } from "../member/fixed-member.ts";
 import type { Member } from "../member/member.ts";
 import type { FixedNode } from "../meta/fixed-layout.ts";
-import type { Owner } from "../storage/data-dir.ts";
-import { DataDirError } from "../storage/data-dir.ts";
+import { DataDirError, type Owner } from "../storage/data-dir.ts";
 import { placeCollections, wantsReplicas, warnOfOptions } from "./standalone.ts";
 
 /** The members cannot be used as given; the message names the variable. */

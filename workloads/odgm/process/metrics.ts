@@ -3,8 +3,7 @@ import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "prom
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { statusName } from "#workloads/platform/index.ts";
-import type { Count } from "#workloads/platform/metrics/index.ts";
-import { Counts, LazyMap } from "#workloads/platform/metrics/index.ts";
+import { Counts, LazyMap, type Count } from "#workloads/platform/metrics/index.ts";
 
 import type { EventObserver } from "../events/dispatcher.ts";
 import type { InvocationResult } from "../member/member-options.ts";

@@ -3,8 +3,7 @@ import { readFileSync } from "node:fs";
 
 import { Command, CommanderError } from "commander";
 
-import type { BackupJob } from "#api/workload/oaas/programs/backup.ts";
-import { BACKUP_JOB_ENV, parseJob } from "#api/workload/oaas/programs/backup.ts";
+import { BACKUP_JOB_ENV, parseJob, type BackupJob } from "#api/workload/oaas/programs/backup.ts";
 import type { OdgmConfig } from "#api/workload/oaas/programs/odgm.ts";
 import { ODGM_ENV, ODGM_ENV_NOT_SERVED, parseOdgmEnv } from "#api/workload/oaas/programs/odgm.ts";
 import { errorMessage } from "#api/base/index.ts";

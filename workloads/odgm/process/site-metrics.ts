@@ -1,6 +1,5 @@
 // The gauges that say whether another site is cut off from this member, or behind it.
-import type { Registry } from "prom-client";
-import { Gauge } from "prom-client";
+import { Gauge, type Registry } from "prom-client";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { siteNumberOf, siteOf } from "#api/workload/oaas/programs/odgm-sites.ts";

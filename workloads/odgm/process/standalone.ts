@@ -8,14 +8,12 @@ import {
   CollectionSpecSchema,
   PartitionAssignmentSchema,
 } from "#api/gen/oaas-admin_pb.ts";
-import type { Logger } from "#api/base/index.ts";
-import { nearestName, PlatformError } from "#api/base/index.ts";
+import { nearestName, PlatformError, type Logger } from "#api/base/index.ts";
 import { idleOptionWarning, unknownOptionWarning } from "#api/workload/oaas/programs/options.ts";
 import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
 
-import type { FixedNode, PlacedCollection } from "../meta/fixed-layout.ts";
-import { spreadReplicas } from "../meta/fixed-layout.ts";
+import { spreadReplicas, type FixedNode, type PlacedCollection } from "../meta/fixed-layout.ts";
 
 /** The JSON is invalid. The message names the path of the problem. */
 export class CollectionsError extends PlatformError {

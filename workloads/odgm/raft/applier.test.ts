@@ -5,8 +5,7 @@ import { utf8Encode } from "#api/base/index.ts";
 import type { Entry, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
-import type { ApplierReplica } from "./applier.ts";
-import { Applier } from "./applier.ts";
+import { Applier, type ApplierReplica } from "./applier.ts";
 import { encodeCommands } from "./commands.ts";
 import { DEFAULT_GROUP_SETTINGS } from "./group.ts";
 import type { ReplicaStorage } from "./replica-storage.ts";

@@ -8,9 +8,8 @@
 // So entries are applied in slices with a time budget, and a large removal is read in steps before
 // its entry is applied (removal.ts). The state is not synced, so the log is compacted only up to
 // the entry whose state is known to be on disk.
-import { assert } from "#api/base/index.ts";
+import { assert, type Hasher } from "#api/base/index.ts";
 import type { Entry, LogIndex, MemberId, RaftNode } from "#workloads/core/grid/raft/index.ts";
-import type { Hasher } from "#api/base/index.ts";
 
 import { decodeCommands } from "./commands.ts";
 import type { GroupMachine, GroupSettings } from "./group.ts";

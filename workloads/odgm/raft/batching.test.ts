@@ -7,8 +7,7 @@ import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { objectKey } from "#workloads/core/grid/store/index.ts";
 
 import { encodeMessage } from "./frames.ts";
-import type { Group } from "./group.ts";
-import { META_GROUP } from "./group.ts";
+import { META_GROUP, type Group } from "./group.ts";
 import { keyText } from "./keys.ts";
 import { TestGrid } from "./testing/grid.ts";
 import { wordOf, Words } from "./testing/words.ts";

@@ -3,13 +3,10 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
-import { DEFAULT_SETTINGS } from "#workloads/core/grid/raft/index.ts";
+import { DEFAULT_SETTINGS, type GroupId, type MemberId } from "#workloads/core/grid/raft/index.ts";
 
-import type { Group } from "./group.ts";
-import { DEFAULT_GROUP_SETTINGS } from "./group.ts";
-import type { GridDelays } from "./testing/grid.ts";
-import { TestGrid } from "./testing/grid.ts";
+import { DEFAULT_GROUP_SETTINGS, type Group } from "./group.ts";
+import { TestGrid, type GridDelays } from "./testing/grid.ts";
 import { Words } from "./testing/words.ts";
 
 const ABC = ["a", "b", "c"] as MemberId[] as [MemberId, MemberId, MemberId];

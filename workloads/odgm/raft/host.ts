@@ -10,17 +10,7 @@
 // makes one commit and sends one frame to each peer. One failure detector watches the peers for all
 // groups, which lets idle groups sleep. Turns have a time budget, and committed entries are applied
 // in separate turns, after the writes and messages have left.
-import { assert, joined, ropeBytes } from "#api/base/index.ts";
-import type { CancelTimer } from "#api/base/index.ts";
-import type {
-  GroupId,
-  GroupMessage,
-  MemberId,
-  NodeEffects,
-  NodePersist,
-  Outbox,
-  RequestId,
-} from "#workloads/core/grid/raft/index.ts";
+import { assert, joined, ropeBytes, type CancelTimer } from "#api/base/index.ts";
 import {
   decodeFrame,
   DEFAULT_SETTINGS,
@@ -28,6 +18,13 @@ import {
   LAG_MS_MAX,
   membersOf,
   RaftNode,
+  type GroupId,
+  type GroupMessage,
+  type MemberId,
+  type NodeEffects,
+  type NodePersist,
+  type Outbox,
+  type RequestId,
 } from "#workloads/core/grid/raft/index.ts";
 import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
 
@@ -45,8 +42,7 @@ import type { ReplicaHost } from "./replica-host.ts";
 import { Replica } from "./replica.ts";
 import { SnapshotReceiver } from "./snapshot-in.ts";
 import { SnapshotSender } from "./snapshot-out.ts";
-import type { HostStats } from "./stats.ts";
-import { statsOf } from "./stats.ts";
+import { statsOf, type HostStats } from "./stats.ts";
 import { Sweeper } from "./sweeper.ts";
 
 const { tickMs } = DEFAULT_SETTINGS;

@@ -5,8 +5,7 @@ import { makeConfiguration } from "#workloads/core/grid/raft/index.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
 import type { GroupStanding, GroupView, ReadReady } from "./group.ts";
-import type { LeadershipReplica } from "./leadership.ts";
-import { Leadership } from "./leadership.ts";
+import { Leadership, type LeadershipReplica } from "./leadership.ts";
 
 const SELF = "a" as MemberId;
 const OTHERS = ["b", "c"] as MemberId[];

@@ -9,8 +9,7 @@
 // So the leader changes the group one safe step at a time (steering.ts), and an unwanted replica
 // stays until it knows of its removal. A replica that may have missed it asks the wanted members,
 // and only a leader that has just heard from a majority confirms it.
-import type { Logger } from "#api/base/index.ts";
-import { assertNever } from "#api/base/index.ts";
+import { assertNever, type Logger } from "#api/base/index.ts";
 import type {
   Configuration,
   LogIndex,

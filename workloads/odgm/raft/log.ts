@@ -1,15 +1,4 @@
 import type { Rope } from "#api/base/index.ts";
-import type {
-  Entry,
-  EntryKind,
-  GroupId,
-  HardState,
-  LogBase,
-  LogIndex,
-  LogView,
-  Persist,
-  Term,
-} from "#workloads/core/grid/raft/index.ts";
 import {
   ByteReader,
   ByteWriter,
@@ -18,6 +7,15 @@ import {
   encodeRecord,
   entryBytes,
   joiningBase,
+  type Entry,
+  type EntryKind,
+  type GroupId,
+  type HardState,
+  type LogBase,
+  type LogIndex,
+  type LogView,
+  type Persist,
+  type Term,
 } from "#workloads/core/grid/raft/index.ts";
 import type { Store, StoreWrite } from "#workloads/core/grid/store/index.ts";
 import { isDamage, StoreError } from "#workloads/core/grid/store/index.ts";

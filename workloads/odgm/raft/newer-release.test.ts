@@ -3,8 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { utf8Encode } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import { FEATURE_LEVEL } from "#workloads/core/grid/raft/index.ts";
-import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
+import { FEATURE_LEVEL, type GroupId, type MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import type { Group } from "./group.ts";
 import { TestGrid } from "./testing/grid.ts";

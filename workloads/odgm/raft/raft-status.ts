@@ -1,8 +1,7 @@
 // The status of a Raft replica as it is reported to the operator.
 import { create } from "@bufbuild/protobuf";
 
-import type { RaftStatus } from "#api/gen/oaas-admin_pb.ts";
-import { RaftRole, RaftStatusSchema } from "#api/gen/oaas-admin_pb.ts";
+import { RaftRole, RaftStatusSchema, type RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 
 import type { GroupView } from "./group.ts";
 

@@ -1,7 +1,6 @@
 import type { GroupId } from "#workloads/core/grid/raft/index.ts";
 
-import type { FoundLog, LogStore } from "./log.ts";
-import { GroupLog } from "./log.ts";
+import { GroupLog, type FoundLog, type LogStore } from "./log.ts";
 import type { GroupCommitter } from "./ports.ts";
 
 /**

@@ -1,12 +1,4 @@
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
-import type {
-  Configuration,
-  GroupId,
-  HardState,
-  Persist,
-} from "#workloads/core/grid/raft/index.ts";
-import type { LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import {
   changeConfiguration,
   decodeConfigChange,
@@ -14,14 +6,18 @@ import {
   joiningBase,
   makeConfiguration,
   membersOf,
+  type Configuration,
+  type GroupId,
+  type HardState,
+  type LogIndex,
+  type MemberId,
+  type Persist,
 } from "#workloads/core/grid/raft/index.ts";
-import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
-import { isDamage } from "#workloads/core/grid/store/index.ts";
+import { isDamage, type StoreWrite } from "#workloads/core/grid/store/index.ts";
 
 import type { GroupMachine, GroupOptions } from "./group.ts";
 import { stateNumbers } from "./keys.ts";
-import type { FoundLog, StatePlace } from "./log.ts";
-import { GroupLog } from "./log.ts";
+import { GroupLog, type FoundLog, type StatePlace } from "./log.ts";
 import type { GroupWorld } from "./ports.ts";
 import type { RemovedLogs } from "./removed-logs.ts";
 import { GroupState } from "./state.ts";

@@ -9,8 +9,7 @@
 // It fetches the data from the leader, and neither votes nor leads until it has caught up. If no
 // other replica exists, or this release cannot apply the data, it fails instead and leaves its data
 // untouched, because that may be the only copy.
-import type { Logger, Rope } from "#api/base/index.ts";
-import { assert, errorMessage, ropeBytes } from "#api/base/index.ts";
+import { assert, errorMessage, ropeBytes, type Logger, type Rope } from "#api/base/index.ts";
 import type {
   Configuration,
   Effects,
@@ -27,8 +26,7 @@ import type {
   Trace,
 } from "#workloads/core/grid/raft/index.ts";
 import { DEFAULT_SETTINGS, makeConfiguration, membersOf } from "#workloads/core/grid/raft/index.ts";
-import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
-import { isDamage } from "#workloads/core/grid/store/index.ts";
+import { isDamage, type StoreWrite } from "#workloads/core/grid/store/index.ts";
 
 import { Applier } from "./applier.ts";
 import { COMMAND_BYTES_MAX } from "./commands.ts";

@@ -1,8 +1,7 @@
 // Receives a snapshot from another member. Its records are written under the prefix that the
 // current state does not use. Once all have arrived and the digest matches, the core can switch to
 // them by writing one record.
-import type { Logger } from "#api/base/index.ts";
-import { shortLivedCopy } from "#api/base/index.ts";
+import { shortLivedCopy, type Logger } from "#api/base/index.ts";
 import type { GroupId, SnapshotHandle } from "#workloads/core/grid/raft/index.ts";
 import { shardKey } from "#workloads/core/grid/store/index.ts";
 

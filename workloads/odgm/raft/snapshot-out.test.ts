@@ -9,8 +9,7 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import type { HostMessage } from "./frames.ts";
 import { keyText } from "./keys.ts";
-import type { SenderHost } from "./snapshot-out.ts";
-import { CHANGED_KEYS_MAX, SnapshotSender } from "./snapshot-out.ts";
+import { CHANGED_KEYS_MAX, SnapshotSender, type SenderHost } from "./snapshot-out.ts";
 import { TestDisk } from "./testing/grid.ts";
 
 const CLOCK = { monotonicMs: () => 0 };

@@ -2,8 +2,7 @@
 // slice by slice at their current value, and changed ones are resent in between. A final turn sends
 // the last changes and the state's own record, which names the entry that the snapshot corresponds
 // to. So no read transaction stays open, and no write waits for the snapshot.
-import type { Rope } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Rope } from "#api/base/index.ts";
 import type {
   GroupId,
   LogIndex,
@@ -12,11 +11,9 @@ import type {
   SnapshotRequest,
 } from "#workloads/core/grid/raft/index.ts";
 import { encodeFrame, snapshotMessage } from "#workloads/core/grid/raft/index.ts";
-import type { StoreRange } from "#workloads/core/grid/store/index.ts";
-import { isDamage, shardKey } from "#workloads/core/grid/store/index.ts";
+import { isDamage, shardKey, type StoreRange } from "#workloads/core/grid/store/index.ts";
 
-import type { HostMessage, SnapshotItem } from "./frames.ts";
-import { FRAME_BYTES_MAX, itemBytes } from "./frames.ts";
+import { FRAME_BYTES_MAX, itemBytes, type HostMessage, type SnapshotItem } from "./frames.ts";
 import { copyOf, keyAfter, keyBytes, keyText, stateRanges } from "./keys.ts";
 import type { GroupWorld, SnapshotPortions } from "./ports.ts";
 import type { Replica } from "./replica.ts";

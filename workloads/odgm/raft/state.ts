@@ -1,7 +1,5 @@
-import type { Hasher } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
-import type { LogIndex } from "#workloads/core/grid/raft/index.ts";
-import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
+import { assert, type Hasher } from "#api/base/index.ts";
+import { ByteReader, ByteWriter, type LogIndex } from "#workloads/core/grid/raft/index.ts";
 import type { Store, StoreItem, StoreRange, StoreValue } from "#workloads/core/grid/store/index.ts";
 import type { ScanOrder, StoreWrite } from "#workloads/core/grid/store/index.ts";
 import { ChangeMap, scanWithChanges, shardKey } from "#workloads/core/grid/store/index.ts";

@@ -5,8 +5,7 @@ import type { Configuration, MemberId } from "#workloads/core/grid/raft/index.ts
 import { makeConfiguration } from "#workloads/core/grid/raft/index.ts";
 
 import type { GroupView } from "./group.ts";
-import type { Step } from "./steering.ts";
-import { isReached, nextStep } from "./steering.ts";
+import { isReached, nextStep, type Step } from "./steering.ts";
 
 const [A, B, C, D, E] = ["a", "b", "c", "d", "e"] as MemberId[] as [
   MemberId,

@@ -1,6 +1,5 @@
 // Writes the trace events of a group's core to the log.
-import type { Logger } from "#api/base/index.ts";
-import { assertNever } from "#api/base/index.ts";
+import { assertNever, type Logger } from "#api/base/index.ts";
 import type { Trace } from "#workloads/core/grid/raft/index.ts";
 
 /** Logs a trace event at the level that suits its kind. */

@@ -18,8 +18,7 @@ import {
   StoreState,
 } from "#api/gen/oaas-admin_pb.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
-import type { GrpcServices } from "#workloads/platform/index.ts";
-import { addService } from "#workloads/platform/index.ts";
+import { addService, type GrpcServices } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
 import { memberClock } from "../base/member-clock.ts";

@@ -17,14 +17,12 @@ import {
 } from "#api/workload/oaas/access/principal.ts";
 import { CALLER_HEADER, packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import { withTriggerWriter } from "#workloads/core/grid/events/index.ts";
-import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
-import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
+import { decodeInvokeRequest, type ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { WireReader } from "#workloads/core/net/protobuf/index.ts";
 
 import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
-import type { Callers } from "../invoke/function-call.ts";
-import { callerIn } from "../invoke/function-call.ts";
+import { callerIn, type Callers } from "../invoke/function-call.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { isProtected } from "../meta/class-settings.ts";
 

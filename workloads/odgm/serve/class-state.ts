@@ -16,8 +16,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
-import type { Callers } from "../invoke/function-call.ts";
-import { callerIn } from "../invoke/function-call.ts";
+import { callerIn, type Callers } from "../invoke/function-call.ts";
 import { classSettings, classState, isProtected } from "../meta/class-settings.ts";
 
 const SYSTEM_HIDDEN: HiddenEntries = new Map([[SYSTEM_ENTRY, "Private"]]);

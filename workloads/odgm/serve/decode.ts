@@ -6,15 +6,6 @@ import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { LATER_MAX, LATER_MS_MAX } from "#api/workload/oaas/calls/write-limits.ts";
 import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
-import type {
-  Addressed,
-  CursorScope,
-  LaterCall,
-  ListRequest,
-  ObjectRequest,
-  ObjectWrite,
-  ValuesRequest,
-} from "#workloads/core/grid/store/index.ts";
 import {
   decodeBatchRequest,
   decodeConditions,
@@ -28,11 +19,17 @@ import {
   pageLimit,
   parseEntryKey,
   PRIVATE_KEY_BYTES_MAX,
+  type Addressed,
+  type CursorScope,
+  type LaterCall,
+  type ListRequest,
+  type ObjectRequest,
+  type ObjectWrite,
+  type ValuesRequest,
 } from "#workloads/core/grid/store/index.ts";
 
 import { refuse } from "../base/errors.ts";
-import type { NameSettings } from "../base/request-checks.ts";
-import { checkedId, wellFormed } from "../base/request-checks.ts";
+import { checkedId, wellFormed, type NameSettings } from "../base/request-checks.ts";
 import type { ValuesPage } from "../shards/shard.ts";
 import type { PageQuery } from "./queries.ts";
 

@@ -14,8 +14,7 @@ import { silentLogger } from "#workloads/platform/index.ts";
 import { nodeTimers } from "../base/timers.ts";
 import { FileSecrets } from "../files/secrets.ts";
 import type { Member } from "../member/member.ts";
-import type { CleanupHost } from "./file-cleanup.ts";
-import { cleanUpFiles } from "./file-cleanup.ts";
+import { cleanUpFiles, type CleanupHost } from "./file-cleanup.ts";
 
 jest.setTimeout(60_000);
 

@@ -1,7 +1,6 @@
 // Deletes the unused blobs of each class that sets `files.deleteUnusedAfterDays`, once a day. The
 // leader of partition 0 runs the cleanup. If two members run it at once, they only duplicate work.
-import type { CancelTimer, Clock } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type CancelTimer, type Clock } from "#api/base/index.ts";
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
 import { blobPrefixOf } from "#api/workload/oaas/classes/files.ts";
 import { CALLER_HEADER, NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
@@ -13,8 +12,7 @@ import { clearUnused } from "../files/unused-blobs.ts";
 import type { CallingHost } from "../invoke/function-call.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { classState } from "../meta/class-settings.ts";
-import type { FolderHost } from "./file-sharing.ts";
-import { announceClasses, leadsFirstPartition } from "./file-sharing.ts";
+import { announceClasses, leadsFirstPartition, type FolderHost } from "./file-sharing.ts";
 
 /** The parts of a member that the cleanup needs. */
 export type CleanupHost = FolderHost & Pick<CallingHost, "data" | "callers">;

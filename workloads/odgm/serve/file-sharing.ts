@@ -2,8 +2,7 @@
 // that they delete none. Any collection may be a restored copy, or be about to become one, so this
 // depends neither on its entries nor on `deleteUnusedAfterDays`. The leader of partition 0 does it
 // soon after its start, before the class can rest, and then daily.
-import type { CancelTimer, Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type CancelTimer, type Logger } from "#api/base/index.ts";
 import { blobPrefixOf } from "#api/workload/oaas/classes/files.ts";
 import { blobOwnerOf } from "#workloads/core/grid/entries/index.ts";
 

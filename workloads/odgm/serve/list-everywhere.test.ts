@@ -10,8 +10,7 @@ import { NOTHING_HIDDEN } from "#workloads/core/grid/entries/index.ts";
 import { refuse } from "../base/errors.ts";
 import type { Member } from "../member/member.ts";
 import { decodeObjectList } from "./decode.ts";
-import type { Everywhere } from "./list-everywhere.ts";
-import { answerEverywhere } from "./list-everywhere.ts";
+import { answerEverywhere, type Everywhere } from "./list-everywhere.ts";
 import { encodePage } from "./pages.ts";
 import { prepareQuery } from "./queries.ts";
 

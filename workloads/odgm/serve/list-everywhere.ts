@@ -3,26 +3,22 @@
 // them all. The page is then requested again from the new owners, so an object whose slot moves
 // during the listing is neither missed nor listed twice.
 import { utf8Encode } from "#api/base/index.ts";
-import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
-import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
+import { SlotMoveState, type CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import { originOf } from "#workloads/core/grid/indexes/index.ts";
 import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { encodeCursor } from "#workloads/core/grid/store/index.ts";
-import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure } from "#workloads/platform/index.ts";
+import { GrpcFailure, type Responder } from "#workloads/platform/index.ts";
 
-import type { Cancel } from "../base/call.ts";
-import { demandHere } from "../base/call.ts";
+import { demandHere, type Cancel } from "../base/call.ts";
 import { outcomeOf, refuse, toFailure } from "../base/errors.ts";
 import type { Owner } from "../member/collection.ts";
 import type { Member } from "../member/member.ts";
 import type { ObjectPage, Shard } from "../shards/shard.ts";
 import { encodeSpans } from "./decode.ts";
-import type { ObjectListing } from "./listings.ts";
-import { listHere } from "./listings.ts";
+import { listHere, type ObjectListing } from "./listings.ts";
 import { decodePage, encodePage, scopeOf } from "./pages.ts";
 
 /** Delay before a retry. A moving slot is unavailable for only a few round trips. */

@@ -7,8 +7,7 @@ import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import { BasicShard } from "../shards/basic/basic-shard.ts";
 import { SKIPPED_MAX } from "../shards/listing.ts";
 import { countedStore } from "../shards/testing/row-beds.ts";
-import type { ObjectListing } from "./listings.ts";
-import { listHere } from "./listings.ts";
+import { listHere, type ObjectListing } from "./listings.ts";
 import { decodePage, encodePage } from "./pages.ts";
 
 const OPTIONS = { mayGrow: true, view: false };

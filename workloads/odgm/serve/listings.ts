@@ -4,10 +4,8 @@
 import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import { fieldBytesOf, QUERY_PAGE_BYTES } from "#workloads/core/grid/indexes/index.ts";
 import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
-import type { ObjectItem } from "#workloads/core/grid/store/index.ts";
-import { encodeStats } from "#workloads/core/grid/store/index.ts";
-import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure } from "#workloads/platform/index.ts";
+import { encodeStats, type ObjectItem } from "#workloads/core/grid/store/index.ts";
+import { GrpcFailure, type Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { deadlineExceeded, refuse, toFailure } from "../base/errors.ts";

@@ -3,10 +3,8 @@
 import { utf8Encode } from "#api/base/index.ts";
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import { contentOf, parseQuery, shapeOf } from "#api/workload/oaas/classes/indexes.ts";
-import type { HiddenEntries } from "#workloads/core/grid/entries/index.ts";
-import { hiddenAccess } from "#workloads/core/grid/entries/index.ts";
-import type { IndexScan } from "#workloads/core/grid/indexes/index.ts";
-import { chooseIndex } from "#workloads/core/grid/indexes/index.ts";
+import { hiddenAccess, type HiddenEntries } from "#workloads/core/grid/entries/index.ts";
+import { chooseIndex, type IndexScan } from "#workloads/core/grid/indexes/index.ts";
 import type { CursorScope } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 

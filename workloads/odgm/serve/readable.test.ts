@@ -2,8 +2,7 @@ import { expect, it } from "@jest/globals";
 
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 
-import type { PartitionRead } from "./readable.ts";
-import { wishOf } from "./readable.ts";
+import { wishOf, type PartitionRead } from "./readable.ts";
 
 const READERS = {
   client: { call: { headers: {} }, read: { kind: "object", withoutRows: false } },

@@ -11,8 +11,7 @@ import {
 } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
-import type { DataCall } from "../base/call.ts";
-import { demandHere } from "../base/call.ts";
+import { demandHere, type DataCall } from "../base/call.ts";
 import { toFailure } from "../base/errors.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { classSettings } from "../meta/class-settings.ts";

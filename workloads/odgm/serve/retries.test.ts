@@ -3,8 +3,7 @@ import { expect, it } from "@jest/globals";
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
 
 import { refuse } from "../base/errors.ts";
-import type { OwnOutcome } from "../events/invoker.ts";
-import { Invoker } from "../events/invoker.ts";
+import { Invoker, type OwnOutcome } from "../events/invoker.ts";
 import { withRetries } from "./retries.ts";
 import { RetryWaits } from "./retry-waits.ts";
 

@@ -4,8 +4,7 @@
 // own routing, and get the failure instead.
 import { OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { isPassing } from "#api/workload/reasons.ts";
-import type { ReplyExtras, Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure } from "#workloads/platform/index.ts";
+import { GrpcFailure, type ReplyExtras, type Responder } from "#workloads/platform/index.ts";
 import { withPartition } from "#workloads/core/net/rest/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";

@@ -21,26 +21,23 @@ import {
   SESSION_HEADER,
 } from "#workloads/core/grid/call-metadata/index.ts";
 import { withoutParent } from "#workloads/core/grid/turns/index.ts";
-import type {
-  GrpcMethod,
-  GrpcServices,
-  ReplyExtras,
-  Responder,
-  ServerCall,
-  StreamHandler,
-} from "#workloads/platform/index.ts";
 import {
   addExchange,
   GrpcFailure,
   methodPath,
   status,
   unaryMethod,
+  type GrpcMethod,
+  type GrpcServices,
+  type ReplyExtras,
+  type Responder,
+  type ServerCall,
+  type StreamHandler,
 } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
-import type { Callers } from "../invoke/function-call.ts";
-import { callerIn } from "../invoke/function-call.ts";
+import { callerIn, type Callers } from "../invoke/function-call.ts";
 import type { Calls } from "./calls.ts";
 
 /** Timeout of a call on a stream whose caller sets no deadline. */

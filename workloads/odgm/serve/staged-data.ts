@@ -11,8 +11,7 @@ import type { DurableInvocations } from "../invoke/durable/durable-invocations.t
 import { toLeader } from "../member/forward.ts";
 import type { Member } from "../member/member.ts";
 import type { Shard, WriteOptions } from "../shards/shard.ts";
-import type { ObjectAccess } from "./answers.ts";
-import { answerRead, responseOf } from "./answers.ts";
+import { answerRead, responseOf, type ObjectAccess } from "./answers.ts";
 import type { ObjectRead } from "./decode.ts";
 
 /** A staged read or write of an object in a local partition. */

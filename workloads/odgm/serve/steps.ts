@@ -4,12 +4,6 @@
 // A workflow has no token, and names the secret of its attempt instead. Each of them may also emit.
 import { create, toBinary } from "@bufbuild/protobuf";
 
-import type {
-  EmitRequest,
-  ListStepsRequest,
-  RecordStepRequest,
-  Step,
-} from "#api/gen/oaas-steps_pb.ts";
 import {
   EmitRequestSchema,
   EmitResponseSchema,
@@ -17,6 +11,10 @@ import {
   ListStepsResponseSchema,
   RecordStepRequestSchema,
   RecordStepResponseSchema,
+  type EmitRequest,
+  type ListStepsRequest,
+  type RecordStepRequest,
+  type Step,
 } from "#api/gen/oaas-steps_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { LaterCall as LaterCallMessage } from "#api/gen/oprc-data_pb.ts";
@@ -29,18 +27,15 @@ import {
 } from "#api/workload/oaas/calls/durable.ts";
 import { parseFields } from "#api/workload/oaas/calls/json-fields.ts";
 import { EFFECT_BYTES_MAX } from "#api/workload/oaas/calls/write-limits.ts";
-import type { RecordedStep } from "#workloads/core/grid/invocations/index.ts";
-import { keyOfId, readSteps } from "#workloads/core/grid/invocations/index.ts";
+import { keyOfId, readSteps, type RecordedStep } from "#workloads/core/grid/invocations/index.ts";
 import type { LaterCall, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
-import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure } from "#workloads/platform/index.ts";
+import { GrpcFailure, type Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
-import type { NameSettings } from "../base/request-checks.ts";
-import { checkedId, decodeRequestAs } from "../base/request-checks.ts";
+import { checkedId, decodeRequestAs, type NameSettings } from "../base/request-checks.ts";
 import { nodeTimers } from "../base/timers.ts";
 import type { RunningAttempt, Stage } from "../invoke/durable/stages.ts";
 import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";

@@ -6,8 +6,7 @@
 // allows the next one, and this file alone knows what that means for calls. Other code asks for the
 // feature that it needs, and never for a format.
 import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
-import type { CallKey } from "#workloads/core/grid/invocations/index.ts";
-import { storedIdOf } from "#workloads/core/grid/invocations/index.ts";
+import { storedIdOf, type CallKey } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 

@@ -1,7 +1,6 @@
 // The event settings of a collection's class, parsed once per generation.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { EffectiveEvents, Timer } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveEvents } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveEvents, type EffectiveEvents, type Timer } from "#api/oaas/v1alpha1/index.ts";
 import type { OdgmConfig } from "#api/workload/oaas/programs/odgm.ts";
 import type { EventSource, EventTarget } from "#workloads/core/grid/events/index.ts";
 import { eventTarget, rulesText } from "#workloads/core/grid/events/index.ts";

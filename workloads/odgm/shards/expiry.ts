@@ -3,8 +3,7 @@ import type { StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts"
 import { dueIdOf, dueKey } from "#workloads/core/grid/store/index.ts";
 
 import type { GroupReader } from "../raft/group.ts";
-import type { ObjectSource } from "./objects.ts";
-import { objectReader } from "./objects.ts";
+import { objectReader, type ObjectSource } from "./objects.ts";
 
 /** Maximum objects in one batch of a sweep, which takes a few milliseconds of the event loop. */
 const EXPIRED_MAX = 200;

@@ -4,12 +4,10 @@ import { describe, expect, it } from "@jest/globals";
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
-import type { Query } from "#api/workload/oaas/classes/indexes.ts";
-import { contentOf } from "#api/workload/oaas/classes/indexes.ts";
+import { contentOf, type Query } from "#api/workload/oaas/classes/indexes.ts";
 import { dataOf } from "#workloads/core/grid/entries/index.ts";
 import { chooseIndex, INDEX_KINDS } from "#workloads/core/grid/indexes/index.ts";
-import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
-import { recordKeyOf, SlotCopy } from "#workloads/core/grid/moves/index.ts";
+import { recordKeyOf, SlotCopy, type MoveCommand } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectWrite, WriteTerms } from "#workloads/core/grid/store/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
@@ -17,8 +15,7 @@ import { silentLogger } from "#workloads/platform/index.ts";
 
 import { DamageGuard } from "../storage/damage-guard.ts";
 import { objectReader } from "./objects.ts";
-import type { SingleShard } from "./testing/single-shards.ts";
-import { basicShard, raftShard } from "./testing/single-shards.ts";
+import { basicShard, raftShard, type SingleShard } from "./testing/single-shards.ts";
 
 const BY_DAY = { name: "byDay", fields: ["state", "day"], initial: ['"new"', "0"] };
 const BY_STATE = { name: "byState", fields: ["state"], initial: ['"new"'] };

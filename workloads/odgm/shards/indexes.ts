@@ -4,14 +4,12 @@ import type { CancelTimer, Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import { contentOf, isDefinition } from "#api/workload/oaas/classes/indexes.ts";
-import type { IndexPage, IndexScan } from "#workloads/core/grid/indexes/index.ts";
-import { scanIndex } from "#workloads/core/grid/indexes/index.ts";
+import { scanIndex, type IndexPage, type IndexScan } from "#workloads/core/grid/indexes/index.ts";
 
 import type { Time } from "../base/timers.ts";
 import { classSettings } from "../meta/class-settings.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
-import type { ObjectSource } from "./objects.ts";
-import { objectReader } from "./objects.ts";
+import { objectReader, type ObjectSource } from "./objects.ts";
 import type { ObjectPage, ShardIndexes } from "./shard.ts";
 
 /** The interval between checks of the shards, and the pause between two steps. */

@@ -1,20 +1,17 @@
 import type { Clock } from "#api/base/index.ts";
-import type {
-  EntriesBefore,
-  OutboxCommand,
-  OutboxReader,
-  OutboxWriter,
-  StoredEvent,
-  WriteSummary,
-} from "#workloads/core/grid/events/index.ts";
 import {
   isOutboxItem,
   Outbox,
   readEvents,
   writeSummaryOf,
+  type EntriesBefore,
+  type OutboxCommand,
+  type OutboxReader,
+  type OutboxWriter,
+  type StoredEvent,
+  type WriteSummary,
 } from "#workloads/core/grid/events/index.ts";
-import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
-import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
+import { changesPlaces, type MoveCommand } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectWrite, StoreWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 

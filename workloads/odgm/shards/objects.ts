@@ -5,20 +5,6 @@ import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { WHOLE_READ_BYTES_MAX, WHOLE_READ_ROWS_MAX } from "#api/workload/oaas/classes/tables.ts";
 import { parseTables } from "#workloads/core/grid/entries/index.ts";
 import type { RecordWriter } from "#workloads/core/grid/moves/index.ts";
-import type {
-  Entry,
-  EntryBounds,
-  EntryCondition,
-  ObjectChange,
-  ObjectReader,
-  ObjectRecord,
-  ObjectWrite,
-  ScanOrder,
-  StoreItem,
-  StoreRange,
-  StoreValue,
-  TableFilter,
-} from "#workloads/core/grid/store/index.ts";
 import {
   ALL_TABLES,
   clearRange,
@@ -39,12 +25,23 @@ import {
   tableBounds,
   tableOf,
   withoutTables,
+  type Entry,
+  type EntryBounds,
+  type EntryCondition,
+  type ObjectChange,
+  type ObjectReader,
+  type ObjectRecord,
+  type ObjectWrite,
+  type ScanOrder,
+  type StoreItem,
+  type StoreRange,
+  type StoreValue,
+  type TableFilter,
 } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
-import type { ObjectView, StoredObject, ValuesPage } from "./shard.ts";
-import { PAGE_BYTES_MAX } from "./shard.ts";
+import { PAGE_BYTES_MAX, type ObjectView, type StoredObject, type ValuesPage } from "./shard.ts";
 
 /** A source of stored records. `number` is the shard number in their keys. */
 export interface ObjectSource {

@@ -3,10 +3,8 @@ import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
-import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
-import { SlotCopy } from "#workloads/core/grid/moves/index.ts";
-import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
-import { afterShard, firstObject } from "#workloads/core/grid/store/index.ts";
+import { SlotCopy, type MoveCommand } from "#workloads/core/grid/moves/index.ts";
+import { afterShard, firstObject, type ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { BasicShard } from "./basic/basic-shard.ts";

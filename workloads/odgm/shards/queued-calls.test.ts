@@ -2,15 +2,12 @@
 import { expect, it } from "@jest/globals";
 
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
-import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
-import { findInvocation } from "#workloads/core/grid/invocations/index.ts";
-import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
-import { SlotLedger } from "#workloads/core/grid/moves/index.ts";
+import { findInvocation, type InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
+import { SlotLedger, type MoveCommand } from "#workloads/core/grid/moves/index.ts";
 
 import type { ReadReady } from "../raft/group.ts";
 import { BasicShard } from "./basic/basic-shard.ts";
-import type { FencedGroup } from "./raft/start-fence.ts";
-import { StartFence } from "./raft/start-fence.ts";
+import { StartFence, type FencedGroup } from "./raft/start-fence.ts";
 import { countedStore } from "./testing/row-beds.ts";
 
 const MOVE = { id: 1, to: 1, spans: [{ first: 0, last: ODGM_SLOTS.count - 1 }] };

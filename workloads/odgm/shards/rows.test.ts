@@ -12,18 +12,15 @@ import {
   WHOLE_READ_BYTES_MAX,
   WHOLE_READ_ROWS_MAX,
 } from "#api/workload/oaas/classes/tables.ts";
-import type { HiddenEntries } from "#workloads/core/grid/entries/index.ts";
-import { NOTHING_HIDDEN } from "#workloads/core/grid/entries/index.ts";
-import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
-import { ALL_TABLES } from "#workloads/core/grid/store/index.ts";
+import { NOTHING_HIDDEN, type HiddenEntries } from "#workloads/core/grid/entries/index.ts";
+import { ALL_TABLES, type ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 
 import { objectForFlow } from "../invoke/inner/macro.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { answerRead } from "../serve/answers.ts";
 import type { ObjectView, ValuesPage } from "./shard.ts";
-import type { RowBed, Traffic } from "./testing/row-beds.ts";
-import { basicBed, raftBed, stagedOn } from "./testing/row-beds.ts";
+import { basicBed, raftBed, stagedOn, type RowBed, type Traffic } from "./testing/row-beds.ts";
 
 const VALUE = new Uint8Array(200);
 const WITH_LOG = systemEntry({ tables: { log: {} } });

@@ -4,8 +4,7 @@ import { closeSync, existsSync, rmSync, statSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 import { openOrCreate, reserveSpace } from "#workloads/platform/files/index.ts";
 
 const BALLAST_FILE = "ballast";

@@ -1,8 +1,7 @@
 // Group commit: all writes of one event loop turn, or all that arrive during a running commit, go
 // to the store as one transaction. No result is reported before its transaction is durable. A batch
 // may wait briefly for an announced write; see `expectWrite`.
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 import type { CommitOptions, Store, StoreWrite, Timers } from "#workloads/core/grid/store/index.ts";
 import { byteText, writeBytes } from "#workloads/core/grid/store/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";

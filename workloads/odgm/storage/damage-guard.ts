@@ -1,5 +1,4 @@
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { isDamage } from "#workloads/core/grid/store/index.ts";
 
 /**

@@ -12,8 +12,7 @@ import { closeSync, existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs
 import { readFile, statfs } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { Logger } from "#api/base/index.ts";
-import { assert, errorMessage, errorReasons, PlatformError } from "#api/base/index.ts";
+import { assert, errorMessage, errorReasons, PlatformError, type Logger } from "#api/base/index.ts";
 import type { KvEngine, StoreValue } from "#workloads/core/grid/store/index.ts";
 import { RESERVED_KEYS_START, StoreError, systemKey } from "#workloads/core/grid/store/index.ts";
 import {

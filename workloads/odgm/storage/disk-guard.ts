@@ -2,8 +2,7 @@
 // its disk refuses to grow.
 import { statfs } from "node:fs/promises";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 import type { KvEngine, Store, StoreWrite } from "#workloads/core/grid/store/index.ts";
 import { writeBytes } from "#workloads/core/grid/store/index.ts";
 

@@ -1,7 +1,6 @@
 // Periodic maintenance of a store: sweeps expired values, and slowly verifies every stored checksum
 // once a day, so that corruption is found before the value is needed.
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 import type { KvEngine } from "#workloads/core/grid/store/index.ts";
 
 const SWEEP_MS = 10_000;

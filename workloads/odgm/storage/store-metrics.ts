@@ -1,6 +1,5 @@
 // Gauges of the store's engine, read at each scrape.
-import type { Registry } from "prom-client";
-import { Gauge } from "prom-client";
+import { Gauge, type Registry } from "prom-client";
 
 import type { KvEngine, KvStats } from "#workloads/core/grid/store/index.ts";
 

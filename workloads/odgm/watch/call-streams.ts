@@ -9,15 +9,13 @@ import type { ReadStreamRequest } from "#api/gen/oaas-steps_pb.ts";
 import { ReadStreamRequestSchema, ReadStreamResponseSchema } from "#api/gen/oaas-steps_pb.ts";
 import { STREAM_BYTES_MAX, STREAM_POLL_MS } from "#api/workload/oaas/calls/streams.ts";
 import { findByKey } from "#workloads/core/grid/invocations/index.ts";
-import type { ChunkBatch } from "#workloads/core/grid/streams/index.ts";
-import { ChunkBuffer, LOST_STREAM } from "#workloads/core/grid/streams/index.ts";
+import { ChunkBuffer, LOST_STREAM, type ChunkBatch } from "#workloads/core/grid/streams/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
-import type { NameSettings } from "../base/request-checks.ts";
-import { checkedId } from "../base/request-checks.ts";
+import { checkedId, type NameSettings } from "../base/request-checks.ts";
 import type { Time } from "../base/timers.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import type { ServedCollection } from "../member/collection.ts";

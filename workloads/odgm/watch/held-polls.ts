@@ -2,8 +2,7 @@
 //
 // A shard reports a write when it is decided, which may be before it is durable. The report only
 // marks the object. Its polls are answered from the readable state once the write has settled.
-import type { CancelTimer } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type CancelTimer } from "#api/base/index.ts";
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { objectKey } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";

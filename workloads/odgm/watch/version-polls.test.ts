@@ -11,8 +11,7 @@ import {
 } from "#api/gen/oaas-stream_pb.ts";
 import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
-import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
-import { objectKey } from "#workloads/core/grid/store/index.ts";
+import { objectKey, type ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { VirtualTimers } from "#workloads/platform/kv/testing/virtual-timers.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 

@@ -9,16 +9,14 @@ import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
-import type { NameSettings } from "../base/request-checks.ts";
-import { checkedId } from "../base/request-checks.ts";
+import { checkedId, type NameSettings } from "../base/request-checks.ts";
 import type { Time } from "../base/timers.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
 import type { Member } from "../member/member.ts";
 import type { Shard } from "../shards/shard.ts";
-import type { HeldPoll, Placement } from "./held-polls.ts";
-import { HeldPolls } from "./held-polls.ts";
+import { HeldPolls, type HeldPoll, type Placement } from "./held-polls.ts";
 
 /** The maximum number of polls that one member holds or forwards at a time. */
 const POLLS_MAX = 50_000;

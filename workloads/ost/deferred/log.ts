@@ -16,8 +16,7 @@ import { closeSync, existsSync, fstatSync, ftruncateSync } from "node:fs";
 import { join } from "node:path";
 
 import { assert } from "#api/base/index.ts";
-import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { parseObjectId, type ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import {
   FilesError,
   GroupSync,

@@ -1,13 +1,11 @@
 // Handles deferred writes when a target starts and stops.
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { FilesError } from "#workloads/platform/files/index.ts";
 
 import type { Continuity } from "../disk/continuity.ts";
 import { OstError } from "../errors.ts";
 import type { ObjectTable } from "../store/object-table.ts";
-import type { DeferredLog, LoggedWrite } from "./log.ts";
-import { readDeferredLog } from "./log.ts";
+import { readDeferredLog, type DeferredLog, type LoggedWrite } from "./log.ts";
 
 /** The writes that the last run left. If they cannot be read, clients learn that they are lost. */
 export async function readLeftWrites(

@@ -1,7 +1,6 @@
 // Tracks whether the disk is reliable and has free space, as reported by `/status`, `/readyz` and
 // the log.
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import type { OstDiskError, OstStatus } from "#api/workload/rawstor/ost.ts";
 
 import { FilesError } from "#workloads/platform/files/index.ts";

@@ -29,8 +29,7 @@
 // hole in the page describes holes in the data. Checksums lie beside their data in one file, so
 // that one fdatasync makes both durable.
 import type { Hasher } from "#api/base/index.ts";
-import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { parseObjectId, type ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 /** The format version of a disk without volumes, and of object files. */
 export const FORMAT_VERSION = 1;

@@ -11,8 +11,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { isNoSuchFile, replaceFile, toFilesError } from "#workloads/platform/files/index.ts";
 
 import { readUnlessBad } from "./read-blocks.ts";

@@ -3,8 +3,7 @@
 // go on, so a user can still free space.
 import { FilesError } from "#workloads/platform/files/index.ts";
 
-import type { Space } from "./space.ts";
-import { headroomBytesOf } from "./space.ts";
+import { headroomBytesOf, type Space } from "./space.ts";
 
 /** The free space is measured again after this many new bytes, or after this time. */
 const CREDIT_BYTES_MAX = 16 << 20;

@@ -24,8 +24,7 @@ import type { ChangeGuard, StoredObject } from "../store/object.ts";
 import type { Journal } from "./journal.ts";
 import type { Blocks, Layer } from "./layer.ts";
 import { SpanLocks } from "./span-locks.ts";
-import type { Span } from "./spans.ts";
-import { bytesOf, groupOf, hashesOf, runsOf, spansOf } from "./spans.ts";
+import { bytesOf, groupOf, hashesOf, runsOf, spansOf, type Span } from "./spans.ts";
 
 /** A sequential writer's next blocks are copied with the first, so that they share its sync. */
 const COPY_AHEAD_BLOCKS = 64;

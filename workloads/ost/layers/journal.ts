@@ -27,8 +27,7 @@ import {
   newHalfHeader,
   recordBytes,
 } from "./journal-format.ts";
-import type { Recovered } from "./journal-recovery.ts";
-import { PAGE_BYTES, readHalf, recoveredOf } from "./journal-recovery.ts";
+import { PAGE_BYTES, readHalf, recoveredOf, type Recovered } from "./journal-recovery.ts";
 import { encodeRoster, ROSTER_AT } from "./journal-roster.ts";
 
 const MIB = 1 << 20;

@@ -2,10 +2,8 @@
 import { open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
-import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
+import { parseObjectId, type ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { toFilesError, writeFullySync } from "#workloads/platform/files/index.ts";
 
 import { HEADER_BYTES } from "../disk/layout.ts";

@@ -21,8 +21,7 @@ import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import type { DiskContext } from "../store/context.ts";
 import { OstError } from "../errors.ts";
-import type { GroupKey } from "../disk/intents.ts";
-import { groupKey } from "../disk/intents.ts";
+import { groupKey, type GroupKey } from "../disk/intents.ts";
 import {
   BLOCK_BYTES,
   dataPosition,
@@ -35,12 +34,9 @@ import {
 import { readBlocks, writeEntries } from "../disk/read-blocks.ts";
 import type { Journal, Journaled } from "./journal.ts";
 import type { JournalRecord } from "./journal-format.ts";
-import type { LayerMetadata, LayerPlace } from "./layer-files.ts";
-import { writeHeaders } from "./layer-files.ts";
-import type { GroupBitmap, LayerHeader } from "./layer-format.ts";
-import { SECTOR_BYTES, trailerOf } from "./layer-format.ts";
-import type { Span } from "./spans.ts";
-import { bytesOf, groupOf, hashesOf, runsOf } from "./spans.ts";
+import { writeHeaders, type LayerMetadata, type LayerPlace } from "./layer-files.ts";
+import { SECTOR_BYTES, trailerOf, type GroupBitmap, type LayerHeader } from "./layer-format.ts";
+import { bytesOf, groupOf, hashesOf, runsOf, type Span } from "./spans.ts";
 
 /**
  * A write of more blocks than this is synced in place, instead of being written twice through the

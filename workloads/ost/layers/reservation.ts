@@ -1,13 +1,11 @@
 // How much disk space the layers of an object may still need. Only the newest layer grows through
 // writes, and it can receive no more than the live object had allocated when the layer was made. A
 // filling layer grows through its fills. Each layer stores the size that its file may reach.
-import type { NewLayer } from "#workloads/core/rawstor/ost/index.ts";
-import { keepersOf } from "#workloads/core/rawstor/ost/index.ts";
+import { keepersOf, type NewLayer } from "#workloads/core/rawstor/ost/index.ts";
 
 import { groupCount, HEADER_BYTES, SUMS_BYTES } from "../disk/layout.ts";
 import type { Chain } from "./chain.ts";
-import type { Layer } from "./layer.ts";
-import { allocatedBytes } from "./layer.ts";
+import { allocatedBytes, type Layer } from "./layer.ts";
 import { trailerOf } from "./layer-format.ts";
 
 /** The layer that receives the blocks which the live object changes. */

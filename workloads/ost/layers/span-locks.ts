@@ -1,5 +1,4 @@
-import type { Span } from "./spans.ts";
-import { groupOf } from "./spans.ts";
+import { groupOf, type Span } from "./spans.ts";
 
 interface Holder {
   readonly span: Span;

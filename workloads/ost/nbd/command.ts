@@ -4,15 +4,13 @@ import { Command, InvalidArgumentError } from "commander";
 import { Registry } from "prom-client";
 
 import { errorReasons } from "#api/base/index.ts";
-import type { HostPort } from "#api/workload/host-port.ts";
-import { parseHostPort } from "#api/workload/host-port.ts";
+import { parseHostPort, type HostPort } from "#api/workload/host-port.ts";
 import { NBD_COMMAND, nbdPorts } from "#api/workload/rawstor/nbd.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
-import type { ExportConfig } from "./export.ts";
-import { VolumeExport } from "./export.ts";
+import { VolumeExport, type ExportConfig } from "./export.ts";
 
 /** The time limit of the shutdown, below the pod's grace period of 30 s. */
 const SHUTDOWN_MS = 25_000;

@@ -2,13 +2,11 @@
 import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import type { NodeAttachmentsOptions, OpenedVolume } from "#workloads/rawstor/index.ts";
 import { NodeAttachments, openVolume } from "#workloads/rawstor/index.ts";
 
-import type { NbdServerOptions } from "./server.ts";
-import { NbdServer } from "./server.ts";
+import { NbdServer, type NbdServerOptions } from "./server.ts";
 
 /** Settings of an export. */
 export interface ExportConfig extends NodeAttachmentsOptions {

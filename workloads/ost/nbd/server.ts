@@ -1,20 +1,17 @@
 // An NBD server for one block device. A writable export admits one connection at a time, and the
 // next one only after the requests of the last have ended and are durable. `Writers` decides
 // which clients may connect at all.
-import type { AddressInfo, Server, Socket } from "node:net";
-import { createServer } from "node:net";
+import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage, hostToBind } from "#api/base/index.ts";
+import { errorMessage, hostToBind, type Logger } from "#api/base/index.ts";
 import type { NbdExportInfo } from "#workloads/core/rawstor/nbd/index.ts";
 import { encodeAdmission, encodeRefusal } from "#workloads/core/rawstor/nbd/index.ts";
 import { limitUnacknowledged } from "#workloads/platform/kernel/index.ts";
 import type { ExportRecord, RemoteDevice } from "#workloads/rawstor/index.ts";
 
 import { PendingConnections } from "../serve/pending-connections.ts";
-import type { Applicant } from "./negotiation.ts";
-import { negotiate } from "./negotiation.ts";
+import { negotiate, type Applicant } from "./negotiation.ts";
 import { ConnectionEnded } from "./socket-reader.ts";
 import { Transmission } from "./transmission.ts";
 import { clientIdOf, lossRefusalOf, Writers } from "./writers.ts";

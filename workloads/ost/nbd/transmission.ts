@@ -1,8 +1,7 @@
 // Serves the requests of one admitted NBD client. They run concurrently, and each is answered when
 // it ends. A request counts against the limits until its reply has left, so a client that does not
 // read its replies stops only itself.
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import type { NbdExportInfo, NbdRequest } from "#workloads/core/rawstor/nbd/index.ts";
 import {
   decodeRequest,
@@ -11,8 +10,7 @@ import {
   nbdBytes,
   nbdError,
 } from "#workloads/core/rawstor/nbd/index.ts";
-import type { RemoteDevice } from "#workloads/rawstor/index.ts";
-import { RawstorError } from "#workloads/rawstor/index.ts";
+import { RawstorError, type RemoteDevice } from "#workloads/rawstor/index.ts";
 
 import type { Applicant } from "./negotiation.ts";
 

@@ -9,8 +9,7 @@
 // A client is known by the name that it gives, or else by its address. Addresses are reused, so a
 // superseded one is refused only while its replacement may return: until that client disconnects
 // cleanly, or the export has been vacant for the grace period.
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { ExportClient } from "#api/rawstor/v1alpha1/index.ts";
 import { ADDRESS_PREFIX, EXPORT_CLIENTS_MAX } from "#api/workload/rawstor/volume/volume-export.ts";

@@ -6,8 +6,7 @@ import { toFilesError } from "#workloads/platform/files/index.ts";
 
 import { dataPosition, GROUP_BYTES, sumsPosition } from "../disk/layout.ts";
 import { Damage, DAMAGED_BLOCKS_MAX } from "./damage.ts";
-import type { ReadAt } from "./group-reader.ts";
-import { damagedIn, groupBuffer } from "./group-reader.ts";
+import { damagedIn, groupBuffer, type ReadAt } from "./group-reader.ts";
 
 const id = "a" as ObjectId;
 const range = { id, first: 512, count: 512 };

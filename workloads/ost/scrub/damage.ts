@@ -1,5 +1,4 @@
-import type { OstDamage } from "#api/workload/rawstor/ost.ts";
-import { OST_DAMAGED_RANGES_MAX } from "#api/workload/rawstor/ost.ts";
+import { OST_DAMAGED_RANGES_MAX, type OstDamage } from "#api/workload/rawstor/ost.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import { BLOCK_BYTES } from "../disk/layout.ts";

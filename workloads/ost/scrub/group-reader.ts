@@ -1,8 +1,7 @@
 // Compares a group of an object file with its checksums. It reads past the page cache, which would
 // hide damage on the medium and lose the pages that clients need.
 import { constants } from "node:fs";
-import type { FileHandle } from "node:fs/promises";
-import { open } from "node:fs/promises";
+import { open, type FileHandle } from "node:fs/promises";
 
 import { readFully, toFilesError } from "#workloads/platform/files/index.ts";
 

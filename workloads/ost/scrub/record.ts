@@ -3,8 +3,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { isNoSuchFile, replaceFile } from "#workloads/platform/files/index.ts";
 

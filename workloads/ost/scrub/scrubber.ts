@@ -2,8 +2,7 @@
 // another copy still has the data. It repairs nothing: clients of volumes do.
 import { setTimeout as delay } from "node:timers/promises";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { FilesError } from "#workloads/platform/files/index.ts";
 
 import type { DiskState } from "../disk/disk-state.ts";
@@ -12,12 +11,9 @@ import { BLOCK_BYTES, GROUP_BLOCKS, groupCount } from "../disk/layout.ts";
 import type { ObjectTable } from "../store/object-table.ts";
 import type { ReadProbe } from "../disk/read-blocks.ts";
 import type { Damage } from "./damage.ts";
-import type { ScrubbedFile } from "./files.ts";
-import { scrubbedFiles } from "./files.ts";
-import type { ReadAt } from "./group-reader.ts";
-import { damagedIn, groupBuffer, withFile } from "./group-reader.ts";
-import type { ScrubPosition, ScrubRecord } from "./record.ts";
-import { writeScrubRecord } from "./record.ts";
+import { scrubbedFiles, type ScrubbedFile } from "./files.ts";
+import { damagedIn, groupBuffer, withFile, type ReadAt } from "./group-reader.ts";
+import { writeScrubRecord, type ScrubPosition, type ScrubRecord } from "./record.ts";
 
 /** The delay after the start before a disk's first scrub. */
 const FIRST_MS = 3_600_000;

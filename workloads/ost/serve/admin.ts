@@ -4,23 +4,19 @@
 // until they appear, and a port that cannot be bound is only logged.
 import { readFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
-import type { Server } from "node:https";
-import { createServer } from "node:https";
+import { createServer, type Server } from "node:https";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { TLSSocket } from "node:tls";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
-import type { OstEndpoint } from "#api/workload/rawstor/ost.ts";
-import { ostHealthPaths, ostTls } from "#api/workload/rawstor/ost.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
+import { ostHealthPaths, ostTls, type OstEndpoint } from "#api/workload/rawstor/ost.ts";
 import type { HealthServer, Page } from "#workloads/platform/http/index.ts";
 import { servePages, textPage } from "#workloads/platform/http/index.ts";
 import type { TlsMaterial } from "#workloads/platform/tls/index.ts";
 import { isAdmitted, readMaterial, sameMaterial } from "#workloads/platform/tls/index.ts";
 
-import type { HealthOptions } from "./health.ts";
-import { closedPage } from "./health.ts";
+import { closedPage, type HealthOptions } from "./health.ts";
 import { PendingConnections } from "./pending-connections.ts";
 
 /** Maximum admin connections. A further one replaces an existing one. */

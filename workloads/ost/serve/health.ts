@@ -3,8 +3,7 @@
 import type { IncomingMessage } from "node:http";
 
 import type { Logger } from "#api/base/index.ts";
-import type { OstEndpoint, OstStatus } from "#api/workload/rawstor/ost.ts";
-import { ostHealthPaths } from "#api/workload/rawstor/ost.ts";
+import { ostHealthPaths, type OstEndpoint, type OstStatus } from "#api/workload/rawstor/ost.ts";
 import type { HealthServer, Page } from "#workloads/platform/http/index.ts";
 import { metricsPage, servePages, textPage } from "#workloads/platform/http/index.ts";
 

@@ -1,13 +1,10 @@
 // The TCP server of a target. It accepts connections up to a limit, closes them cleanly, and
 // optionally busy-polls for a moment after an answer.
-import type { AddressInfo, Server, Socket } from "node:net";
-import { createServer } from "node:net";
+import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
-import { hostToBind } from "#api/base/index.ts";
-import type { Logger } from "#api/base/index.ts";
+import { hostToBind, type Logger } from "#api/base/index.ts";
 import type { OstEndpoint } from "#api/workload/rawstor/ost.ts";
-import type { ServerLimits } from "#workloads/core/rawstor/ost/index.ts";
-import { VOLUME_MAGIC } from "#workloads/core/rawstor/ost/index.ts";
+import { VOLUME_MAGIC, type ServerLimits } from "#workloads/core/rawstor/ost/index.ts";
 import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 import { onBytes, onLentBytes } from "#workloads/platform/sockets/index.ts";
 

@@ -3,17 +3,7 @@
 // synchronously, so that two never interleave, and reading stops while the peer does not read.
 import type { Socket } from "node:net";
 
-import { assertNever } from "#api/base/index.ts";
-import type { Logger } from "#api/base/index.ts";
-import type {
-  OstRequest,
-  OstResponse,
-  RejectReason,
-  ServerEffect,
-  ServerInput,
-  ServerLimits,
-  ServerState,
-} from "#workloads/core/rawstor/ost/index.ts";
+import { assertNever, type Logger } from "#api/base/index.ts";
 import {
   encodeHandshakeRefusal,
   errno,
@@ -22,6 +12,13 @@ import {
   startServerSession,
   stepServer,
   writeResponseHead,
+  type OstRequest,
+  type OstResponse,
+  type RejectReason,
+  type ServerEffect,
+  type ServerInput,
+  type ServerLimits,
+  type ServerState,
 } from "#workloads/core/rawstor/ost/index.ts";
 import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
@@ -29,8 +26,7 @@ import { corkTurn } from "#workloads/platform/sockets/index.ts";
 
 import { endSoon, OUTPUT_BYTES_MAX, PENDING_OUTPUT_BYTES_MAX } from "./socket-output.ts";
 import type { OstMetrics } from "../metrics.ts";
-import type { PendingConnections } from "./pending-connections.ts";
-import { PENDING_BYTES_MAX } from "./pending-connections.ts";
+import { PENDING_BYTES_MAX, type PendingConnections } from "./pending-connections.ts";
 import { StallWatch } from "./stall-watch.ts";
 import type { OstStore } from "../store/store.ts";
 import type { Running } from "../volumes/running.ts";

@@ -21,8 +21,7 @@ import type { DiskContext } from "./context.ts";
 import { findDataRegions } from "../disk/data-regions.ts";
 import { OstError } from "../errors.ts";
 import { FailedReads } from "../disk/failed-reads.ts";
-import type { GroupKey } from "../disk/intents.ts";
-import { groupKey } from "../disk/intents.ts";
+import { groupKey, type GroupKey } from "../disk/intents.ts";
 import { checksumOfDamaged, fillerOf, reseal, unverifiedPage } from "../disk/known-bad.ts";
 import type { Segment } from "../disk/layout.ts";
 import {

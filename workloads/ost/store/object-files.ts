@@ -3,10 +3,8 @@
 import { open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
-import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
+import { parseObjectId, type ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { toFilesError } from "#workloads/platform/files/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 

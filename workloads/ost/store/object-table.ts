@@ -10,8 +10,7 @@ import type { DiskContext } from "./context.ts";
 import { OstError } from "../errors.ts";
 import { groupKey } from "../disk/intents.ts";
 import { groupCount, OBJECT_BYTES_MAX } from "../disk/layout.ts";
-import type { Owned } from "./object.ts";
-import { StoredObject } from "./object.ts";
+import { StoredObject, type Owned } from "./object.ts";
 import {
   createObjectFile,
   growObjectFile,
@@ -21,8 +20,7 @@ import {
 import { SortedObjects } from "./sorted-objects.ts";
 import { Checkpoints } from "../volumes/checkpoints.ts";
 import { DirtyRegions, dirtyBytes } from "../volumes/dirty.ts";
-import type { Owner } from "../volumes/owner.ts";
-import { readOwners, removeOwner, writeOwner } from "../volumes/owner.ts";
+import { readOwners, removeOwner, writeOwner, type Owner } from "../volumes/owner.ts";
 
 type Entry =
   | { readonly kind: "whole"; readonly object: StoredObject }

@@ -12,15 +12,12 @@ import { FilesError, GroupSync } from "#workloads/platform/files/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 
 import type { DiskContext } from "./context.ts";
-import type { LoggedWrite } from "../deferred/log.ts";
-import { DEFERRED_BYTES_MAX } from "../deferred/log.ts";
+import { DEFERRED_BYTES_MAX, type LoggedWrite } from "../deferred/log.ts";
 import { DeferredWrites } from "../deferred/writes.ts";
 import { OstError } from "../errors.ts";
 import { groupKey } from "../disk/intents.ts";
-import type { Segment } from "../disk/layout.ts";
-import { BLOCK_BYTES, GROUP_BYTES, groupCount, segmentsOf } from "../disk/layout.ts";
-import type { ObjectIdentity } from "./object-bytes.ts";
-import { ObjectBytes } from "./object-bytes.ts";
+import { BLOCK_BYTES, GROUP_BYTES, groupCount, segmentsOf, type Segment } from "../disk/layout.ts";
+import { ObjectBytes, type ObjectIdentity } from "./object-bytes.ts";
 import type { Checkpoints } from "../volumes/checkpoints.ts";
 import type { DirtyRegions } from "../volumes/dirty.ts";
 import type { Owner } from "../volumes/owner.ts";

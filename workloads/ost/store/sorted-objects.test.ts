@@ -1,8 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { ID_ZERO } from "#workloads/core/rawstor/ost/index.ts";
+import { ID_ZERO, type ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import { SortedObjects } from "./sorted-objects.ts";
 

@@ -10,8 +10,7 @@ import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { OstError } from "../errors.ts";
 import type { ObjectTable } from "./object-table.ts";
 import { BLOCK_BYTES, fileBytes, GROUP_BYTES, SUMS_BYTES } from "../disk/layout.ts";
-import type { Space } from "../disk/space.ts";
-import { headroomBytesOf, observeSpace } from "../disk/space.ts";
+import { headroomBytesOf, observeSpace, type Space } from "../disk/space.ts";
 
 /** An overcommitted disk takes no new objects while less than this share of it is free. */
 const OVERCOMMIT_FREE_SHARE = 0.1;

@@ -4,10 +4,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 
-import { assertNever, errorMessage } from "#api/base/index.ts";
-import type { Logger } from "#api/base/index.ts";
-import type { OstStatus } from "#api/workload/rawstor/ost.ts";
-import { OST_DAMAGE_LISTED_MAX } from "#api/workload/rawstor/ost.ts";
+import { assertNever, errorMessage, type Logger } from "#api/base/index.ts";
+import { OST_DAMAGE_LISTED_MAX, type OstStatus } from "#api/workload/rawstor/ost.ts";
 import type { ObjectId, StoreOperation, StoreOutcome } from "#workloads/core/rawstor/ost/index.ts";
 import {
   encodeListPage,
@@ -25,8 +23,7 @@ import { DiskState } from "../disk/disk-state.ts";
 import { resultOf } from "../errors.ts";
 import { Housekeeping } from "./housekeeping.ts";
 import { AllocationGate } from "../disk/allocation-gate.ts";
-import type { GroupName } from "../disk/intents.ts";
-import { groupKey, Intents } from "../disk/intents.ts";
+import { groupKey, Intents, type GroupName } from "../disk/intents.ts";
 import { readLayerFiles } from "../layers/layer-files.ts";
 import { Layers } from "../layers/layers.ts";
 import { withRefusedLayers } from "../layers/refused-layers.ts";
@@ -35,8 +32,7 @@ import type { StoredObject } from "./object.ts";
 import { ObjectTable } from "./object-table.ts";
 import { SpaceBudget } from "./space-budget.ts";
 import { readScrubRecord } from "../scrub/record.ts";
-import type { ScrubSettings } from "../scrub/scrubber.ts";
-import { Scrubber } from "../scrub/scrubber.ts";
+import { Scrubber, type ScrubSettings } from "../scrub/scrubber.ts";
 import { observeSpace, observeSpaceSync } from "../disk/space.ts";
 import type { OpenDisk } from "../disk/superblock.ts";
 import { INTENTS, LAYERS, MARKS, OBJECTS, SUPERBLOCK, VOLUMES } from "../disk/superblock.ts";

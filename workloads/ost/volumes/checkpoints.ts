@@ -14,8 +14,7 @@ import { existsSync } from "node:fs";
 import { open, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { CHECKPOINT_ID_BYTES_MAX } from "#workloads/core/rawstor/ost/index.ts";
+import { CHECKPOINT_ID_BYTES_MAX, type ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { replaceFile, syncDirectory, toFilesError } from "#workloads/platform/files/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { Installed } from "./gate.ts";
-import { VolumeGate } from "./gate.ts";
+import { VolumeGate, type Installed } from "./gate.ts";
 
 function gated(stored: Installed[] = []) {
   const fail = { next: false };

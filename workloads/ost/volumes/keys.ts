@@ -2,8 +2,7 @@
 // serves.
 import { readFile } from "node:fs/promises";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 
 import { OstError } from "../errors.ts";
 

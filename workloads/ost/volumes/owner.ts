@@ -5,8 +5,7 @@
 import { open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { ObjectId, VolumeId } from "#workloads/core/rawstor/ost/index.ts";
-import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { parseObjectId, type ObjectId, type VolumeId } from "#workloads/core/rawstor/ost/index.ts";
 import { isNoSuchFile, syncDirectory, toFilesError } from "#workloads/platform/files/index.ts";
 
 import { readUnlessBad } from "../disk/read-blocks.ts";

@@ -4,8 +4,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 
 import { isRecord } from "#api/base/index.ts";
-import type { VolumeId } from "#workloads/core/rawstor/ost/index.ts";
-import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { parseObjectId, type VolumeId } from "#workloads/core/rawstor/ost/index.ts";
 import { replaceFile, syncDirectory, toFilesError } from "#workloads/platform/files/index.ts";
 
 import type { Installed } from "./gate.ts";

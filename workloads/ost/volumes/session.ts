@@ -4,14 +4,7 @@
 import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
-import type {
-  HelloBody,
-  VolumeCommand,
-  VolumeRequest,
-  VolumeResponse,
-} from "#workloads/core/rawstor/ost/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import {
   decodeBody,
   encodeBody,
@@ -20,6 +13,10 @@ import {
   VOLUME_PROTOCOL_VERSION,
   VolumeRequestDecoder,
   volumeResponseFormat,
+  type HelloBody,
+  type VolumeCommand,
+  type VolumeRequest,
+  type VolumeResponse,
 } from "#workloads/core/rawstor/ost/index.ts";
 import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
@@ -29,8 +26,7 @@ import { FrameWriter } from "#workloads/platform/sockets/index.ts";
 import { OstError, resultOf } from "../errors.ts";
 import { endSoon, OUTPUT_BYTES_MAX } from "../serve/socket-output.ts";
 import type { OstMetrics } from "../metrics.ts";
-import type { PendingConnections } from "../serve/pending-connections.ts";
-import { PENDING_BYTES_MAX } from "../serve/pending-connections.ts";
+import { PENDING_BYTES_MAX, type PendingConnections } from "../serve/pending-connections.ts";
 import { StallWatch } from "../serve/stall-watch.ts";
 import type { OstStore } from "../store/store.ts";
 import type { Answer } from "./answers.ts";

@@ -3,15 +3,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 
-import type {
-  ObjectId,
-  TargetHello,
-  TargetSpace,
-  VolumeId,
-  VolumeMapDocument,
-  VolumeRecord,
-  VolumesAnswer,
-} from "#workloads/core/rawstor/ost/index.ts";
 import {
   CHECKSUM_BLOCK_BYTES,
   FEATURE_CHECKPOINTS,
@@ -20,6 +11,13 @@ import {
   FEATURE_LAYERS,
   RELEASED,
   WITH_LAYERS,
+  type ObjectId,
+  type TargetHello,
+  type TargetSpace,
+  type VolumeId,
+  type VolumeMapDocument,
+  type VolumeRecord,
+  type VolumesAnswer,
 } from "#workloads/core/rawstor/ost/index.ts";
 import { FilesError, toFilesError } from "#workloads/platform/files/index.ts";
 
@@ -31,11 +29,9 @@ import { Spare } from "../layers/spare.ts";
 import type { StoredObject } from "../store/object.ts";
 import type { ObjectTable } from "../store/object-table.ts";
 import type { SpaceBudget } from "../store/space-budget.ts";
-import type { OpenDisk } from "../disk/superblock.ts";
-import { VOLUMES } from "../disk/superblock.ts";
+import { VOLUMES, type OpenDisk } from "../disk/superblock.ts";
 import { bootId } from "./boot.ts";
-import type { Installed } from "./gate.ts";
-import { VolumeGate } from "./gate.ts";
+import { VolumeGate, type Installed } from "./gate.ts";
 import { readVolumeRecords, writeVolumeRecord } from "./records.ts";
 
 /** The parts of the store that volumes depend on. */

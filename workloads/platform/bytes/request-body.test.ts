@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { BodyResult } from "./request-body.ts";
-import { RequestBody } from "./request-body.ts";
+import { RequestBody, type BodyResult } from "./request-body.ts";
 
 /** Requests the body, then sends it, and returns the results with a body as text. */
 function read(pieces: readonly string[], bytesMax: number, declared?: number): readonly string[] {

@@ -5,8 +5,7 @@ import { readFileSync, realpathSync } from "node:fs";
 
 import koffi from "koffi";
 
-import type { FilesErrorCode } from "./errors.ts";
-import { FilesError } from "./errors.ts";
+import { FilesError, type FilesErrorCode } from "./errors.ts";
 
 interface Libc {
   readonly fallocate: (fd: number, mode: number, offset: number, length: number) => number;

@@ -1,7 +1,6 @@
 // Rejects calls to a function endpoint while most recent calls could not reach it. Any answer, an
 // error of the function included, shows that the endpoint is up.
-import type { Admission, Clock } from "#api/base/index.ts";
-import { Circuit } from "#api/base/index.ts";
+import { Circuit, type Admission, type Clock } from "#api/base/index.ts";
 
 import { systemClock } from "../clock/index.ts";
 import { GrpcFailure, status } from "../grpc/index.ts";

@@ -1,6 +1,5 @@
 // These tests only classify addresses, and open no connections.
-import type { LookupFunction } from "node:net";
-import { isIP } from "node:net";
+import { isIP, type LookupFunction } from "node:net";
 
 import { expect, it } from "@jest/globals";
 

@@ -2,8 +2,7 @@
 // DNS records, so the check is part of the socket's own lookup: the address that was checked is the
 // one that is connected to.
 import type { LookupAddress } from "node:dns";
-import type { LookupFunction } from "node:net";
-import { BlockList, isIP } from "node:net";
+import { BlockList, isIP, type LookupFunction } from "node:net";
 
 import { GrpcFailure, status } from "../grpc/index.ts";
 

@@ -7,8 +7,7 @@ import { backoffMs, errorMessage } from "#api/base/index.ts";
 import { httpFunctionAnswer, httpFunctionRequest } from "#workloads/core/net/rest/index.ts";
 
 import { GrpcFailure, inflateInTurn, status } from "../grpc/index.ts";
-import type { Confinement } from "./confinement.ts";
-import { confinedLookup, confinementKey } from "./confinement.ts";
+import { confinedLookup, confinementKey, type Confinement } from "./confinement.ts";
 import { CONNECT_TIMEOUT, connectingMsOf } from "./connect-time.ts";
 
 /** One call of a function that speaks plain HTTP. */

@@ -1,6 +1,5 @@
 // Finds out when an address begins to accept TCP connections.
-import type { LookupFunction, Socket } from "node:net";
-import { connect } from "node:net";
+import { connect, type LookupFunction, type Socket } from "node:net";
 
 /** The pause between two connection attempts. */
 export const PROBE_PAUSE_MS = 100;

@@ -2,8 +2,7 @@
 // when a site joins or leaves, so it is made for each call and reviewed for running calls.
 import type { TLSSocket } from "node:tls";
 
-import type { FieldList } from "#workloads/core/net/http2/index.ts";
-import { fieldOf } from "#workloads/core/net/http2/index.ts";
+import { fieldOf, type FieldList } from "#workloads/core/net/http2/index.ts";
 
 import { uriNames } from "../tls/index.ts";
 import type { CallOptions } from "./call.ts";

@@ -3,10 +3,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { backoffMs } from "#api/base/index.ts";
 
 import type { DialTarget } from "../http2/index.ts";
-import type { AnswerListener } from "./client-call.ts";
-import { ClientCall } from "./client-call.ts";
-import type { ClientRequest } from "./client-connection.ts";
-import { ClientConnection } from "./client-connection.ts";
+import { ClientCall, type AnswerListener } from "./client-call.ts";
+import { ClientConnection, type ClientRequest } from "./client-connection.ts";
 
 /** The delay between connection attempts. It doubles after each failure. */
 const RETRY = { baseMs: 100, maxMs: 1_000 };

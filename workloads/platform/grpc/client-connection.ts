@@ -6,10 +6,8 @@ import { HpackEncoder } from "#workloads/core/net/http2/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 
 import { afterRunningFor } from "../clock/index.ts";
-import type { DialTarget } from "../http2/index.ts";
-import { dial, Http2Transport } from "../http2/index.ts";
-import type { AnswerListener, CallHost } from "./client-call.ts";
-import { ClientCall } from "./client-call.ts";
+import { dial, Http2Transport, type DialTarget } from "../http2/index.ts";
+import { ClientCall, type AnswerListener, type CallHost } from "./client-call.ts";
 import { ACCEPTED_ENCODINGS } from "./inflate.ts";
 import { frameMessage } from "./message-reader.ts";
 

@@ -1,7 +1,6 @@
 // Tests the connect timeout over a real socket.
 import { once } from "node:events";
-import type { AddressInfo } from "node:net";
-import { createServer } from "node:net";
+import { createServer, type AddressInfo } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 
 import { expect, it } from "@jest/globals";

@@ -1,6 +1,5 @@
 // Computes the method paths of protoc-gen-es services, and encodes their messages as Node buffers.
-import type { DescMessage, DescMethod, MessageShape } from "@bufbuild/protobuf";
-import { toBinary } from "@bufbuild/protobuf";
+import { toBinary, type DescMessage, type DescMethod, type MessageShape } from "@bufbuild/protobuf";
 
 import { bufferOf } from "../bytes/index.ts";
 

@@ -1,27 +1,23 @@
 // A gRPC server on our own HTTP/2, with plaintext or mutual TLS by URI SAN, and with a bounded
 // shutdown. The server of grpc-js takes several times as long for each call, and leaves garbage
 // that outlives the call (`docs/design/protocols.md`).
-import type { Server, Socket } from "node:net";
-import { createServer } from "node:net";
+import { createServer, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer, TLSSocket } from "node:tls";
 
 import { hostToBind } from "#api/base/index.ts";
 import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
 import { encodeFields } from "#workloads/core/net/http2/index.ts";
 
-import type { UnreadOptions } from "../http2/index.ts";
-import { Http2Connections, NO_ONE, UnreadAnswers } from "../http2/index.ts";
-import type { Inbound, IncomingLimits } from "../incoming/index.ts";
-import { processIncoming } from "../incoming/index.ts";
+import { Http2Connections, NO_ONE, UnreadAnswers, type UnreadOptions } from "../http2/index.ts";
+import { processIncoming, type Inbound, type IncomingLimits } from "../incoming/index.ts";
 import type { TlsFolder } from "../tls/index.ts";
-import type { Admit } from "./admissions.ts";
-import { Admissions } from "./admissions.ts";
-import type { CallOptions } from "./call.ts";
-import { GrpcServices, isGrpc, ServerCall } from "./call.ts";
+import { Admissions, type Admit } from "./admissions.ts";
+import { GrpcServices, isGrpc, ServerCall, type CallOptions } from "./call.ts";
 
 /** An address, or the path of a Unix socket, which must not exist. */
 export type GrpcListen =
-  { readonly host: string; readonly port: number } | { readonly path: string };
+  | { readonly host: string; readonly port: number }
+  | { readonly path: string };
 
 /** Where to listen, and which clients to admit. */
 export interface GrpcServerOptions {

@@ -1,17 +1,13 @@
 // The health and metrics port of every workload: /healthz, /readyz, /metrics over plain HTTP.
-import type { IncomingMessage, Server, ServerResponse } from "node:http";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Server as TlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 
 import type { Registry } from "prom-client";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons, hostToBind } from "#api/base/index.ts";
-import type { RulesReport } from "#api/workload/oaas/access/class-access.ts";
-import { RULES_PATH } from "#api/workload/oaas/access/class-access.ts";
-import type { UseReporter } from "#api/workload/oaas/programs/function-use.ts";
-import { USE_PATH } from "#api/workload/oaas/programs/function-use.ts";
+import { errorReasons, hostToBind, type Logger } from "#api/base/index.ts";
+import { RULES_PATH, type RulesReport } from "#api/workload/oaas/access/class-access.ts";
+import { USE_PATH, type UseReporter } from "#api/workload/oaas/programs/function-use.ts";
 
 import { limitHttpServer } from "../incoming/index.ts";
 

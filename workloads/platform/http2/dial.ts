@@ -1,12 +1,10 @@
 // Opens connections to the current address of a name, without caching addresses. A server whose URI
 // name belongs to another cluster is reached through that cluster's relay, and verified by that
 // cluster's CA alone.
-import type { LookupFunction } from "node:net";
-import { connect, Socket } from "node:net";
+import { connect, Socket, type LookupFunction } from "node:net";
 import { connect as connectTls } from "node:tls";
 
-import type { TlsFolder } from "../tls/index.ts";
-import { serverCheck } from "../tls/index.ts";
+import { serverCheck, type TlsFolder } from "../tls/index.ts";
 import { LOOKUP } from "./shared-lookup.ts";
 
 /** The peer to connect to. */

@@ -1,10 +1,8 @@
-import type { Duplex } from "node:stream";
-import { duplexPair } from "node:stream";
+import { duplexPair, type Duplex } from "node:stream";
 
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
-import type { Stream } from "#workloads/core/net/http2/index.ts";
-import { Connection, encodeFields } from "#workloads/core/net/http2/index.ts";
+import { Connection, encodeFields, type Stream } from "#workloads/core/net/http2/index.ts";
 
 import { Http2Transport } from "./transport.ts";
 

@@ -7,8 +7,7 @@ import { Server as TlsServer } from "node:tls";
 
 import { ConnectionLimit } from "./connection-limit.ts";
 import type { Occupant } from "./inbound.ts";
-import type { IncomingLimits } from "./limits.ts";
-import { processIncoming } from "./limits.ts";
+import { processIncoming, type IncomingLimits } from "./limits.ts";
 
 /** Node takes 16 KiB of names and values, which are up to 64 KiB on the wire. */
 const HEAD_WIRE_BYTES_MAX = 64 * 1024;

@@ -1,7 +1,6 @@
 import type { Socket } from "node:net";
 
-import type { Budget, Share, ShedReason } from "./budget.ts";
-import { Claim } from "./budget.ts";
+import { Claim, type Budget, type Share, type ShedReason } from "./budget.ts";
 
 /** The protocol that is served on a connection. */
 export interface Occupant {

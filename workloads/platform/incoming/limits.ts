@@ -5,8 +5,7 @@
 import type { Socket } from "node:net";
 import { totalmem } from "node:os";
 
-import type { ShedReason } from "./budget.ts";
-import { Budget, Claim } from "./budget.ts";
+import { Budget, Claim, type ShedReason } from "./budget.ts";
 import { Inbound } from "./inbound.ts";
 
 const MIB = 1024 * 1024;

@@ -2,8 +2,7 @@
 // opened only by this process, so no program on the host can access it and hang while its server is
 // down.
 import { closeSync, constants, openSync } from "node:fs";
-import { open } from "node:fs/promises";
-import type { FileHandle } from "node:fs/promises";
+import { open, type FileHandle } from "node:fs/promises";
 
 import { blockingCall } from "./blocking-calls.ts";
 import { callNow, must, mustLater } from "./libc.ts";

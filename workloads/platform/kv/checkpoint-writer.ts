@@ -3,11 +3,9 @@ import type { Overlay, SealedWrite } from "#workloads/core/grid/store/index.ts";
 import { placeOfPosition } from "#workloads/core/grid/store/index.ts";
 
 import { SerialQueue } from "../serial/index.ts";
-import type { CheckpointMeta } from "./checkpoint-meta.ts";
-import { metaWrite } from "./checkpoint-meta.ts";
+import { metaWrite, type CheckpointMeta } from "./checkpoint-meta.ts";
 import type { EngineParts } from "./engine-parts.ts";
-import type { PreservedRange } from "./preserved-range.ts";
-import { PRESERVED_KEYS } from "./preserved-range.ts";
+import { PRESERVED_KEYS, type PreservedRange } from "./preserved-range.ts";
 
 /** How long a checkpoint waits for an old reader before it checks again. */
 const READER_RETRY_MS = 200;

@@ -1,22 +1,4 @@
 import { assert, errorMessage } from "#api/base/index.ts";
-import type {
-  CommitOptions,
-  CommitOutcome,
-  KvEngine,
-  KvStats,
-  Layer,
-  ScanOptions,
-  ScrubReport,
-  StoreCondition,
-  StoreDamage,
-  StoreItem,
-  StoreRange,
-  StoreSnapshot,
-  StoreUsage,
-  StoreValue,
-  StoreWrite,
-  TextRange,
-} from "#workloads/core/grid/store/index.ts";
 import {
   byteText,
   Gaps,
@@ -28,6 +10,22 @@ import {
   SnapshotError,
   StoreError,
   writeBytes,
+  type CommitOptions,
+  type CommitOutcome,
+  type KvEngine,
+  type KvStats,
+  type Layer,
+  type ScanOptions,
+  type ScrubReport,
+  type StoreCondition,
+  type StoreDamage,
+  type StoreItem,
+  type StoreRange,
+  type StoreSnapshot,
+  type StoreUsage,
+  type StoreValue,
+  type StoreWrite,
+  type TextRange,
 } from "#workloads/core/grid/store/index.ts";
 
 import { SerialQueue } from "../serial/index.ts";

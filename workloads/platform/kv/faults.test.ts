@@ -3,8 +3,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { KvEngine } from "#workloads/core/grid/store/index.ts";
-import { StoreError } from "#workloads/core/grid/store/index.ts";
+import { StoreError, type KvEngine } from "#workloads/core/grid/store/index.ts";
 
 import type { MemoryBackend } from "./testing/memory-engine.ts";
 import { crashed, memoryBackend, openMemoryEngine } from "./testing/memory-engine.ts";

@@ -5,8 +5,7 @@
 import { statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 
-import type { RootDatabase } from "lmdb";
-import { open } from "lmdb";
+import { open, type RootDatabase } from "lmdb";
 
 import { errorMessage } from "#api/base/index.ts";
 import type {

@@ -8,12 +8,10 @@ import { join } from "node:path";
 import type { Timers } from "#workloads/core/grid/store/index.ts";
 
 import { storeCrc32 } from "./crc32.ts";
-import type { EngineLimits } from "./engine-parts.ts";
-import { ENGINE_LIMITS } from "./engine-parts.ts";
+import { ENGINE_LIMITS, type EngineLimits } from "./engine-parts.ts";
 import { openFileDisk } from "./file-disk.ts";
 import { LmdbFile } from "./lmdb.ts";
-import type { OpenOutcome } from "./open.ts";
-import { openEngine } from "./open.ts";
+import { openEngine, type OpenOutcome } from "./open.ts";
 
 /** The name of the checkpoint's LMDB file. */
 export const CHECKPOINT_FILE = "store.mdb";

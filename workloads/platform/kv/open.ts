@@ -1,12 +1,6 @@
 // Opens an engine on a backend: reads the checkpoint's position, replays the log, truncates a torn
 // tail, and reports any loss of acknowledged writes.
 import { errorMessage } from "#api/base/index.ts";
-import type {
-  KvEngine,
-  LogIdentity,
-  LogRecord,
-  StoreValue,
-} from "#workloads/core/grid/store/index.ts";
 import {
   byteText,
   openSealed,
@@ -15,14 +9,16 @@ import {
   positionOf,
   SEGMENT_HEADER_BYTES,
   StoreError,
+  type KvEngine,
+  type LogIdentity,
+  type LogRecord,
+  type StoreValue,
 } from "#workloads/core/grid/store/index.ts";
 
-import type { CheckpointMeta } from "./checkpoint-meta.ts";
-import { metaWrite, readMeta } from "./checkpoint-meta.ts";
+import { metaWrite, readMeta, type CheckpointMeta } from "./checkpoint-meta.ts";
 import type { EngineBackend, EngineParts } from "./engine-parts.ts";
 import { LogEngine } from "./engine.ts";
-import type { ReadLog } from "./recovery.ts";
-import { listSegments, readLog } from "./recovery.ts";
+import { listSegments, readLog, type ReadLog } from "./recovery.ts";
 import type { LogContext } from "./segment-log.ts";
 import { createSegment, removeSegment, segmentName, SegmentLog } from "./segment-log.ts";
 import { resumeRestore } from "./snapshots.ts";

@@ -6,19 +6,17 @@
 //   value  | the previous sealed value; empty if the key did not exist |
 //
 // These records never pass through the log, and are useless after a restart.
-import type {
-  Layer,
-  MergedPage,
-  SealedWrite,
-  StoreRange,
-  TextRange,
-} from "#workloads/core/grid/store/index.ts";
 import {
   byteText,
   mergedPage,
   openSealed,
   sealValue,
   textBytes,
+  type Layer,
+  type MergedPage,
+  type SealedWrite,
+  type StoreRange,
+  type TextRange,
 } from "#workloads/core/grid/store/index.ts";
 
 import { reservedKey } from "./checkpoint-meta.ts";

@@ -2,13 +2,6 @@
 // sequence numbers. A break in the sequence is either the end of the log or data loss. Later frames
 // record how far the log was durable, and only a break at or above all those positions is a
 // harmless torn tail.
-import type {
-  Disk,
-  Frame,
-  FrameMark,
-  LogIdentity,
-  LogRecord,
-} from "#workloads/core/grid/store/index.ts";
 import {
   decodeSegmentHeader,
   FRAME_MAGIC,
@@ -18,11 +11,15 @@ import {
   readMark,
   SEGMENT_HEADER_BYTES,
   StoreError,
+  type Disk,
+  type Frame,
+  type FrameMark,
+  type LogIdentity,
+  type LogRecord,
 } from "#workloads/core/grid/store/index.ts";
 
 import { bufferOf } from "../bytes/index.ts";
-import type { Segment } from "./segment-log.ts";
-import { segmentName, segmentNumber } from "./segment-log.ts";
+import { segmentName, segmentNumber, type Segment } from "./segment-log.ts";
 
 const MAGIC = Buffer.alloc(4);
 MAGIC.writeUInt32BE(FRAME_MAGIC);

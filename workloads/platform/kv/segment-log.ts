@@ -1,13 +1,4 @@
 import { assert, errorMessage } from "#api/base/index.ts";
-import type {
-  Disk,
-  DiskFile,
-  FrameMark,
-  LogIdentity,
-  LogRecord,
-  StoreWrite,
-  Timers,
-} from "#workloads/core/grid/store/index.ts";
 import {
   encodeFrame,
   encodeSegmentHeader,
@@ -15,6 +6,13 @@ import {
   placeOfPosition,
   positionOf,
   SEGMENT_HEADER_BYTES,
+  type Disk,
+  type DiskFile,
+  type FrameMark,
+  type LogIdentity,
+  type LogRecord,
+  type StoreWrite,
+  type Timers,
 } from "#workloads/core/grid/store/index.ts";
 
 /** A file of the log. */

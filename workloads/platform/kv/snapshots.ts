@@ -3,15 +3,6 @@
 // its segment, numbered from 0 and at most 256 KiB long. An empty frame ends the snapshot, and its
 // `synced` field holds the number of items. Keys are in ascending order.
 import { assert } from "#api/base/index.ts";
-import type {
-  DiskFile,
-  Frame,
-  LogIdentity,
-  MergedPage,
-  StoreRange,
-  StoreSnapshot,
-  StoreWrite,
-} from "#workloads/core/grid/store/index.ts";
 import {
   byteText,
   encodeFrame,
@@ -24,6 +15,13 @@ import {
   SnapshotError,
   textBytes,
   writeBytes,
+  type DiskFile,
+  type Frame,
+  type LogIdentity,
+  type MergedPage,
+  type StoreRange,
+  type StoreSnapshot,
+  type StoreWrite,
 } from "#workloads/core/grid/store/index.ts";
 
 import { reservedKey } from "./checkpoint-meta.ts";

@@ -2,11 +2,9 @@
 // The format is JSON for machines, or `time LEVEL message key=value` for people.
 import { writeSync } from "node:fs";
 
-import type { Logger as PinoLogger } from "pino";
-import { pino } from "pino";
+import { pino, type Logger as PinoLogger } from "pino";
 
-import type { LogFields, Logger } from "#api/base/index.ts";
-import { fieldText, lineFields } from "#api/base/index.ts";
+import { fieldText, lineFields, type LogFields, type Logger } from "#api/base/index.ts";
 
 import { activeTraceParent, traceFields } from "../tracing/spans.ts";
 

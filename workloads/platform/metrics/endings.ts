@@ -1,8 +1,7 @@
 import type { Registry } from "prom-client";
 
 import { LazyMap } from "./lazy-map.ts";
-import type { Count, Labels, Timing } from "./series.ts";
-import { Counts, Timings } from "./series.ts";
+import { Counts, Timings, type Count, type Labels, type Timing } from "./series.ts";
 
 /** Name and help of a metric. */
 interface Named {

@@ -1,7 +1,6 @@
 // Shuts a process down. The steps run in order within one shared time limit, and then the process
 // exits. A second signal ends it at once.
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 
 /** One resource to close. Steps run in the order in which they were given. */
 export interface ShutdownStep {

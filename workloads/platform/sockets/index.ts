@@ -1,6 +1,5 @@
 // Socket helpers that every protocol over plain TCP needs.
-import type { Socket } from "node:net";
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 
 export { beginBatch, corkTurn, endBatch, FrameWriter } from "./frame-writer.ts";
 export { onBytes, onLentBytes } from "./receive.ts";

@@ -3,8 +3,7 @@ import { encodeFields } from "#workloads/core/net/http2/index.ts";
 
 import { afterRunningFor } from "../clock/index.ts";
 import { ClientCall, frameMessage } from "../grpc/index.ts";
-import type { DialTarget } from "../http2/index.ts";
-import { dial, Http2Transport } from "../http2/index.ts";
+import { dial, Http2Transport, type DialTarget } from "../http2/index.ts";
 import type { FrameSink } from "./outbox.ts";
 
 /** Offset of the length field in the 5-byte prefix of a gRPC message. */

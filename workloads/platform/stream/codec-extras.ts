@@ -8,8 +8,7 @@ import type {
   ReadDemand,
   SessionMark,
 } from "#workloads/core/grid/call-metadata/index.ts";
-import type { WireWriter } from "#workloads/core/net/protobuf/index.ts";
-import { scanFields } from "#workloads/core/net/protobuf/index.ts";
+import { scanFields, type WireWriter } from "#workloads/core/net/protobuf/index.ts";
 
 /** Visits the fields of a message. Throws if the bytes are malformed. */
 export function scan(

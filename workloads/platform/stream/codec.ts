@@ -4,8 +4,7 @@
 // came in; they stay valid as long as they are referenced.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
-import type { Rope } from "#api/base/index.ts";
-import { ropeBytes } from "#api/base/index.ts";
+import { ropeBytes, type Rope } from "#api/base/index.ts";
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
 import {
   type FailureDetails,

@@ -9,8 +9,7 @@ import { Channel } from "./channel.ts";
 import type { SentCall, WireReply } from "./codec.ts";
 import { callBytes, decodeReplies, encodeCalls, failedReply } from "./codec.ts";
 import { DEAD_AFTER_MS, limitsOf } from "./limits.ts";
-import type { FrameSink } from "./outbox.ts";
-import { Outbox } from "./outbox.ts";
+import { Outbox, type FrameSink } from "./outbox.ts";
 import { Assemblies, PIECE_BYTES_MAX, piecesOf, WHOLE_BYTES_MAX } from "./pieces.ts";
 
 /** Default limit of the send queue. Above it, new calls fail with LINK_BUSY. */

@@ -1,8 +1,7 @@
 // The time limits of a lane's connection attempts. A connection takes three round trips (TCP, TLS,
 // SETTINGS), which is 600 ms between clusters at the longest supported round trip, so those links
 // wait longer.
-import type { DialTarget } from "../http2/index.ts";
-import { isRemote } from "../http2/index.ts";
+import { isRemote, type DialTarget } from "../http2/index.ts";
 
 /** A peer that is silent for this long is considered dead. */
 export const DEAD_AFTER_MS = 7_000;

@@ -7,8 +7,7 @@ import { sign, X509Certificate } from "node:crypto";
 
 import type { Clock } from "#api/base/index.ts";
 
-import type { SaidCaller } from "./caller-reader.ts";
-import { CredentialReader } from "./caller-reader.ts";
+import { CredentialReader, type SaidCaller } from "./caller-reader.ts";
 import { uriNames } from "./identity.ts";
 import type { TlsFolder, TlsMaterial } from "./folder.ts";
 

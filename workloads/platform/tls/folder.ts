@@ -7,13 +7,10 @@
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { PeerCertificate, TLSSocket } from "node:tls";
-import { createSecureContext } from "node:tls";
+import { createSecureContext, type PeerCertificate, type TLSSocket } from "node:tls";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage, errorReasons, PlatformError } from "#api/base/index.ts";
-import type { Peer } from "#api/workload/oaas/programs/peers.ts";
-import { parsePeers, PEERS_FILE } from "#api/workload/oaas/programs/peers.ts";
+import { errorMessage, errorReasons, PlatformError, type Logger } from "#api/base/index.ts";
+import { parsePeers, PEERS_FILE, type Peer } from "#api/workload/oaas/programs/peers.ts";
 
 import { isAdmitted, uriNames } from "./identity.ts";
 import { PeerTrust } from "./peer-trust.ts";

@@ -25,8 +25,7 @@ import {
   TracerProvider,
 } from "@opentelemetry/sdk-trace";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 import type { TracingConfig } from "#api/workload/tracing.ts";
 import {
   parseTraceParent,

@@ -3,8 +3,7 @@
 // headers, keep the running span in an AsyncLocalStorage.
 import { AsyncLocalStorage } from "node:async_hooks";
 
-import type { LogFields } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type LogFields } from "#api/base/index.ts";
 import { parseTraceParent } from "#workloads/core/grid/call-metadata/traceparent.ts";
 
 /** A span to begin. */

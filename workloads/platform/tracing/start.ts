@@ -1,6 +1,5 @@
 // Switches tracing on if the environment names a collector.
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 import { parseTracingEnv } from "#api/workload/tracing.ts";
 
 import type { ShutdownStep } from "../shutdown/index.ts";

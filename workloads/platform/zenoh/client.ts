@@ -2,15 +2,12 @@
 // the served keys to every router that it connects to.
 import { setTimeout as sleep } from "node:timers/promises";
 
-import type { Clock, Logger } from "#api/base/index.ts";
-import { backoffMs } from "#api/base/index.ts";
-import type { HostPort } from "#api/workload/host-port.ts";
-import { formatHostPort } from "#api/workload/host-port.ts";
+import { backoffMs, type Clock, type Logger } from "#api/base/index.ts";
+import { formatHostPort, type HostPort } from "#api/workload/host-port.ts";
 import type { SessionSettings } from "#workloads/core/net/zenoh/index.ts";
 
 import { systemClock, systemRng } from "../clock/index.ts";
-import type { ZenohDeclaration, ZenohHandler } from "./connection.ts";
-import { ZenohConnection } from "./connection.ts";
+import { ZenohConnection, type ZenohDeclaration, type ZenohHandler } from "./connection.ts";
 
 /** The options of a client. */
 export interface ZenohClientOptions {

@@ -1,8 +1,6 @@
-import { connect } from "node:net";
-import type { Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 
-import type { Clock } from "#api/base/index.ts";
-import { assertNever, utf8Encode } from "#api/base/index.ts";
+import { assertNever, utf8Encode, type Clock } from "#api/base/index.ts";
 import type { HostPort } from "#api/workload/host-port.ts";
 import type {
   ClientEvent,

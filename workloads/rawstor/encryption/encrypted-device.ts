@@ -11,8 +11,7 @@ import { XTS_BLOCK_BYTES as BLOCK_BYTES, XtsCipher } from "#workloads/platform/x
 import type { DeviceHealth, RemoteDevice } from "../block-device.ts";
 import { completeWith, NO_DATA, SubmittedBlocks, submitTo } from "../block-request.ts";
 import { payloads } from "../payloads.ts";
-import type { Completion } from "../running-calls.ts";
-import { RunningCalls } from "../running-calls.ts";
+import { RunningCalls, type Completion } from "../running-calls.ts";
 import { systemTime } from "../system-time.ts";
 
 const ZEROS = Buffer.alloc(BLOCK_BYTES);

@@ -5,8 +5,7 @@ import { assert } from "#api/base/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { RawstorError } from "../errors.ts";
-import type { ChunkCodec, StoredChunk } from "./chunk-codec.ts";
-import { alignedBytes } from "./chunk-codec.ts";
+import { alignedBytes, type ChunkCodec, type StoredChunk } from "./chunk-codec.ts";
 import { encodeSliceTable } from "./slice-table.ts";
 
 /** An empty range of bytes with one writer. */

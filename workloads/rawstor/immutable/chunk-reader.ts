@@ -10,13 +10,11 @@ import { RawstorError } from "../errors.ts";
 import { objectIdOf, parseAddress, TIMEOUTS } from "../volume/open-volume.ts";
 import type { VolumeView } from "../volume/ports.ts";
 import { salvage } from "../volume/salvage.ts";
-import type { StoredChunk } from "./chunk-codec.ts";
-import { alignedBytes, CHUNK_ALIGN_BYTES, isIntact } from "./chunk-codec.ts";
+import { alignedBytes, CHUNK_ALIGN_BYTES, isIntact, type StoredChunk } from "./chunk-codec.ts";
 import { ConnectionPool } from "./connection-pool.ts";
 import { CopyOrder } from "./copy-order.ts";
 import type { ReadBytes } from "./slice-table.ts";
-import type { TargetReader } from "./target-reader.ts";
-import { connectTargetReader } from "./target-reader.ts";
+import { connectTargetReader, type TargetReader } from "./target-reader.ts";
 
 const MAPS_MAX = 8192;
 /** A map that has served a read despite a failed copy is loaded again at most this often. */

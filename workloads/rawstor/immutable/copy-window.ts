@@ -6,8 +6,7 @@ import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
 import { objectIdOf, parseAddress, TIMEOUTS } from "../volume/open-volume.ts";
 import { isDamage } from "../volume/salvage.ts";
 import type { LocatedVolume } from "./chunk-reader.ts";
-import type { TargetReader } from "./target-reader.ts";
-import { connectTargetReader } from "./target-reader.ts";
+import { connectTargetReader, type TargetReader } from "./target-reader.ts";
 
 /** The limit of reading ahead. */
 export const WINDOW_BYTES = 4 << 20;

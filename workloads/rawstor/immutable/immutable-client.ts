@@ -9,22 +9,18 @@ import { usesFeature } from "#api/workload/rawstor/volume/volume-features.ts";
 import { RawstorError } from "../errors.ts";
 import { systemTime } from "../system-time.ts";
 import { MdsClient } from "../volume/mds-client.ts";
-import type { MdsDial } from "../volume/mds-dial.ts";
-import { dialMds } from "../volume/mds-dial.ts";
+import { dialMds, type MdsDial } from "../volume/mds-dial.ts";
 import { connectWith, objectIdOf, RETRY_FOR_MS } from "../volume/open-volume.ts";
 import { pause } from "../volume/ports.ts";
 import type { RedundantVolume, RedundantVolumeOptions } from "../volume/redundant-volume.ts";
 import { openRedundantVolume } from "../volume/redundant-volume.ts";
-import type { AppendDevice } from "./appender.ts";
-import { Appender } from "./appender.ts";
-import type { ChunkCodecOptions, StoredChunk } from "./chunk-codec.ts";
-import { ChunkCodec } from "./chunk-codec.ts";
+import { Appender, type AppendDevice } from "./appender.ts";
+import { ChunkCodec, type ChunkCodecOptions, type StoredChunk } from "./chunk-codec.ts";
 import { ChunkReader } from "./chunk-reader.ts";
 import type { KeyRing } from "./key-ring.ts";
 import { RecordAppender } from "./record-appender.ts";
 import { readFrames } from "./record-reader.ts";
-import type { ChunkRange, ReadBytes } from "./slice-table.ts";
-import { isWorthSlicing, readSlices } from "./slice-table.ts";
+import { isWorthSlicing, readSlices, type ChunkRange, type ReadBytes } from "./slice-table.ts";
 
 const TIMEOUT_MS = 30_000;
 /** A target accepts 4,096 connections, so sixteen such clients fit even if all read one target. */

@@ -4,10 +4,8 @@ import { assert } from "#api/base/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { RawstorError } from "../errors.ts";
-import type { AppendDevice } from "./appender.ts";
-import { Appender } from "./appender.ts";
-import type { ChunkCodec, StoredChunk } from "./chunk-codec.ts";
-import { CHUNK_ALIGN_BYTES } from "./chunk-codec.ts";
+import { Appender, type AppendDevice } from "./appender.ts";
+import { CHUNK_ALIGN_BYTES, type ChunkCodec, type StoredChunk } from "./chunk-codec.ts";
 import { encodeFrame, FRAME_HEADER_BYTES } from "./record-frame.ts";
 
 /** An appender whose chunks are records. Only one append may run at a time. */

@@ -11,8 +11,7 @@
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { RawstorError } from "../errors.ts";
-import type { StoredChunk } from "./chunk-codec.ts";
-import { alignedBytes } from "./chunk-codec.ts";
+import { alignedBytes, type StoredChunk } from "./chunk-codec.ts";
 
 /** The bytes of a frame before its stored bytes. */
 export const FRAME_HEADER_BYTES = 32;

@@ -9,8 +9,7 @@ import { isSealed } from "#api/workload/rawstor/volume/immutable-volume.ts";
 
 import { RawstorError } from "../errors.ts";
 import { isDamage, salvage } from "../volume/salvage.ts";
-import type { StoredChunk } from "./chunk-codec.ts";
-import { CHUNK_ALIGN_BYTES, isIntact } from "./chunk-codec.ts";
+import { CHUNK_ALIGN_BYTES, isIntact, type StoredChunk } from "./chunk-codec.ts";
 import type { LocatedVolume } from "./chunk-reader.ts";
 import { CopyWindow, WINDOW_BYTES } from "./copy-window.ts";
 import { decodeFrameHeader, FRAME_HEADER_BYTES, frameBytesOf } from "./record-frame.ts";

@@ -13,8 +13,7 @@ import { hash as hashOf } from "node:crypto";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 
 import { RawstorError } from "../errors.ts";
-import type { ChunkCodec, StoredChunk } from "./chunk-codec.ts";
-import { headerBytesOf } from "./chunk-codec.ts";
+import { headerBytesOf, type ChunkCodec, type StoredChunk } from "./chunk-codec.ts";
 
 /** A chunk up to this size has no table, and a range must save this much to be worth two reads. */
 const SAVING_BYTES_MIN = 64 * 1024;

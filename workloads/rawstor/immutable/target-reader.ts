@@ -3,13 +3,11 @@
 // nothing about the bytes: the caller checks them against the chunk's hash.
 import { setTimeout as delay } from "node:timers/promises";
 
-import type { VolumeResponse } from "#workloads/core/rawstor/ost/index.ts";
-import { encodeBody } from "#workloads/core/rawstor/ost/index.ts";
+import { encodeBody, type VolumeResponse } from "#workloads/core/rawstor/ost/index.ts";
 
 import { RawstorError } from "../errors.ts";
 import type { VolumeCall } from "../volume-connection.ts";
-import type { VolumeTargetOptions } from "../volume-target.ts";
-import { openSession } from "../volume-target.ts";
+import { openSession, type VolumeTargetOptions } from "../volume-target.ts";
 
 /** A target refuses every epoch while it makes a new one durable. The reader waits this long. */
 const INSTALL_WAIT_MS = 2_000;

@@ -2,8 +2,7 @@ import { expect, it } from "@jest/globals";
 
 import type { DeviceHealth } from "../block-device.ts";
 import { RawstorError } from "../errors.ts";
-import type { Stripe } from "./striped-volume.ts";
-import { StripedVolume } from "./striped-volume.ts";
+import { StripedVolume, type Stripe } from "./striped-volume.ts";
 
 /** A stripe whose calls wait until the test or an abort ends them. */
 class HeldStripe implements Stripe {

@@ -7,8 +7,7 @@ import { CHECKSUM_BLOCK_BYTES, REGION_BYTES } from "#workloads/core/rawstor/ost/
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import type { CopyLink } from "./copy-link.ts";
-import type { Cost, Throttle } from "./throttle.ts";
-import { SLOTS_MAX } from "./throttle.ts";
+import { SLOTS_MAX, type Cost, type Throttle } from "./throttle.ts";
 
 /** The largest amount of data that is copied with one read and one write. */
 const PIECE_BYTES_MAX = 1 << 20;

@@ -16,10 +16,8 @@ import type {
 
 import { completeWith, FLUSH, NO_DATA, perform } from "../block-request.ts";
 import { RawstorError } from "../errors.ts";
-import type { OnAttempt } from "./copy-attempt.ts";
-import { CopyAttempt } from "./copy-attempt.ts";
-import type { Connect, VolumeTime } from "./ports.ts";
-import { pause } from "./ports.ts";
+import { CopyAttempt, type OnAttempt } from "./copy-attempt.ts";
+import { pause, type Connect, type VolumeTime } from "./ports.ts";
 
 /** A replica failed a request, and retries are either exhausted or pointless. */
 export class CopyError extends PlatformError {

@@ -1,7 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import type { DirtyCleanerParts } from "./dirty-cleaner.ts";
-import { DirtyCleaner } from "./dirty-cleaner.ts";
+import { DirtyCleaner, type DirtyCleanerParts } from "./dirty-cleaner.ts";
 
 interface FakeLink {
   hasLostWrites: boolean;

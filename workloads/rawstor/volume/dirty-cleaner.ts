@@ -4,8 +4,7 @@
 //
 // A pass flushes the replicas once, however many marks it clears, and holds no lock while it does.
 // A region's mark is cleared only if every write to it ended before that flush began.
-import type { TargetObject } from "#workloads/core/rawstor/ost/index.ts";
-import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
+import { REGION_BYTES, type TargetObject } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { CopyLink } from "./copy-link.ts";
 import { allEnded } from "./layer-link.ts";

@@ -1,6 +1,5 @@
 // Resyncs ranges between the replicas of a volume that is not being written.
-import type { Piece } from "./compare-copy.ts";
-import { compareAndCopy, objectOf } from "./compare-copy.ts";
+import { compareAndCopy, objectOf, type Piece } from "./compare-copy.ts";
 import type { CopyLink } from "./copy-link.ts";
 import type { VolumeTime } from "./ports.ts";
 import { isDamage, salvage, storeRun, writeSink } from "./salvage.ts";

@@ -1,6 +1,5 @@
 // Splits a request that is too large for one request to a replica.
-import type { BlockOperation, RequestSink } from "../block-request.ts";
-import { NO_DATA, perform } from "../block-request.ts";
+import { NO_DATA, perform, type BlockOperation, type RequestSink } from "../block-request.ts";
 
 const READ_BYTES_MAX = 1 << 20;
 const WRITE_BYTES_MAX = 16 << 20;

@@ -10,10 +10,8 @@ import type {
   VolumeTarget,
 } from "#workloads/core/rawstor/ost/index.ts";
 
-import type { RawstorErrorCode } from "../errors.ts";
-import { RawstorError } from "../errors.ts";
-import type { CopyLink } from "./copy-link.ts";
-import { CopyError } from "./copy-link.ts";
+import { RawstorError, type RawstorErrorCode } from "../errors.ts";
+import { CopyError, type CopyLink } from "./copy-link.ts";
 import type { Piece } from "./compare-copy.ts";
 import type { Membership } from "./membership.ts";
 

@@ -10,14 +10,12 @@ import type {
 import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 
 import { RawstorError } from "../errors.ts";
-import type { Comparable, Piece } from "./compare-copy.ts";
-import { compareAndCopy } from "./compare-copy.ts";
+import { compareAndCopy, type Comparable, type Piece } from "./compare-copy.ts";
 import type { CopyLink } from "./copy-link.ts";
 import { allEnded, currentLayerLinks, LayerLink, mayHaveLayers } from "./layer-link.ts";
 import type { Membership } from "./membership.ts";
 import { copyPiece, layerSink, layerSources } from "./salvage.ts";
-import type { Throttle } from "./throttle.ts";
-import { rotated } from "./throttle.ts";
+import { rotated, type Throttle } from "./throttle.ts";
 import type { VolumeIo } from "./volume-io.ts";
 
 /**

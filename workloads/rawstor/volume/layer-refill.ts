@@ -7,8 +7,7 @@ import type { LayerInfo } from "#workloads/core/rawstor/ost/index.ts";
 
 import { RawstorError } from "../errors.ts";
 import type { LayerLink } from "./layer-link.ts";
-import type { LayerRebuildParts } from "./layer-rebuild.ts";
-import { LayerRebuild } from "./layer-rebuild.ts";
+import { LayerRebuild, type LayerRebuildParts } from "./layer-rebuild.ts";
 
 /** The layers of one current replica. */
 export interface Listing {

@@ -1,10 +1,8 @@
 // Rewrites the damaged blocks of a replica's layers from the other current replicas.
-import type { LayerInfo } from "#workloads/core/rawstor/ost/index.ts";
-import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
+import { CHECKSUM_BLOCK_BYTES, type LayerInfo } from "#workloads/core/rawstor/ost/index.ts";
 
 import { RawstorError } from "../errors.ts";
-import type { LayerLink } from "./layer-link.ts";
-import { currentLayerLinks, readLayer } from "./layer-link.ts";
+import { currentLayerLinks, readLayer, type LayerLink } from "./layer-link.ts";
 import type { Listing } from "./layer-refill.ts";
 import type { Membership } from "./membership.ts";
 

@@ -4,11 +4,9 @@ import { VOLUME_FEATURES } from "#api/workload/rawstor/volume/volume-features.ts
 import type { MapRefusal } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isLaterStripe } from "#api/workload/rawstor/volume/volume-stripes.ts";
 
-import type { RawstorErrorCode } from "../errors.ts";
-import { RawstorError } from "../errors.ts";
+import { RawstorError, type RawstorErrorCode } from "../errors.ts";
 import type { MembershipOptions } from "./membership.ts";
-import type { ChangeAnswer, VolumeView } from "./ports.ts";
-import { pause } from "./ports.ts";
+import { pause, type ChangeAnswer, type VolumeView } from "./ports.ts";
 
 const RETRY_MS = 500;
 /** The refusals of mds that are not retried, and the error code that each one is reported as. */

@@ -4,8 +4,7 @@ import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 
 import { RawstorError } from "../errors.ts";
 import type { BlockRepair } from "./block-repair.ts";
-import type { CopyLink } from "./copy-link.ts";
-import { CopyError } from "./copy-link.ts";
+import { CopyError, type CopyLink } from "./copy-link.ts";
 import { DirtyCleaner } from "./dirty-cleaner.ts";
 import type { Membership } from "./membership.ts";
 import { ReplicaRebuild } from "./replica-rebuild.ts";

@@ -6,8 +6,7 @@ import { mdsTls } from "#api/workload/rawstor/mds.ts";
 import { isNoSuchFile } from "#workloads/platform/files/index.ts";
 import type { DialTarget } from "#workloads/platform/http2/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
-import type { TlsFolder } from "#workloads/platform/tls/index.ts";
-import { openTlsFolder } from "#workloads/platform/tls/index.ts";
+import { openTlsFolder, type TlsFolder } from "#workloads/platform/tls/index.ts";
 
 /** The connection target of mds, and how to release its resources. */
 export interface MdsDial {

@@ -4,8 +4,7 @@
 import type { MapAttachment, MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import { VOLUME_FEATURES } from "#api/workload/rawstor/volume/volume-features.ts";
-import type { HolderChange } from "#api/workload/rawstor/volume/volume-map.ts";
-import { copiesIn, IO_WAITS } from "#api/workload/rawstor/volume/volume-map.ts";
+import { copiesIn, IO_WAITS, type HolderChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import type {
   Incarnation,
   ObjectId,

@@ -1,6 +1,5 @@
 // Lets a node list, end or fail its volume attachments at mds without opening the volumes.
-import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
-import type { NodeChange } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { attachmentOf, type NodeChange } from "#api/workload/rawstor/volume/volume-attachment.ts";
 
 import { RawstorError } from "../errors.ts";
 import { MdsClient } from "./mds-client.ts";

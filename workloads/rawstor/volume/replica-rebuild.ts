@@ -3,16 +3,13 @@ import type { FillToken } from "#workloads/core/rawstor/ost/index.ts";
 
 import { RawstorError } from "../errors.ts";
 import { changedRanges } from "./changed-ranges.ts";
-import type { Piece } from "./compare-copy.ts";
-import { compareAndCopy, objectOf } from "./compare-copy.ts";
-import type { CopyLink } from "./copy-link.ts";
-import { CopyError } from "./copy-link.ts";
+import { compareAndCopy, objectOf, type Piece } from "./compare-copy.ts";
+import { CopyError, type CopyLink } from "./copy-link.ts";
 import { copyPiece, fillSink } from "./salvage.ts";
 import { LayerRebuild } from "./layer-rebuild.ts";
 import type { Membership } from "./membership.ts";
 import type { StripeLayers } from "./stripe-layers.ts";
-import type { Throttle } from "./throttle.ts";
-import { rotated } from "./throttle.ts";
+import { rotated, type Throttle } from "./throttle.ts";
 import type { VolumeIo } from "./volume-io.ts";
 
 /** How often a rebuilt replica is checked again because the epoch changed before it was current. */

@@ -9,8 +9,7 @@ import { equalize } from "./equalize.ts";
 import { allEnded } from "./layer-link.ts";
 import type { Membership } from "./membership.ts";
 import { pause } from "./ports.ts";
-import type { RegionSet } from "./region-set.ts";
-import { rangesOf, regionAt } from "./region-set.ts";
+import { rangesOf, regionAt, type RegionSet } from "./region-set.ts";
 import type { VolumeIo } from "./volume-io.ts";
 
 /** The number of regions that are resynced at a time in the background. */

@@ -9,8 +9,7 @@ import {
 } from "#workloads/core/rawstor/ost/index.ts";
 
 import { RawstorError } from "../errors.ts";
-import type { CopyLink } from "./copy-link.ts";
-import { CopyError } from "./copy-link.ts";
+import { CopyError, type CopyLink } from "./copy-link.ts";
 import type { Piece } from "./compare-copy.ts";
 import type { LayerLink } from "./layer-link.ts";
 import { halvesOf } from "./split-read.ts";

@@ -1,8 +1,7 @@
 // Distinguishes a replica that is slow from one that has failed. A maintenance request may time out
 // on a healthy disk, and that must not cost the volume a current replica.
 import { RawstorError } from "../errors.ts";
-import type { CopyLink } from "./copy-link.ts";
-import { CopyError } from "./copy-link.ts";
+import { CopyError, type CopyLink } from "./copy-link.ts";
 
 type OnFailed = (target: string, cause: CopyError) => void;
 

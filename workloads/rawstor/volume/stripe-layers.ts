@@ -1,18 +1,15 @@
 // The layers of one open stripe: the steps that `SnapshotTaker` runs on every stripe, and a regular
 // review that keeps the layers of the current replicas in line with the stripe's own map.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import type { HolderChange } from "#api/workload/rawstor/volume/volume-map.ts";
-import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
+import { copiesIn, type HolderChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { readyLayers } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type { LayerIdentity, LayerInfo } from "#workloads/core/rawstor/ost/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { RawstorError } from "../errors.ts";
-import type { CopyLink } from "./copy-link.ts";
-import { CopyError } from "./copy-link.ts";
+import { CopyError, type CopyLink } from "./copy-link.ts";
 import { allEnded, currentLayerLinks, LayerLink, mayHaveLayers } from "./layer-link.ts";
-import type { Listing } from "./layer-refill.ts";
-import { mayReturn, refillLayers, stateIn } from "./layer-refill.ts";
+import { mayReturn, refillLayers, stateIn, type Listing } from "./layer-refill.ts";
 import { repairLayers } from "./layer-repair.ts";
 import type { Membership } from "./membership.ts";
 import type { Resync } from "./resync.ts";

@@ -7,8 +7,7 @@ import type { VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
 import { TAKEOVER_MS } from "#workloads/core/rawstor/volume/index.ts";
 
 import { RawstorError } from "../errors.ts";
-import type { CopyLink } from "./copy-link.ts";
-import { CopyError } from "./copy-link.ts";
+import { CopyError, type CopyLink } from "./copy-link.ts";
 import { equalize } from "./equalize.ts";
 import { allEnded } from "./layer-link.ts";
 import type { Membership, StoredMap } from "./membership.ts";

@@ -3,8 +3,7 @@ import { SerialQueue } from "#workloads/platform/serial/index.ts";
 import { RawstorError } from "../errors.ts";
 import { TokenBucket } from "../qos/token-bucket.ts";
 import { CopyError } from "./copy-link.ts";
-import type { VolumeTime } from "./ports.ts";
-import { pause } from "./ports.ts";
+import { pause, type VolumeTime } from "./ports.ts";
 
 /** The maximum number of slots that requests occupy at a time. */
 export const SLOTS_MAX = 64;

@@ -11,17 +11,13 @@ import type {
 } from "#workloads/core/rawstor/volume/index.ts";
 import { ShortMap, stepVolume } from "#workloads/core/rawstor/volume/index.ts";
 
-import type { BlockOperation } from "../block-request.ts";
-import { completeWith, NO_DATA } from "../block-request.ts";
-import type { RawstorErrorCode } from "../errors.ts";
-import { RawstorError } from "../errors.ts";
+import { completeWith, NO_DATA, type BlockOperation } from "../block-request.ts";
+import { RawstorError, type RawstorErrorCode } from "../errors.ts";
 import { payloads } from "../payloads.ts";
 import type { Completion } from "../running-calls.ts";
-import { CopyError } from "./copy-link.ts";
-import type { CopyLink } from "./copy-link.ts";
+import { CopyError, type CopyLink } from "./copy-link.ts";
 import { changeAroundDamage } from "./partial-write.ts";
-import type { OnSent, PendingRequest } from "./pending-request.ts";
-import { ReplicaSend } from "./pending-request.ts";
+import { ReplicaSend, type OnSent, type PendingRequest } from "./pending-request.ts";
 import type { VolumeTime } from "./ports.ts";
 import { readInHalves } from "./split-read.ts";
 

@@ -1,6 +1,5 @@
 // The routes of the admin API (api/workload/s3/s3-admin.ts), for a caller that is already admitted.
-import type { S3StoreReport } from "#api/workload/s3/s3-admin.ts";
-import { s3AdminPaths } from "#api/workload/s3/s3-admin.ts";
+import { s3AdminPaths, type S3StoreReport } from "#api/workload/s3/s3-admin.ts";
 import type { Page } from "#workloads/platform/http/index.ts";
 
 import { IndexError } from "../index/port.ts";

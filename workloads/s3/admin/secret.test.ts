@@ -2,8 +2,7 @@
 import { expect, it, jest } from "@jest/globals";
 
 import type { S3StoreReport } from "#api/workload/s3/s3-admin.ts";
-import type { StorePassphrases } from "#workloads/rawstor/index.ts";
-import { KeyRing } from "#workloads/rawstor/index.ts";
+import { KeyRing, type StorePassphrases } from "#workloads/rawstor/index.ts";
 
 import { startSite } from "../store/testing/site.ts";
 import { adminPage } from "./routes.ts";

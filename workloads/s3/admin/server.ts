@@ -7,14 +7,11 @@ import { TLSSocket } from "node:tls";
 
 import type { Logger } from "#api/base/index.ts";
 import { s3AdminTls } from "#api/workload/s3/s3.ts";
-import type { HealthServer, Page } from "#workloads/platform/http/index.ts";
-import { servePages } from "#workloads/platform/http/index.ts";
-import type { TlsFolder } from "#workloads/platform/tls/index.ts";
-import { isAdmitted, openTlsFolder } from "#workloads/platform/tls/index.ts";
+import { servePages, type HealthServer, type Page } from "#workloads/platform/http/index.ts";
+import { isAdmitted, openTlsFolder, type TlsFolder } from "#workloads/platform/tls/index.ts";
 
 import type { Endpoint } from "../listener.ts";
-import type { Administered } from "./routes.ts";
-import { adminError, adminPage } from "./routes.ts";
+import { adminError, adminPage, type Administered } from "./routes.ts";
 
 /** `tlsFolder` also holds the identity of the operator. */
 export interface AdminOptions extends Administered {

@@ -1,8 +1,7 @@
 // Checks an access key's permissions on a bucket. A grant names a bucket's id, so it does not hold
 // for a later bucket of the same name.
 import type { Bucket } from "../store/object-store.ts";
-import type { Call } from "./call.ts";
-import { S3Error } from "./call.ts";
+import { S3Error, type Call } from "./call.ts";
 
 /** Whether the caller may read the bucket, or also write it. */
 export function isGranted(call: Call, bucket: Bucket, access: "Read" | "ReadWrite"): boolean {

@@ -8,8 +8,7 @@ import { ChunkedDecoder, parsePayload } from "#workloads/core/s3/protocol/index.
 import { signingHashes } from "#workloads/platform/hash/signing.ts";
 
 import type { Body, Digests } from "../store/object-store.ts";
-import type { Call } from "./call.ts";
-import { accepted, S3Error } from "./call.ts";
+import { accepted, S3Error, type Call } from "./call.ts";
 import { documentBytes } from "./memory.ts";
 
 /**

@@ -5,8 +5,7 @@ import { element, field } from "#workloads/core/s3/protocol/index.ts";
 
 import type { Bucket } from "../store/object-store.ts";
 import { isGranted } from "./access.ts";
-import type { Answer, Call } from "./call.ts";
-import { documentAnswer, documentTime, S3Error } from "./call.ts";
+import { documentAnswer, documentTime, S3Error, type Answer, type Call } from "./call.ts";
 import { countOf, ownerFields } from "./listings.ts";
 
 const BUCKETS_PER_PAGE_MAX = 10_000;

@@ -2,8 +2,7 @@
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 
-import type { IHasher } from "hash-wasm";
-import { createCRC32, createCRC64 } from "hash-wasm";
+import { createCRC32, createCRC64, type IHasher } from "hash-wasm";
 
 import type { StoredChecksum } from "#workloads/core/s3/layout/entries.ts";
 import type { ChecksumAlgorithm, XmlChildren } from "#workloads/core/s3/protocol/index.ts";

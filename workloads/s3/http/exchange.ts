@@ -2,11 +2,9 @@
 // 100 Continue, and a bound on every wait for the client. No wait bounds a whole request.
 import type { IncomingMessage, ServerResponse } from "node:http";
 
-import type { HeaderMap } from "#workloads/core/s3/protocol/index.ts";
-import { XML_DECLARATION } from "#workloads/core/s3/protocol/index.ts";
+import { XML_DECLARATION, type HeaderMap } from "#workloads/core/s3/protocol/index.ts";
 
-import type { Answer, Client } from "./call.ts";
-import { S3Error } from "./call.ts";
+import { S3Error, type Answer, type Client } from "./call.ts";
 
 /** The timeouts of an exchange, in milliseconds. */
 export interface Patience {

@@ -1,7 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 
-import type { BusboyInstance } from "@fastify/busboy";
-import { Busboy } from "@fastify/busboy";
+import { Busboy, type BusboyInstance } from "@fastify/busboy";
 
 import type { FormFields } from "#workloads/core/s3/protocol/index.ts";
 

@@ -23,8 +23,7 @@ import {
 import type { Bucket, ObjectInfo } from "../store/object-store.ts";
 import { grantedBucket } from "./access.ts";
 import { parseDocument, requestBody } from "./body.ts";
-import type { Answer, Call } from "./call.ts";
-import { accepted, S3Error } from "./call.ts";
+import { accepted, S3Error, type Answer, type Call } from "./call.ts";
 import type { FormHead } from "./form-reader.ts";
 import { writingBytes } from "./memory.ts";
 import { writtenHeaders } from "./writes.ts";

@@ -18,8 +18,7 @@ import { openStore, STORE_TUNING } from "../store/index.ts";
 import { MemoryIndex } from "../testing/memory-index.ts";
 import { MemorySegments } from "../testing/memory-segments.ts";
 import { loadDigests } from "./digests.ts";
-import type { S3RequestReport } from "./index.ts";
-import { attachS3Handler, createS3Handler } from "./index.ts";
+import { attachS3Handler, createS3Handler, type S3RequestReport } from "./index.ts";
 
 const MIB = 2 ** 20;
 const Bucket = "own";

@@ -7,16 +7,7 @@ import type { Server as TlsServer } from "node:https";
 
 import { LRUCache } from "lru-cache";
 
-import type { Clock, Logger } from "#api/base/index.ts";
-import { assert, errorReasons } from "#api/base/index.ts";
-import type {
-  Address,
-  Claim,
-  Operation,
-  Refusal,
-  RequestHead,
-  S3ErrorCode,
-} from "#workloads/core/s3/protocol/index.ts";
+import { assert, errorReasons, type Clock, type Logger } from "#api/base/index.ts";
 import {
   checkEncryption,
   checkHeaders,
@@ -35,23 +26,23 @@ import {
   verifyClaim,
   verifyFormClaim,
   withQueryHeaders,
+  type Address,
+  type Claim,
+  type Operation,
+  type Refusal,
+  type RequestHead,
+  type S3ErrorCode,
 } from "#workloads/core/s3/protocol/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { signingHashes } from "#workloads/platform/hash/signing.ts";
 import { limitHttpServer } from "#workloads/platform/incoming/index.ts";
 
-import type { ObjectStore } from "../store/object-store.ts";
-import { StoreError } from "../store/object-store.ts";
-import type { Release } from "./budget.ts";
-import { Budget } from "./budget.ts";
-import type { Answer, Call } from "./call.ts";
-import { accepted, S3Error } from "./call.ts";
-import type { StartDigest } from "./digests.ts";
-import { loadDigests } from "./digests.ts";
-import type { Patience } from "./exchange.ts";
-import { Exchange } from "./exchange.ts";
-import type { FormHead } from "./form-reader.ts";
-import { FormReader } from "./form-reader.ts";
+import { StoreError, type ObjectStore } from "../store/object-store.ts";
+import { Budget, type Release } from "./budget.ts";
+import { accepted, S3Error, type Answer, type Call } from "./call.ts";
+import { loadDigests, type StartDigest } from "./digests.ts";
+import { Exchange, type Patience } from "./exchange.ts";
+import { FormReader, type FormHead } from "./form-reader.ts";
 import { postObject } from "./forms.ts";
 import { defaultMemoryBytes, UNRESERVED_BYTES_MAX } from "./memory.ts";
 import { runOperation } from "./operations.ts";

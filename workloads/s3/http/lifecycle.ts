@@ -3,8 +3,7 @@ import { element, field } from "#workloads/core/s3/protocol/index.ts";
 
 import type { Bucket, ObjectInfo } from "../store/object-store.ts";
 import { DAY_MS } from "../sweeper/options.ts";
-import type { Answer } from "./call.ts";
-import { documentAnswer, S3Error } from "./call.ts";
+import { documentAnswer, S3Error, type Answer } from "./call.ts";
 
 const RULE_ID = "expiryDays";
 

@@ -1,9 +1,7 @@
 // Tests the limits that all requests share, and bodies with ambiguous framing, over loopback.
 import { once } from "node:events";
-import type { ClientRequest, Server } from "node:http";
-import { createServer, request } from "node:http";
-import type { AddressInfo } from "node:net";
-import { connect } from "node:net";
+import { createServer, request, type ClientRequest, type Server } from "node:http";
+import { connect, type AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 
 import { afterEach, describe, expect, it, jest } from "@jest/globals";

@@ -10,8 +10,7 @@ import {
 
 import type { Bucket, Listing, ListRequest, ObjectInfo } from "../store/object-store.ts";
 import { STORE_LIMITS } from "../store/object-store.ts";
-import type { Answer, Call } from "./call.ts";
-import { accepted, documentAnswer, documentTime, S3Error } from "./call.ts";
+import { accepted, documentAnswer, documentTime, S3Error, type Answer, type Call } from "./call.ts";
 import { digestFields } from "./digests.ts";
 import { uploadRefOf } from "./multipart.ts";
 

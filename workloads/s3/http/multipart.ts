@@ -19,8 +19,7 @@ import {
 
 import type { Bucket, Digests, PartInfo, UploadInfo, UploadRef } from "../store/object-store.ts";
 import { badChecksum, payloadOf, readDocument, requestBody, storedPayloadOf } from "./body.ts";
-import type { Answer, Call } from "./call.ts";
-import { accepted, documentAnswer, documentTime, S3Error } from "./call.ts";
+import { accepted, documentAnswer, documentTime, S3Error, type Answer, type Call } from "./call.ts";
 import { algorithmOf, checksumHeaders, digestFields } from "./digests.ts";
 import { expirationHeaders } from "./lifecycle.ts";
 import { writingBytes } from "./memory.ts";

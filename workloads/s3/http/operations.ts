@@ -1,14 +1,12 @@
 // Runs an operation for an authenticated caller. Access is checked here for all of them: GET and
 // HEAD need Read, every other method ReadWrite.
 import { S3_REGION } from "#api/workload/s3/s3.ts";
-import type { Operation } from "#workloads/core/s3/protocol/index.ts";
-import { renderTextDocument } from "#workloads/core/s3/protocol/index.ts";
+import { renderTextDocument, type Operation } from "#workloads/core/s3/protocol/index.ts";
 
 import type { Bucket } from "../store/object-store.ts";
 import { grantedBucket } from "./access.ts";
 import { corsRules, createBucket, listBuckets, privateAcl } from "./buckets.ts";
-import type { Answer, Call } from "./call.ts";
-import { documentAnswer, S3Error } from "./call.ts";
+import { documentAnswer, S3Error, type Answer, type Call } from "./call.ts";
 import { lifecycleRules } from "./lifecycle.ts";
 import { listObjects, listObjectsV2, listParts, listUploads, listVersions } from "./listings.ts";
 import {

@@ -8,8 +8,7 @@ import {
 } from "#workloads/core/s3/protocol/index.ts";
 
 import type { Bucket, OpenObject } from "../store/object-store.ts";
-import type { Answer, Call } from "./call.ts";
-import { accepted, S3Error } from "./call.ts";
+import { accepted, S3Error, type Answer, type Call } from "./call.ts";
 import { checksumHeaders } from "./digests.ts";
 import { expirationHeaders } from "./lifecycle.ts";
 import { readingBytes } from "./memory.ts";

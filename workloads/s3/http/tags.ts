@@ -4,8 +4,7 @@ import { element, field, parseTagDocument } from "#workloads/core/s3/protocol/in
 
 import type { Bucket } from "../store/object-store.ts";
 import { payloadOf, readDocument } from "./body.ts";
-import type { Answer, Call } from "./call.ts";
-import { accepted, documentAnswer } from "./call.ts";
+import { accepted, documentAnswer, type Answer, type Call } from "./call.ts";
 
 /** The answer of GetObjectTagging and GetBucketTagging. */
 export function tagsAnswer(tags: ObjectTags = []): Answer {

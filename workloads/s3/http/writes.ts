@@ -22,8 +22,7 @@ import type {
 } from "../store/object-store.ts";
 import { grantedBucket } from "./access.ts";
 import { digestedBody, payloadOf, readDocument, requestBody, storedPayloadOf } from "./body.ts";
-import type { Answer, Call } from "./call.ts";
-import { accepted, documentAnswer, documentTime, S3Error } from "./call.ts";
+import { accepted, documentAnswer, documentTime, S3Error, type Answer, type Call } from "./call.ts";
 import { algorithmOf, checksumHeaders, digestFields } from "./digests.ts";
 import { expirationHeaders } from "./lifecycle.ts";
 import { copyingBytes, writingBytes } from "./memory.ts";

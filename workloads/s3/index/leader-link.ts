@@ -2,12 +2,10 @@
 // member until its timeout. The caller must make a write safe to repeat, by numbering it.
 import { setTimeout as delay } from "node:timers/promises";
 
-import type { Logger } from "#api/base/index.ts";
-import { assert, backoffMs } from "#api/base/index.ts";
+import { assert, backoffMs, type Logger } from "#api/base/index.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import type { DialTarget } from "#workloads/platform/http2/index.ts";
-import type { StreamCall } from "#workloads/platform/index.ts";
-import { GrpcFailure, StreamClient } from "#workloads/platform/index.ts";
+import { GrpcFailure, StreamClient, type StreamCall } from "#workloads/platform/index.ts";
 
 /** If a member has not answered within this time, another one is tried. */
 const ATTEMPT_MS_MAX = 5000;

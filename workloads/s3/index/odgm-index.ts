@@ -3,17 +3,14 @@ import { randomUUID } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { SERVER_IDENTITY_FILE } from "#api/workload/oaas/programs/odgm-names.ts";
 import { demandOf } from "#workloads/core/grid/call-metadata/index.ts";
-import type { GrpcFailure, TlsFolder } from "#workloads/platform/index.ts";
-import { openTlsFolder } from "#workloads/platform/index.ts";
+import { openTlsFolder, type GrpcFailure, type TlsFolder } from "#workloads/platform/index.ts";
 
 import type { IndexChanges, IndexFeed, IndexPosition } from "./feed.ts";
-import type { LeaderAnswer } from "./leader-link.ts";
-import { LeaderLink } from "./leader-link.ts";
+import { LeaderLink, type LeaderAnswer } from "./leader-link.ts";
 import {
   decodeChanges,
   decodeCommit,

@@ -42,7 +42,8 @@ export interface IndexBatch {
 
 /** How a commit ended. `failed` is the key of the first condition that did not hold. */
 export type IndexOutcome =
-  { readonly committed: true } | { readonly committed: false; readonly failed: string };
+  | { readonly committed: true }
+  | { readonly committed: false; readonly failed: string };
 
 /** Asks for the entries whose keys start with `prefix`, in the order of their UTF-8 bytes. */
 export interface IndexScan {

@@ -1,8 +1,7 @@
 // A lease in one entry of the index, which also carries the state of its holder. Each renewal is
 // conditional on the previous value, so neither a former holder's batch nor a late batch of the
 // holder itself can land after a newer one. No clock is involved.
-import type { Codec } from "#workloads/core/s3/layout/entries.ts";
-import { STORE_KEY } from "#workloads/core/s3/layout/entries.ts";
+import { STORE_KEY, type Codec } from "#workloads/core/s3/layout/entries.ts";
 
 import type { IndexEffect } from "../index/feed.ts";
 import { isSameValue, randomHex } from "../store/context.ts";

@@ -1,7 +1,6 @@
 // The entries of the index that belong to the journal. A recovery needs none of them: they let one
 // writer continue the work of another, and tell the sweeper and the operator how far it has come.
-import type { S3Recovered } from "#api/workload/s3/s3-journal.ts";
-import { JOURNAL_ID_LENGTH } from "#api/workload/s3/s3-journal.ts";
+import { JOURNAL_ID_LENGTH, type S3Recovered } from "#api/workload/s3/s3-journal.ts";
 import {
   plainCodec,
   PREFIX,

@@ -1,7 +1,6 @@
 // The time during which one gateway writes the journal. Its loops share the lease, the state and
 // the numbering of volumes through it.
-import type { JournalRole } from "#api/workload/s3/s3-journal.ts";
-import { journalVolumeNameOf } from "#api/workload/s3/s3-journal.ts";
+import { journalVolumeNameOf, type JournalRole } from "#api/workload/s3/s3-journal.ts";
 import { JOURNAL_ROOM_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
 
 import type { IndexPosition } from "../index/feed.ts";

@@ -1,6 +1,5 @@
 // The volumes of the journal, as their names describe them.
-import type { JournalRole } from "#api/workload/s3/s3-journal.ts";
-import { parseJournalVolumeName } from "#api/workload/s3/s3-journal.ts";
+import { parseJournalVolumeName, type JournalRole } from "#api/workload/s3/s3-journal.ts";
 
 import type { SegmentInfo } from "../segments/port.ts";
 import type { JournalContext } from "./context.ts";

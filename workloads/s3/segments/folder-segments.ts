@@ -23,8 +23,7 @@ import {
   writeFullySync,
 } from "#workloads/platform/files/index.ts";
 import { RawstorError } from "#workloads/rawstor/errors.ts";
-import type { AppendDevice } from "#workloads/rawstor/immutable/appender.ts";
-import { Appender } from "#workloads/rawstor/immutable/appender.ts";
+import { Appender, type AppendDevice } from "#workloads/rawstor/immutable/appender.ts";
 import type { ChunkCodecOptions } from "#workloads/rawstor/immutable/chunk-codec.ts";
 import { ChunkCodec, isIntact } from "#workloads/rawstor/immutable/chunk-codec.ts";
 import type { ReadBytes } from "#workloads/rawstor/immutable/slice-table.ts";

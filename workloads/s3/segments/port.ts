@@ -55,7 +55,8 @@ export interface SegmentInfo {
 
 /** No current copy is available, or these ranges may be damaged in all that are. */
 export type SegmentFault =
-  "Unavailable" | readonly { readonly offset: number; readonly lengthBytes: number }[];
+  | "Unavailable"
+  | readonly { readonly offset: number; readonly lengthBytes: number }[];
 
 /** The only writer of a segment. Appends may run concurrently. */
 export interface SegmentWriter {
@@ -138,7 +139,14 @@ export interface Segments {
  * - UNAVAILABLE: a disk, mds or the API server failed or did not answer in time.
  */
 export type SegmentErrorCode =
-  "FULL" | "SEALED" | "EXISTS" | "NO_SPACE" | "NOT_FOUND" | "DAMAGED" | "KEY" | "UNAVAILABLE";
+  | "FULL"
+  | "SEALED"
+  | "EXISTS"
+  | "NO_SPACE"
+  | "NOT_FOUND"
+  | "DAMAGED"
+  | "KEY"
+  | "UNAVAILABLE";
 
 /** A call of {@link Segments} or {@link SegmentWriter} failed. */
 export class SegmentError extends PlatformError {

@@ -9,8 +9,7 @@ import type { OstTarget, RawstorVolume, StoragePolicy } from "#api/rawstor/v1alp
 import { OST_TARGET, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
 import { parseJournalVolumeName } from "#api/workload/s3/s3-journal.ts";
 import type { SegmentRoom } from "#workloads/core/s3/layout/entries.ts";
-import type { KubeClient } from "#workloads/platform/kube/index.ts";
-import { KubeError } from "#workloads/platform/kube/index.ts";
+import { KubeError, type KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { SegmentError } from "./port.ts";
 import { computeRoom } from "./target-room.ts";

@@ -1,7 +1,6 @@
 // The keys of segments in volumes.
 import { parseJournalVolumeName } from "#api/workload/s3/s3-journal.ts";
-import type { KeyRing } from "#workloads/rawstor/index.ts";
-import { RawstorError } from "#workloads/rawstor/index.ts";
+import { RawstorError, type KeyRing } from "#workloads/rawstor/index.ts";
 
 import type { JournalChecks, SegmentKeys } from "./key-port.ts";
 import { SegmentError } from "./port.ts";

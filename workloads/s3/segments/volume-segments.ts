@@ -1,8 +1,7 @@
 // Segments as RawstorVolumes of mode Immutable, so that they heal, drain and are scrubbed like any
 // volume. Appends and reads need only the targets and, at times, mds; the other calls also need the
 // Kubernetes API.
-import type { Logger } from "#api/base/index.ts";
-import { assert, errorMessage } from "#api/base/index.ts";
+import { assert, errorMessage, type Logger } from "#api/base/index.ts";
 import { effectivePolicy, isSegmentUnavailable } from "#api/rawstor/v1alpha1/index.ts";
 import type { SegmentRoom } from "#workloads/core/s3/layout/entries.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";

@@ -1,8 +1,7 @@
 // Code that both implementations of Segments share: the writer on top of the client library's
 // appender, the checks of arguments, and the translation of errors.
 import { assert, errorMessage } from "#api/base/index.ts";
-import type { RawstorErrorCode } from "#workloads/rawstor/errors.ts";
-import { RawstorError } from "#workloads/rawstor/errors.ts";
+import { RawstorError, type RawstorErrorCode } from "#workloads/rawstor/errors.ts";
 import type { Appender } from "#workloads/rawstor/immutable/appender.ts";
 
 import type { SegmentErrorCode, SegmentWriter } from "./port.ts";

@@ -54,7 +54,12 @@ export interface Refusal {
  * - DAMAGED: no copy of a chunk can be read, or an entry cannot be decoded.
  */
 export type StoreErrorCode =
-  "UNINITIALIZED" | "UNAVAILABLE" | "OUTCOME_UNKNOWN" | "FULL" | "GONE" | "DAMAGED";
+  | "UNINITIALIZED"
+  | "UNAVAILABLE"
+  | "OUTCOME_UNKNOWN"
+  | "FULL"
+  | "GONE"
+  | "DAMAGED";
 
 /** A failure of the store. */
 export class StoreError extends PlatformError {

@@ -1,6 +1,5 @@
 // Assembles a gateway's store from an index and segments.
-import { assert } from "#api/base/index.ts";
-import type { Clock, Logger, Rng, Scheduler } from "#api/base/index.ts";
+import { assert, type Clock, type Logger, type Rng, type Scheduler } from "#api/base/index.ts";
 import { systemClock, systemRng, systemScheduler } from "#workloads/platform/clock/index.ts";
 
 import type { Index } from "../index/port.ts";

@@ -13,8 +13,7 @@ import type {
   IndexOutcome,
   IndexScan,
 } from "../index/port.ts";
-import type { SweeperContext } from "./options.ts";
-import { randomHex } from "./options.ts";
+import { randomHex, type SweeperContext } from "./options.ts";
 import { ELECTION, ELECTION_KEY } from "./records.ts";
 
 /** The work of a term stops with this error once the term has ended. */

@@ -1,7 +1,6 @@
 // A scan only proposes changes. Each carries the conditions that make it valid at the instant of
 // its commit, and many share a batch.
-import { batchBytes, INDEX_LIMITS } from "../index/port.ts";
-import type { IndexBatch, IndexEntry } from "../index/port.ts";
+import { batchBytes, INDEX_LIMITS, type IndexBatch, type IndexEntry } from "../index/port.ts";
 import type { Term } from "./election.ts";
 
 /** A change of one entry that is valid as long as the entry is unchanged since it was read. */

@@ -3,8 +3,7 @@
 import type { S3BackupRecord, S3ScanReport } from "#api/workload/s3/s3-admin.ts";
 import { plainCodec, STORE_KEY } from "#workloads/core/s3/layout/entries.ts";
 
-import { IndexError } from "../index/port.ts";
-import type { Index } from "../index/port.ts";
+import { IndexError, type Index } from "../index/port.ts";
 
 /** The key of the entry that names the elected sweeper. */
 export const ELECTION_KEY = "sweeper/election";

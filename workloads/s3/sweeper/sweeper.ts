@@ -46,7 +46,8 @@ class Loops implements Sweeper {
   readonly #stats = { sweeps: 0, failedSweeps: 0, movedChunks: 0 };
   /** The last term that `#elect` won. It may have ended. */
   #elected:
-    { readonly term: Term; readonly watch: GatewayWatch; readonly scrubber: Scrubber } | undefined;
+    | { readonly term: Term; readonly watch: GatewayWatch; readonly scrubber: Scrubber }
+    | undefined;
   #last: LastSweep = { nextMs: -Infinity, earliestMs: -Infinity };
   /** Failed sweeps since the last good one. */
   #failures = 0;

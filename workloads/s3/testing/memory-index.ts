@@ -6,14 +6,12 @@ import {
   checkKey,
   checkScan,
   IndexError,
-} from "../index/port.ts";
-import type {
-  Index,
-  IndexBatch,
-  IndexEntry,
-  IndexOutcome,
-  IndexPage,
-  IndexScan,
+  type Index,
+  type IndexBatch,
+  type IndexEntry,
+  type IndexOutcome,
+  type IndexPage,
+  type IndexScan,
 } from "../index/port.ts";
 
 /** The feed keeps at least this many batches. */

@@ -10,14 +10,12 @@ import {
   MAX_CHUNK_BYTES,
   SEGMENT_NAME,
   SegmentError,
-} from "../segments/port.ts";
-import type {
-  ChunkPlace,
-  ChunkRange,
-  SegmentInfo,
-  SegmentRef,
-  Segments,
-  SegmentWriter,
+  type ChunkPlace,
+  type ChunkRange,
+  type SegmentInfo,
+  type SegmentRef,
+  type Segments,
+  type SegmentWriter,
 } from "../segments/port.ts";
 
 /** A call on the segment `name`, which is empty for "list". */

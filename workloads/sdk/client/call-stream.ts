@@ -2,15 +2,12 @@
 // same idempotency key and the id of the last event.
 import type { EventSourceMessage } from "eventsource-parser";
 
-import type { Reset } from "#api/workload/oaas/calls/streams.ts";
-import { afterReset } from "#api/workload/oaas/calls/streams.ts";
+import { afterReset, type Reset } from "#api/workload/oaas/calls/streams.ts";
 
 import { faultInDoubt, isTemporary, randomKey, withKey } from "./call.ts";
-import type { Fault } from "./errors.ts";
-import { CallError, faultOf, networkFault } from "./errors.ts";
+import { CallError, faultOf, networkFault, type Fault } from "./errors.ts";
 import { EVENT_STREAM, eventsOf } from "./events.ts";
-import type { Gateway, GatewayRequest } from "./gateway.ts";
-import { parseTyped } from "./gateway.ts";
+import { parseTyped, type Gateway, type GatewayRequest } from "./gateway.ts";
 import { pause } from "./pause.ts";
 import type { CallStream, StreamOptions } from "./remote.ts";
 

@@ -2,10 +2,8 @@
 // and follows a 202 to the result of a durable method.
 import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
-import type { Fault } from "./errors.ts";
-import { CallError } from "./errors.ts";
-import type { GatewayRequest, Outcome, Transport } from "./gateway.ts";
-import { parseTyped } from "./gateway.ts";
+import { CallError, type Fault } from "./errors.ts";
+import { parseTyped, type GatewayRequest, type Outcome, type Transport } from "./gateway.ts";
 import { pause } from "./pause.ts";
 import type { CallHandle, CallOptions } from "./remote.ts";
 

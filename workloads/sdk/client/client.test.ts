@@ -5,8 +5,7 @@ import { build } from "esbuild";
 import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
 import type { OaaSObject } from "../classes/index.ts";
-import type { ConnectOptions } from "./index.ts";
-import { connect, watch } from "./index.ts";
+import { connect, watch, type ConnectOptions } from "./index.ts";
 
 interface Account extends OaaSObject {
   cents: number;

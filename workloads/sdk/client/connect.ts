@@ -1,10 +1,8 @@
 // The proxies through which a program calls and watches objects.
 import { FollowedCall } from "./call-stream.ts";
 import { call, startCall } from "./call.ts";
-import type { RemoteFiles } from "./files.ts";
-import { remoteFilesOf } from "./files.ts";
-import type { ConnectOptions } from "./gateway.ts";
-import { Gateway, requestOf, segment } from "./gateway.ts";
+import { remoteFilesOf, type RemoteFiles } from "./files.ts";
+import { Gateway, requestOf, segment, type ConnectOptions } from "./gateway.ts";
 import { methodsBy } from "./method-proxy.ts";
 import type {
   CallOptions,

@@ -1,9 +1,7 @@
 // Reads the server-sent events of one response.
-import { createParser } from "eventsource-parser";
-import type { EventSourceMessage } from "eventsource-parser";
+import { createParser, type EventSourceMessage } from "eventsource-parser";
 
-import type { Fault } from "./errors.ts";
-import { faultOf } from "./errors.ts";
+import { faultOf, type Fault } from "./errors.ts";
 
 /** The content type of server-sent events. */
 export const EVENT_STREAM = "text/event-stream";

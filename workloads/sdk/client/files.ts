@@ -2,8 +2,7 @@
 import type { Upload } from "../classes/api/upload.ts";
 import { exchange } from "./call.ts";
 import { CallError } from "./errors.ts";
-import type { Gateway } from "./gateway.ts";
-import { segment } from "./gateway.ts";
+import { segment, type Gateway } from "./gateway.ts";
 import { pause } from "./pause.ts";
 
 /** Settings of a request for a file. */

@@ -3,8 +3,7 @@ import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
 import { decodeValue } from "../classes/state/revive.ts";
 import { encodeValue } from "../classes/state/values.ts";
-import type { Fault } from "./errors.ts";
-import { faultOf, networkFault } from "./errors.ts";
+import { faultOf, networkFault, type Fault } from "./errors.ts";
 
 /** The address of the gateway and the credential of the caller. */
 export interface ConnectOptions {

@@ -1,9 +1,7 @@
 // Follows a watch: reads its server-sent events, and reconnects until it is refused for good.
-import type { Fault } from "./errors.ts";
-import { CallError, networkFault } from "./errors.ts";
+import { CallError, networkFault, type Fault } from "./errors.ts";
 import { EVENT_STREAM, eventsOf } from "./events.ts";
-import type { Gateway, GatewayRequest } from "./gateway.ts";
-import { parseTyped } from "./gateway.ts";
+import { parseTyped, type Gateway, type GatewayRequest } from "./gateway.ts";
 import { pause } from "./pause.ts";
 
 /**

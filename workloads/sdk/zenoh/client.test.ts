@@ -9,8 +9,7 @@ import { failedInvocation } from "#workloads/odgm/serve/zenoh/messages.ts";
 
 import { clientOf } from "./client.ts";
 import type { Link, Reply } from "./router.ts";
-import type { ZenohOptions } from "./transport.ts";
-import { ZenohTransport } from "./transport.ts";
+import { ZenohTransport, type ZenohOptions } from "./transport.ts";
 
 const SEVEN = toBinary(
   InvocationResponseSchema,

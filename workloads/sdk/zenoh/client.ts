@@ -5,10 +5,8 @@ import { CallError } from "../client/errors.ts";
 import { requestOf } from "../client/gateway.ts";
 import { methodsBy } from "../client/method-proxy.ts";
 import type { CallOptions, Remote } from "../client/remote.ts";
-import type { ObjectChange } from "./changes.ts";
-import { parseChange } from "./changes.ts";
-import type { Address } from "./keys.ts";
-import { eventsKey, methodKey, targetKey } from "./keys.ts";
+import { parseChange, type ObjectChange } from "./changes.ts";
+import { eventsKey, methodKey, targetKey, type Address } from "./keys.ts";
 import type { Subscription } from "./router.ts";
 import type { ZenohTransport } from "./transport.ts";
 

@@ -1,9 +1,7 @@
 // Puts the client together with Zenoh's library.
-import type { ZenohClient } from "./client.ts";
-import { clientOf } from "./client.ts";
+import { clientOf, type ZenohClient } from "./client.ts";
 import { openLink } from "./remote-api.ts";
-import type { ZenohOptions } from "./transport.ts";
-import { ZenohTransport } from "./transport.ts";
+import { ZenohTransport, type ZenohOptions } from "./transport.ts";
 
 /**
  * Returns a client of a router, which connects when it is first used, and again after every loss.

@@ -4,8 +4,7 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
 import { InvocationRequestSchema, InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
-import type { ZenohFault } from "#api/workload/oaas/calls/zenoh.ts";
-import { FAULT_HEADER } from "#api/workload/oaas/calls/zenoh.ts";
+import { FAULT_HEADER, type ZenohFault } from "#api/workload/oaas/calls/zenoh.ts";
 import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 import { restFromResponseStatus } from "#workloads/core/net/rest/fault.ts";
 import {
@@ -16,13 +15,10 @@ import {
 import { typedRequest, typedWrapping } from "#workloads/core/net/rest/typed.ts";
 
 import { KEY_HEADER } from "../client/call.ts";
-import type { Fault } from "../client/errors.ts";
-import { faultOf } from "../client/errors.ts";
-import type { GatewayRequest, Outcome, Transport } from "../client/gateway.ts";
-import { RETRY_MS } from "../client/gateway.ts";
+import { faultOf, type Fault } from "../client/errors.ts";
+import { RETRY_MS, type GatewayRequest, type Outcome, type Transport } from "../client/gateway.ts";
 import { keyedCallKey, resultsKey } from "./keys.ts";
-import type { OpenLink, Reply } from "./router.ts";
-import { Router } from "./router.ts";
+import { Router, type OpenLink, type Reply } from "./router.ts";
 
 /** The address of the router, and the patience of calls. */
 export interface ZenohOptions {

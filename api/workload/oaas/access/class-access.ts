@@ -6,8 +6,7 @@ import { create } from "@bufbuild/protobuf";
 import { isTextList } from "#api/base/index.ts";
 
 import { utf8Encode } from "../../../base/index.ts";
-import type { ClsRouting } from "../../../gen/oprc-route_pb.ts";
-import { ProtectionSchema, RateLimitSchema } from "../../../gen/oprc-route_pb.ts";
+import { ProtectionSchema, RateLimitSchema, type ClsRouting } from "../../../gen/oprc-route_pb.ts";
 import { sha256Hex } from "../../../meta/index.ts";
 import type { ResolvedClass } from "../../../oaas/v1alpha1/index.ts";
 

@@ -3,8 +3,7 @@
 // "refused" and "failed"; the others are stored under names that they never look up.
 import { utf8Decode, utf8Encode } from "../../../base/index.ts";
 
-import type { Failure } from "./attempts.ts";
-import { parseFailure } from "./attempts.ts";
+import { parseFailure, type Failure } from "./attempts.ts";
 import { countOf, parseFields, textOf } from "./json-fields.ts";
 
 const KINDS = [

@@ -75,7 +75,8 @@ export function renderWorkflowTerms({ secret, wait }: WorkflowTerms): string {
 
 /** Reads the parts of {@link renderWorkflowTerms}; undefined if there are none. */
 export function parseWorkflowTerms([secret, word, isOver, name = ""]: readonly string[]):
-  WorkflowTerms | undefined {
+  | WorkflowTerms
+  | undefined {
   if (secret === undefined || secret === "") return undefined;
   const kind = WAIT_KINDS.find((one) => one === word);
   return { secret, wait: kind && { kind, name: decodeURIComponent(name), isOver: isOver === "1" } };

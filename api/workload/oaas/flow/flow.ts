@@ -2,8 +2,7 @@
 // reports the problems, and a data pod runs the flow.
 import type { Macro, MacroStep } from "../../../oaas/v1alpha1/index.ts";
 
-import type { JsonPath, Template } from "./template.ts";
-import { parseTemplate, pathsOf, pathText } from "./template.ts";
+import { parseTemplate, pathsOf, pathText, type JsonPath, type Template } from "./template.ts";
 
 /** One parsed step of a flow. */
 export interface FlowStep {

@@ -180,7 +180,8 @@ export function parseReport(text: string): JobReport | undefined {
 export function parseJob(
   text: string | undefined,
 ):
-  { readonly kind: "ok"; readonly job: BackupJob } | { readonly kind: "invalid"; problem: string } {
+  | { readonly kind: "ok"; readonly job: BackupJob }
+  | { readonly kind: "invalid"; problem: string } {
   const invalid = (why: string) =>
     ({ kind: "invalid", problem: `${BACKUP_JOB_ENV}: ${why}` }) as const;
   if (text === undefined || text === "") return invalid("not set; it says what to do, as JSON");

@@ -1,6 +1,5 @@
 // The types of environment variables that the gateway and odgm have in common.
-import type { HostPort } from "../../host-port.ts";
-import { parseHostPort } from "../../host-port.ts";
+import { parseHostPort, type HostPort } from "../../host-port.ts";
 
 /** Reads variables, and collects their problems. An empty variable counts as unset. */
 export class EnvReader {

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { GatewayConfig } from "./gateway.ts";
-import { parseGatewayEnv } from "./gateway.ts";
+import { parseGatewayEnv, type GatewayConfig } from "./gateway.ts";
 import { formatHostPort, parseHostPort } from "../../host-port.ts";
 
 function parsed(env: Record<string, string>): GatewayConfig {

@@ -5,10 +5,8 @@
 
 import { ANY_HOST } from "#api/base/index.ts";
 
-import type { HostPort } from "../../host-port.ts";
-import { formatHostPort, isLoopbackHost } from "../../host-port.ts";
-import type { Variables } from "../access/issuer-provider.ts";
-import { proxyVariablesOf } from "../access/issuer-provider.ts";
+import { formatHostPort, isLoopbackHost, type HostPort } from "../../host-port.ts";
+import { proxyVariablesOf, type Variables } from "../access/issuer-provider.ts";
 import { EnvReader } from "./env-reader.ts";
 
 /** Ports of the gateway container. */

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { OdgmConfig } from "./odgm.ts";
-import { parseLogLevel, parseOdgmEnv, renderOdgmEnv } from "./odgm.ts";
+import { parseLogLevel, parseOdgmEnv, renderOdgmEnv, type OdgmConfig } from "./odgm.ts";
 
 const pod = {
   collection: "quickstart.Counter",

@@ -4,8 +4,7 @@
 // honoured under their own spelling; those that are not served are listed in ODGM_ENV_NOT_SERVED
 // with a reason.
 import { ANY_HOST } from "#api/base/index.ts";
-import type { HostPort } from "../../host-port.ts";
-import { isLoopbackHost, parseHostPort } from "../../host-port.ts";
+import { isLoopbackHost, parseHostPort, type HostPort } from "../../host-port.ts";
 import { EnvReader } from "./env-reader.ts";
 
 /** Ports of the odgm container. */

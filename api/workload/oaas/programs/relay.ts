@@ -4,9 +4,8 @@
 import { ANY_HOST } from "#api/base/index.ts";
 
 import type { GatewayConfig } from "./gateway.ts";
-import type { HostPort } from "../../host-port.ts";
 import { GATEWAY_ENV, GATEWAY_ENV_PREFIX, GatewayEnvReader, readLogging } from "./gateway.ts";
-import { parseHostPort } from "../../host-port.ts";
+import { parseHostPort, type HostPort } from "../../host-port.ts";
 
 /** Ports of the relay's container. */
 export const RELAY_PORTS = {

@@ -4,8 +4,7 @@ import type { RawstorMapSpec } from "../../../rawstor/v1alpha1/index.ts";
 import { isSealed } from "./immutable-volume.ts";
 import { attachmentOf } from "./volume-attachment.ts";
 import { VOLUME_FEATURES } from "./volume-features.ts";
-import type { MapChange } from "./volume-map.ts";
-import { changeMap, newMap } from "./volume-map.ts";
+import { changeMap, newMap, type MapChange } from "./volume-map.ts";
 
 const OPEN = { kind: "open", holder: "w", node: "n", features: VOLUME_FEATURES } as const;
 const SECOND = { ...OPEN, holder: "second" };

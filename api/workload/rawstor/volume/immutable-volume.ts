@@ -8,8 +8,7 @@ import type {
 } from "../../../rawstor/v1alpha1/index.ts";
 import { effectivePolicy } from "../../../rawstor/v1alpha1/index.ts";
 import type { MapOutcome } from "./map-outcome.ts";
-import type { VolumeFeature } from "./volume-features.ts";
-import { usesFeature } from "./volume-features.ts";
+import { usesFeature, type VolumeFeature } from "./volume-features.ts";
 
 /**
  * Ends the writer's lease, and no client gets another one. Any party may request it. Idempotent.

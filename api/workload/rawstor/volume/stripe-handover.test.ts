@@ -4,8 +4,7 @@ import type { RawstorMapSpec } from "../../../rawstor/v1alpha1/index.ts";
 import { isStripeFenced, stripeChangeOf } from "./stripe-handover.ts";
 import type { AttachRequest } from "./volume-attachment.ts";
 import { VOLUME_FEATURES } from "./volume-features.ts";
-import type { MapChange } from "./volume-map.ts";
-import { changeMap } from "./volume-map.ts";
+import { changeMap, type MapChange } from "./volume-map.ts";
 
 function stripe(index: number): RawstorMapSpec {
   return {

@@ -1,10 +1,8 @@
 import { expect, it } from "@jest/globals";
 
 import type { RawstorMapSpec } from "../../../rawstor/v1alpha1/index.ts";
-import type { AttachRequest } from "./volume-attachment.ts";
-import { attachmentOf } from "./volume-attachment.ts";
-import type { MapChange } from "./volume-map.ts";
-import { changeMap, newMap } from "./volume-map.ts";
+import { attachmentOf, type AttachRequest } from "./volume-attachment.ts";
+import { changeMap, newMap, type MapChange } from "./volume-map.ts";
 
 const made: RawstorMapSpec = {
   ...newMap({

@@ -2,8 +2,7 @@ import { expect, it } from "@jest/globals";
 
 import type { RawstorMapSpec } from "../../../rawstor/v1alpha1/index.ts";
 import { unacknowledgedLossOf } from "./volume-export.ts";
-import type { MapChange } from "./volume-map.ts";
-import { changeMap } from "./volume-map.ts";
+import { changeMap, type MapChange } from "./volume-map.ts";
 
 const account = "system/nbd";
 const holder = "export";

@@ -22,7 +22,8 @@ export interface ExportClientsChange {
 
 /** The export changes that the lease holder makes. Both are ignored for a map without an export. */
 export type ExportHolderChange =
-  ExportClientsChange | { readonly kind: "lost-writes"; readonly holder: string };
+  | ExportClientsChange
+  | { readonly kind: "lost-writes"; readonly holder: string };
 
 /** The operator's change of stripe 0 that acknowledges a loss of writes. */
 export interface AcknowledgeLoss {

@@ -2,8 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import type { RawstorMapSpec } from "../../../rawstor/v1alpha1/index.ts";
 
-import type { MapChange } from "./volume-map.ts";
-import { changeMap, newMap } from "./volume-map.ts";
+import { changeMap, newMap, type MapChange } from "./volume-map.ts";
 
 const place = (target: string) => ({ target, address: `${target}:7777` });
 

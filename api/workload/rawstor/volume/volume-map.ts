@@ -8,11 +8,9 @@ import type {
   MapVolume,
   RawstorMapSpec,
 } from "../../../rawstor/v1alpha1/index.ts";
-import type { SealChange } from "./immutable-volume.ts";
-import { refuseWriter, seal, sealedAfterWriter } from "./immutable-volume.ts";
+import { refuseWriter, seal, sealedAfterWriter, type SealChange } from "./immutable-volume.ts";
 import type { MapOutcome, MapRefusal } from "./map-outcome.ts";
-import type { AccessChange, KeyChange } from "./volume-access.ts";
-import { changeAccess, withKey } from "./volume-access.ts";
+import { changeAccess, withKey, type AccessChange, type KeyChange } from "./volume-access.ts";
 import type { AttachmentChange, AttachRequest } from "./volume-attachment.ts";
 import { attachmentOf, changeAttachment, refuseClient, withClient } from "./volume-attachment.ts";
 import type { AcknowledgeLoss, ExportHolderChange } from "./volume-export.ts";
@@ -30,8 +28,7 @@ import {
   withLossByPromotion,
   withNewerSnapshots,
 } from "./volume-snapshots.ts";
-import type { FillChange, ReaderChange } from "./volume-source.ts";
-import { changeFill, changeReaders } from "./volume-source.ts";
+import { changeFill, changeReaders, type FillChange, type ReaderChange } from "./volume-source.ts";
 import { isLaterStripe } from "./volume-stripes.ts";
 
 /** Finalizer of a RawstorMap: mds releases the objects on all targets, then takes it off. */

@@ -2,8 +2,7 @@ import { expect, it } from "@jest/globals";
 
 import type { RawstorMapSpec } from "../../../rawstor/v1alpha1/index.ts";
 import { VOLUME_FEATURES } from "./volume-features.ts";
-import type { MapChange } from "./volume-map.ts";
-import { changeMap, newMap } from "./volume-map.ts";
+import { changeMap, newMap, type MapChange } from "./volume-map.ts";
 import type { SnapshotRequest } from "./volume-snapshots.ts";
 import { readyLayers, snapshotOf, SNAPSHOTS_MAX } from "./volume-snapshots.ts";
 

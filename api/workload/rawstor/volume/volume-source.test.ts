@@ -2,8 +2,7 @@
 import { expect, it } from "@jest/globals";
 
 import type { RawstorMapSpec } from "../../../rawstor/v1alpha1/index.ts";
-import type { MapChange } from "./volume-map.ts";
-import { changeMap } from "./volume-map.ts";
+import { changeMap, type MapChange } from "./volume-map.ts";
 import { isReleasing } from "./volume-release.ts";
 import { READERS_MAX } from "./volume-source.ts";
 

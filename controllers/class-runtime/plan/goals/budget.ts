@@ -3,16 +3,13 @@
 // rollout and the shared pods of a grid are not counted.
 
 import type { ResourceRequirements } from "#api/meta/index.ts";
-import type { ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveClassRuntime, type ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_RESOURCES } from "#api/workload/oaas/programs/odgm-sizing.ts";
-import type { Problem } from "#controllers/objects/index.ts";
-import { invalid } from "#controllers/objects/index.ts";
+import { invalid, type Problem } from "#controllers/objects/index.ts";
 
 import { functionChildName } from "../../render/names.ts";
 import type { FunctionPlan, ObservedRuntime } from "../observed.ts";
-import type { Resource } from "./requests.ts";
-import { amountOf, formatAmount, requestOf } from "./requests.ts";
+import { amountOf, formatAmount, requestOf, type Resource } from "./requests.ts";
 
 /** An amount of each resource. */
 export type Amounts = Readonly<Record<Resource, number>>;

@@ -20,16 +20,13 @@ import { collectionNames, podOwnerName } from "#api/workload/oaas/programs/odgm-
 import { functionChildName } from "../../render/names.ts";
 import { judgeWorkload, readySinceMs } from "../../status/workload.ts";
 import type { FunctionPlan, ObservedRuntime } from "../observed.ts";
-import type { ScalePlan } from "../scale.ts";
-import { boundsOfScale } from "../scale.ts";
+import { boundsOfScale, type ScalePlan } from "../scale.ts";
 import type { CallFigures, ClassFigures, PodFigures } from "./figures.ts";
 import { freshFigures, lagOf, sumCalls, sumPods } from "./figures.ts";
-import type { Goals, Verdict } from "./judge.ts";
-import { hasGoals, judgeGoals } from "./judge.ts";
+import { hasGoals, judgeGoals, type Goals, type Verdict } from "./judge.ts";
 import { readMemory } from "./memory.ts";
 import { DATA_NAME } from "./raised.ts";
-import type { Pace, PodState, ReplicaDecision } from "./replicas.ts";
-import { decideReplicas } from "./replicas.ts";
+import { decideReplicas, type Pace, type PodState, type ReplicaDecision } from "./replicas.ts";
 
 /** The metrics and verdicts of one function or of the class's data. */
 export interface Measurement {

@@ -11,12 +11,9 @@ import { counted } from "#controllers/objects/index.ts";
 
 import type { ObservedRuntime } from "../observed.ts";
 import { DEFAULT_PODS_MAX } from "../scale.ts";
-import type { Amounts } from "./budget.ts";
-import { dataPodRequests, podsWithin } from "./budget.ts";
-import type { ClassGoals } from "./class-goals.ts";
-import { dataPods, pacesOf } from "./class-goals.ts";
-import type { Bound, DataShape } from "./data.ts";
-import { proposePartitions, proposeReplicas } from "./data.ts";
+import { dataPodRequests, podsWithin, type Amounts } from "./budget.ts";
+import { dataPods, pacesOf, type ClassGoals } from "./class-goals.ts";
+import { proposePartitions, proposeReplicas, type Bound, type DataShape } from "./data.ts";
 import { sumCalls } from "./figures.ts";
 import { DATA_NAME, DATA_NODES_MAX, entryOf, raisedOf } from "./raised.ts";
 import type { Proposal } from "./steps.ts";

@@ -6,8 +6,7 @@ import type { ClassRuntimeSpec, NfrDecision } from "#api/oaas/v1alpha1/index.ts"
 
 import { plan } from "../../plan.ts";
 import type { ObservedRuntime } from "../observed.ts";
-import type { PartitionsInput } from "./data.ts";
-import { proposePartitions } from "./data.ts";
+import { proposePartitions, type PartitionsInput } from "./data.ts";
 import { encodeRecord } from "./raised.ts";
 
 const apiVersion = "oaas.io/v1alpha1";

@@ -8,10 +8,8 @@ import { effectiveClassRuntime, effectiveEnforcement } from "#api/oaas/v1alpha1/
 import { functionChildName } from "../../render/names.ts";
 import { judgeWorkload } from "../../status/workload.ts";
 import type { FunctionPlan, ObservedRuntime } from "../observed.ts";
-import type { Amounts } from "./budget.ts";
-import { describeBudget, podsOf, roomOf } from "./budget.ts";
-import type { ClassGoals } from "./class-goals.ts";
-import { pacesOf } from "./class-goals.ts";
+import { describeBudget, podsOf, roomOf, type Amounts } from "./budget.ts";
+import { pacesOf, type ClassGoals } from "./class-goals.ts";
 import type { DataShape } from "./data.ts";
 import { dataSteadySinceMs, proposeData } from "./data-input.ts";
 import { lagOf } from "./figures.ts";
@@ -24,8 +22,7 @@ import {
   requestOf,
   REVERTED_TTL_MS,
 } from "./requests.ts";
-import type { Proposal, StepChoice } from "./steps.ts";
-import { chooseStep } from "./steps.ts";
+import { chooseStep, type Proposal, type StepChoice } from "./steps.ts";
 
 /** The parts of this pass's plan that {@link planRaises} reads. */
 export interface RaiseInput {

@@ -5,8 +5,7 @@
 import type { CallBaseline } from "#api/oaas/v1alpha1/index.ts";
 
 import type { CallFigures } from "./figures.ts";
-import type { Goals } from "./judge.ts";
-import { CALLS_MIN, judgeGoals, percent } from "./judge.ts";
+import { CALLS_MIN, judgeGoals, percent, type Goals } from "./judge.ts";
 import { decimal } from "./memory.ts";
 
 /** A regression is a rise of more than 5 percentage points in the share of failed or late calls. */

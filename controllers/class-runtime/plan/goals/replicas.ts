@@ -4,8 +4,7 @@
 // more pods cannot fix a contended object or a slow database.
 
 import type { CallFigures } from "./figures.ts";
-import type { Goals } from "./judge.ts";
-import { hasGoals, judgeGoals } from "./judge.ts";
+import { hasGoals, judgeGoals, type Goals } from "./judge.ts";
 
 /** Rate limits for scaling in one direction, up or down. */
 export interface Pace {

@@ -2,8 +2,7 @@
 // pods use more than it, and falls when half of it would do. The gap between both keeps it from
 // oscillating. It stays between the spec's request and the limit.
 
-import type { Quantity } from "#api/meta/index.ts";
-import { parseQuantity } from "#api/meta/index.ts";
+import { parseQuantity, type Quantity } from "#api/meta/index.ts";
 import type { NfrDecision } from "#api/oaas/v1alpha1/index.ts";
 
 import type { FunctionPlan } from "../observed.ts";

@@ -6,10 +6,8 @@ import type { NfrDecision } from "#api/oaas/v1alpha1/index.ts";
 import { present } from "#controllers/objects/index.ts";
 
 import { formatTime } from "./memory.ts";
-import type { RaisedDimension } from "./raised.ts";
-import { entryOf } from "./raised.ts";
-import type { Pace } from "./replicas.ts";
-import { SETTLE_MS } from "./replicas.ts";
+import { entryOf, type RaisedDimension } from "./raised.ts";
+import { SETTLE_MS, type Pace } from "./replicas.ts";
 
 /** The change that the measurements suggest in one dimension. */
 export interface Proposal {

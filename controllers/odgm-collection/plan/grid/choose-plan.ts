@@ -1,8 +1,7 @@
 // Chooses the plan for a collection with pods of its own, a site, a grid, or a class of a grid.
 import type { Observed } from "../observed.ts";
 import { openRefusal } from "../open-collections.ts";
-import type { CollectionPlan } from "../plan.ts";
-import { plan } from "../plan.ts";
+import { plan, type CollectionPlan } from "../plan.ts";
 import type { Refusal } from "../refusal.ts";
 import { retainedVolumesRefusal } from "../retained-volumes.ts";
 import { withOwnHistory } from "../site/history.ts";

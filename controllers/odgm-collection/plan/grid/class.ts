@@ -2,21 +2,17 @@
 // reconciliation executes it, so that only one of them ever proposes to the meta group.
 import type { CollectionSpec, GridClass } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
-import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveOdgmCollection, type OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { gridClassOf } from "#api/workload/oaas/programs/grid.ts";
 import { GRID_POSITIONS_MAX } from "#api/workload/oaas/programs/odgm.ts";
 
 import { ADOPT_IDENTITY } from "../lost-identity.ts";
 import type { Observed } from "../observed.ts";
-import type { CollectionPlan } from "../plan.ts";
-import { OWN_STEPS, plan } from "../plan.ts";
+import { OWN_STEPS, plan, type CollectionPlan } from "../plan.ts";
 import type { Refusal } from "../refusal.ts";
-import type { ObservedClass } from "./observed.ts";
-import { ownerOf } from "./observed.ts";
+import { ownerOf, type ObservedClass } from "./observed.ts";
 import { growthBytes, roomBytes } from "./size.ts";
-import type { GridSeen } from "./view.ts";
-import { classMeta, classView } from "./view.ts";
+import { classMeta, classView, type GridSeen } from "./view.ts";
 
 type Progress = NonNullable<CollectionPlan["progress"]>;
 

@@ -10,11 +10,9 @@ import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { GRID_POSITIONS_MAX } from "#api/workload/oaas/programs/odgm.ts";
 
 import { entryOf, planClass, planView } from "./class.ts";
-import type { ObservedClass } from "./observed.ts";
-import { ownerOf, retainedClasses } from "./observed.ts";
+import { ownerOf, retainedClasses, type ObservedClass } from "./observed.ts";
 import { growthBytes, roomBytes } from "./size.ts";
-import type { GridSeen } from "./view.ts";
-import { classView } from "./view.ts";
+import { classView, type GridSeen } from "./view.ts";
 
 /** Plans the entry of one class in the grid's generation; see {@link plannedEntry}. */
 type PlanEntry = (self: ObservedClass) => GridClass | undefined;

@@ -12,16 +12,12 @@ import type { CollectionCall } from "../calls.ts";
 import { hasBegunConversion, planConversion } from "../conversion.ts";
 import type { GenerationInput, GenerationPlan } from "../generation.ts";
 import { behind, planGeneration } from "../generation.ts";
-import type { GroupSeen } from "../groups.ts";
-import { groupsSeen } from "../groups.ts";
+import { groupsSeen, type GroupSeen } from "../groups.ts";
 import type { Observed } from "../observed.ts";
-import type { CollectionPlan } from "../plan.ts";
-import { OWN_STEPS, plan } from "../plan.ts";
+import { OWN_STEPS, plan, type CollectionPlan } from "../plan.ts";
 import { planEntries } from "./entries.ts";
-import type { ObservedClass } from "./observed.ts";
-import { retainedClasses } from "./observed.ts";
-import type { GridSeen } from "./view.ts";
-import { classView, withStatuses } from "./view.ts";
+import { retainedClasses, type ObservedClass } from "./observed.ts";
+import { classView, withStatuses, type GridSeen } from "./view.ts";
 
 /** Spec fields that describe OaaS objects. A grid has no objects of its own, so it refuses them. */
 const CLASS_FIELDS = [

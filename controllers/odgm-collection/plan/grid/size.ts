@@ -2,8 +2,7 @@
 // could not be committed, and would block every change and every repair of all classes.
 import { toBinary } from "@bufbuild/protobuf";
 
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 
 /**
  * Size limit for the specs of all classes. The rest of the entry is reserved for member changes.

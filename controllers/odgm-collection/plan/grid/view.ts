@@ -2,11 +2,9 @@
 // planner and the status of an ordinary collection apply to it unchanged.
 import type { CollectionSpec, GridClass, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
-import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveOdgmCollection, type OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 
-import type { MetaSeen } from "../meta.ts";
-import { metaSeen } from "../meta.ts";
+import { metaSeen, type MetaSeen } from "../meta.ts";
 import { presentRecord } from "../lost-identity.ts";
 import { withObjectIds } from "../object-ids.ts";
 import type { MemberSeen, Observed, ObservedCollection } from "../observed.ts";

@@ -1,13 +1,11 @@
 // Holds back proposals to a leader on unconfirmed stores. It may belong to a site that was given
 // up, and its proposals would then fork the history.
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { StoreState } from "#api/gen/oaas-admin_pb.ts";
+import { StoreState, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import type { MemberSeen } from "../observed.ts";
 import type { History } from "./history.ts";
-import type { ObservedGroup } from "./observed.ts";
-import { confirmationOf } from "./observed.ts";
+import { confirmationOf, type ObservedGroup } from "./observed.ts";
 import type { PlannedSite } from "./proposal.ts";
 import { membersOf, publishedStores } from "./roster.ts";
 

@@ -9,17 +9,13 @@ import { encodeClassSettings } from "#api/workload/oaas/classes/class-settings.t
 import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
 import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
-import type { WantedCollection } from "../assignment.ts";
-import { sortedFunctions } from "../assignment.ts";
-import type { RoutedFunction } from "../functions.ts";
-import { routedFunctions } from "../functions.ts";
+import { sortedFunctions, type WantedCollection } from "../assignment.ts";
+import { routedFunctions, type RoutedFunction } from "../functions.ts";
 import type { GroupSeen } from "../groups.ts";
-import type { ObjectIdsPlan } from "../object-ids.ts";
-import { planObjectIds } from "../object-ids.ts";
+import { planObjectIds, type ObjectIdsPlan } from "../object-ids.ts";
 import type { ObservedCollection } from "../observed.ts";
 import type { NumberedSite } from "./numbers.ts";
-import type { ObservedGroup } from "./observed.ts";
-import { collectionOf, isActive } from "./observed.ts";
+import { collectionOf, isActive, type ObservedGroup } from "./observed.ts";
 import { publishedStores } from "./roster.ts";
 
 /** The settings that all sites share. */

@@ -1,12 +1,10 @@
 // Determines which data history the group serves, and what its meta group has committed. Every site
 // formats its own stores, so a history is recognized by its founder and not by the identity of a
 // store.
-import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
-import { StoreState } from "#api/gen/oaas-admin_pb.ts";
+import { StoreState, type CollectionSpec, type MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import { isRetiredSite, siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
-import type { Known } from "../meta.ts";
-import { ofVoters } from "../meta.ts";
+import { ofVoters, type Known } from "../meta.ts";
 import type { SeenTarget } from "../observed.ts";
 import type { ObservedGroup } from "./observed.ts";
 

@@ -1,8 +1,7 @@
 // Tracks the sites to which each site can route. A site's gateways ignore any site that its
 // OdgmCollection does not list, and that list is outdated while the hub cannot update the spec.
 import type { NumberedSite } from "./numbers.ts";
-import type { ObservedSites } from "./observed.ts";
-import { collectionOf, lastRowOf } from "./observed.ts";
+import { collectionOf, lastRowOf, type ObservedSites } from "./observed.ts";
 
 /** The numbers that the site lists, or listed when it was last read; undefined if never read. */
 export function knownSitesOf(

@@ -5,8 +5,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { EffectiveOdgmGroup, OdgmGroupSpec } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmGroup } from "#api/oaas/v1alpha1/index.ts";
 import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
-import type { Problem } from "#controllers/objects/index.ts";
-import { counted, invalid } from "#controllers/objects/index.ts";
+import { counted, invalid, type Problem } from "#controllers/objects/index.ts";
 
 import type { NumberedSite } from "./numbers.ts";
 import { isActive } from "./observed.ts";

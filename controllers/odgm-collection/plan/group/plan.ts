@@ -5,31 +5,23 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmGroup } from "#api/oaas/v1alpha1/index.ts";
 import { firstOrdinalOf } from "#api/workload/oaas/programs/odgm-sites.ts";
-import type { FieldRefusal, Problem } from "#controllers/objects/index.ts";
-import { invalid, refusalOf } from "#controllers/objects/index.ts";
+import { invalid, refusalOf, type FieldRefusal, type Problem } from "#controllers/objects/index.ts";
 
 import type { ApplyCall } from "../calls.ts";
-import type { GroupSeen } from "../groups.ts";
-import { groupsSeen } from "../groups.ts";
+import { groupsSeen, type GroupSeen } from "../groups.ts";
 import { DISMISSING, planDismissals } from "../meta.ts";
 import type { SeenTarget } from "../observed.ts";
 import { planAdoption } from "./adoption.ts";
 import { confirmationObstacle } from "./confirmation.ts";
 import { planDefinition } from "./definition.ts";
-import type { History } from "./history.ts";
-import { currentGeneration, historyOf } from "./history.ts";
-import type { Layout } from "./layout.ts";
-import { planLayout } from "./layout.ts";
+import { currentGeneration, historyOf, type History } from "./history.ts";
+import { planLayout, type Layout } from "./layout.ts";
 import { presentLossOf } from "./losses.ts";
-import type { NumberedSite } from "./numbers.ts";
-import { numberSites } from "./numbers.ts";
-import type { ObservedGroup } from "./observed.ts";
-import { isActive } from "./observed.ts";
+import { numberSites, type NumberedSite } from "./numbers.ts";
+import { isActive, type ObservedGroup } from "./observed.ts";
 import { podsOf } from "./pods.ts";
-import type { PlannedSite } from "./proposal.ts";
-import { nextGroupGeneration, planGroupConversion } from "./proposal.ts";
-import type { RosterInput } from "./roster.ts";
-import { membersOf, planRoster, publishedStores } from "./roster.ts";
+import { nextGroupGeneration, planGroupConversion, type PlannedSite } from "./proposal.ts";
+import { membersOf, planRoster, publishedStores, type RosterInput } from "./roster.ts";
 
 /** A call to a member. All calls are idempotent. */
 export type GroupCall =

@@ -2,13 +2,11 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { firstOrdinalOf, siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
-import type { Layout, LayoutSite } from "./layout.ts";
-import { countOf } from "./layout.ts";
+import { countOf, type Layout, type LayoutSite } from "./layout.ts";
 import type { NumberedSite } from "./numbers.ts";
 import { collectionOf, isActive } from "./observed.ts";
 import { holdersOf } from "./proposal.ts";
-import type { RosterInput } from "./roster.ts";
-import { membersOf } from "./roster.ts";
+import { membersOf, type RosterInput } from "./roster.ts";
 
 /**
  * The number of data pods of a site: the most replicas that it has of any one partition, and at

@@ -6,19 +6,16 @@ import { effectiveOdgmGroup } from "#api/oaas/v1alpha1/index.ts";
 import type { NextGeneration, WantedCollection, WantedSites } from "../assignment.ts";
 import { nextGeneration } from "../assignment.ts";
 import { planCallFormat } from "../call-format.ts";
-import type { ConversionPlan } from "../conversion.ts";
-import { planConversion, unaskedConversionRefusal } from "../conversion.ts";
+import { planConversion, unaskedConversionRefusal, type ConversionPlan } from "../conversion.ts";
 import { isWhole } from "../groups.ts";
 import { handoversSeen } from "../handover.ts";
 import { slotsSeen } from "../slots.ts";
-import type { Definition } from "./definition.ts";
-import { describeSites } from "./definition.ts";
+import { describeSites, type Definition } from "./definition.ts";
 import { overlooks } from "./known-sites.ts";
 import type { Layout, LayoutSite } from "./layout.ts";
 import type { NumberedSite } from "./numbers.ts";
 import { collectionOf, isActive } from "./observed.ts";
-import type { RosterInput, SiteRoster } from "./roster.ts";
-import { membersOf } from "./roster.ts";
+import { membersOf, type RosterInput, type SiteRoster } from "./roster.ts";
 import { votersInSites } from "./voters.ts";
 
 /** A site with its planned pods and members. */

@@ -8,15 +8,11 @@ import { firstOrdinalOf, siteNumberOf } from "#api/workload/oaas/programs/odgm-s
 
 import type { FormattedMember } from "../assignment.ts";
 import { ACCEPT_DATA_LOSS } from "../generation.ts";
-import type { GroupSeen } from "../groups.ts";
-import { memberWord } from "../groups.ts";
-import type { History } from "./history.ts";
-import { founderOf } from "./history.ts";
+import { memberWord, type GroupSeen } from "../groups.ts";
+import { founderOf, type History } from "./history.ts";
 import { hasLostStore, losesQuorum } from "./losses.ts";
-import type { NumberedSite } from "./numbers.ts";
-import { claimOf, discardAdvice, emptyItAdvice } from "./numbers.ts";
-import type { ObservedGroup } from "./observed.ts";
-import { collectionOf, isActive } from "./observed.ts";
+import { claimOf, discardAdvice, emptyItAdvice, type NumberedSite } from "./numbers.ts";
+import { collectionOf, isActive, type ObservedGroup } from "./observed.ts";
 
 /** The input of {@link planRoster}. */
 export interface RosterInput {

@@ -1,8 +1,7 @@
 // Chooses the members that the group queries, which it must do before it knows the generation.
 import { firstOrdinalOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
-import type { NumberedSite } from "./numbers.ts";
-import { numberSites } from "./numbers.ts";
+import { numberSites, type NumberedSite } from "./numbers.ts";
 import type { ObservedSites } from "./observed.ts";
 import { publishedStores } from "./roster.ts";
 

@@ -1,8 +1,7 @@
 // Restarts and evictions at one site. Raft needs a majority across all sites, so Raft sites take
 // turns. Mst and Basic sites consider only their own pods, so that an unreachable site blocks no
 // update or drain.
-import type { MemberStatus, ShardStatus } from "#api/gen/oaas-admin_pb.ts";
-import { ShardState } from "#api/gen/oaas-admin_pb.ts";
+import { ShardState, type MemberStatus, type ShardStatus } from "#api/gen/oaas-admin_pb.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 
 import type { DisruptionInput, DisruptionPlan } from "../disruptions.ts";

@@ -1,12 +1,10 @@
 // Decides which members of other sites a site trusts for reports. Each site formats its stores with
 // its own identity, so only the founder of the generation shows whether two members serve the same
 // data.
-import type { MemberStatus } from "#api/gen/oaas-admin_pb.ts";
-import { StoreState } from "#api/gen/oaas-admin_pb.ts";
+import { StoreState, type MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import { isRetiredSite, siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
-import type { MetaSeen } from "../meta.ts";
-import { metaSeen } from "../meta.ts";
+import { metaSeen, type MetaSeen } from "../meta.ts";
 import type { IdentityRecord, MemberSeen, Observed } from "../observed.ts";
 import { isOwnOrdinal } from "../ordinals.ts";
 import { storedRecord } from "./refusal.ts";

@@ -1,7 +1,6 @@
 // Refuses specs that are invalid for a site of a group, and stores that belong to another site.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { FieldProblem } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
+import { REASONS, type FieldProblem } from "#api/meta/index.ts";
 import type { ReplicationGroup } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";

@@ -2,8 +2,7 @@
 // and hands the committed generation to them, but only the OdgmGroup proposes one.
 import { REASONS } from "#api/meta/index.ts";
 
-import type { GenerationInput, GenerationPlan } from "../generation.ts";
-import { behind } from "../generation.ts";
+import { behind, type GenerationInput, type GenerationPlan } from "../generation.ts";
 import { groupsSeen } from "../groups.ts";
 import type { MetaSeen } from "../meta.ts";
 import type { IdentityRecord, Observed } from "../observed.ts";

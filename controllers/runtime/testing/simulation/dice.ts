@@ -1,6 +1,5 @@
 // The seeded source of all randomness in a simulation run.
-import type { Rng } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type Rng } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
 /** Generates random values from a seed. The same seed gives the same sequence. */

@@ -4,8 +4,7 @@ import type { KindId } from "#api/meta/index.ts";
 
 import { stampNames } from "../../apply/stamp.ts";
 import { kindId } from "../../kinds/kind.ts";
-import type { Stored } from "../fake-storage.ts";
-import { keyOfStored } from "../fake-storage.ts";
+import { keyOfStored, type Stored } from "../fake-storage.ts";
 import type { SimWorld } from "./world.ts";
 
 /** Counters and random values, which are not part of the desired state. */

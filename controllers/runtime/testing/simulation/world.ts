@@ -1,15 +1,13 @@
 import type { KindId } from "#api/meta/index.ts";
 
-import type { Metrics } from "../../base/metrics.ts";
-import { createMetrics } from "../../base/metrics.ts";
+import { createMetrics, type Metrics } from "../../base/metrics.ts";
 import type { ApiRequest, Transport } from "../../client/transport.ts";
 import type { AnyController } from "../../controller/types.ts";
 import { Manager } from "../../lifecycle/operator-process.ts";
 import { FakeApiServer } from "../fake-api-server.ts";
 import type { Backup } from "../fake-storage.ts";
 import { FakeClock } from "../fake-clock.ts";
-import type { LogLine } from "../memory-logger.ts";
-import { memoryLogger } from "../memory-logger.ts";
+import { memoryLogger, type LogLine } from "../memory-logger.ts";
 import { Dice } from "./dice.ts";
 import { FaultInjector } from "./faults.ts";
 import { SimProcess } from "./process.ts";

@@ -3,8 +3,7 @@ import { readFileSync } from "node:fs";
 import { Agent, request } from "node:https";
 import { join } from "node:path";
 import type { Probe } from "../../wait.ts";
-import { API_PORT } from "./layout.ts";
-import type { ClusterLayout } from "./layout.ts";
+import { API_PORT, type ClusterLayout } from "./layout.ts";
 import { leafFiles } from "./pki.ts";
 
 /** An answer of the API server. */

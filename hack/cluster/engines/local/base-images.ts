@@ -3,11 +3,9 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pack } from "tar-stream";
-import type { Pack } from "tar-stream";
+import { pack, type Pack } from "tar-stream";
 import { cachesFolder } from "../../build/binaries.ts";
-import { check, ClusterError } from "../../run.ts";
-import type { CommandRunner } from "../../run.ts";
+import { check, ClusterError, type CommandRunner } from "../../run.ts";
 import { BUSYBOX_IMAGE, PAUSE_IMAGE } from "./node-config.ts";
 
 /** First process of a pod: holds the namespaces, reaps orphans (`wait` does), ends on SIGTERM. */

@@ -1,8 +1,7 @@
 // Command lines and configuration files of the programs of a local cluster. The functions are pure:
 // they turn a layout into text. Comments explain the choices that are not obvious.
 import { stringify } from "yaml";
-import { API_PORT } from "./layout.ts";
-import type { ClusterLayout } from "./layout.ts";
+import { API_PORT, type ClusterLayout } from "./layout.ts";
 
 /** Options of a cluster's control plane. */
 export interface ControlPlaneOptions {

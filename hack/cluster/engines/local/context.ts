@@ -1,8 +1,7 @@
 // The context that the functions of the local engine share.
 import type { Say } from "../../build/binaries.ts";
 import type { CommandRunner } from "../../run.ts";
-import { clusterLayout } from "./layout.ts";
-import type { ClusterLayout } from "./layout.ts";
+import { clusterLayout, type ClusterLayout } from "./layout.ts";
 import type { ClusterState } from "./state.ts";
 
 /** The command runner, progress output and state folder of the local engine. */

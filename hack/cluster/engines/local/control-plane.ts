@@ -3,8 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import type { Binaries } from "../../build/binaries.ts";
-import { waitFor } from "../../wait.ts";
-import type { Probe } from "../../wait.ts";
+import { waitFor, type Probe } from "../../wait.ts";
 import {
   apiserverArgs,
   auditPolicy,
@@ -15,8 +14,7 @@ import {
 } from "./config.ts";
 import type { ControlPlaneOptions } from "./config.ts";
 import { answersOk, apiAddress } from "./api.ts";
-import { API_PORT } from "./layout.ts";
-import type { ClusterLayout } from "./layout.ts";
+import { API_PORT, type ClusterLayout } from "./layout.ts";
 import { clients, leafFiles } from "./pki.ts";
 import { assertAlive, logTail, startDaemon } from "./processes.ts";
 

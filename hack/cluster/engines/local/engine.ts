@@ -9,12 +9,10 @@ import type { Binaries, Say } from "../../build/binaries.ts";
 import type { Cluster, ClusterEngine, ClusterSpec, PartStatus } from "../../engine.ts";
 import { withLock } from "../../lock.ts";
 import { withProgress } from "../../progress.ts";
-import { ClusterError } from "../../run.ts";
+import { ClusterError, type CommandRunner } from "../../run.ts";
 import { together } from "../../wait.ts";
-import type { CommandRunner } from "../../run.ts";
 import { attach } from "./cluster.ts";
-import { layoutOf } from "./context.ts";
-import type { LocalContext } from "./context.ts";
+import { layoutOf, type LocalContext } from "./context.ts";
 import { answersOk } from "./api.ts";
 import {
   startApiserver,
@@ -26,8 +24,7 @@ import { DISKS_DEFAULT } from "./disks.ts";
 import { provideFirewall } from "./firewall.ts";
 import { guardSlot } from "./guard-route.ts";
 import { assertHost } from "./host.ts";
-import { assertClusterName, clusterLayout } from "./layout.ts";
-import type { ClusterLayout } from "./layout.ts";
+import { assertClusterName, clusterLayout, type ClusterLayout } from "./layout.ts";
 import { daemonName } from "./node.ts";
 import {
   bringUpNodes,

@@ -3,11 +3,9 @@ import { join } from "node:path";
 
 import { ensureHostPrograms, FIREWALL_PROGRAMS } from "../../host-packages.ts";
 import { binaries, ensureBinaries } from "../../build/binaries.ts";
-import { check } from "../../run.ts";
-import type { CommandRunner, Say } from "../../run.ts";
+import { check, type CommandRunner, type Say } from "../../run.ts";
 import { waitFor } from "../../wait.ts";
-import { daemonName, execOnNode, startOnNode } from "./node.ts";
-import type { NodeContext } from "./node.ts";
+import { daemonName, execOnNode, startOnNode, type NodeContext } from "./node.ts";
 import { NODE_HOME } from "./node-config.ts";
 import { logTail } from "./processes.ts";
 

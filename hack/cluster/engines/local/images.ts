@@ -4,11 +4,9 @@ import { createHash } from "node:crypto";
 import { createReadStream, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { check } from "../../run.ts";
-import type { CommandRunner } from "../../run.ts";
+import { check, type CommandRunner } from "../../run.ts";
 import { together } from "../../wait.ts";
-import { execOnNode } from "./node.ts";
-import type { NodeContext } from "./node.ts";
+import { execOnNode, type NodeContext } from "./node.ts";
 
 /** Imports these docker archives on every given node. */
 export async function importImages(

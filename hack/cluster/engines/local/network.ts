@@ -2,8 +2,7 @@
 // which the pods of all nodes and the host reach each other without masquerading. The host's own
 // forwarding, firewall and other routes stay unchanged.
 import { existsSync } from "node:fs";
-import { check } from "../../run.ts";
-import type { CommandRunner } from "../../run.ts";
+import { check, type CommandRunner } from "../../run.ts";
 import type { LocalContext } from "./context.ts";
 import { guardSlot } from "./guard-route.ts";
 import type { ClusterLayout, NodeLayout } from "./layout.ts";

@@ -2,8 +2,7 @@
 import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { binaries } from "../../build/binaries.ts";
-import type { Binaries } from "../../build/binaries.ts";
+import { binaries, type Binaries } from "../../build/binaries.ts";
 import type { NodeControl } from "../../engine.ts";
 import { runKubectl } from "../../kubectl.ts";
 import { ClusterError } from "../../run.ts";
@@ -28,8 +27,7 @@ import type { NodeContext } from "./node.ts";
 import { corefile, nodeDisks } from "./node-config.ts";
 import { baseObjects, nodeVolumes, objectList } from "./objects.ts";
 import { assertAlive, logTail, startDaemon } from "./processes.ts";
-import { readState, writeState } from "./state.ts";
-import type { ClusterState } from "./state.ts";
+import { readState, writeState, type ClusterState } from "./state.ts";
 
 const READY_DEADLINE_MS = 120_000;
 

@@ -1,7 +1,6 @@
 // Kubernetes objects that a local cluster starts with. Pure.
 import type { NodeLayout } from "./layout.ts";
-import { LOCAL_DISKS } from "./node-config.ts";
-import type { Disk } from "./node-config.ts";
+import { LOCAL_DISKS, type Disk } from "./node-config.ts";
 
 /** The default StorageClass; its PVs are made beforehand and re-offered by the releaser. */
 export const STORAGE_CLASS = "local-disks";

@@ -15,8 +15,7 @@ import { join } from "node:path";
 import { cachesFolder } from "../../build/binaries.ts";
 import type { DiskSpec } from "../../engine.ts";
 import { withLock } from "../../lock.ts";
-import { check, ClusterError } from "../../run.ts";
-import type { CommandRunner } from "../../run.ts";
+import { check, ClusterError, type CommandRunner } from "../../run.ts";
 import { API_PORT, chooseSlot, SLOT_COUNT } from "./layout.ts";
 
 /** The options with which a cluster was started, and how far the start got. */

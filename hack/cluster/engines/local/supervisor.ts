@@ -13,10 +13,8 @@ import type { ClusterLayout } from "./layout.ts";
 import { nodePath } from "./node.ts";
 import { nodeDisks } from "./node-config.ts";
 import { DISK_LABEL, localVolume } from "./objects.ts";
-import { planReleases } from "./releaser.ts";
-import type { SeenVolume } from "./releaser.ts";
-import { readState, stateBase } from "./state.ts";
-import type { ClusterState } from "./state.ts";
+import { planReleases, type SeenVolume } from "./releaser.ts";
+import { readState, stateBase, type ClusterState } from "./state.ts";
 
 const INTERVAL_MS = 1_000;
 const SELECTOR = encodeURIComponent(DISK_LABEL);

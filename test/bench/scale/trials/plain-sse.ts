@@ -1,11 +1,9 @@
 // The reference of the trial `streams`: a program that writes each chunk straight to its client, in
 // the events of the gateway. Its argument is its port.
-import type { IncomingMessage, ServerResponse } from "node:http";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { json } from "node:stream/consumers";
 
-import type { Speech } from "./speech.ts";
-import { speak } from "./speech.ts";
+import { speak, type Speech } from "./speech.ts";
 
 const BACKLOG = 4_096;
 

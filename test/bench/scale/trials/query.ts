@@ -5,8 +5,7 @@ import { median } from "../../odgm/report.ts";
 import type { Faults } from "../ledger.ts";
 import type { Session } from "../session.ts";
 import type { Bed, Findings } from "./bed.ts";
-import type { Side } from "./rounds.ts";
-import { alternate, comparisonOf } from "./rounds.ts";
+import { alternate, comparisonOf, type Side } from "./rounds.ts";
 import { differenceOf, find, SHOPS, ticketOf, ticketRecords, ticketSource } from "./tickets.ts";
 
 const PAGE = 50;

@@ -13,8 +13,7 @@ import type { Footprint } from "../probes.ts";
 import { PAUSE_MS_MAX } from "../report.ts";
 import type { SeedRecord } from "../seed.ts";
 import type { Session } from "../session.ts";
-import type { Bed, Findings } from "./bed.ts";
-import { OBJECTS_PATH, ROLES } from "./bed.ts";
+import { OBJECTS_PATH, ROLES, type Bed, type Findings } from "./bed.ts";
 import { alternate, comparisonOf, rounded } from "./rounds.ts";
 import { methodOf, SLEEPER_KEY, Sleepers, STEP_MARKS } from "./sleeper-records.ts";
 

@@ -12,11 +12,9 @@ import { freePort } from "#test/support/free-ports.ts";
 import { median } from "../../odgm/report.ts";
 import type { Faults } from "../ledger.ts";
 import { objectIdOf } from "../objects.ts";
-import type { Bed, BedOptions, Findings } from "./bed.ts";
-import { OBJECTS_PATH, ROLES } from "./bed.ts";
+import { OBJECTS_PATH, ROLES, type Bed, type BedOptions, type Findings } from "./bed.ts";
 import { alternate, rounded } from "./rounds.ts";
-import type { Speech } from "./speech.ts";
-import { speak } from "./speech.ts";
+import { speak, type Speech } from "./speech.ts";
 
 const ADDED_MS_MAX = 100;
 /** Streams open, and later end, this far apart. Faster starts would queue up on two cores. */

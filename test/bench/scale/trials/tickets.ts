@@ -1,8 +1,7 @@
 // The class of the trials of indexes: its source, its generated objects, and its queries.
 import type { GatewayClient } from "../gateway-client.ts";
 import { objectIdOf, textJsonOf } from "../objects.ts";
-import type { SeedRecord } from "../seed.ts";
-import { entryOf, recordOfObject } from "../seed.ts";
+import { entryOf, recordOfObject, type SeedRecord } from "../seed.ts";
 import { OBJECTS_PATH } from "./bed.ts";
 
 /** Neighbours in an index lie this many objects apart in the store. */

@@ -9,12 +9,10 @@ import {
   restateWith,
 } from "../../classes/subjects.ts";
 import { ORDINALS } from "../cluster.ts";
-import type { GatewayRequest } from "../gateway-client.ts";
-import { GatewayClient } from "../gateway-client.ts";
+import { GatewayClient, type GatewayRequest } from "../gateway-client.ts";
 import type { Faults } from "../ledger.ts";
 import { objectIdOf } from "../objects.ts";
-import type { Bed, Findings } from "./bed.ts";
-import { OBJECTS_PATH } from "./bed.ts";
+import { OBJECTS_PATH, type Bed, type Findings } from "./bed.ts";
 import type { Comparison, Side } from "./rounds.ts";
 import { alternate, CALLERS, comparisonOf, rateOf, rounded } from "./rounds.ts";
 

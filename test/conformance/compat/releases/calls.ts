@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { assert } from "#api/base/index.ts";
 
 import type * as Beds from "../../odgm/support/durable-bed.ts";
-import type { Grid } from "../../odgm/support/members.ts";
-import { options } from "../../odgm/support/members.ts";
+import { options, type Grid } from "../../odgm/support/members.ts";
 import type * as Processes from "../../odgm/support/odgm-process.ts";
 import { scratch } from "../../odgm/support/odgm-process.ts";
 import { importFrom } from "./archives.ts";

@@ -5,8 +5,7 @@ import { cpSync, existsSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 import { sourcesAt } from "#test/support/release-at.ts";
-import type { Release } from "#test/support/releases.ts";
-import { LATER_RELEASES, RELEASES } from "#test/support/releases.ts";
+import { LATER_RELEASES, RELEASES, type Release } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { BackupBed } from "../../odgm/support/backup-bed.ts";

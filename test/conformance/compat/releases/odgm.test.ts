@@ -15,8 +15,7 @@ import {
   stopOdgm,
 } from "../../odgm/support/odgm-process.ts";
 import { releaseData, unpack } from "./archives.ts";
-import type { Contents } from "./contents.ts";
-import { numberedObjects, readAll, RECORDED, RECORDED_TYPES } from "./contents.ts";
+import { numberedObjects, readAll, RECORDED, RECORDED_TYPES, type Contents } from "./contents.ts";
 
 const opened: { close(): void }[] = [];
 

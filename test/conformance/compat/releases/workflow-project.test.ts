@@ -4,8 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { waitUntil } from "#test/support/wait.ts";
 
-import type { ServedProject } from "./served-project.ts";
-import { serveProject } from "./served-project.ts";
+import { serveProject, type ServedProject } from "./served-project.ts";
 
 let project: ServedProject;
 

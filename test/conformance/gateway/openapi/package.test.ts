@@ -11,13 +11,11 @@ import { AccessModifier } from "#api/gen/oprc-route_pb.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { ApiDocument } from "#workloads/core/net/openapi/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
-import type { FunctionServer } from "#workloads/sdk/serve.ts";
-import { serveFunctions } from "#workloads/sdk/serve.ts";
+import { serveFunctions, type FunctionServer } from "#workloads/sdk/serve.ts";
 
 import { GATEWAY, Grid } from "../../odgm/support/members.ts";
 import { clearAll, scratch } from "../../odgm/support/odgm-process.ts";
-import type { GatewayProgram } from "../support/process.ts";
-import { startGatewayProgram } from "../support/process.ts";
+import { startGatewayProgram, type GatewayProgram } from "../support/process.ts";
 import { explicitClass, writeRoutes } from "../support/routes.ts";
 
 const routesFile = join(scratch(), "routes.json");

@@ -12,8 +12,7 @@ import { pythonPackages } from "#test/support/services/python.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { ApiDocument } from "#workloads/core/net/openapi/index.ts";
 
-import type { Targets } from "./shop.ts";
-import { CART, seedShop, SHOP_FILES } from "./shop.ts";
+import { CART, seedShop, SHOP_FILES, type Targets } from "./shop.ts";
 
 const PACKAGE = "/api/namespaces/default/packages/shop/openapi.json";
 const RUN_MS = 400_000;

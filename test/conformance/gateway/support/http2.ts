@@ -1,6 +1,5 @@
 // One REST request over HTTP/2: prior-knowledge h2c, or TLS.
-import type { IncomingHttpHeaders } from "node:http2";
-import { connect } from "node:http2";
+import { connect, type IncomingHttpHeaders } from "node:http2";
 
 /** Response over HTTP/2. */
 export interface Http2Response {

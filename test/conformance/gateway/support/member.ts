@@ -1,8 +1,7 @@
 // A scripted member, which serves oaas.Link on loopback in the test's own process.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { GrpcFailure, startGrpcServer } from "#workloads/platform/grpc/index.ts";
-import type { Responder, WireCall } from "#workloads/platform/stream/index.ts";
-import { addExchange } from "#workloads/platform/stream/index.ts";
+import { addExchange, type Responder, type WireCall } from "#workloads/platform/stream/index.ts";
 import type { TlsFolder } from "#workloads/platform/tls/index.ts";
 
 /** A member's handler of a call. The handler may return a function that cancels the call. */

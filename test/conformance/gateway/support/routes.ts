@@ -1,8 +1,7 @@
 // Writes routes.json in the operator's format.
 import { writeFile } from "node:fs/promises";
 
-import type { MessageInitShape } from "@bufbuild/protobuf";
-import { create, toJsonString } from "@bufbuild/protobuf";
+import { create, toJsonString, type MessageInitShape } from "@bufbuild/protobuf";
 
 import { ClsRoutingTableSchema, Partitioning } from "#api/gen/oprc-route_pb.ts";
 

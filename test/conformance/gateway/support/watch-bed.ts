@@ -15,10 +15,8 @@ import { checkSource } from "#workloads/runner/check.ts";
 
 import { COLLECTION, GATEWAY, Grid, MEMBER, options } from "../../odgm/support/members.ts";
 import { clearAll, scratch } from "../../odgm/support/odgm-process.ts";
-import type { GatewayProgram, Program } from "./process.ts";
-import { startGatewayProgram, startProgram } from "./process.ts";
-import type { ClassInit } from "./routes.ts";
-import { hashedClass, writeRoutes } from "./routes.ts";
+import { startGatewayProgram, startProgram, type GatewayProgram, type Program } from "./process.ts";
+import { hashedClass, writeRoutes, type ClassInit } from "./routes.ts";
 import { serverCertificate } from "./server-certificate.ts";
 
 const SOURCE = `import { method, OaaSError, OaaSObject } from "oaas";

@@ -1,7 +1,6 @@
 // A watch on a connection of its own, read by an independent parser of server-sent events.
 import { once } from "node:events";
-import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
-import { request as requestHttp } from "node:http";
+import { request as requestHttp, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
 import { connect } from "node:http2";
 import { request as requestHttps } from "node:https";
 import type { Readable } from "node:stream";
@@ -10,8 +9,7 @@ import { createParser } from "eventsource-parser";
 
 import { waitUntil } from "#test/support/wait.ts";
 
-import type { WatchBed } from "./watch-bed.ts";
-import { keyOf, ORIGIN, pathOf } from "./watch-bed.ts";
+import { keyOf, ORIGIN, pathOf, type WatchBed } from "./watch-bed.ts";
 
 /** The ways to reach a gateway. */
 export const PROTOCOLS = ["HTTP/1.1", "HTTP/2", "HTTP/1.1 over TLS", "HTTP/2 over TLS"] as const;

@@ -6,8 +6,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
-import type { TlsMaterial } from "#workloads/platform/tls/index.ts";
-import { CallerCredentials } from "#workloads/platform/tls/index.ts";
+import { CallerCredentials, type TlsMaterial } from "#workloads/platform/tls/index.ts";
 
 import { makeAuthority, writeLeaf } from "../support/certificates.ts";
 

@@ -8,8 +8,7 @@ import { afterEach, beforeEach, expect, it } from "@jest/globals";
 import { RaftRole } from "#api/gen/oaas-admin_pb.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import type { BedShape } from "../support/backup-bed.ts";
-import { BackupBed } from "../support/backup-bed.ts";
+import { BackupBed, type BedShape } from "../support/backup-bed.ts";
 import { EventTarget } from "../support/event-target.ts";
 import { Expander } from "../support/expansion.ts";
 import { Grid, options } from "../support/members.ts";

@@ -8,8 +8,7 @@ import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { parseExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { withStoredPrincipal } from "#workloads/core/grid/invocations/index.ts";
 
-import type { BedShape } from "../support/backup-bed.ts";
-import { BackupBed } from "../support/backup-bed.ts";
+import { BackupBed, type BedShape } from "../support/backup-bed.ts";
 import { failureOf } from "../support/data-client.ts";
 import { EventTarget } from "../support/event-target.ts";
 import { COLLECTION, options } from "../support/members.ts";

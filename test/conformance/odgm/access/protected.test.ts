@@ -6,8 +6,7 @@ import type { DescMessage, MessageInitShape } from "@bufbuild/protobuf";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Method, MethodSchema, SessionRequestSchema } from "#api/gen/oaas-stream_pb.ts";
 import {
   BatchSetValuesRequestSchema,
@@ -43,8 +42,7 @@ import { BackupBed } from "../support/backup-bed.ts";
 import { makeAuthority } from "../support/certificates.ts";
 import { DataClient, failureOf, values } from "../support/data-client.ts";
 import { EventTarget } from "../support/event-target.ts";
-import type { Grid } from "../support/members.ts";
-import { COLLECTION, GATEWAY, MEMBER, options } from "../support/members.ts";
+import { COLLECTION, GATEWAY, MEMBER, options, type Grid } from "../support/members.ts";
 import { clearAll, scratch } from "../support/odgm-process.ts";
 
 type Headers = Record<string, string>;

@@ -4,8 +4,7 @@ import { join } from "node:path";
 
 import { afterAll, expect, it } from "@jest/globals";
 
-import type { BackupManifest } from "#workloads/core/grid/backup/index.ts";
-import { MANIFEST_NAME } from "#workloads/core/grid/backup/index.ts";
+import { MANIFEST_NAME, type BackupManifest } from "#workloads/core/grid/backup/index.ts";
 
 import { BackupBed } from "../support/backup-bed.ts";
 import { clearAll, scratch } from "../support/odgm-process.ts";

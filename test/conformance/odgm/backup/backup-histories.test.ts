@@ -13,8 +13,7 @@ import { createGrpcClient, silentLogger } from "#workloads/platform/index.ts";
 import { ObjectClient } from "#workloads/sdk/index.ts";
 
 import { releaseData } from "../../compat/releases/archives.ts";
-import type { BedShape } from "../support/backup-bed.ts";
-import { BackupBed, OWNER } from "../support/backup-bed.ts";
+import { BackupBed, OWNER, type BedShape } from "../support/backup-bed.ts";
 import { values } from "../support/data-client.ts";
 import { HeldFunction } from "../support/held-function.ts";
 import { COLLECTION, options } from "../support/members.ts";

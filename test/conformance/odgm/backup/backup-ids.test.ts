@@ -13,8 +13,7 @@ import { groupsSeen } from "#controllers/odgm-collection/plan/groups.ts";
 import { planObjectIds } from "#controllers/odgm-collection/plan/object-ids.ts";
 import type { Observed } from "#controllers/odgm-collection/plan/observed.ts";
 
-import type { BedShape } from "../support/backup-bed.ts";
-import { BackupBed } from "../support/backup-bed.ts";
+import { BackupBed, type BedShape } from "../support/backup-bed.ts";
 import { COLLECTION, options } from "../support/members.ts";
 import { clearAll, scratch } from "../support/odgm-process.ts";
 

@@ -6,8 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { Backup } from "#api/gen/oaas-backup_pb.ts";
-import type { JobReport } from "#api/workload/oaas/programs/backup.ts";
-import { BACKUP_REFUSED_CODE } from "#api/workload/oaas/programs/backup.ts";
+import { BACKUP_REFUSED_CODE, type JobReport } from "#api/workload/oaas/programs/backup.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";

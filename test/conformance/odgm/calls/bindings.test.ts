@@ -4,12 +4,10 @@ import { status } from "@grpc/grpc-js";
 
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import type { GrpcClient } from "#workloads/platform/index.ts";
-import { createGrpcClient } from "#workloads/platform/index.ts";
+import { createGrpcClient, type GrpcClient } from "#workloads/platform/index.ts";
 
 import { failureOf } from "../support/data-client.ts";
-import type { Told } from "../support/event-target.ts";
-import { EventTarget } from "../support/event-target.ts";
+import { EventTarget, type Told } from "../support/event-target.ts";
 import { HeldFunction } from "../support/held-function.ts";
 import { COLLECTION, Grid, options } from "../support/members.ts";
 import { clearAll } from "../support/odgm-process.ts";

@@ -3,8 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";
 
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
-import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
-import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
+import { StoredCalls, type StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { Invocations } from "#api/gen/oaas-invocation_pb.ts";
 import { Steps } from "#api/gen/oaas-steps_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
@@ -14,8 +13,7 @@ import { ASYNC_IF_DURABLE, CALLER_HEADER } from "#workloads/core/grid/call-metad
 import { createGrpcClient } from "#workloads/platform/index.ts";
 
 import { failureOf } from "../support/data-client.ts";
-import type { Attempt } from "../support/durable-function.ts";
-import { DurableFunction } from "../support/durable-function.ts";
+import { DurableFunction, type Attempt } from "../support/durable-function.ts";
 import { COLLECTION, options } from "../support/members.ts";
 import { Bed, movingId, read, soon } from "../support/slot-bed.ts";
 

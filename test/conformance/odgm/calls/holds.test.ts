@@ -1,8 +1,7 @@
 // Tests on real members that a durable call holds its object. The test acts as the runner.
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 
-import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
-import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
+import { StoredCalls, type StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { InvocationState } from "#api/gen/oaas-invocation_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/oaas/calls/attempts.ts";
@@ -16,8 +15,7 @@ import {
   SEAL_HEADER,
   SEALED_PREFIX,
 } from "#workloads/core/grid/call-metadata/index.ts";
-import type { GrpcClient } from "#workloads/platform/index.ts";
-import { createGrpcClient } from "#workloads/platform/index.ts";
+import { createGrpcClient, type GrpcClient } from "#workloads/platform/index.ts";
 import { ObjectClient } from "#workloads/sdk/index.ts";
 
 import { failureOf } from "../support/data-client.ts";

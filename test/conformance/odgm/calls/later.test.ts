@@ -2,8 +2,7 @@
 // crash, and run once.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import { ObjectClient } from "#workloads/sdk/index.ts";
-import type { LaterCall } from "#workloads/sdk/index.ts";
+import { ObjectClient, type LaterCall } from "#workloads/sdk/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { waitUntil } from "#test/support/wait.ts";

@@ -5,12 +5,10 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "@jest/glo
 import { status } from "@grpc/grpc-js";
 
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import type { GrpcClient } from "#workloads/platform/index.ts";
-import { createGrpcClient } from "#workloads/platform/index.ts";
+import { createGrpcClient, type GrpcClient } from "#workloads/platform/index.ts";
 
 import { DataClient, failureOf } from "../support/data-client.ts";
-import type { Begun } from "../support/held-function.ts";
-import { handedOn, HeldFunction } from "../support/held-function.ts";
+import { handedOn, HeldFunction, type Begun } from "../support/held-function.ts";
 import { COLLECTION, Grid, options } from "../support/members.ts";
 import { clearAll } from "../support/odgm-process.ts";
 

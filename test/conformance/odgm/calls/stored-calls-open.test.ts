@@ -10,8 +10,7 @@ import { createGrpcClient } from "#workloads/platform/index.ts";
 import { CallerCredentials } from "#workloads/platform/tls/index.ts";
 import { ObjectClient } from "#workloads/sdk/index.ts";
 
-import type { BedShape } from "../support/backup-bed.ts";
-import { BackupBed } from "../support/backup-bed.ts";
+import { BackupBed, type BedShape } from "../support/backup-bed.ts";
 import { failureOf } from "../support/data-client.ts";
 import { DurableFunction, eventually } from "../support/durable-function.ts";
 import { COLLECTION, MEMBER, options } from "../support/members.ts";

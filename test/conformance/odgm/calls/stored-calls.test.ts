@@ -16,8 +16,7 @@ import { ALARM_OPTION } from "#api/workload/oaas/calls/write-limits.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
-import type { GrpcClient } from "#workloads/platform/index.ts";
-import { createGrpcClient } from "#workloads/platform/index.ts";
+import { createGrpcClient, type GrpcClient } from "#workloads/platform/index.ts";
 import { CallerCredentials } from "#workloads/platform/tls/index.ts";
 import { ObjectClient } from "#workloads/sdk/index.ts";
 

@@ -12,8 +12,7 @@ import type { Answer, FunctionServer, Invocation } from "#workloads/sdk/index.ts
 import { ObjectClient, serveFunctions } from "#workloads/sdk/index.ts";
 
 import { DataClient, values } from "../support/data-client.ts";
-import type { EventInfoJson } from "../support/event-target.ts";
-import { EventTarget } from "../support/event-target.ts";
+import { EventTarget, type EventInfoJson } from "../support/event-target.ts";
 import { COLLECTION, Grid, options } from "../support/members.ts";
 import { clearAll } from "../support/odgm-process.ts";
 

@@ -14,8 +14,7 @@ import { freePort } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { evenSlots } from "#workloads/core/grid/slots/index.ts";
 
-import type { GatewayProgram } from "../../gateway/support/process.ts";
-import { startGatewayProgram } from "../../gateway/support/process.ts";
+import { startGatewayProgram, type GatewayProgram } from "../../gateway/support/process.ts";
 import { explicitClass, writeRoutes } from "../../gateway/support/routes.ts";
 import { HeldFunction } from "../support/held-function.ts";
 import { COLLECTION, GATEWAY, Grid, MEMBER, options } from "../support/members.ts";

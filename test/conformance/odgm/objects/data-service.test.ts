@@ -5,8 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";
 
 import { DataClient, failureOf, values } from "../support/data-client.ts";
-import type { OdgmProcess } from "../support/odgm-process.ts";
-import { clearAll, startStandalone } from "../support/odgm-process.ts";
+import { clearAll, startStandalone, type OdgmProcess } from "../support/odgm-process.ts";
 
 const cls = "example.record";
 let odgm: OdgmProcess;

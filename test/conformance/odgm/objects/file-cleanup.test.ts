@@ -10,12 +10,10 @@ import { ODGM_ENV } from "#api/workload/oaas/programs/odgm.ts";
 import { makeFolder, writeFiles } from "#test/integration/cli/project-folder.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { blobOwnerOf, issueBlobName } from "#workloads/core/grid/entries/index.ts";
-import type { BlobFolder } from "#workloads/odgm/files/bucket.ts";
-import { blobFolderOf } from "#workloads/odgm/files/bucket.ts";
+import { blobFolderOf, type BlobFolder } from "#workloads/odgm/files/bucket.ts";
 import { seriesKeyOf } from "#workloads/odgm/files/folder-survey.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
-import type { Standalone } from "#workloads/s3/standalone.ts";
-import { startStandalone } from "#workloads/s3/standalone.ts";
+import { startStandalone, type Standalone } from "#workloads/s3/standalone.ts";
 
 import { COLLECTION, MEMBER } from "../support/members.ts";
 import { Bed, PATIENT, read, soon } from "../support/slot-bed.ts";

@@ -14,8 +14,7 @@ import { clearUnused } from "#workloads/odgm/files/unused-blobs.ts";
 import type { Member } from "#workloads/odgm/member/member.ts";
 import { cleanUpFiles } from "#workloads/odgm/serve/file-cleanup.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
-import type { Standalone } from "#workloads/s3/standalone.ts";
-import { startStandalone } from "#workloads/s3/standalone.ts";
+import { startStandalone, type Standalone } from "#workloads/s3/standalone.ts";
 
 jest.setTimeout(60_000);
 

@@ -20,8 +20,7 @@ import { blobFolderOf } from "#workloads/odgm/files/bucket.ts";
 import { startOdgm } from "#workloads/odgm/process/odgm.ts";
 import { createGrpcClient, silentLogger } from "#workloads/platform/index.ts";
 import { startStandalone } from "#workloads/s3/standalone.ts";
-import type { Upload } from "#workloads/sdk/client/index.ts";
-import { upload } from "#workloads/sdk/client/index.ts";
+import { upload, type Upload } from "#workloads/sdk/client/index.ts";
 import { ObjectClient } from "#workloads/sdk/object-client.ts";
 
 import { COLLECTION, options } from "../support/members.ts";

@@ -2,12 +2,10 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import type { MessageInitShape } from "@bufbuild/protobuf";
-import { create } from "@bufbuild/protobuf";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { afterEach, describe, expect, it } from "@jest/globals";
 
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema, ShardState } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, ShardState, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import type { BackupJob } from "#api/workload/oaas/programs/backup.ts";
 import { waitUntil } from "#test/support/wait.ts";
@@ -21,13 +19,11 @@ import { systemClock } from "#workloads/platform/clock/index.ts";
 import { createGrpcClient, silentLogger } from "#workloads/platform/index.ts";
 import { CallerCredentials } from "#workloads/platform/tls/index.ts";
 
-import type { RunOf } from "../support/backup-bed.ts";
-import { OWNER } from "../support/backup-bed.ts";
+import { OWNER, type RunOf } from "../support/backup-bed.ts";
 import { DataClient, failureOf } from "../support/data-client.ts";
 import { EventTarget } from "../support/event-target.ts";
 import { HeldFunction } from "../support/held-function.ts";
-import type { MemberProgram } from "../support/members.ts";
-import { COLLECTION, Grid, MEMBER, options } from "../support/members.ts";
+import { COLLECTION, Grid, MEMBER, options, type MemberProgram } from "../support/members.ts";
 import { clearAll, scratch } from "../support/odgm-process.ts";
 
 const ARGS = ["--grid-of", "shop"];

@@ -5,8 +5,7 @@ import { join } from "node:path";
 
 import { afterAll, expect, it } from "@jest/globals";
 
-import type { KeptState } from "#test/bench/scale/kept.ts";
-import { Kept } from "#test/bench/scale/kept.ts";
+import { Kept, type KeptState } from "#test/bench/scale/kept.ts";
 import type { Result } from "#test/bench/scale/report.ts";
 import type { TrialResult } from "#test/bench/scale/trials/bed.ts";
 

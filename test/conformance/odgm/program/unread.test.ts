@@ -1,7 +1,6 @@
 // Tests clients of odgm that do not read their responses. The data buffered for all of them is
 // bounded.
-import type { ClientHttp2Session } from "node:http2";
-import { connect } from "node:http2";
+import { connect, type ClientHttp2Session } from "node:http2";
 
 import { create, toBinary } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
@@ -10,8 +9,7 @@ import { SingleObjectRequestSchema } from "#api/gen/oprc-data_pb.ts";
 import { frameMessage } from "#workloads/platform/grpc/index.ts";
 
 import { DataClient } from "../support/data-client.ts";
-import type { OdgmProcess } from "../support/odgm-process.ts";
-import { clearAll, startStandalone } from "../support/odgm-process.ts";
+import { clearAll, startStandalone, type OdgmProcess } from "../support/odgm-process.ts";
 
 const cls = "example.record";
 const value = "x".repeat(4_000_000);

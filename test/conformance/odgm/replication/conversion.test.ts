@@ -10,8 +10,7 @@ import { Backup } from "#api/gen/oaas-backup_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import type { GrpcClient } from "#workloads/platform/index.ts";
-import { createGrpcClient } from "#workloads/platform/index.ts";
+import { createGrpcClient, type GrpcClient } from "#workloads/platform/index.ts";
 
 import { DataClient, failureOf } from "../support/data-client.ts";
 import { DurableFunction, textOf } from "../support/durable-function.ts";

@@ -19,8 +19,7 @@ import { silentLogger, StreamClient } from "#workloads/platform/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { DataClient, failureOf, values } from "../support/data-client.ts";
-import type { MemberPod } from "../support/members.ts";
-import { COLLECTION, Grid, options } from "../support/members.ts";
+import { COLLECTION, Grid, options, type MemberPod } from "../support/members.ts";
 import { clearAll } from "../support/odgm-process.ts";
 
 const CLASS = {

@@ -4,8 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { status } from "@grpc/grpc-js";
 
-import type { ShardStatus } from "#api/gen/oaas-admin_pb.ts";
-import { RaftRole, ShardState } from "#api/gen/oaas-admin_pb.ts";
+import { RaftRole, ShardState, type ShardStatus } from "#api/gen/oaas-admin_pb.ts";
 import { Method, SessionRequestSchema } from "#api/gen/oaas-stream_pb.ts";
 import { BatchSetValuesRequestSchema, SetObjectRequestSchema } from "#api/gen/oprc-data_pb.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
@@ -16,8 +15,7 @@ import type { StreamCall, WireReply } from "#workloads/platform/index.ts";
 import { GrpcFailure, silentLogger, StreamClient } from "#workloads/platform/index.ts";
 
 import { DataClient, failureOf, values } from "../support/data-client.ts";
-import type { MemberPod } from "../support/members.ts";
-import { COLLECTION, GATEWAY, Grid, MEMBER, options } from "../support/members.ts";
+import { COLLECTION, GATEWAY, Grid, MEMBER, options, type MemberPod } from "../support/members.ts";
 import { clearAll } from "../support/odgm-process.ts";
 
 /**

@@ -8,8 +8,7 @@ import { waitUntil } from "#test/support/wait.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { DataClient } from "../support/data-client.ts";
-import type { MemberPod } from "../support/members.ts";
-import { COLLECTION, Grid, options } from "../support/members.ts";
+import { COLLECTION, Grid, options, type MemberPod } from "../support/members.ts";
 import { clearAll, stopOdgm } from "../support/odgm-process.ts";
 import { spoil } from "../support/spoil.ts";
 

@@ -6,8 +6,7 @@ import { rmSync } from "node:fs";
 import { create } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 
 import { DataClient } from "../support/data-client.ts";
 import { COLLECTION, Grid } from "../support/members.ts";

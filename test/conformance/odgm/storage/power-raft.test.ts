@@ -8,21 +8,16 @@ import { promisify } from "node:util";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
-import { RaftRole, ShardState } from "#api/gen/oaas-admin_pb.ts";
-import type { ShardStatus } from "#api/gen/oaas-admin_pb.ts";
+import { RaftRole, ShardState, type ShardStatus } from "#api/gen/oaas-admin_pb.ts";
 import type { CrashImage, Recording, RunningRecording } from "#test/support/power/index.ts";
 import { startRecording } from "#test/support/power/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { DataClient } from "../support/data-client.ts";
-import type { MemberPod } from "../support/members.ts";
-import { COLLECTION, Grid, options } from "../support/members.ts";
-import type { Ports } from "../support/odgm-process.ts";
-import { clearAll, ODGM_MAIN, portsIn } from "../support/odgm-process.ts";
-import type { FoundReplica } from "./power-raft-image.ts";
-import { readReplica } from "./power-raft-image.ts";
-import type { History } from "../support/write-load.ts";
-import { Load, problemsIn } from "../support/write-load.ts";
+import { COLLECTION, Grid, options, type MemberPod } from "../support/members.ts";
+import { clearAll, ODGM_MAIN, portsIn, type Ports } from "../support/odgm-process.ts";
+import { readReplica, type FoundReplica } from "./power-raft-image.ts";
+import { Load, problemsIn, type History } from "../support/write-load.ts";
 
 const SEED = 20261122;
 const IMAGES = 30;

@@ -3,8 +3,7 @@
 // must fail when fdatasync does nothing.
 import { afterEach, describe, expect, it } from "@jest/globals";
 
-import type { CrashImage, Recording } from "#test/support/power/index.ts";
-import { startRecording } from "#test/support/power/index.ts";
+import { startRecording, type CrashImage, type Recording } from "#test/support/power/index.ts";
 
 import { parseOdgmEnv } from "#api/workload/oaas/programs/odgm.ts";
 import { startOdgm as serve } from "#workloads/odgm/process/odgm.ts";
@@ -21,8 +20,7 @@ import {
   startStandalone,
   stopOdgm,
 } from "../support/odgm-process.ts";
-import type { History } from "../support/write-load.ts";
-import { Load, problemsOf } from "../support/write-load.ts";
+import { Load, problemsOf, type History } from "../support/write-load.ts";
 
 const SEED = 20261121;
 const IMAGES = 40;

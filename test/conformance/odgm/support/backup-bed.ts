@@ -12,10 +12,8 @@ import { runJob } from "#workloads/odgm/backup/job/job.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
 import { DataClient } from "./data-client.ts";
-import type { MemberProgram } from "./members.ts";
-import { COLLECTION, Grid, MEMBER, options } from "./members.ts";
-import type { Ended } from "./odgm-process.ts";
-import { launch } from "./odgm-process.ts";
+import { COLLECTION, Grid, MEMBER, options, type MemberProgram } from "./members.ts";
+import { launch, type Ended } from "./odgm-process.ts";
 
 /** Name of the OdgmCollection. */
 export const NAME = "cart";

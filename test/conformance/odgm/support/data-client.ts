@@ -1,6 +1,5 @@
 // A grpc-js client of oprc.DataService with short names for the operations that tests use most.
-import { createGrpcClient, GrpcFailure } from "#workloads/platform/index.ts";
-import type { GrpcClient } from "#workloads/platform/index.ts";
+import { createGrpcClient, GrpcFailure, type GrpcClient } from "#workloads/platform/index.ts";
 import { DataService } from "#api/gen/oprc-data_pb.ts";
 
 const utf8 = new TextEncoder();

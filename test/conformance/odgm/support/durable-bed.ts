@@ -6,12 +6,10 @@ import { DURABLE_RETRY_MS } from "#api/workload/oaas/calls/durable.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 
-import type { BedShape } from "./backup-bed.ts";
-import { BackupBed } from "./backup-bed.ts";
+import { BackupBed, type BedShape } from "./backup-bed.ts";
 import { DataClient } from "./data-client.ts";
 import { DurableFunction, eventually } from "./durable-function.ts";
-import type { MemberProgram } from "./members.ts";
-import { COLLECTION, options } from "./members.ts";
+import { COLLECTION, options, type MemberProgram } from "./members.ts";
 
 /** The options of a call, apart from its object. */
 export interface CallOf {

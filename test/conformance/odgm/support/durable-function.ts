@@ -1,7 +1,6 @@
 // A durable function whose attempts the test carries out, as a runner would.
 import { create } from "@bufbuild/protobuf";
-import type { sendUnaryData, ServerUnaryCall } from "@grpc/grpc-js";
-import { Server, ServerCredentials } from "@grpc/grpc-js";
+import { Server, ServerCredentials, type sendUnaryData, type ServerUnaryCall } from "@grpc/grpc-js";
 
 import { Steps } from "#api/gen/oaas-steps_pb.ts";
 import type { InvocationResponse, ObjectInvocationRequest } from "#api/gen/oprc-invoke_pb.ts";
@@ -11,8 +10,7 @@ import { renderAttemptReport, REPORT_HEADER } from "#api/workload/oaas/calls/att
 import { DURABLE_HEADER, parseDurableAttempt } from "#api/workload/oaas/calls/durable.ts";
 import { serviceDefinition } from "#operators/oaas/grpc/definition.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import type { GrpcClient } from "#workloads/platform/index.ts";
-import { createGrpcClient } from "#workloads/platform/index.ts";
+import { createGrpcClient, type GrpcClient } from "#workloads/platform/index.ts";
 
 import { DataClient } from "./data-client.ts";
 import { COLLECTION, options } from "./members.ts";

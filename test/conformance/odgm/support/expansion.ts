@@ -6,15 +6,13 @@ import type { WantedCollection } from "#controllers/odgm-collection/plan/assignm
 import { nextGeneration } from "#controllers/odgm-collection/plan/assignment.ts";
 import { planConversion } from "#controllers/odgm-collection/plan/conversion.ts";
 import { routedFunctions } from "#controllers/odgm-collection/plan/functions.ts";
-import type { GroupSeen } from "#controllers/odgm-collection/plan/groups.ts";
-import { groupsSeen, isWhole } from "#controllers/odgm-collection/plan/groups.ts";
+import { groupsSeen, isWhole, type GroupSeen } from "#controllers/odgm-collection/plan/groups.ts";
 import { handoversSeen } from "#controllers/odgm-collection/plan/handover.ts";
 import type { MemberSeen, Observed } from "#controllers/odgm-collection/plan/observed.ts";
 import { slotsSeen } from "#controllers/odgm-collection/plan/slots.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
-import type { Grid, MemberPod } from "./members.ts";
-import { COLLECTION } from "./members.ts";
+import { COLLECTION, type Grid, type MemberPod } from "./members.ts";
 
 /** The default pause between two passes. */
 const PASS_MS = 30;

@@ -1,8 +1,7 @@
 // A gRPC function server for tests. It keeps each call open until the test answers it, so that a
 // test decides when and how a call ends.
 import { create } from "@bufbuild/protobuf";
-import type { sendUnaryData, ServerUnaryCall } from "@grpc/grpc-js";
-import { Server, ServerCredentials } from "@grpc/grpc-js";
+import { Server, ServerCredentials, type sendUnaryData, type ServerUnaryCall } from "@grpc/grpc-js";
 
 import type { InvocationResponse, ObjectInvocationRequest } from "#api/gen/oprc-invoke_pb.ts";
 import { InvocationResponseSchema, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";

@@ -1,20 +1,16 @@
 // Runs the members of one collection as real processes with mutual TLS, and acts as their operator.
 import { join } from "node:path";
 
-import { create } from "@bufbuild/protobuf";
-import type { MessageInitShape } from "@bufbuild/protobuf";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
 
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema, OdgmAdmin } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, OdgmAdmin, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { evenSlots } from "#workloads/core/grid/slots/index.ts";
 import type { GrpcClient, TlsFolder } from "#workloads/platform/index.ts";
 import { createGrpcClient, openTlsFolder, silentLogger } from "#workloads/platform/index.ts";
 
-import type { Authority } from "./certificates.ts";
-import { makeAuthority, writeLeaf } from "./certificates.ts";
-import type { LaunchOptions, OdgmProcess } from "./odgm-process.ts";
-import { scratch, startOdgm } from "./odgm-process.ts";
+import { makeAuthority, writeLeaf, type Authority } from "./certificates.ts";
+import { scratch, startOdgm, type LaunchOptions, type OdgmProcess } from "./odgm-process.ts";
 
 /** URI SAN of the operator. */
 export const OPERATOR = "spiffe://c/ns/oaas-system/operator";

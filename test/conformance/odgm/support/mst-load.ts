@@ -3,10 +3,8 @@
 import { waitUntil } from "#test/support/wait.ts";
 
 import { DataClient } from "./data-client.ts";
-import type { MemberPod } from "./members.ts";
-import { COLLECTION } from "./members.ts";
-import type { Bed } from "./slot-bed.ts";
-import { movingId, PATIENT, put, read, soon } from "./slot-bed.ts";
+import { COLLECTION, type MemberPod } from "./members.ts";
+import { movingId, PATIENT, put, read, soon, type Bed } from "./slot-bed.ts";
 
 /** The number of clients in one load. */
 export const CLIENTS = 4;

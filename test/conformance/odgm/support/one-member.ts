@@ -1,7 +1,6 @@
 import { Invocations } from "#api/gen/oaas-invocation_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import type { GrpcClient } from "#workloads/platform/index.ts";
-import { createGrpcClient } from "#workloads/platform/index.ts";
+import { createGrpcClient, type GrpcClient } from "#workloads/platform/index.ts";
 
 import { DataClient } from "./data-client.ts";
 import { HeldFunction } from "./held-function.ts";

@@ -1,7 +1,6 @@
 // Shared helpers for the tests of principals: a class with every kind of function, and calls on the
 // link as a gateway makes them.
-import type { DescMessage, MessageInitShape } from "@bufbuild/protobuf";
-import { create, toBinary } from "@bufbuild/protobuf";
+import { create, toBinary, type DescMessage, type MessageInitShape } from "@bufbuild/protobuf";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { BatchSetValuesRequestSchema } from "#api/gen/oprc-data_pb.ts";
@@ -19,8 +18,7 @@ import { GrpcFailure, silentLogger, StreamClient } from "#workloads/platform/ind
 import { CallerCredentials } from "#workloads/platform/tls/index.ts";
 
 import type { EventTarget, Told } from "./event-target.ts";
-import type { Grid } from "./members.ts";
-import { COLLECTION, GATEWAY, MEMBER } from "./members.ts";
+import { COLLECTION, GATEWAY, MEMBER, type Grid } from "./members.ts";
 
 /** The header with the principal. */
 export const PRINCIPAL = "x-oprc-principal";

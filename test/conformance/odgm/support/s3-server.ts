@@ -1,8 +1,7 @@
 // A bucket in memory that speaks as much of S3 as backups use: objects, uploads in parts, listings
 // of two entries a page. Requests that are signed with another key are refused.
 import { createHash } from "node:crypto";
-import { createServer } from "node:http";
-import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";

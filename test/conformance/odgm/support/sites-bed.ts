@@ -1,11 +1,9 @@
 // Sites of one collection in one cluster: each is one real member with an identity of its own.
 import { join } from "node:path";
 
-import { create } from "@bufbuild/protobuf";
-import type { MessageInitShape } from "@bufbuild/protobuf";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
 
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema, OdgmAdmin } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, OdgmAdmin, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { firstOrdinalOf, siteIdentityOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import type { GrpcClient, TlsFolder } from "#workloads/platform/index.ts";
@@ -13,12 +11,10 @@ import { createGrpcClient, openTlsFolder, silentLogger } from "#workloads/platfo
 
 import { freePort } from "../../../support/free-ports.ts";
 import { SlowLink } from "../../../support/slow-link.ts";
-import type { Authority } from "./certificates.ts";
-import { writeLeaf } from "./certificates.ts";
+import { writeLeaf, type Authority } from "./certificates.ts";
 import { DataClient } from "./data-client.ts";
 import { COLLECTION, OPERATOR } from "./members.ts";
-import type { OdgmProcess } from "./odgm-process.ts";
-import { scratch, startOdgm } from "./odgm-process.ts";
+import { scratch, startOdgm, type OdgmProcess } from "./odgm-process.ts";
 
 /**
  * The options of calls. The timeout is long, because a member loads its library for documents with

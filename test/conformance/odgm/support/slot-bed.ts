@@ -11,11 +11,9 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { GatewayProgram } from "../../gateway/support/process.ts";
 import { makeFolder, startGatewayProgram } from "../../gateway/support/process.ts";
-import type { Shape } from "./expansion.ts";
-import { Expander } from "./expansion.ts";
+import { Expander, type Shape } from "./expansion.ts";
 import { writeRoutesOf } from "./generation-routes.ts";
-import type { MemberProgram } from "./members.ts";
-import { COLLECTION, GATEWAY, Grid } from "./members.ts";
+import { COLLECTION, GATEWAY, Grid, type MemberProgram } from "./members.ts";
 import { clearAll } from "./odgm-process.ts";
 
 /** Objects that are never changed, so every listing must contain each exactly once. */

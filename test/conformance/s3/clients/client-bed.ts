@@ -15,8 +15,7 @@ import { silentLogger as log } from "#workloads/platform/log/index.ts";
 import { createS3Handler } from "#workloads/s3/http/index.ts";
 import { listen } from "#workloads/s3/listener.ts";
 import { openFolderSegments } from "#workloads/s3/segments/folder-segments.ts";
-import type { StoreAdmin } from "#workloads/s3/store/index.ts";
-import { openStore } from "#workloads/s3/store/index.ts";
+import { openStore, type StoreAdmin } from "#workloads/s3/store/index.ts";
 import { MemoryIndex } from "#workloads/s3/testing/memory-index.ts";
 
 /** The key may write to `own` and to `monthly`, which expires objects, and read `readable`. */

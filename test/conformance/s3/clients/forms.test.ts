@@ -10,8 +10,7 @@ import { CHROMIUM_SKIP_REASON } from "#test/support/chromium.ts";
 import { launchBrowser } from "#test/support/playwright.ts";
 import { describeOrSkip } from "#test/support/skip.ts";
 
-import type { ClientBed } from "./client-bed.ts";
-import { exactly, signForm, startClientBed } from "./client-bed.ts";
+import { exactly, signForm, startClientBed, type ClientBed } from "./client-bed.ts";
 
 type Fields = Record<string, string>;
 

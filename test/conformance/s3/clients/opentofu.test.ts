@@ -10,8 +10,7 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { ensureCondaProgram } from "#test/support/conda.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import type { ClientBed } from "./client-bed.ts";
-import { KEY, startClientBed } from "./client-bed.ts";
+import { KEY, startClientBed, type ClientBed } from "./client-bed.ts";
 
 const DEADLINE_MS = 300_000;
 let bed: ClientBed;

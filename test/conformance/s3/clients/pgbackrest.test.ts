@@ -12,8 +12,7 @@ import { hostRunner } from "#hack/cluster/run-host.ts";
 import { databasePrograms } from "#test/support/postgres.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import type { ClientBed } from "./client-bed.ts";
-import { KEY, startClientBed } from "./client-bed.ts";
+import { KEY, startClientBed, type ClientBed } from "./client-bed.ts";
 
 const DEADLINE_MS = 300_000;
 /** PostgreSQL refuses to run as root, so a test run by root uses an unprivileged account. */

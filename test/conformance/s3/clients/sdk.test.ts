@@ -2,8 +2,7 @@
 import type { CreateMultipartUploadRequest } from "@aws-sdk/client-s3";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import type { ClientBed } from "./client-bed.ts";
-import { startClientBed } from "./client-bed.ts";
+import { startClientBed, type ClientBed } from "./client-bed.ts";
 
 const Bucket = "own";
 let bed: ClientBed;

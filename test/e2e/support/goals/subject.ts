@@ -3,15 +3,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { LABELS } from "#api/meta/index.ts";
 import type { ClassRuntimeStatus } from "#api/oaas/v1alpha1/index.ts";
 
-import type { AnyObject } from "../kube.ts";
-import { condition, waitCondition } from "../kube.ts";
-import type { ClusterPrometheus } from "../prometheus.ts";
-import { startClusterPrometheus } from "../prometheus.ts";
+import { condition, waitCondition, type AnyObject } from "../kube.ts";
+import { startClusterPrometheus, type ClusterPrometheus } from "../prometheus.ts";
 import type { World } from "../world.ts";
-import type { Tally } from "./load.ts";
-import { Load } from "./load.ts";
-import type { Worker } from "./package.ts";
-import { GOAL_MS, workerPackage } from "./package.ts";
+import { Load, type Tally } from "./load.ts";
+import { GOAL_MS, workerPackage, type Worker } from "./package.ts";
 
 /** Pause between two samples, and the span of calls that each one holds. */
 export const SAMPLE_SECONDS = 10;

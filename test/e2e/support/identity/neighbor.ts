@@ -7,8 +7,7 @@ import type { AddressInfo } from "node:net";
 
 import { GatewayClient } from "../gateway.ts";
 import { eventually, waitCondition } from "../kube.ts";
-import type { World } from "../world.ts";
-import { hostAddress } from "../world.ts";
+import { hostAddress, type World } from "../world.ts";
 
 /** A request that the neighbor's pod sends. */
 export interface ProbeRequest {

@@ -1,6 +1,5 @@
 // One request for each REST route and gRPC method, all aimed at one object of bank.Wallet.
-import type { DescMethod } from "@bufbuild/protobuf";
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { create, fromBinary, toBinary, type DescMethod } from "@bufbuild/protobuf";
 
 import { Events } from "#api/gen/oaas-events_pb.ts";
 import { Invocations } from "#api/gen/oaas-invocation_pb.ts";

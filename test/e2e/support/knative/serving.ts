@@ -6,8 +6,7 @@ import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 
-import type { AnyObject } from "../kube.ts";
-import { eventually, Kube } from "../kube.ts";
+import { eventually, Kube, type AnyObject } from "../kube.ts";
 import { INGRESS_CLASS } from "./ingress.ts";
 
 const NAMESPACE = "knative-serving";

@@ -1,11 +1,8 @@
 // The steps of docs/guides/sites.md and of its runbooks, run as they are written there.
-import type { AnyObject } from "../kube.ts";
-import { waitCondition } from "../kube.ts";
-import type { Runbook } from "../runbook.ts";
-import { openGuide, openRunbook } from "../runbook.ts";
+import { waitCondition, type AnyObject } from "../kube.ts";
+import { openGuide, openRunbook, type Runbook } from "../runbook.ts";
 
-import type { Bed, Site } from "./bed.ts";
-import { NAMESPACE } from "./bed.ts";
+import { NAMESPACE, type Bed, type Site } from "./bed.ts";
 import { DEADLINE_MS } from "./package.ts";
 
 /** The guide, or a runbook, with every cluster of the bed as a context. */

@@ -8,8 +8,7 @@ import { expect } from "@jest/globals";
 
 import { eventually } from "../kube.ts";
 import { Traffic } from "../traffic.ts";
-import type { Bed, Site } from "./bed.ts";
-import { NAMESPACE } from "./bed.ts";
+import { NAMESPACE, type Bed, type Site } from "./bed.ts";
 import { joinSite, openSitesPage, prepareHub } from "./join.ts";
 import { Letters } from "./letters.ts";
 import {

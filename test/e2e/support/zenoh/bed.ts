@@ -3,8 +3,7 @@ import { UnpackedRelease } from "#test/integration/release/unpacked.ts";
 
 import { waitCondition } from "../kube.ts";
 import { loadToolImage } from "../tool-image.ts";
-import type { World } from "../world.ts";
-import { openWorld } from "../world.ts";
+import { openWorld, type World } from "../world.ts";
 import { ensureBridge } from "./bridge.ts";
 import { LAMP } from "./lamp.ts";
 

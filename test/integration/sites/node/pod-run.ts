@@ -1,7 +1,6 @@
 // One pod as processes: its init containers, then its first container, which is restarted when it
 // ends. Readiness is the container's probe; liveness and resources are ignored.
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync } from "node:fs";
 import { connect } from "node:net";

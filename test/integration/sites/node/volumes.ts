@@ -5,8 +5,7 @@ import { join } from "node:path";
 
 import type { Container, Pod, Volume } from "kubernetes-types/core/v1.js";
 
-import type { Live, Reader } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type Live, type Reader } from "#controllers/runtime/index.ts";
 
 type Files = ReadonlyMap<string, Buffer>;
 

@@ -1,7 +1,6 @@
 // The checker. It knows the contract of calls and a history, and nothing of the implementation.
 import type { History } from "../program/history.ts";
-import type { Plan } from "../program/plan.ts";
-import { isUpgrade } from "../program/plan.ts";
+import { isUpgrade, type Plan } from "../program/plan.ts";
 import { Facts } from "./facts.ts";
 import { holds, linearizable, once, reruns, visibility } from "./objects.ts";
 import { errors, money, progress } from "./outcomes.ts";

@@ -1,7 +1,6 @@
 // The invariants of workflows that a finished history shows. cluster/workflows.ts has the others.
 import { RENAMED, TIMED_OUT } from "../program/flow-interpreter.ts";
-import type { Flow, FlowAction, FlowPlan } from "../program/flows.ts";
-import { flowsOf } from "../program/flows.ts";
+import { flowsOf, type Flow, type FlowAction, type FlowPlan } from "../program/flows.ts";
 import type { History, Passage } from "../program/history.ts";
 import { addressOf } from "../program/plan.ts";
 

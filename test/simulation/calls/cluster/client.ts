@@ -1,7 +1,6 @@
 // The users' operations: calls, reads, direct writes and `oaas calls`.
 import { assert } from "#api/base/index.ts";
-import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
-import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
+import { StoredCalls, type StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { DataService } from "#api/gen/oprc-data_pb.ts";
 import { OprcFunction, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { stillRunningMessage } from "#api/workload/oaas/calls/durable.ts";
@@ -9,14 +8,12 @@ import {
   CONSISTENCY_HEADER,
   IDEMPOTENCY_HEADER,
 } from "#workloads/core/grid/call-metadata/index.ts";
-import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
-import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
+import { createGrpcClient, GrpcFailure, type GrpcClient } from "#workloads/platform/grpc/index.ts";
 
 import type { Flow } from "../program/flows.ts";
 import type { History, Invoke, Listed } from "../program/history.ts";
 import { methodOf } from "../program/interpreter.ts";
-import type { Call, Request } from "../program/plan.ts";
-import { addressOf, CLASSES } from "../program/plan.ts";
+import { addressOf, CLASSES, type Call, type Request } from "../program/plan.ts";
 import { ANY_MEMBER, endpointOf, GATEWAY } from "./layout.ts";
 import { eventually, orFailure } from "./polling.ts";
 

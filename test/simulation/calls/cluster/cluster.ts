@@ -1,17 +1,14 @@
 // The pods of a seed: a gateway, and for each class a runner and its members. They start through
 // the entry points of the real programs.
-import type { Logger } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type Logger } from "#api/base/index.ts";
 import { GATEWAY_ENV, GATEWAY_ENV_PREFIX } from "#api/workload/oaas/programs/gateway.ts";
 import { ODGM_ENV } from "#api/workload/oaas/programs/odgm.ts";
 import type { Embedding } from "#workloads/gateway/program.ts";
 
 import { Disk } from "../machine/disk.ts";
 import { machine } from "../machine/globals.ts";
-import type { Stage } from "../program/interpreter.ts";
-import { interpreterOf, withAnswerTimes } from "../program/interpreter.ts";
-import type { ClassPlan, Plan } from "../program/plan.ts";
-import { CLASSES } from "../program/plan.ts";
+import { interpreterOf, withAnswerTimes, type Stage } from "../program/interpreter.ts";
+import { CLASSES, type ClassPlan, type Plan } from "../program/plan.ts";
 import { folderOf } from "./folder.ts";
 import {
   ANY_MEMBER,

@@ -3,8 +3,7 @@
 import { machine } from "../machine/globals.ts";
 import type { Process } from "../machine/kernel.ts";
 import type { History, Run } from "../program/history.ts";
-import type { Fault } from "../program/plan.ts";
-import { addressOf } from "../program/plan.ts";
+import { addressOf, type Fault } from "../program/plan.ts";
 import type { Client } from "./client.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Pod } from "./pod.ts";

@@ -1,12 +1,9 @@
 // The users' operations on the class with indexes: direct writes, scans, queries and a restore.
-import type { BackupRecord } from "#api/gen/oaas-backup_pb.ts";
-import { Backup } from "#api/gen/oaas-backup_pb.ts";
-import type { ValData } from "#api/gen/oprc-data_pb.ts";
-import { DataService } from "#api/gen/oprc-data_pb.ts";
+import { Backup, type BackupRecord } from "#api/gen/oaas-backup_pb.ts";
+import { DataService, type ValData } from "#api/gen/oprc-data_pb.ts";
 import type { Query } from "#api/workload/oaas/classes/indexes.ts";
 import { CONSISTENCY_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
-import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
-import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
+import { createGrpcClient, GrpcFailure, type GrpcClient } from "#workloads/platform/grpc/index.ts";
 
 import type { Seen } from "../check/indexes.ts";
 import { machine } from "../machine/globals.ts";

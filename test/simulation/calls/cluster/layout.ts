@@ -3,8 +3,7 @@ import { create } from "@bufbuild/protobuf";
 
 import type { CollectionSpec, PartitionAssignment } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, PartitionAssignmentSchema } from "#api/gen/oaas-admin_pb.ts";
-import type { ClsRouting } from "#api/gen/oprc-route_pb.ts";
-import { ClsRoutingSchema, Partitioning } from "#api/gen/oprc-route_pb.ts";
+import { ClsRoutingSchema, Partitioning, type ClsRouting } from "#api/gen/oprc-route_pb.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { encodeClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import { callTimeoutOf } from "#api/workload/oaas/classes/code.ts";
@@ -13,8 +12,7 @@ import { STORED_CALLS_OPTION } from "#api/workload/oaas/programs/options.ts";
 import { evenSlots } from "#workloads/core/grid/slots/index.ts";
 
 import { METHOD_MS } from "../program/interpreter.ts";
-import type { ClassPlan, Plan } from "../program/plan.ts";
-import { CLASSES } from "../program/plan.ts";
+import { CLASSES, type ClassPlan, type Plan } from "../program/plan.ts";
 
 /** The namespace of both packages. */
 export const NAMESPACE = "default";

@@ -12,14 +12,12 @@ import {
 import type { ClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import { encodeClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
-import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
-import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
+import { createGrpcClient, type GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { machine } from "../machine/globals.ts";
-import type { ClassPlan, Plan } from "../program/plan.ts";
-import { isUpgrade } from "../program/plan.ts";
+import { isUpgrade, type ClassPlan, type Plan } from "../program/plan.ts";
 import { assignmentOf, callFormatOf, endpointOf, ordinalsOf, specOf } from "./layout.ts";
 import { eventually, orFailure } from "./polling.ts";
 

@@ -1,6 +1,5 @@
 // Starts, kills and restarts a simulated program, and collects its log.
-import type { Logger } from "#api/base/index.ts";
-import { errorReasons } from "#api/base/index.ts";
+import { errorReasons, type Logger } from "#api/base/index.ts";
 
 import type { Disk } from "../machine/disk.ts";
 import { machine } from "../machine/globals.ts";

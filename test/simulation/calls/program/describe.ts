@@ -1,6 +1,5 @@
 // A plan as text, for the head of a trace.
-import type { FlowPlan } from "./flows.ts";
-import { flowsOf } from "./flows.ts";
+import { flowsOf, type FlowPlan } from "./flows.ts";
 import type { IndexPlan } from "./index-plan.ts";
 import type { Action, Call, Plan } from "./plan.ts";
 

@@ -1,12 +1,10 @@
 // The plan of a seed with workflows. It takes the cluster and the faults from a random plan of
 // calls, and ties each fault to an action of a workflow.
-import type { Rng } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type Rng } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
 import { generatePlan } from "./generate.ts";
-import type { Action, Call, Plan } from "./plan.ts";
-import { OBJECTS } from "./plan.ts";
+import { OBJECTS, type Action, type Call, type Plan } from "./plan.ts";
 
 /** A wait that ends only if time is skipped. It is longer than all outages of a seed. */
 export const LONG_MS = 50 * 24 * 3_600_000;

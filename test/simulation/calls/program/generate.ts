@@ -1,7 +1,6 @@
 // Draws the plan of a seed. Each seed uses a random subset of the actions and faults, so that rare
 // combinations are dense in some seeds (A. Groce et al., "Swarm Testing", ISSTA 2012).
-import type { Rng } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type Rng } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
 import type { Action, Call, ClassPlan, Fault, Plan, Request, StepAction } from "./plan.ts";

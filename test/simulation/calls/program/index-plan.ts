@@ -1,7 +1,6 @@
 // The plan of a seed with indexes. It takes the faults from a random plan of calls, and ties each
 // to an event: a deploy that changes the indexes, a split or a restore.
-import type { Rng } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type Rng } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import type { Bounds, Query, Scalar } from "#api/workload/oaas/classes/indexes.ts";

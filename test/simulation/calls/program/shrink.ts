@@ -1,6 +1,5 @@
 // Reduces a failing plan by removing one part at a time, for as long as it still fails.
-import type { Action, Call, Plan } from "./plan.ts";
-import { isUpgrade } from "./plan.ts";
+import { isUpgrade, type Action, type Call, type Plan } from "./plan.ts";
 
 /** A smaller plan has other timings, so each is tried with this many seeds of delays. */
 const TIMINGS = 3;

@@ -1,5 +1,4 @@
-import type { Rng } from "#api/base/index.ts";
-import { assertNever } from "#api/base/index.ts";
+import { assertNever, type Rng } from "#api/base/index.ts";
 import type { SessionMark } from "#workloads/core/grid/call-metadata/index.ts";
 import type { GroupId, MemberId, RequestIdentity } from "#workloads/core/grid/raft/index.ts";
 import type { RaftShard } from "#workloads/odgm/shards/raft/raft-shard.ts";
@@ -8,10 +7,8 @@ import type { ReadWish } from "#workloads/odgm/shards/shard.ts";
 import type { Operation } from "../../../support/linearizability.ts";
 import type { Machine } from "./machine.ts";
 import type { Network } from "./network.ts";
-import type { ObjectInput, ObjectOutput } from "./objects.ts";
-import { readOutput } from "./objects.ts";
-import type { Reply } from "./shard-calls.ts";
-import { leaderOf, look, replyOf, writeOf } from "./shard-calls.ts";
+import { readOutput, type ObjectInput, type ObjectOutput } from "./objects.ts";
+import { leaderOf, look, replyOf, writeOf, type Reply } from "./shard-calls.ts";
 import type { World } from "./world.ts";
 
 /** The parts of the grid that the clients use. */

@@ -1,8 +1,7 @@
 // The disk of a simulated machine, as one process sees it. It lives in memory, and syncs take time.
 // It tracks which bytes are covered by a later synced frame, because a flipped bit there counts as
 // damage and can never be mistaken for a torn tail.
-import type { Rng } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type Rng } from "#api/base/index.ts";
 import type { Disk, DiskFile } from "#workloads/core/grid/store/index.ts";
 import { MemoryCheckpoint } from "#workloads/core/grid/store/testing/memory-checkpoint.ts";
 import { MemoryDisk, Power } from "#workloads/core/grid/store/testing/memory-disk.ts";

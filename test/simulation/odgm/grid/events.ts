@@ -4,8 +4,7 @@
 // did not happen.
 import type { Rng } from "#api/base/index.ts";
 import { effectiveEvents } from "#api/oaas/v1alpha1/index.ts";
-import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
-import { eventIdText, rulesText } from "#workloads/core/grid/events/index.ts";
+import { eventIdText, rulesText, type StoredEvent } from "#workloads/core/grid/events/index.ts";
 import type { GroupId } from "#workloads/core/grid/raft/index.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 import { Dispatcher } from "#workloads/odgm/events/dispatcher.ts";
@@ -33,7 +32,8 @@ const AWAY_SHARE = 0.1;
 export interface ReadMachine {
   readonly isRotten: boolean;
   readonly process:
-    { readonly shards: ReadonlyMap<GroupId, Pick<RaftShard, "getValue">> } | undefined;
+    | { readonly shards: ReadonlyMap<GroupId, Pick<RaftShard, "getValue">> }
+    | undefined;
 }
 
 /**

@@ -1,7 +1,5 @@
-import type { Rng } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
-import type { MemberId } from "#workloads/core/grid/raft/index.ts";
-import { FEATURE_LEVEL } from "#workloads/core/grid/raft/index.ts";
+import { assert, type Rng } from "#api/base/index.ts";
+import { FEATURE_LEVEL, type MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import type { Machine } from "./machine.ts";
 import type { Network } from "./network.ts";

@@ -1,18 +1,13 @@
-import type { Rng } from "#api/base/index.ts";
-import { errorMessage, joined } from "#api/base/index.ts";
+import { errorMessage, joined, type Rng } from "#api/base/index.ts";
 import { FOUNDER_HEADER, refusalOfLink } from "#workloads/odgm/member/peers.ts";
 import type { GroupLinks } from "#workloads/odgm/raft/ports.ts";
-import type { MemberId } from "#workloads/core/grid/raft/index.ts";
-import { FEATURE_LEVEL } from "#workloads/core/grid/raft/index.ts";
+import { FEATURE_LEVEL, type MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import { Backend } from "./disk.ts";
-import type { MachineClock } from "./loop.ts";
-import { Loop } from "./loop.ts";
+import { Loop, type MachineClock } from "./loop.ts";
 import type { Network } from "./network.ts";
-import type { Plan } from "./plan.ts";
-import { founderOf } from "./plan.ts";
-import type { GroupTuning, ProcessObserver } from "./process.ts";
-import { Process } from "./process.ts";
+import { founderOf, type Plan } from "./plan.ts";
+import { Process, type GroupTuning, type ProcessObserver } from "./process.ts";
 import type { World } from "./world.ts";
 
 /** The environment that all machines share. */

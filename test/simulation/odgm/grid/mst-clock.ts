@@ -6,8 +6,7 @@ import { ClockProbes } from "#workloads/odgm/raft/clock-probes.ts";
 import type { GroupLinks } from "#workloads/odgm/raft/ports.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
-import type { Loop } from "./loop.ts";
-import { EPOCH_MS } from "./loop.ts";
+import { EPOCH_MS, type Loop } from "./loop.ts";
 
 const NOTE = { isResigned: false, disk: "room" } as const;
 const TICK_MS = 100;

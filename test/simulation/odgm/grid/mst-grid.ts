@@ -1,5 +1,4 @@
-import type { Rng } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type Rng } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { MstShard } from "#workloads/odgm/shards/mst/mst-shard.ts";
@@ -11,8 +10,7 @@ import type { Recorder } from "../recorder.ts";
 import { MstExpiry } from "./mst-expiry.ts";
 import { MOVED, MstMachine } from "./mst-machine.ts";
 import { MstOperator } from "./mst-operator.ts";
-import type { Owned } from "./mst-owned.ts";
-import { servingAt, setOf, valueOf } from "./mst-owned.ts";
+import { servingAt, setOf, valueOf, type Owned } from "./mst-owned.ts";
 import { MstReaders } from "./mst-readers.ts";
 import { Network } from "./network.ts";
 import type { Stage, Story } from "./stage.ts";

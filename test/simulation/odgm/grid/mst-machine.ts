@@ -1,25 +1,20 @@
-import type { Rng } from "#api/base/index.ts";
-import { errorMessage, joined } from "#api/base/index.ts";
+import { errorMessage, joined, type Rng } from "#api/base/index.ts";
 import { Committer } from "#workloads/odgm/storage/committer.ts";
 import { guardStore } from "#workloads/odgm/storage/disk-guard.ts";
 import { hasRemains } from "#workloads/odgm/shards/mst/mst-objects.ts";
 import { decodeCounters } from "#workloads/odgm/shards/mst/mst-records.ts";
 import { SYNC_INTERVAL_MS } from "#workloads/odgm/shards/mst/mst-settings.ts";
-import type { MstShardPart } from "#workloads/odgm/shards/mst/mst-shards.ts";
-import { MstShards } from "#workloads/odgm/shards/mst/mst-shards.ts";
+import { MstShards, type MstShardPart } from "#workloads/odgm/shards/mst/mst-shards.ts";
 import type { MstShard } from "#workloads/odgm/shards/mst/mst-shard.ts";
-import type { GroupMove } from "#workloads/odgm/shards/mst/replica-group.ts";
+import type { GroupMove, ReplicaGroup } from "#workloads/odgm/shards/mst/replica-group.ts";
 import { joinMoveMessage } from "#workloads/odgm/shards/mst/mst-slots.ts";
-import type { ReplicaGroup } from "#workloads/odgm/shards/mst/replica-group.ts";
 import type { DurableMark } from "#workloads/core/grid/mst/index.ts";
-import type { Store, StoreWrite } from "#workloads/core/grid/store/index.ts";
-import { shardKey } from "#workloads/core/grid/store/index.ts";
+import { shardKey, type Store, type StoreWrite } from "#workloads/core/grid/store/index.ts";
 import { ENGINE_LIMITS, openEngine, storeCrc32 } from "#workloads/platform/kv/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { Backend } from "./disk.ts";
-import type { MachineClock } from "./loop.ts";
-import { Loop } from "./loop.ts";
+import { Loop, type MachineClock } from "./loop.ts";
 import { MstClock } from "./mst-clock.ts";
 import type { Network } from "./network.ts";
 import type { World } from "./world.ts";
@@ -101,7 +96,8 @@ export class MstMachine {
   isGone = false;
   private readonly around: MstSurroundings;
   private opened:
-    { readonly loop: Loop; readonly store: Store; readonly shards: MstShards } | undefined;
+    | { readonly loop: Loop; readonly store: Store; readonly shards: MstShards }
+    | undefined;
 
   constructor(
     node: string,

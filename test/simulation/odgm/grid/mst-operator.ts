@@ -3,8 +3,7 @@ import { SlotMoveProgress } from "#api/gen/oaas-admin_pb.ts";
 
 import type { MstShard } from "#workloads/odgm/shards/mst/mst-shard.ts";
 
-import type { MstMachine, MstMembership } from "./mst-machine.ts";
-import { holders } from "./mst-machine.ts";
+import { holders, type MstMachine, type MstMembership } from "./mst-machine.ts";
 import type { World } from "./world.ts";
 
 /** The interval at which the operator checks the members. */

@@ -1,11 +1,9 @@
 import type { Rng } from "#api/base/index.ts";
-import type { ReadDemand } from "#workloads/core/grid/call-metadata/index.ts";
-import { NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
+import { NO_DEMAND, type ReadDemand } from "#workloads/core/grid/call-metadata/index.ts";
 import type { MstShard } from "#workloads/odgm/shards/mst/mst-shard.ts";
 
 import type { MstMachine } from "./mst-machine.ts";
-import type { Owned } from "./mst-owned.ts";
-import { servingAt, valueOf } from "./mst-owned.ts";
+import { servingAt, valueOf, type Owned } from "./mst-owned.ts";
 
 /** An answer to a write of a client's own object; no value: it was deleted. */
 interface Told {

@@ -1,7 +1,5 @@
-import type { Rng } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
-import type { MemberId } from "#workloads/core/grid/raft/index.ts";
-import { isJoint } from "#workloads/core/grid/raft/index.ts";
+import { assert, type Rng } from "#api/base/index.ts";
+import { isJoint, type MemberId } from "#workloads/core/grid/raft/index.ts";
 import { isReached } from "#workloads/odgm/raft/steering.ts";
 
 import type { Machine } from "./machine.ts";

@@ -1,5 +1,4 @@
-import type { LogFields, Logger, Rng } from "#api/base/index.ts";
-import { assert, errorMessage } from "#api/base/index.ts";
+import { assert, errorMessage, type LogFields, type Logger, type Rng } from "#api/base/index.ts";
 import { MemberClock } from "#workloads/odgm/base/member-clock.ts";
 import { wantedGroupOf } from "#workloads/odgm/meta/replicas.ts";
 import { Committer } from "#workloads/odgm/storage/committer.ts";
@@ -13,16 +12,14 @@ import type { RaftShardSettings } from "#workloads/odgm/shards/raft/raft-shard.t
 import { historyOf, RaftShard } from "#workloads/odgm/shards/raft/raft-shard.ts";
 import { historyProblem } from "#workloads/core/grid/meta/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
-import type { KvEngine, Store } from "#workloads/core/grid/store/index.ts";
-import { systemKey } from "#workloads/core/grid/store/index.ts";
+import { systemKey, type KvEngine, type Store } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { EngineLimits, OpenOutcome } from "#workloads/platform/kv/index.ts";
 import { ENGINE_LIMITS, openEngine, storeCrc32 } from "#workloads/platform/kv/index.ts";
 
 import type { Backend } from "./disk.ts";
 import type { Loop } from "./loop.ts";
-import type { Plan, PlannedGroup } from "./plan.ts";
-import { decodePlan, encodePlan, founderOf } from "./plan.ts";
+import { decodePlan, encodePlan, founderOf, type Plan, type PlannedGroup } from "./plan.ts";
 
 /** Small sizes, so that new segments, checkpoints and snapshots are frequent. */
 const LIMITS: EngineLimits = {

@@ -1,8 +1,7 @@
 // Purges in a simulated grid. Leaders make a pass every few hundred milliseconds instead of every
 // hour, and issue tokens for the passes to remove.
 import type { Rng } from "#api/base/index.ts";
-import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
-import { isOlderToken } from "#workloads/core/grid/call-metadata/index.ts";
+import { isOlderToken, type ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { GroupId } from "#workloads/core/grid/raft/index.ts";
 import { readVersionFloor } from "#workloads/core/grid/store/index.ts";
 import { PURGE_PAUSE_MS } from "#workloads/odgm/shards/purge.ts";

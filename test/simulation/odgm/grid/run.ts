@@ -3,8 +3,7 @@
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
 import type { Recorder } from "../recorder.ts";
-import type { GridTuning } from "./grid.ts";
-import { Grid } from "./grid.ts";
+import { Grid, type GridTuning } from "./grid.ts";
 
 /** One in LARGE_EVERY seeds is large, and one in BEYOND_EVERY suffers irreparable faults. */
 const LARGE_EVERY = 60;

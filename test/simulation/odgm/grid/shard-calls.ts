@@ -5,8 +5,7 @@ import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { RaftShard } from "#workloads/odgm/shards/raft/raft-shard.ts";
 import type { ReadWish, WriteOutcome } from "#workloads/odgm/shards/shard.ts";
 
-import type { ObjectInput, ObjectOutput } from "./objects.ts";
-import { mismatchOutput, writtenOutput } from "./objects.ts";
+import { mismatchOutput, writtenOutput, type ObjectInput, type ObjectOutput } from "./objects.ts";
 
 /** How an attempt ended. */
 export type Reply =

@@ -3,8 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
-import type { GridStage } from "../grid/grid.ts";
-import { Grid } from "../grid/grid.ts";
+import { Grid, type GridStage } from "../grid/grid.ts";
 import type { Machine } from "../grid/machine.ts";
 import { tuningOf } from "../grid/run.ts";
 import { Recorder } from "../recorder.ts";

@@ -5,8 +5,7 @@ import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import type { GridStage } from "../grid/grid.ts";
 import type { Story } from "../grid/stage.ts";
-import type { Outage } from "./outage.ts";
-import { beginOutage, expectWrites } from "./outage.ts";
+import { beginOutage, expectWrites, type Outage } from "./outage.ts";
 import type { SiteMap } from "./site-map.ts";
 
 /** The stories, by the name under which each is counted. */

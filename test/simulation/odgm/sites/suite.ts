@@ -4,14 +4,12 @@ import { errorMessage } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
 import type { SeedOptions, SeedReport, Suite } from "../../run/suite.ts";
-import type { GridTuning } from "../grid/grid.ts";
-import { Grid } from "../grid/grid.ts";
+import { Grid, type GridTuning } from "../grid/grid.ts";
 import { MstGrid } from "../grid/mst-grid.ts";
 import { tuningOf } from "../grid/run.ts";
 import { Recorder } from "../recorder.ts";
 import { mstStory } from "./mst-story.ts";
-import type { RaftPlot } from "./raft-stories.ts";
-import { raftStory } from "./raft-stories.ts";
+import { raftStory, type RaftPlot } from "./raft-stories.ts";
 import { SiteMap } from "./site-map.ts";
 
 /**

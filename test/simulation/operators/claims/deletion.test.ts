@@ -7,8 +7,7 @@ import { ANNOTATIONS } from "#api/meta/index.ts";
 import { RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
 import { claimVolumeMetadata } from "#api/workload/rawstor/claim-volume.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
-import type { KubeObject } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type KubeObject } from "#controllers/runtime/index.ts";
 import { status } from "#workloads/platform/grpc/index.ts";
 
 import { ClaimWorld, GIB, SHOP } from "./world.ts";

@@ -3,8 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
 import { claimVolumeMetadata } from "#api/workload/rawstor/claim-volume.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
-import type { KubeObject } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type KubeObject } from "#controllers/runtime/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { LeftoverSweeper } from "#workloads/csi-driver/controller/leftover-sweeper.ts";
 import { status } from "#workloads/platform/grpc/index.ts";

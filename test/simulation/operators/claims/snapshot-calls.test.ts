@@ -10,8 +10,7 @@ import {
 import { VOLUME_FEATURES } from "#api/workload/rawstor/volume/volume-features.ts";
 import { NO_ROOM, SNAPSHOTS_MAX } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
-import type { KubeObject } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type KubeObject } from "#controllers/runtime/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { mapSnapshots } from "#workloads/csi-driver/controller/map-snapshots.ts";
 import { controllerService } from "#workloads/csi-driver/controller/service.ts";

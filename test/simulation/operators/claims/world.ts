@@ -5,19 +5,16 @@ import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_MAP, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
 import { claimVolumeMetadata } from "#api/workload/rawstor/claim-volume.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
-import type { MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
-import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
+import { changeMap, type MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
-import type { KubeObject, Live } from "#controllers/runtime/index.ts";
-import { KINDS, Manager } from "#controllers/runtime/index.ts";
+import { KINDS, Manager, type KubeObject, type Live } from "#controllers/runtime/index.ts";
 import { FakeApiServer, fakeWorld, memoryLogger } from "#controllers/runtime/testing/index.ts";
 import { keepAttachments } from "#operators/rawstor/attachments.ts";
 import { restoreClaimVolumes } from "#operators/rawstor/claim-volumes.ts";
 import { OperatorVolumePort } from "#operators/rawstor/map-port.ts";
 import { rawstorVolumes } from "#workloads/csi-driver/controller/rawstor-volumes.ts";
-import type { KubeClient } from "#workloads/platform/kube/index.ts";
-import { KubeError } from "#workloads/platform/kube/index.ts";
+import { KubeError, type KubeClient } from "#workloads/platform/kube/index.ts";
 
 /** The number of bytes in one GiB. */
 export const GIB = 2 ** 30;

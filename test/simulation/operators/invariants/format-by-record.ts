@@ -3,8 +3,7 @@ import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import type { Invariant } from "#controllers/runtime/testing/index.ts";
 import type { World } from "../world/world.ts";
 import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
-import type { Live } from "#controllers/runtime/index.ts";
-import { keyOf, KINDS, keyText } from "#controllers/runtime/index.ts";
+import { keyOf, KINDS, keyText, type Live } from "#controllers/runtime/index.ts";
 
 import { COLLECTIONS } from "../world/kinds.ts";
 import { all, one } from "../world/look.ts";

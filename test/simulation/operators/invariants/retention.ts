@@ -1,12 +1,9 @@
-import type { Invariant } from "#controllers/runtime/testing/index.ts";
-import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveOdgmCollection, type OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
-import type { Live } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type Live } from "#controllers/runtime/index.ts";
 
 import { COLLECTIONS } from "../world/kinds.ts";
-import { conditionsOf } from "#controllers/runtime/testing/index.ts";
+import { conditionsOf, type Invariant } from "#controllers/runtime/testing/index.ts";
 import type { World } from "../world/world.ts";
 import { all, one } from "../world/look.ts";
 

@@ -1,11 +1,9 @@
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 
-import type { OstStatus } from "#api/workload/rawstor/ost.ts";
-import { ostExitCodes, settingsOfEnv } from "#api/workload/rawstor/ost.ts";
+import { ostExitCodes, settingsOfEnv, type OstStatus } from "#api/workload/rawstor/ost.ts";
 import type { CloseDisk, OpenDisk } from "#controllers/ost-target/plan/plan.ts";
-import type { Live, ObjectKey } from "#controllers/runtime/index.ts";
-import { keyOf, KINDS } from "#controllers/runtime/index.ts";
+import { keyOf, KINDS, type Live, type ObjectKey } from "#controllers/runtime/index.ts";
 import type { Dice, SimWorld } from "#controllers/runtime/testing/index.ts";
 
 import { all, one } from "../world/look.ts";

@@ -1,8 +1,7 @@
 // The target port of one operator process. It is the real port of operators/rawstor, calling
 // simulated programs in simulated time.
 import { sleep } from "#controllers/runtime/index.ts";
-import type { Host } from "#controllers/runtime/testing/index.ts";
-import { memoryLogger } from "#controllers/runtime/testing/index.ts";
+import { memoryLogger, type Host } from "#controllers/runtime/testing/index.ts";
 import { OperatorTargetPort } from "#operators/rawstor/target-port.ts";
 
 import type { Disks } from "./disks.ts";

@@ -9,8 +9,7 @@ import { checkSpec, checkTransition } from "#workloads/core/grid/meta/index.ts";
 import { INVARIANTS } from "../invariants/index.ts";
 import { oaasSimulation } from "../oaas.ts";
 import { PARTITIONS, runNotes } from "../world/notes.ts";
-import type { Classes } from "../world/shop.ts";
-import { applyShop, collectionOf, served, told } from "../world/shop.ts";
+import { applyShop, collectionOf, served, told, type Classes } from "../world/shop.ts";
 
 it.each([1, 2, 3, 4])("converts every partition and adds replicas, seed %d", async (seed) => {
   await runNotes({ seed, shape: { nodes: 1 } }, async (notes) => {

@@ -3,8 +3,7 @@ import { expect, it } from "@jest/globals";
 
 import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 import { gridName } from "#controllers/opackage/plan/grids.ts";
-import type { KubeObject } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type KubeObject } from "#controllers/runtime/index.ts";
 import { simulate } from "#controllers/runtime/testing/index.ts";
 
 import { oaasSimulation } from "../oaas.ts";

@@ -3,8 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { parseIdentity } from "#controllers/odgm-collection/plan/identity.ts";
 import { KINDS, keyOf } from "#controllers/runtime/index.ts";
-import type { Action } from "#controllers/runtime/testing/index.ts";
-import { simulate } from "#controllers/runtime/testing/index.ts";
+import { simulate, type Action } from "#controllers/runtime/testing/index.ts";
 
 import { gridPositions } from "../invariants/grid-positions.ts";
 import { INVARIANTS } from "../invariants/index.ts";

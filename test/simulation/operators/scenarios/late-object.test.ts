@@ -2,13 +2,11 @@
 // target must be kept, because a count is not final while the target still accepts objects.
 import { describe, expect, it } from "@jest/globals";
 
-import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
-import { OST_TARGET } from "#api/rawstor/v1alpha1/index.ts";
+import { OST_TARGET, type OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import { defineKind, keyOf, KINDS } from "#controllers/runtime/index.ts";
 import { simulate } from "#controllers/runtime/testing/index.ts";
 
-import type { RawstorWorld } from "../rawstor/rawstor.ts";
-import { rawstorSimulation } from "../rawstor/rawstor.ts";
+import { rawstorSimulation, type RawstorWorld } from "../rawstor/rawstor.ts";
 import { all, one } from "../world/look.ts";
 
 const TARGETS = defineKind<OstTarget>(OST_TARGET);

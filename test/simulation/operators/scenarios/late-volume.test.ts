@@ -3,8 +3,7 @@
 // lost.
 import { describe, expect, it } from "@jest/globals";
 
-import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
-import { OST_TARGET } from "#api/rawstor/v1alpha1/index.ts";
+import { OST_TARGET, type OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import { defineKind } from "#controllers/runtime/index.ts";
 import { conditionsOf, simulate } from "#controllers/runtime/testing/index.ts";
 

@@ -5,8 +5,7 @@ import { describe, expect, it } from "@jest/globals";
 import { KINDS } from "#controllers/runtime/index.ts";
 
 import { all } from "../world/look.ts";
-import type { Notes } from "../world/notes.ts";
-import { PARTITIONS, runNotes } from "../world/notes.ts";
+import { PARTITIONS, runNotes, type Notes } from "../world/notes.ts";
 
 const run = (seed: number, script: (notes: Notes) => Promise<void>): Promise<void> =>
   runNotes({ seed, shape: { shardType: "Mst", replicas: 2 } }, script);

@@ -4,8 +4,7 @@ import { expect, it } from "@jest/globals";
 
 import type { OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
 import { RUNTIMES } from "#controllers/class-runtime/observe.ts";
-import type { GoalsPort } from "#controllers/class-runtime/port.ts";
-import { NOTHING_MEASURED } from "#controllers/class-runtime/port.ts";
+import { NOTHING_MEASURED, type GoalsPort } from "#controllers/class-runtime/port.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { KINDS, keyOf } from "#controllers/runtime/index.ts";
 import { simulate } from "#controllers/runtime/testing/index.ts";

@@ -7,9 +7,8 @@ import { KINDS } from "#controllers/runtime/index.ts";
 import type { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 
 import type { Dice } from "#controllers/runtime/testing/index.ts";
-import type { StoreFormat } from "./stores.ts";
 import { SimGroup } from "./groups.ts";
-import { collectionsIn, MemberError, MemberStore } from "./stores.ts";
+import { collectionsIn, MemberError, MemberStore, type StoreFormat } from "./stores.ts";
 import { all, dataVolumeOf } from "./look.ts";
 
 const ADMIN_PORT = 8082;

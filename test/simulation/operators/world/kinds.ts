@@ -1,17 +1,15 @@
 // The kinds that the simulation knows, typed.
 import type { KindId } from "#api/meta/index.ts";
-import type {
-  ClassRuntime,
-  Environment,
-  OdgmCollection,
-  OPackage,
-} from "#api/oaas/v1alpha1/index.ts";
 import {
   CLASS_RUNTIME,
   ENVIRONMENT,
   ODGM_COLLECTION,
   ODGM_GROUP,
   OPACKAGE,
+  type ClassRuntime,
+  type Environment,
+  type OdgmCollection,
+  type OPackage,
 } from "#api/oaas/v1alpha1/index.ts";
 import { defineKind } from "#controllers/runtime/index.ts";
 

@@ -2,8 +2,7 @@
 // never changes them.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
-import type { Kind, Live, ObjectKey } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type Kind, type Live, type ObjectKey } from "#controllers/runtime/index.ts";
 import type { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 
 /**

@@ -1,7 +1,6 @@
 // The collection port of one operator process. It is the real port of operators/oaas, with unsigned
 // certificates and with members behind a slow network that is sometimes cut.
-import type { MessageInitShape } from "@bufbuild/protobuf";
-import { create } from "@bufbuild/protobuf";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
 import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
@@ -20,8 +19,7 @@ import type {
   Trust,
 } from "#controllers/odgm-collection/port.ts";
 import { CERTIFICATE_ANNOTATIONS } from "#controllers/odgm-collection/port.ts";
-import type { CancelTimer, Client } from "#controllers/runtime/index.ts";
-import { KINDS, sleep } from "#controllers/runtime/index.ts";
+import { KINDS, sleep, type CancelTimer, type Client } from "#controllers/runtime/index.ts";
 import type { Dice, Host, SimProcess } from "#controllers/runtime/testing/index.ts";
 import type { PortKeeper, PortMember } from "#operators/oaas/collection-port.ts";
 import { OperatorCollectionPort } from "#operators/oaas/collection-port.ts";

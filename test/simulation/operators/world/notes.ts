@@ -2,8 +2,7 @@
 import { expect } from "@jest/globals";
 
 import type { OdgmCollection, OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
-import type { KubeObject, Live } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
+import { KINDS, type KubeObject, type Live } from "#controllers/runtime/index.ts";
 import { conditionsOf, simulate } from "#controllers/runtime/testing/index.ts";
 
 import { oaasSimulation } from "../oaas.ts";

@@ -2,10 +2,8 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollection, OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
 import { gridClassOf } from "#api/workload/oaas/programs/grid.ts";
-import type { Live } from "#controllers/runtime/index.ts";
-import { KINDS } from "#controllers/runtime/index.ts";
-import type { Dice } from "#controllers/runtime/testing/index.ts";
-import { conditionsOf } from "#controllers/runtime/testing/index.ts";
+import { KINDS, type Live } from "#controllers/runtime/index.ts";
+import { conditionsOf, type Dice } from "#controllers/runtime/testing/index.ts";
 
 import { COLLECTIONS, NAMESPACE, PACKAGES } from "./kinds.ts";
 import { all, one } from "./look.ts";

@@ -4,12 +4,6 @@
 // groups.ts.
 import { clone, create, equals } from "@bufbuild/protobuf";
 
-import type {
-  CollectionSpec,
-  MemberStatus,
-  RaftStatus,
-  ShardStatus,
-} from "#api/gen/oaas-admin_pb.ts";
 import {
   CollectionSpecSchema,
   ConversionState,
@@ -18,6 +12,10 @@ import {
   ShardState,
   ShardStatusSchema,
   StoreState,
+  type CollectionSpec,
+  type MemberStatus,
+  type RaftStatus,
+  type ShardStatus,
 } from "#api/gen/oaas-admin_pb.ts";
 import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";

@@ -2,15 +2,13 @@ import type { KindId } from "#api/meta/index.ts";
 import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
 import type { Kind, KubeObject, Live, ObjectKey } from "#controllers/runtime/index.ts";
 import { keyOf, KINDS } from "#controllers/runtime/index.ts";
-import type { Dice, FakeApiServer } from "#controllers/runtime/testing/index.ts";
-import { conditionsOf } from "#controllers/runtime/testing/index.ts";
+import { conditionsOf, type Dice, type FakeApiServer } from "#controllers/runtime/testing/index.ts";
 
 import type { SimCluster } from "./cluster.ts";
 import type { Fleet } from "./fleet.ts";
 import { COLLECTIONS, NAMESPACE, PACKAGES, RUNTIMES } from "./kinds.ts";
 import { all, one } from "./look.ts";
-import type { Shape, Spec } from "./specs.ts";
-import { badSpec, goodSpec, SHAPES } from "./specs.ts";
+import { badSpec, goodSpec, SHAPES, type Shape, type Spec } from "./specs.ts";
 
 /** The kinds of children that hold no data. */
 export const PLAIN_KINDS: readonly Kind[] = [

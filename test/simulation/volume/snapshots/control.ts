@@ -3,13 +3,11 @@
 import { stripeChangeOf } from "#api/workload/rawstor/volume/stripe-handover.ts";
 import { hasSnapshotWork, snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
-import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
+import { CHECKSUM_BLOCK_BYTES, type ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import type { OpenedStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
 
-import type { SimClient } from "../sim-target.ts";
-import { connectSim } from "../sim-target.ts";
+import { connectSim, type SimClient } from "../sim-target.ts";
 import { sectorsOf } from "./judge.ts";
 import type { SimStripe } from "./stripe.ts";
 import type { SnapshotWorld } from "./world.ts";

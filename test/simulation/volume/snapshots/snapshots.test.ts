@@ -1,8 +1,7 @@
 // Snapshots and stripes under scripted faults, and a few seeds. More: `npm run sim -- snapshots`.
 import { describe, expect, it } from "@jest/globals";
 
-import type { Step } from "../sim-chain.ts";
-import { STEPS } from "../sim-chain.ts";
+import { STEPS, type Step } from "../sim-chain.ts";
 import { cutPower } from "./faults.ts";
 import { CHUNK_BLOCKS, Script } from "./script.ts";
 import { simulateSnapshots } from "./suite.ts";

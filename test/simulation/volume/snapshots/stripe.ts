@@ -4,11 +4,9 @@ import type { StripeLayout } from "#api/workload/rawstor/volume/volume-stripes.t
 import { stripeBytesOf, stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 
-import type { FaultWorld } from "../faults.ts";
-import { currentTargets } from "../faults.ts";
+import { currentTargets, type FaultWorld } from "../faults.ts";
 import { SimMaps } from "../sim-maps.ts";
-import type { SimClient } from "../sim-target.ts";
-import { SimTarget } from "../sim-target.ts";
+import { SimTarget, type SimClient } from "../sim-target.ts";
 import type { SimTime } from "../sim-time.ts";
 
 /** The id of the volume, which is also that of stripe 0. */

@@ -5,8 +5,7 @@ import { Dice } from "#controllers/runtime/testing/index.ts";
 import { CHECKSUM_BLOCK_BYTES, REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { SeedOptions, SeedReport, Suite } from "../../run/suite.ts";
-import type { Step } from "../sim-chain.ts";
-import { STEPS } from "../sim-chain.ts";
+import { STEPS, type Step } from "../sim-chain.ts";
 import type { TargetEvent } from "../sim-target.ts";
 import { watchEvictions } from "../evictions.ts";
 import { ControlPlane } from "./control.ts";

@@ -8,18 +8,14 @@ import { stripeBytesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
-import type { OpenedStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
-import { openStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
+import { openStripes, type OpenedStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
 import type { RedundantVolumeOptions } from "#workloads/rawstor/volume/redundant-volume.ts";
 
-import type { Written } from "../history.ts";
-import { History } from "../history.ts";
-import type { SimClient } from "../sim-target.ts";
-import { connectSim } from "../sim-target.ts";
+import { History, type Written } from "../history.ts";
+import { connectSim, type SimClient } from "../sim-target.ts";
 import { SimTime } from "../sim-time.ts";
 import { SnapshotJudge } from "./judge.ts";
-import type { Shape } from "./stripe.ts";
-import { SimStripe, VOLUME_ID } from "./stripe.ts";
+import { SimStripe, VOLUME_ID, type Shape } from "./stripe.ts";
 
 const TIMEOUT_MS = 30_000;
 

@@ -1,7 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import type { BackupManifest } from "./index.ts";
-import { historyOf, outdatedIn } from "./index.ts";
+import { historyOf, outdatedIn, type BackupManifest } from "./index.ts";
 
 const OWNER = { cluster: "c", namespace: "shop", name: "nightly" };
 const CART = { name: "cart", stores: [["a", "b"], ["c"]] };

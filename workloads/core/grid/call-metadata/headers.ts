@@ -1,16 +1,13 @@
 // The metadata of a call: HTTP headers over REST, or gRPC metadata of the same names.
 import { isNamespace, NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
-import type { Retrier } from "#api/workload/oaas/calls/durable.ts";
-import { parseRetrier, RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
+import { parseRetrier, RETRIED_BY_HEADER, type Retrier } from "#api/workload/oaas/calls/durable.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 
 import { readClassHeaders } from "./class-headers.ts";
-import type { ReadDemand } from "./demand.ts";
-import { CONSISTENCIES, demandOf, isConsistency, NO_DEMAND } from "./demand.ts";
+import { CONSISTENCIES, demandOf, isConsistency, NO_DEMAND, type ReadDemand } from "./demand.ts";
 import type { HeldToken } from "./identity.ts";
 import { IDEMPOTENCY_KEY_BYTES_MAX, isIdempotencyKey, parseExclusiveToken } from "./identity.ts";
-import type { PlacedMark } from "./session-token.ts";
-import { decodeSessionToken } from "./session-token.ts";
+import { decodeSessionToken, type PlacedMark } from "./session-token.ts";
 
 /** Makes a write or invocation safe to repeat (draft-ietf-httpapi-idempotency-key-header). */
 export const IDEMPOTENCY_HEADER = "idempotency-key";

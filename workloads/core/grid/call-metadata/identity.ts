@@ -3,8 +3,7 @@
 import { escapeId, unescapeId } from "#api/workload/oaas/classes/object-ids.ts";
 
 import type { SessionIdentity } from "../raft/index.ts";
-import type { ObjectWrite } from "../store/index.ts";
-import { compareText } from "../store/index.ts";
+import { compareText, type ObjectWrite } from "../store/index.ts";
 
 /** Identifies a request, so that a retry is recognised. */
 export type CallIdentity =

@@ -6,8 +6,7 @@ import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { MEMBERS } from "#api/workload/oaas/classes/collections.ts";
 import { ROW_SEPARATOR } from "#api/workload/oaas/classes/tables.ts";
 import { mayCall } from "#workloads/core/grid/call-metadata/index.ts";
-import type { Entry, ObjectWrite } from "#workloads/core/grid/store/index.ts";
-import { tableOf } from "#workloads/core/grid/store/index.ts";
+import { tableOf, type Entry, type ObjectWrite } from "#workloads/core/grid/store/index.ts";
 
 import type { ClassState } from "./class-state.ts";
 

@@ -8,8 +8,7 @@ import { ENTRY_WANTED, isEntryValue } from "#api/workload/oaas/classes/entry-val
 import type { Entry, ObjectWrite, WriteTerms } from "#workloads/core/grid/store/index.ts";
 import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 
-import type { ClassState } from "./class-state.ts";
-import { valData } from "./class-state.ts";
+import { valData, type ClassState } from "./class-state.ts";
 import { jsonOfEntry } from "./json.ts";
 import { notAName, parseName } from "./references.ts";
 

@@ -4,12 +4,10 @@ import type { Access, FileStore, KeyType } from "#api/oaas/v1alpha1/index.ts";
 import type { ClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import { MEMBERS } from "#api/workload/oaas/classes/collections.ts";
 import { entryValueOfJson } from "#api/workload/oaas/classes/entry-values.ts";
-import type { Entry } from "#workloads/core/grid/store/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
-import { compareText } from "#workloads/core/grid/store/index.ts";
+import { compareText, type Entry } from "#workloads/core/grid/store/index.ts";
 
-import type { RelatedClasses } from "./references.ts";
-import { qualified, relatedClassesOf } from "./references.ts";
+import { qualified, relatedClassesOf, type RelatedClasses } from "./references.ts";
 
 /** Id of the one object of a Singleton class. */
 export const SINGLETON_ID = "singleton";

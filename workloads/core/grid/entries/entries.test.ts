@@ -4,9 +4,8 @@ import fc from "fast-check";
 import { utf8Encode } from "#api/base/index.ts";
 import type { KeySpec } from "#api/oaas/v1alpha1/index.ts";
 import type { ClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
-import type { Entry, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
-import { compareText } from "#workloads/core/grid/store/index.ts";
+import { compareText, type Entry, type ObjectWrite } from "#workloads/core/grid/store/index.ts";
 
 import {
   checkWrite,

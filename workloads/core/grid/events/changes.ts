@@ -4,8 +4,7 @@ import type { ObjectChange, ObjectReader, ObjectWrite } from "#workloads/core/gr
 import { hasEnded, recordAsOf } from "#workloads/core/grid/store/index.ts";
 
 import type { EventKind, EventTarget, GridEvent } from "./event.ts";
-import type { EventRule, EventRules } from "./rules.ts";
-import { objectRules, targetsOf } from "./rules.ts";
+import { objectRules, targetsOf, type EventRule, type EventRules } from "./rules.ts";
 
 /** The change that a write makes to one entry. */
 export interface EntryChange {

@@ -2,8 +2,7 @@ import { expect, it } from "@jest/globals";
 
 import { OutboxCursors } from "./cursors.ts";
 import type { StoredEvent } from "./event.ts";
-import type { Verdict } from "./queue.ts";
-import { EventQueue } from "./queue.ts";
+import { EventQueue, type Verdict } from "./queue.ts";
 
 function eventOf(order: number, fn: string, object: string): StoredEvent {
   const target = { cls: "c", partition: 0, object: undefined, fn, options: {} };

@@ -1,6 +1,5 @@
 import type { EventId, StoredEvent } from "./event.ts";
-import type { EventQueue } from "./queue.ts";
-import { targetName } from "./queue.ts";
+import { targetName, type EventQueue } from "./queue.ts";
 
 /** Queued events that the targets share equally. A target at its share gets no further page. */
 const WINDOW_EVENTS = 1_000;

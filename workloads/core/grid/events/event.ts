@@ -6,8 +6,7 @@
 //
 // The order grows with the operations that write events: those of one object lie in their order,
 // also after their slot has moved. (partition, order, n) names an event for ever.
-import type { Hasher } from "#api/base/index.ts";
-import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
+import { assert, utf8Decode, utf8Encode, type Hasher } from "#api/base/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 

@@ -9,8 +9,7 @@ import type {
 } from "#workloads/core/grid/store/index.ts";
 import { compareBytes } from "#workloads/core/grid/store/index.ts";
 
-import type { EntriesBefore } from "./changes.ts";
-import { changeEvents, changesOf, endEvents } from "./changes.ts";
+import { changeEvents, changesOf, endEvents, type EntriesBefore } from "./changes.ts";
 import type { EventRange, OutboxCommand } from "./commands.ts";
 import type { EventId, GridEvent, StoredEvent } from "./event.ts";
 import {
@@ -21,8 +20,7 @@ import {
   eventRecord,
   eventRecordKey,
 } from "./event.ts";
-import type { EventRules } from "./rules.ts";
-import { objectRules, parseRules } from "./rules.ts";
+import { objectRules, parseRules, type EventRules } from "./rules.ts";
 
 /** Read access to a partition's records. `number` is the shard number that prefixes their keys. */
 export interface OutboxReader {

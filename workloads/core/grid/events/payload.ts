@@ -3,13 +3,11 @@
 import { fromBinary } from "@bufbuild/protobuf";
 
 import { utf8Encode } from "#api/base/index.ts";
-import type { EventInfo } from "#api/gen/oprc-data_pb.ts";
-import { EventType, TriggerPayloadSchema } from "#api/gen/oprc-data_pb.ts";
+import { EventType, TriggerPayloadSchema, type EventInfo } from "#api/gen/oprc-data_pb.ts";
 import type { PayloadFormat } from "#api/oaas/v1alpha1/index.ts";
 
 import { encoded } from "../../net/protobuf/index.ts";
-import type { EventKind, StoredEvent } from "./event.ts";
-import { eventIdText } from "./event.ts";
+import { eventIdText, type EventKind, type StoredEvent } from "./event.ts";
 import { WRITER_OPTION } from "./writers.ts";
 
 /** The class, and possibly the replica, from which events originate. */

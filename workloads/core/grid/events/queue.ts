@@ -1,7 +1,6 @@
 import { assert, backoffMs } from "#api/base/index.ts";
 
-import type { EventTarget, StoredEvent } from "./event.ts";
-import { eventIdText } from "./event.ts";
+import { eventIdText, type EventTarget, type StoredEvent } from "./event.ts";
 
 /**
  * The result of one delivery attempt. The values appear in logs and as a metric label.
@@ -21,7 +20,8 @@ export type Verdict = "taken" | "failed" | "unreached" | "busy" | "refused";
  * - `again`: the event is retried in `inMs` milliseconds.
  */
 export type Fate =
-  { readonly kind: "taken" | "dead" } | { readonly kind: "again"; readonly inMs: number };
+  | { readonly kind: "taken" | "dead" }
+  | { readonly kind: "again"; readonly inMs: number };
 
 /** Delay before the first retry of an event. It doubles with every further retry. */
 export const RETRY_MS = 250;

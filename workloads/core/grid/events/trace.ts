@@ -1,8 +1,7 @@
 // Carries the depth of a chain of events in the W3C trace context, which functions pass on anyway.
 // The member `oaas` of tracestate holds the depth, and a function's writes and calls with that
 // context are one deeper. So loops end even through functions that know nothing of events.
-import type { Hasher } from "#api/base/index.ts";
-import { utf8Encode } from "#api/base/index.ts";
+import { utf8Encode, type Hasher } from "#api/base/index.ts";
 import { NO_SPAN_ID } from "#workloads/core/grid/call-metadata/traceparent.ts";
 
 const MEMBER = /(?:^|,)\s*oaas=d(\d{1,4})\s*(?:,|$)/;

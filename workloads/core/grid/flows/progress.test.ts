@@ -4,8 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { Macro, MacroStep } from "#api/oaas/v1alpha1/index.ts";
 import { readFlow } from "#api/workload/oaas/flow/index.ts";
 
-import type { FlowCall, FlowStart } from "./progress.ts";
-import { FlowProgress } from "./progress.ts";
+import { FlowProgress, type FlowCall, type FlowStart } from "./progress.ts";
 
 const START: FlowStart = {
   id: "run",

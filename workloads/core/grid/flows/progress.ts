@@ -1,6 +1,5 @@
 import { encodeExactJson } from "#api/workload/oaas/classes/exact-json.ts";
-import type { Flow, FlowStep } from "#api/workload/oaas/flow/index.ts";
-import { evaluate } from "#api/workload/oaas/flow/index.ts";
+import { evaluate, type Flow, type FlowStep } from "#api/workload/oaas/flow/index.ts";
 import { backoffMs, errorMessage } from "#api/base/index.ts";
 
 /** The inputs with which a flow starts. */

@@ -25,8 +25,7 @@ import {
   readJson,
   writeCatalog,
 } from "./catalog.ts";
-import type { StoredField } from "./positions.ts";
-import { positionOf, valuesOf } from "./positions.ts";
+import { positionOf, valuesOf, type StoredField } from "./positions.ts";
 import { decodeField, storedFields } from "./stored-fields.ts";
 import { unmigratedPositionOf } from "./unmigrated.ts";
 

@@ -1,8 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import type { Query } from "#api/workload/oaas/classes/indexes.ts";
-import { INDEXED_CHARACTERS } from "#api/workload/oaas/classes/indexes.ts";
+import { INDEXED_CHARACTERS, type Query } from "#api/workload/oaas/classes/indexes.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";
 
 import { planQuery, positionOf } from "./positions.ts";

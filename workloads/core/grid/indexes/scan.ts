@@ -2,18 +2,15 @@
 // index still has values that have expired, and only the start of long texts.
 import { parseJson, utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
-import type { Query } from "#api/workload/oaas/classes/indexes.ts";
-import { contentOf } from "#api/workload/oaas/classes/indexes.ts";
+import { contentOf, type Query } from "#api/workload/oaas/classes/indexes.ts";
 import { dataOf } from "#workloads/core/grid/entries/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import type { Entry, ObjectItem, ObjectReader } from "#workloads/core/grid/store/index.ts";
 import { compareText, hasEnded, parseKey, recordAsOf } from "#workloads/core/grid/store/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 
-import type { KeptIndex } from "./catalog.ts";
-import { NUMBER_DIGITS, positionKey, readCatalog } from "./catalog.ts";
-import type { QueryPlan } from "./positions.ts";
-import { planQuery, positionOf, valuesOf } from "./positions.ts";
+import { NUMBER_DIGITS, positionKey, readCatalog, type KeptIndex } from "./catalog.ts";
+import { planQuery, positionOf, valuesOf, type QueryPlan } from "./positions.ts";
 import { decodeField, storedFields } from "./stored-fields.ts";
 import { unmigratedObjects } from "./unmigrated.ts";
 

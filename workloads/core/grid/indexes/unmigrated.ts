@@ -4,8 +4,7 @@ import { parseJson, utf8Decode } from "#api/base/index.ts";
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 
-import type { KeptIndex } from "./catalog.ts";
-import { positionKey } from "./catalog.ts";
+import { positionKey, type KeptIndex } from "./catalog.ts";
 import type { StoredField } from "./positions.ts";
 
 /** Sorts before the digits with which other positions begin. `END` follows it. */

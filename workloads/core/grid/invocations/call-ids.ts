@@ -4,8 +4,7 @@
 //
 // Calls on the class, and all calls of call format 1, are stored under the key alone.
 import { escapeId } from "#api/workload/oaas/classes/object-ids.ts";
-import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
-import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
+import { recordKeyOf, type RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { parseKey } from "#workloads/core/grid/store/index.ts";
 
 import type { StoredCall } from "./invocation.ts";

@@ -2,8 +2,7 @@
 // release may apply a command that another wrote to the log, so a released kind keeps its number.
 import { assert, assertNever } from "#api/base/index.ts";
 import type { Suspension } from "#api/workload/oaas/calls/workflows.ts";
-import type { ByteReader } from "#workloads/core/grid/raft/index.ts";
-import { ByteWriter, decodeKind } from "#workloads/core/grid/raft/index.ts";
+import { ByteWriter, decodeKind, type ByteReader } from "#workloads/core/grid/raft/index.ts";
 import type { LaterCall } from "#workloads/core/grid/store/index.ts";
 
 import { isScopedId } from "./call-ids.ts";

@@ -1,9 +1,7 @@
 // Lists the durable calls that have ended, for as long as their results are kept.
 import { escapeId } from "#api/workload/oaas/classes/object-ids.ts";
-import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
-import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
-import type { StoreRange } from "#workloads/core/grid/store/index.ts";
-import { compareBytes, parseKey } from "#workloads/core/grid/store/index.ts";
+import { recordKeyOf, type RecordReader } from "#workloads/core/grid/moves/index.ts";
+import { compareBytes, parseKey, type StoreRange } from "#workloads/core/grid/store/index.ts";
 
 import type { StoredCall } from "./invocation.ts";
 import { finishedKey, KIND, kindRange } from "./keys.ts";

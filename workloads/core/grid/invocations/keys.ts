@@ -18,8 +18,7 @@
 // the queue, or a failing call from the status.
 import { escapeId } from "#api/workload/oaas/classes/object-ids.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
-import type { StoreRange } from "#workloads/core/grid/store/index.ts";
-import { parseKey } from "#workloads/core/grid/store/index.ts";
+import { parseKey, type StoreRange } from "#workloads/core/grid/store/index.ts";
 
 import type { Invocation } from "./invocation.ts";
 import { TIME_DIGITS, timeText } from "./time-keys.ts";

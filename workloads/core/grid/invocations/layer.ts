@@ -1,15 +1,13 @@
 import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
-import type {
-  ScanOrder,
-  StoreItem,
-  StoreRange,
-  StoreValue,
-} from "#workloads/core/grid/store/index.ts";
 import {
   byteText,
   ChangeMap,
   scanWithChanges,
   textBytes,
+  type ScanOrder,
+  type StoreItem,
+  type StoreRange,
+  type StoreValue,
 } from "#workloads/core/grid/store/index.ts";
 
 /**

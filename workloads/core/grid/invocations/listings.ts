@@ -1,10 +1,8 @@
 // Reads the indexes of pending and expired invocations.
-import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
-import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
+import { recordKeyOf, type RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { ByteReader } from "#workloads/core/grid/raft/index.ts";
 
-import type { ListedInvocation } from "./keys.ts";
-import { indexKey, KIND, kindRange, parseIndexKey } from "./keys.ts";
+import { indexKey, KIND, kindRange, parseIndexKey, type ListedInvocation } from "./keys.ts";
 import { timeText } from "./time-keys.ts";
 
 /**

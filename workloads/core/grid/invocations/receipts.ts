@@ -5,8 +5,7 @@ import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/inde
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import { ByteReader } from "#workloads/core/grid/raft/index.ts";
 
-import type { ListedInvocation } from "./keys.ts";
-import { indexKey, KIND, kindRange, parseIndexKey } from "./keys.ts";
+import { indexKey, KIND, kindRange, parseIndexKey, type ListedInvocation } from "./keys.ts";
 import { deleteInvocation, findInvocation, isReceipt, putEnded } from "./records.ts";
 import { timeText } from "./time-keys.ts";
 

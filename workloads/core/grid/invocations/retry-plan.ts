@@ -1,6 +1,5 @@
 // Decides the next step after an attempt of a durable call.
-import type { Rng } from "#api/base/index.ts";
-import { backoffMs } from "#api/base/index.ts";
+import { backoffMs, type Rng } from "#api/base/index.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { DURABLE_RETRY_MS } from "#api/workload/oaas/calls/durable.ts";
 
@@ -27,7 +26,8 @@ export interface FailedAttempt extends Pick<DurableOrigin, "acceptedAtMs" | "int
 
 /** Another attempt at `dueMs`, or the end of the call as a dead letter. */
 export type RetryPlan =
-  { readonly kind: "retry"; readonly dueMs: number } | { readonly kind: "give-up" };
+  | { readonly kind: "retry"; readonly dueMs: number }
+  | { readonly kind: "give-up" };
 
 /** Whether a response with this oprc.ResponseStatus ends a durable call. */
 export function isFinalStatus(status: number | undefined): boolean {

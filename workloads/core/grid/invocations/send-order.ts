@@ -6,15 +6,12 @@
 //
 // Positions only order the sends that are stored at one time. They never detect a duplicate, so a
 // restored sender may reuse them.
-import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
-import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
-import type { StoreRange } from "#workloads/core/grid/store/index.ts";
-import { parseKey } from "#workloads/core/grid/store/index.ts";
+import { recordKeyOf, type RecordReader } from "#workloads/core/grid/moves/index.ts";
+import { parseKey, type StoreRange } from "#workloads/core/grid/store/index.ts";
 
 import type { Invocation } from "./invocation.ts";
 import { laterId } from "./later.ts";
-import type { ListedInvocation } from "./keys.ts";
-import { INVOCATION_KINDS } from "./keys.ts";
+import { INVOCATION_KINDS, type ListedInvocation } from "./keys.ts";
 import { findPendingCall } from "./records.ts";
 import { timeText } from "./time-keys.ts";
 

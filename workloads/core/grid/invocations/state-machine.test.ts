@@ -20,8 +20,7 @@ import {
   slotOfInvocationRecord,
   waitingInvocations,
 } from "./index.ts";
-import type { InvocationResult } from "./invocation.ts";
-import { RESULT_BYTES_MAX } from "./invocation.ts";
+import { RESULT_BYTES_MAX, type InvocationResult } from "./invocation.ts";
 import { laterId, queueLater } from "./later.ts";
 import { RecordLayer } from "./layer.ts";
 

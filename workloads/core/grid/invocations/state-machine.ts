@@ -42,8 +42,7 @@ import {
 } from "./records.ts";
 import { deleteSteps, hasStep, putStep } from "./steps.ts";
 import { listWorkflow } from "./workflow-records.ts";
-import type { VersionOf } from "./workflows.ts";
-import { hasRoomForWorkflow, passWait, resumed, suspend } from "./workflows.ts";
+import { hasRoomForWorkflow, passWait, resumed, suspend, type VersionOf } from "./workflows.ts";
 
 /**
  * A `finish` command and the acceptance of a workflow sweep expired records only if their time is a

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { Suspension } from "#api/workload/oaas/calls/workflows.ts";
-import { WAIT_MS_MAX, WORKFLOWS_MAX } from "#api/workload/oaas/calls/workflows.ts";
+import { WAIT_MS_MAX, WORKFLOWS_MAX, type Suspension } from "#api/workload/oaas/calls/workflows.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 
 import type { InvocationCommand } from "./index.ts";

@@ -4,8 +4,7 @@
 // One that waits for a condition also watches its object: the commit that changes the object makes
 // the workflow due. A change between the check of the condition and the suspension shows in the
 // object's version. So a condition that stays true is never missed.
-import type { Suspension } from "#api/workload/oaas/calls/workflows.ts";
-import { planWait, WORKFLOWS_MAX } from "#api/workload/oaas/calls/workflows.ts";
+import { planWait, WORKFLOWS_MAX, type Suspension } from "#api/workload/oaas/calls/workflows.ts";
 import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 
 import type { Invocation, StoredCall } from "./invocation.ts";

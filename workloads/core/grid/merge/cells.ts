@@ -16,8 +16,7 @@
 // | document | both edits are merged by the library  | ends the lives it has seen              |
 import { compareBytes } from "../store/index.ts";
 
-import type { Stamp } from "./stamp.ts";
-import { compareStamps } from "./stamp.ts";
+import { compareStamps, type Stamp } from "./stamp.ts";
 
 /** A last-writer-wins register. */
 export interface RegisterCell {

@@ -14,10 +14,8 @@ import { utf8Decode } from "#api/base/index.ts";
 import { scanFields, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { compareText } from "../store/index.ts";
 import type { Cell, CounterPart, Documents, MapField } from "./cells.ts";
-import type { ObjectState } from "./object.ts";
-import { cellKey, endKey, entryKeyOf } from "./object.ts";
-import type { Stamp } from "./stamp.ts";
-import { NODE_LENGTH_MAX } from "./stamp.ts";
+import { cellKey, endKey, entryKeyOf, type ObjectState } from "./object.ts";
+import { NODE_LENGTH_MAX, type Stamp } from "./stamp.ts";
 
 /** One shared buffer is enough: each encoding is copied or consumed before the next begins. */
 const SCRATCH = new WireWriter(4096);

@@ -4,12 +4,9 @@
 // agree, and expiry does not undo a write that the replica had not yet received.
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
 
-import type { Cell } from "./cells.ts";
-import { endCell, isLive, latestStamp } from "./cells.ts";
-import type { ObjectState } from "./object.ts";
-import { entryKeyOf, isEndKey, normalise, objectExists } from "./object.ts";
-import type { Stamp } from "./stamp.ts";
-import { laterStamp, timeOfMs } from "./stamp.ts";
+import { endCell, isLive, latestStamp, type Cell } from "./cells.ts";
+import { entryKeyOf, isEndKey, normalise, objectExists, type ObjectState } from "./object.ts";
+import { laterStamp, timeOfMs, type Stamp } from "./stamp.ts";
 
 /** Creates the register that holds the expiry time of an object or entry. */
 export function endRegister(stamp: Stamp, endMs: number): Cell {

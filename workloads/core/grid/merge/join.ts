@@ -1,11 +1,9 @@
 // Merges two replicas' states of an object. Objects are a join semilattice like their cells:
 // `mergeObjects` is commutative, associative and idempotent, which object.test.ts checks as
 // properties.
-import type { Documents } from "./cells.ts";
-import { mergeCells } from "./cells.ts";
+import { mergeCells, type Documents } from "./cells.ts";
 import { objectAsOf } from "./ends.ts";
-import type { ObjectState } from "./object.ts";
-import { normalise } from "./object.ts";
+import { normalise, type ObjectState } from "./object.ts";
 import { laterStamp, msOfTime } from "./stamp.ts";
 
 /**

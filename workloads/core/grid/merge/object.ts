@@ -1,9 +1,7 @@
 // The state of one Mst object: cells by key and kind, the stamp of its last deletion, and the
 // latest stamp it ever had.
-import type { Cell, CellKind } from "./cells.ts";
-import { isLive } from "./cells.ts";
-import type { Stamp } from "./stamp.ts";
-import { isCovered } from "./stamp.ts";
+import { isLive, type Cell, type CellKind } from "./cells.ts";
+import { isCovered, type Stamp } from "./stamp.ts";
 
 /** An object as one replica knows it. */
 export interface ObjectState {

@@ -1,10 +1,8 @@
 // Removes tombstones and expired values below a cut that every member has acknowledged.
-import type { Cell } from "./cells.ts";
-import { cellSince, earliestTombstone, purgeCell } from "./cells.ts";
+import { cellSince, earliestTombstone, purgeCell, type Cell } from "./cells.ts";
 import { firstEndTime, idleEnds, objectAsOf } from "./ends.ts";
 import type { ObjectState } from "./object.ts";
-import type { Stamp } from "./stamp.ts";
-import { msOfTime } from "./stamp.ts";
+import { msOfTime, type Stamp } from "./stamp.ts";
 
 /**
  * Removes the values that expired, and the tombstones that were stamped, at or before `cutTime`.

@@ -4,8 +4,7 @@ import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
 import { compareText } from "../store/index.ts";
 import type { Cell, CellKind, Documents } from "./cells.ts";
 import { countOf, isLive, latestLiveStamp } from "./cells.ts";
-import type { ObjectState } from "./object.ts";
-import { entryKeyOf, isEndKey } from "./object.ts";
+import { entryKeyOf, isEndKey, type ObjectState } from "./object.ts";
 import { compareStamps } from "./stamp.ts";
 
 /** A visible entry. */

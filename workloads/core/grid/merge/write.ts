@@ -8,8 +8,7 @@ import { COUNT_MAX, countOf, endCell, isLive } from "./cells.ts";
 import { endedCells, endRegister } from "./ends.ts";
 import type { ObjectState } from "./object.ts";
 import { cellKey, endKey, entryKeyOf, isEndKey, normalise, objectExists } from "./object.ts";
-import type { Stamp } from "./stamp.ts";
-import { compareStamps, msOfTime } from "./stamp.ts";
+import { compareStamps, msOfTime, type Stamp } from "./stamp.ts";
 
 /** One entry to set. */
 export interface EntrySet {

@@ -4,8 +4,7 @@
 // type of the collection changes after the last partition is marked and converted.
 import type { CollectionSpec, PartitionAssignment } from "#api/gen/oaas-admin_pb.ts";
 
-import type { SpecProblem } from "./problem.ts";
-import { invalid, unsupported } from "./problem.ts";
+import { invalid, unsupported, type SpecProblem } from "./problem.ts";
 
 /** Whether a Raft group serves the partition, or will once its owner has converted it. */
 export function isRaftPartition(spec: CollectionSpec, partition: number): boolean {

@@ -3,8 +3,7 @@
 import type { CollectionSpec, Grid } from "#api/gen/oaas-admin_pb.ts";
 import { GRID_POSITIONS_MAX } from "#api/workload/oaas/programs/odgm.ts";
 
-import type { SpecProblem } from "./problem.ts";
-import { invalid, unsupported } from "./problem.ts";
+import { invalid, unsupported, type SpecProblem } from "./problem.ts";
 
 /** Checks that positions and names are unique and that every class belongs to `packageName`. */
 export function checkGrid(

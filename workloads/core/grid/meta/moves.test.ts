@@ -1,6 +1,5 @@
 import { describe, expect, it } from "@jest/globals";
-import { create } from "@bufbuild/protobuf";
-import type { MessageInitShape } from "@bufbuild/protobuf";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, SlotMoveState } from "#api/gen/oaas-admin_pb.ts";

@@ -2,14 +2,11 @@
 // Copying, CutOver and Activated, and is then removed. The slot map changes only as a step of a
 // move. The proposer decides when a step is due: an early step only makes callers retry, because
 // the partitions decide by their own states.
-import type { CollectionSpec, SlotMove } from "#api/gen/oaas-admin_pb.ts";
-import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
+import { SlotMoveState, type CollectionSpec, type SlotMove } from "#api/gen/oaas-admin_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
-import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
-import { makeSlotTable } from "#workloads/core/grid/slots/index.ts";
+import { makeSlotTable, type SlotTable } from "#workloads/core/grid/slots/index.ts";
 
-import type { SpecProblem } from "./problem.ts";
-import { invalid, unsupported } from "./problem.ts";
+import { invalid, unsupported, type SpecProblem } from "./problem.ts";
 
 const { COPYING, CUT_OVER, ACTIVATED } = SlotMoveState;
 

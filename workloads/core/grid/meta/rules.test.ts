@@ -1,8 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 
 import { checkSpec, checkTransition } from "./index.ts";
 

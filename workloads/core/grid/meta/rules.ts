@@ -10,8 +10,7 @@ import { makeSlotTable } from "#workloads/core/grid/slots/index.ts";
 import { checkGrid, checkGridTransition } from "./grid-rules.ts";
 import { checkConversion, checkConversionSteps } from "./conversion.ts";
 import { checkMoves, checkMoveSteps } from "./moves.ts";
-import type { SpecProblem } from "./problem.ts";
-import { invalid, unsupported } from "./problem.ts";
+import { invalid, unsupported, type SpecProblem } from "./problem.ts";
 import { checkSites, checkSiteSteps } from "./sites.ts";
 
 /**

@@ -8,8 +8,7 @@ import {
   siteOf,
 } from "#api/workload/oaas/programs/odgm-sites.ts";
 
-import type { SpecProblem } from "./problem.ts";
-import { invalid, unsupported } from "./problem.ts";
+import { invalid, unsupported, type SpecProblem } from "./problem.ts";
 
 /** Checks that the generation's sites, if any, are distinct and hold all its members. */
 export function checkSites(spec: CollectionSpec): SpecProblem | undefined {

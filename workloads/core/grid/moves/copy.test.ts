@@ -1,11 +1,9 @@
 import { expect, it } from "@jest/globals";
 
-import type { StoreRange } from "#workloads/core/grid/store/index.ts";
-import { compareBytes } from "#workloads/core/grid/store/index.ts";
+import { compareBytes, type StoreRange } from "#workloads/core/grid/store/index.ts";
 
 import { SlotCopy } from "./copy.ts";
-import type { RecordReader } from "./machine.ts";
-import { recordKeyOf } from "./machine.ts";
+import { recordKeyOf, type RecordReader } from "./machine.ts";
 
 /** The value of a record is its slot. */
 const [MOVING, STAYING] = [Uint8Array.of(1), Uint8Array.of(2)];

@@ -14,8 +14,7 @@ import {
 } from "#workloads/core/grid/store/index.ts";
 
 import type { PartChange } from "./commands.ts";
-import type { MirroredRecords, RecordReader } from "./machine.ts";
-import { recordKeyOf } from "./machine.ts";
+import { recordKeyOf, type MirroredRecords, type RecordReader } from "./machine.ts";
 import { PartBuilder } from "./part-builder.ts";
 
 /** Decides whether and when a shard's bookkeeping record (empty object id) moves with a slot. */

@@ -1,12 +1,5 @@
-import type { Hasher } from "#api/base/index.ts";
-import { assertNever, shortLivedBytes, shortLivedCopy } from "#api/base/index.ts";
+import { assertNever, shortLivedBytes, shortLivedCopy, type Hasher } from "#api/base/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
-import type {
-  ScanOrder,
-  StoreItem,
-  StoreRange,
-  StoreValue,
-} from "#workloads/core/grid/store/index.ts";
 import {
   adoptVersionFloor,
   afterObject,
@@ -23,13 +16,15 @@ import {
   parseKey,
   RECORD_KIND,
   recordKey,
+  type ScanOrder,
+  type StoreItem,
+  type StoreRange,
+  type StoreValue,
 } from "#workloads/core/grid/store/index.ts";
 
 import type { MoveCommand, MoveOutcome, PartChange } from "./commands.ts";
-import type { SlotMark } from "./ledger.ts";
-import { SlotLedger, slotSet } from "./ledger.ts";
-import type { ScannedObject } from "./object-scan.ts";
-import { scanObjects, scanWiped } from "./object-scan.ts";
+import { SlotLedger, slotSet, type SlotMark } from "./ledger.ts";
+import { scanObjects, scanWiped, type ScannedObject } from "./object-scan.ts";
 
 /** Read access to a partition's records. `number` is the shard prefix of their keys. */
 export interface RecordReader {

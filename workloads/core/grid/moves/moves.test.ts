@@ -22,11 +22,9 @@ import {
   encodeMoveCommand,
   encodeMoveOutcome,
 } from "./commands.ts";
-import type { CopyRules, RecordSlots } from "./copy.ts";
-import { SlotCopy } from "./copy.ts";
+import { SlotCopy, type CopyRules, type RecordSlots } from "./copy.ts";
 import { SlotLedger, slotSet } from "./ledger.ts";
-import type { RecordWriter } from "./machine.ts";
-import { recordKeyOf, SlotMoves } from "./machine.ts";
+import { recordKeyOf, SlotMoves, type RecordWriter } from "./machine.ts";
 
 const SPANS = [
   { first: 0, last: 1023 },

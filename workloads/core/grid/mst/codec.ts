@@ -14,8 +14,7 @@ import { scanFields, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { byteText, textBytes } from "../store/index.ts";
 import type { Header, MstMessage, ObjectPiece, RefusalReason, Want } from "./messages.ts";
 import { RANGES_MAX, WANTS_MAX } from "./messages.ts";
-import type { Digest, KeyRange, PageView } from "./tree.ts";
-import { EMPTY_DIGEST } from "./tree.ts";
+import { EMPTY_DIGEST, type Digest, type KeyRange, type PageView } from "./tree.ts";
 
 const KINDS = ["root", "fetch", "root-reply", "fetch-reply", "refused"] as const;
 const REASONS: readonly RefusalReason[] = ["Generation", "Joining"];

@@ -1,8 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import type { Stamp } from "../merge/index.ts";
-import { STAMP_EPOCH_MS, timeOfMs } from "../merge/index.ts";
+import { STAMP_EPOCH_MS, timeOfMs, type Stamp } from "../merge/index.ts";
 import { CLOCK_BOUND_MS, ClockSkew, HybridClock, RESERVE_AHEAD_MS } from "./hlc.ts";
 
 const T0 = STAMP_EPOCH_MS + 1_000_000;

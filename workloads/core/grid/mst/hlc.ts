@@ -3,8 +3,7 @@
 // are in its tree, and a member whose wall clock is far from its peers' stops writing.
 import { assert } from "#api/base/index.ts";
 
-import type { Stamp, WriteTimes } from "../merge/index.ts";
-import { msOfTime, STAMPS_PER_MS, timeOfMs } from "../merge/index.ts";
+import { msOfTime, STAMPS_PER_MS, timeOfMs, type Stamp, type WriteTimes } from "../merge/index.ts";
 
 /** Stamps further ahead of our wall clock than this do not move our clock. */
 export const CLOCK_BOUND_MS = 5_000;

@@ -2,8 +2,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { wordDocuments } from "../merge/testing/replicas.ts";
-import type { RootReply, RootRequest } from "./index.ts";
-import { HybridClock, MST_TIMES, MstReplica } from "./index.ts";
+import { HybridClock, MST_TIMES, MstReplica, type RootReply, type RootRequest } from "./index.ts";
 import { shaDigest } from "./testing/group.ts";
 
 const NOW = { wallMs: 1_800_000_000_000, monotonicMs: 1 };

@@ -23,8 +23,7 @@ import type {
   PullFailure,
 } from "./effects.ts";
 import { Heard } from "./heard.ts";
-import type { HybridClock } from "./hlc.ts";
-import { ClockSkew, WITHHELD } from "./hlc.ts";
+import { ClockSkew, WITHHELD, type HybridClock } from "./hlc.ts";
 import type {
   FetchReply,
   FetchRequest,
@@ -35,10 +34,8 @@ import type {
   RootRequest,
 } from "./messages.ts";
 import { keyBytesMax, pageBytes, REPLY_BYTES_MAX } from "./messages.ts";
-import type { PulledObject } from "./pull.ts";
-import { PullWalk } from "./pull.ts";
-import type { MstTimes, Now } from "./times.ts";
-import { MST_TIMES } from "./times.ts";
+import { PullWalk, type PulledObject } from "./pull.ts";
+import { MST_TIMES, type MstTimes, type Now } from "./times.ts";
 import type { Digest, Digester, KeyRange, PageView } from "./tree.ts";
 import { MerkleSearchTree } from "./tree.ts";
 

@@ -3,8 +3,7 @@ import { createHash } from "node:crypto";
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import type { Digester, KeyRange } from "./tree.ts";
-import { EMPTY_DIGEST, MerkleSearchTree } from "./tree.ts";
+import { EMPTY_DIGEST, MerkleSearchTree, type Digester, type KeyRange } from "./tree.ts";
 
 const sha: Digester = (data) =>
   createHash("sha256").update(data).digest().toString("latin1").slice(0, 16);

@@ -7,8 +7,7 @@ import { assert } from "#api/base/index.ts";
 import type { GroupCore } from "./core.ts";
 import { decodeDigest, encodeDigest } from "./entry-data.ts";
 import { appendOwn } from "./replicate.ts";
-import type { Entry, LogIndex } from "./types.ts";
-import { ENTRY_KIND_LEVELS } from "./types.ts";
+import { ENTRY_KIND_LEVELS, type Entry, type LogIndex } from "./types.ts";
 
 /** How many own and logged digests are kept while their counterparts are awaited. */
 const DIGESTS_MAX = 4;

@@ -3,8 +3,7 @@
 // commits one that it cannot read.
 import { ByteReader, ByteWriter } from "./bytes.ts";
 import type { ConfigChange, MemberChange } from "./effects.ts";
-import type { EntryKind, LogIndex, MemberId } from "./types.ts";
-import { MEMBER_ID_BYTES_MAX } from "./types.ts";
+import { MEMBER_ID_BYTES_MAX, type EntryKind, type LogIndex, type MemberId } from "./types.ts";
 
 /** The most member changes in one proposal. */
 export const MEMBER_CHANGES_MAX = 64;

@@ -10,8 +10,7 @@
 // sockets and disks can neither provoke nor repeat. So this code does no I/O. It takes inputs and
 // returns effects, and a simulation replays any order from a seed. Source: Ongaro, "Consensus:
 // Bridging Theory and Practice"; the division of work follows etcd-io/raft.
-import type { Rng } from "#api/base/index.ts";
-import { assert, assertNever } from "#api/base/index.ts";
+import { assert, assertNever, type Rng } from "#api/base/index.ts";
 
 import { commitTo } from "./commit.ts";
 import { GroupCore } from "./core.ts";
@@ -35,18 +34,15 @@ import {
   startTransfer,
   tickLeader,
 } from "./leader.ts";
-import type { LogView } from "./log.ts";
-import { RaftLog } from "./log.ts";
+import { RaftLog, type LogView } from "./log.ts";
 import type { Message } from "./messages.ts";
 import { flushForwards, propose, proposeChange } from "./proposals.ts";
 import { maybeQuiesce, notePeerDown, notePeerUp, wake } from "./quiesce.ts";
 import { askRead, flushReads } from "./reading.ts";
 import { receive } from "./receive.ts";
 import { flushAll } from "./replicate.ts";
-import type { RaftSettings } from "./settings.ts";
-import { assertSettings } from "./settings.ts";
-import type { GroupStatus } from "./status.ts";
-import { statusOf } from "./status.ts";
+import { assertSettings, type RaftSettings } from "./settings.ts";
+import { statusOf, type GroupStatus } from "./status.ts";
 import type { Entry, HardState, LogBase, LogIndex, MemberId, Snapshot } from "./types.ts";
 
 /** The initial state and dependencies of a replica. */

@@ -1,8 +1,7 @@
 // The leader's lease. A member that has answered a heartbeat grants no vote for one election
 // timeout. So once a majority has answered, no other leader can exist for that long after the
 // heartbeat was sent, minus the clock drift. Source: Raft dissertation, section 6.4.1.
-import type { RaftSettings } from "./settings.ts";
-import { leaseMs } from "./settings.ts";
+import { leaseMs, type RaftSettings } from "./settings.ts";
 
 /** The maximum number of rounds that are remembered while they wait for a majority. */
 const ROUNDS_MAX = 64;

@@ -8,13 +8,11 @@
 // So the node merges the writes of all groups into one, and their messages into one list per peer.
 // It ticks only the groups that are awake. A sleeping group hears no heartbeats, so the driver
 // tells the node when a peer is down, and the node wakes the groups that this concerns.
-import type { Rng } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type Rng } from "#api/base/index.ts";
 
 import type { GroupMessage } from "./codec.ts";
 import type { Effects, Input, Persist, PersistId } from "./effects.ts";
-import type { GroupStart } from "./group.ts";
-import { RaftGroup } from "./group.ts";
+import { RaftGroup, type GroupStart } from "./group.ts";
 import type { RaftSettings } from "./settings.ts";
 import type { GroupId, MemberId } from "./types.ts";
 

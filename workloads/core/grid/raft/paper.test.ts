@@ -4,8 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
-import { foundingBase, makeConfiguration } from "./index.ts";
-import type { SnapshotHandle } from "./index.ts";
+import { foundingBase, makeConfiguration, type SnapshotHandle } from "./index.ts";
 import { makeEntries, N1, N2, N3, N4, N5, NO_COMMIT, Solo, SOUND } from "./testing/solo.ts";
 
 const FIVE = [N1, N2, N3, N4, N5];

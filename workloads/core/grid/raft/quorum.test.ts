@@ -2,8 +2,7 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import type { MemberId } from "./index.ts";
-import { makeConfiguration } from "./index.ts";
+import { makeConfiguration, type MemberId } from "./index.ts";
 import { isQuorum, quorumValue, voteResult } from "./quorum.ts";
 
 const ALL = ["a", "b", "c", "d", "e", "f", "g"] as MemberId[];

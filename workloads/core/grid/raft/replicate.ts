@@ -5,8 +5,7 @@ import { encodeConfigChange } from "./entry-data.ts";
 import { isJoint, isVoter } from "./membership.ts";
 import type { Refetch } from "./messages.ts";
 import type { Progress } from "./progress.ts";
-import type { Entry, EntryKind, LogIndex, MemberId } from "./types.ts";
-import { entriesBytes } from "./types.ts";
+import { entriesBytes, type Entry, type EntryKind, type LogIndex, type MemberId } from "./types.ts";
 
 const NO_DATA = new Uint8Array(0);
 

@@ -6,8 +6,7 @@
 import { utf8Encode } from "#api/base/index.ts";
 
 import { ByteReader, ByteWriter } from "./bytes.ts";
-import type { KeyRecord, PackedKey } from "./packed-key.ts";
-import { packKey, timeOfPacked, unpackKey } from "./packed-key.ts";
+import { packKey, timeOfPacked, unpackKey, type KeyRecord, type PackedKey } from "./packed-key.ts";
 
 /**
  * The limits of a session table. They must be equal on all replicas of a group, so they change only

@@ -2,8 +2,7 @@
 // acknowledged since the loss, so the snapshot must not remove them.
 import { describe, expect, it } from "@jest/globals";
 
-import type { SnapshotHandle } from "./index.ts";
-import { makeConfiguration } from "./index.ts";
+import { makeConfiguration, type SnapshotHandle } from "./index.ts";
 import { makeEntries, N1, N2, N3, Solo } from "./testing/solo.ts";
 
 const config = makeConfiguration([N1, N2, N3]);

@@ -2,8 +2,7 @@
 // of ranges in the generation assigns slots to partitions. Hash version 1 is XXH3-64 with seed 0
 // over the id's bytes, modulo 4096. The version is recorded, so that another one can be added later
 // without moving data.
-import type { Hasher } from "#api/base/index.ts";
-import { utf8Encode } from "#api/base/index.ts";
+import { utf8Encode, type Hasher } from "#api/base/index.ts";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 
 const { count: SLOTS } = ODGM_SLOTS;

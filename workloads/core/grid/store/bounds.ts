@@ -1,8 +1,7 @@
 // Which entries of an object a read asks for: the bounds of a listing, and the rows of tables.
 import { ROW_SEPARATOR } from "#api/workload/oaas/classes/tables.ts";
 
-import type { EntryBounds } from "./keys.ts";
-import { compareText } from "./keys.ts";
+import { compareText, type EntryBounds } from "./keys.ts";
 import type { Entry } from "./record.ts";
 
 /** Selects tables by name. */

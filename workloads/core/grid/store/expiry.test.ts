@@ -7,10 +7,8 @@ import { utf8Encode } from "#api/base/index.ts";
 import type { ObjectChange, ObjectReader } from "./changes.ts";
 import { hasEnded, planEnding, recordAsOf } from "./expiry.ts";
 import { compareText } from "./keys.ts";
-import type { ObjectWrite, WriteTerms } from "./object.ts";
-import { planWrite } from "./object.ts";
-import type { Entry, ObjectRecord } from "./record.ts";
-import { decodeRecord, encodeRecord } from "./record.ts";
+import { planWrite, type ObjectWrite, type WriteTerms } from "./object.ts";
+import { decodeRecord, encodeRecord, type Entry, type ObjectRecord } from "./record.ts";
 
 /** A reference model that keeps one object in plain maps. */
 class Model implements ObjectReader {

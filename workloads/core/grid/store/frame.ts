@@ -17,8 +17,7 @@
 import { assert } from "#api/base/index.ts";
 
 import type { StoreWrite } from "./port.ts";
-import type { Crc32 } from "./seal.ts";
-import { sealedBytes, writeSealed } from "./seal.ts";
+import { sealedBytes, writeSealed, type Crc32 } from "./seal.ts";
 
 /** Version of segments and frames. */
 export const LOG_VERSION = 1;
@@ -65,7 +64,8 @@ export interface Frame extends FrameMark {
 
 /** The result of reading a frame at an offset of a segment. */
 export type FrameAt =
-  { readonly kind: "frame"; readonly frame: Frame } | { readonly kind: "none" | "bad" };
+  | { readonly kind: "frame"; readonly frame: Frame }
+  | { readonly kind: "none" | "bad" };
 
 /** The header of a segment. */
 export function encodeSegmentHeader(identity: LogIdentity, number: number): Uint8Array {

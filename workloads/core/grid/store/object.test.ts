@@ -4,8 +4,7 @@ import fc from "fast-check";
 
 import { compareText } from "./keys.ts";
 import type { ObjectReader } from "./changes.ts";
-import type { ObjectWrite, WritePlan } from "./object.ts";
-import { planWrite } from "./object.ts";
+import { planWrite, type ObjectWrite, type WritePlan } from "./object.ts";
 import type { Entry, ObjectRecord } from "./record.ts";
 import { decodeRecord, encodeRecord, INLINE_BYTES_MAX } from "./record.ts";
 

@@ -4,8 +4,7 @@ import { shortLivedCopy } from "#api/base/index.ts";
 
 import type { LogRecord } from "./frame.ts";
 import type { ScanOptions } from "./port.ts";
-import type { TextRange } from "./sorted.ts";
-import { byteText, SortedMap, textBytes } from "./sorted.ts";
+import { byteText, SortedMap, textBytes, type TextRange } from "./sorted.ts";
 
 /** A key in one layer. `sealed` is undefined if this layer removes the key. */
 export interface LayerItem extends LogRecord {

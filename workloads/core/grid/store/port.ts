@@ -1,8 +1,7 @@
 // The interfaces of the store: ordered keys, atomic commits, and reads of durable data only. Shards
 // use `Store`, and the store's owner uses `KvEngine`. Engines live in workloads/platform/kv, and
 // each must pass test/conformance/kv.
-import type { Rope } from "#api/base/index.ts";
-import { PlatformError, ropeBytes } from "#api/base/index.ts";
+import { PlatformError, ropeBytes, type Rope } from "#api/base/index.ts";
 
 /** One change of a commit; `value` undefined removes the key. */
 export interface StoreWrite {

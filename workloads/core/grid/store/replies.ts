@@ -1,6 +1,5 @@
 // Encodes the responses of oprc.DataService directly from the stored bytes.
-import type { Entry } from "./record.ts";
-import { inlineBytes, writeEntryField } from "./record.ts";
+import { inlineBytes, writeEntryField, type Entry } from "./record.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 
 /** The encoded oprc.EmptyResponse. */

@@ -3,8 +3,7 @@
 // and absent numbers 0. Ids and keys may arrive as numbers; see numbers.ts.
 import { eventWithNumbers, hasNumbers } from "./numbers.ts";
 import type { EntryCondition, LaterCall } from "./object.ts";
-import type { Entry } from "./record.ts";
-import { withItem } from "./record.ts";
+import { withItem, type Entry } from "./record.ts";
 import { WireReader } from "#workloads/core/net/protobuf/index.ts";
 
 const NO_VALUE: Uint8Array = new Uint8Array(0);

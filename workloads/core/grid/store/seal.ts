@@ -2,8 +2,7 @@
 // that it also detects a page with an older value or another key's. All numbers are big-endian.
 //
 //   value | expiry u64, if bit 63 of the index is set | index u64 | crc32 u32
-import type { Rope } from "#api/base/index.ts";
-import { assert, copyTo, ropeBytes } from "#api/base/index.ts";
+import { assert, copyTo, ropeBytes, type Rope } from "#api/base/index.ts";
 
 /** CRC-32 (IEEE) of `data`, continuing from `seed` (0 at the start). */
 export type Crc32 = (data: Uint8Array, seed: number) => number;

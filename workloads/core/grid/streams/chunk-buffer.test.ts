@@ -1,10 +1,8 @@
 import { expect, it } from "@jest/globals";
 
-import type { Reset } from "#api/workload/oaas/calls/streams.ts";
-import { afterReset, STREAM_BYTES_MAX } from "#api/workload/oaas/calls/streams.ts";
+import { afterReset, STREAM_BYTES_MAX, type Reset } from "#api/workload/oaas/calls/streams.ts";
 
-import type { EmittedItem, StreamEvent } from "./index.ts";
-import { ChunkBuffer } from "./index.ts";
+import { ChunkBuffer, type EmittedItem, type StreamEvent } from "./index.ts";
 
 function chunk(value: string, step = "model", scope = step): EmittedItem {
   return { kind: "chunk", step, scope, value: JSON.stringify(value), types: "" };

@@ -1,8 +1,7 @@
 // The newest events of one call's stream. A cursor is the buffer's name and an event's number, so a
 // reader notices if it comes from the buffer of another leader, or if events were dropped.
 import type { Emitted, StreamEvent as EventMessage } from "#api/gen/oaas-steps_pb.ts";
-import type { Reset } from "#api/workload/oaas/calls/streams.ts";
-import { STREAM_BYTES_MAX } from "#api/workload/oaas/calls/streams.ts";
+import { STREAM_BYTES_MAX, type Reset } from "#api/workload/oaas/calls/streams.ts";
 
 /** The memory that an event takes besides its data. */
 const EVENT_BYTES = 96;

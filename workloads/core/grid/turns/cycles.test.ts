@@ -1,7 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import type { Waiter } from "./cycles.ts";
-import { findVictims, turnsAwaitedBy } from "./cycles.ts";
+import { findVictims, turnsAwaitedBy, type Waiter } from "./cycles.ts";
 
 /**
  * "a1>b2": a call of the turn a1 queues behind b2. "a1=c1": c1 runs a call of a1. The digit is the

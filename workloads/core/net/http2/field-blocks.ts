@@ -1,8 +1,7 @@
 import { blockOf } from "./body.ts";
 import { trimmedFields } from "./fields.ts";
 import { concat, retainedBytes } from "./frame-reader.ts";
-import type { FieldList } from "./hpack/index.ts";
-import { HpackDecoder } from "./hpack/index.ts";
+import { HpackDecoder, type FieldList } from "./hpack/index.ts";
 import { Flag, Http2Code } from "./protocol.ts";
 
 /** Receives the decoded header lists. */

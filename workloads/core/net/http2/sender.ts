@@ -1,7 +1,6 @@
 import type { FrameWriter } from "./frame-writer.ts";
 import { DEFAULT_WINDOW_BYTES, Flag, FrameType, INT31_MAX } from "./protocol.ts";
-import type { PeerSettings } from "./settings.ts";
-import { INITIAL_SETTINGS } from "./settings.ts";
+import { INITIAL_SETTINGS, type PeerSettings } from "./settings.ts";
 import type { Stream } from "./stream.ts";
 import type { Unsent } from "./unsent.ts";
 

@@ -1,6 +1,5 @@
 import type { FieldList } from "./hpack/index.ts";
-import type { Unsent } from "./unsent.ts";
-import { UnsentQueue } from "./unsent.ts";
+import { UnsentQueue, type Unsent } from "./unsent.ts";
 
 /**
  * Receives the events of a stream. Its methods must not throw.

@@ -3,15 +3,13 @@ import { ClosedStreams } from "./closed-streams.ts";
 import { writeReset, writeWindowUpdate } from "./control-frames.ts";
 import { fieldOf, fieldsProblem } from "./fields.ts";
 import type { FrameWriter } from "./frame-writer.ts";
-import type { FieldList } from "./hpack/index.ts";
-import { encodeFields } from "./hpack/index.ts";
+import { encodeFields, type FieldList } from "./hpack/index.ts";
 import type { ConnectionOptions } from "./options.ts";
 import type { AbuseLimits } from "./abuse-limits.ts";
 import { Flag, Http2Code, INT31_MAX } from "./protocol.ts";
 import { Sender } from "./sender.ts";
 import type { PeerSettings } from "./settings.ts";
-import type { StreamHost, StreamListener } from "./stream.ts";
-import { Stream } from "./stream.ts";
+import { Stream, type StreamHost, type StreamListener } from "./stream.ts";
 import { StreamLoad } from "./stream-load.ts";
 import type { Unsent } from "./unsent.ts";
 

@@ -2,8 +2,7 @@
 // variables of the path and the headers that all of them take.
 import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
-import type { Operation, Part, Parts, Paths } from "./model.ts";
-import { json, schemaRef } from "./model.ts";
+import { json, schemaRef, type Operation, type Part, type Parts, type Paths } from "./model.ts";
 import { parameters } from "./parameters.ts";
 import {
   CALL_ERRORS,

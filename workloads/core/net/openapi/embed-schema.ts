@@ -1,8 +1,7 @@
 // Turns a JSON Schema into components of an OpenAPI document. There, "#" means the document, so
 // every reference is rewritten. Definitions become components too, which client generators expect.
 // The schema comes from an author's code, and nothing about its shape is trusted.
-import type { Part, Parts } from "./model.ts";
-import { schemaRef } from "./model.ts";
+import { schemaRef, type Part, type Parts } from "./model.ts";
 
 /** The components by name, or why the schema cannot be used. */
 export type Embedded = { readonly schemas: Parts } | { readonly problem: string };

@@ -2,8 +2,7 @@ import { expect, it } from "@jest/globals";
 
 import { INPUT_SCHEMA_BYTES_MAX } from "#api/workload/oaas/classes/code.ts";
 
-import type { DescribedFunction } from "./package-document.ts";
-import { renderPackageDocument } from "./package-document.ts";
+import { renderPackageDocument, type DescribedFunction } from "./package-document.ts";
 
 const BASE = "/api/namespaces/n/class/p.C";
 const OWN = "#/components/schemas/C.f";

@@ -3,8 +3,7 @@ import { utf8Encode } from "#api/base/index.ts";
 import { classPath } from "#api/workload/oaas/classes/class-address.ts";
 import { INPUT_SCHEMA_BYTES_MAX } from "#api/workload/oaas/classes/code.ts";
 
-import type { Embedded } from "./embed-schema.ts";
-import { embedSchema, namePart } from "./embed-schema.ts";
+import { embedSchema, namePart, type Embedded } from "./embed-schema.ts";
 import type { ApiDocument, Operation, Part } from "./model.ts";
 import { API_VERSION, json, OPTIONAL_BEARER, schemaRef, SECURITY_SCHEMES } from "./model.ts";
 import { CALL_PARAMETERS, parameters, pathParameters } from "./parameters.ts";

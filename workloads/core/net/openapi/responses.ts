@@ -1,6 +1,5 @@
 // The responses that many operations share: the gateway's errors, and the answers of functions.
-import type { Part, Parts } from "./model.ts";
-import { json, schemaRef } from "./model.ts";
+import { json, schemaRef, type Part, type Parts } from "./model.ts";
 import { COUNT, TEXT } from "./schemas.ts";
 
 const RETRY = { "Retry-After": { description: "Seconds until a retry.", schema: COUNT } };

@@ -2,8 +2,7 @@
 import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
 import { WAIT_KINDS } from "#api/workload/oaas/calls/workflows.ts";
 
-import type { Part, Parts } from "./model.ts";
-import { schemaRef } from "./model.ts";
+import { schemaRef, type Part, type Parts } from "./model.ts";
 
 /** The schema of any string. */
 export const TEXT: Part = { type: "string" };

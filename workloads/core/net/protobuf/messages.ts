@@ -1,6 +1,5 @@
 // Encodes messages that have a generated schema.
-import type { DescMessage, MessageInitShape } from "@bufbuild/protobuf";
-import { create, toBinary } from "@bufbuild/protobuf";
+import { create, toBinary, type DescMessage, type MessageInitShape } from "@bufbuild/protobuf";
 
 /** Encodes the protobuf message that has these fields. */
 export function encoded<Schema extends DescMessage>(

@@ -3,8 +3,7 @@ import { cutText } from "#api/base/index.ts";
 import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { restFault } from "./fault.ts";
-import type { Parsed } from "./query.ts";
-import { parseLimit, parseQuery } from "./query.ts";
+import { parseLimit, parseQuery, type Parsed } from "./query.ts";
 
 /** Named as in oaas.ListCallsRequest. An empty filter admits all calls. */
 export interface CallQuery {

@@ -1,6 +1,5 @@
 // Evaluates the condition of a binding on an encoded InvokeFn or InvokeObj request.
-import type { Condition } from "#api/workload/oaas/classes/condition.ts";
-import { readCondition } from "#api/workload/oaas/classes/condition.ts";
+import { readCondition, type Condition } from "#api/workload/oaas/classes/condition.ts";
 
 import { invocationWithNumber } from "#workloads/core/grid/store/index.ts";
 

@@ -69,7 +69,8 @@ export function optionsFromHeaders(headers: HeaderSource): Record<string, string
 
 /** The timeout that a caller requests. `timeoutMs` is undefined if the caller gives none. */
 export type TimeoutRequest =
-  { readonly kind: "ok"; readonly timeoutMs: number | undefined } | { readonly kind: "malformed" };
+  | { readonly kind: "ok"; readonly timeoutMs: number | undefined }
+  | { readonly kind: "malformed" };
 
 /** Parses `x-oprc-timeout-ms`. Longer timeouts are capped at {@link TIMEOUT_MS_MAX}. */
 export function parseTimeoutMs(headers: HeaderSource): TimeoutRequest {

@@ -3,8 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { ValDataSchema } from "#api/gen/oprc-data_pb.ts";
 
-import type { Base64 } from "./json.ts";
-import { decodeBatch, decodeValData, renderJson } from "./json.ts";
+import { decodeBatch, decodeValData, renderJson, type Base64 } from "./json.ts";
 
 const base64: Base64 = {
   encode: (bytes) => Buffer.from(bytes).toString("base64"),

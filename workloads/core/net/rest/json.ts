@@ -6,16 +6,6 @@
 import { create } from "@bufbuild/protobuf";
 
 import { assertNever } from "#api/base/index.ts";
-import type {
-  BatchSetValuesRequest,
-  DataTrigger,
-  FuncTrigger,
-  ObjMeta,
-  ObjectEvent,
-  TriggerTarget,
-  ValData,
-  ValType,
-} from "#api/gen/oprc-data_pb.ts";
 import {
   BatchSetValuesRequestSchema,
   DataTriggerSchema,
@@ -24,6 +14,14 @@ import {
   ObjMetaSchema,
   TriggerTargetSchema,
   ValDataSchema,
+  type BatchSetValuesRequest,
+  type DataTrigger,
+  type FuncTrigger,
+  type ObjectEvent,
+  type ObjMeta,
+  type TriggerTarget,
+  type ValData,
+  type ValType,
 } from "#api/gen/oprc-data_pb.ts";
 
 /**

@@ -11,8 +11,7 @@ import {
   ValDataSchema,
 } from "#api/gen/oprc-data_pb.ts";
 
-import type { WireWriter } from "#workloads/core/net/protobuf/index.ts";
-import { WireReader } from "#workloads/core/net/protobuf/index.ts";
+import { WireReader, type WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { withNumbers } from "#workloads/core/grid/store/index.ts";
 import { encoded } from "../protobuf/index.ts";
 import type { Base64 } from "./json.ts";

@@ -2,11 +2,9 @@
 import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
 
 import { parseJson } from "#api/base/index.ts";
-import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
-import { parseIdPrefix } from "#api/workload/oaas/classes/object-ids.ts";
+import { parseIdPrefix, type ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 
-import type { RestFault } from "./fault.ts";
-import { restFault } from "./fault.ts";
+import { restFault, type RestFault } from "./fault.ts";
 import { withEscapedBytes } from "./url-text.ts";
 
 /** The page of a listing that the caller requests. */

@@ -1,8 +1,7 @@
 // Encodes the most frequent requests of the REST API field by field. Source:
 // api/proto/oprc-data.proto.
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
-import type { Base64, JsonDecoded } from "./json.ts";
-import { decoded } from "./json.ts";
+import { decoded, type Base64, type JsonDecoded } from "./json.ts";
 import { writeJsonObject } from "./object-json.ts";
 import type { ObjectPlace } from "./place.ts";
 import type { EntityTag } from "./query.ts";

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { RestRoute } from "./routes.ts";
-import { matchRoute } from "./routes.ts";
+import { matchRoute, type RestRoute } from "./routes.ts";
 
 function matched(method: string, path: string): RestRoute {
   const match = matchRoute(method, path);

@@ -28,8 +28,7 @@
 import { isSafeVerb } from "#api/workload/oaas/calls/http.ts";
 import { isNamespace } from "#api/workload/oaas/classes/class-address.ts";
 
-import type { RestFault } from "./fault.ts";
-import { restFault } from "./fault.ts";
+import { restFault, type RestFault } from "./fault.ts";
 import { parsePartition } from "./url-text.ts";
 
 /** The operation on the resource that the path names. HEAD counts as "get". */

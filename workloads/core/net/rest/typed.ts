@@ -4,10 +4,8 @@ import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
 import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
-import type { RestFault } from "./fault.ts";
-import { restFault } from "./fault.ts";
-import type { HeaderSource } from "./headers.ts";
-import { optionsFromHeaders } from "./headers.ts";
+import { restFault, type RestFault } from "./fault.ts";
+import { optionsFromHeaders, type HeaderSource } from "./headers.ts";
 
 type Strings = Readonly<Record<string, string>>;
 

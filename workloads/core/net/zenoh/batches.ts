@@ -1,7 +1,6 @@
 // Splits a byte stream into Zenoh batches, regardless of chunk boundaries, and reassembles
 // fragmented messages that are larger than a batch.
-import { BATCH_BYTES_MAX } from "./transport.ts";
-import type { ReadTransport } from "./transport.ts";
+import { BATCH_BYTES_MAX, type ReadTransport } from "./transport.ts";
 
 const LENGTH_BYTES = 2;
 const NONE = new Uint8Array(0);

@@ -7,8 +7,7 @@ import { utf8Encode } from "#api/base/index.ts";
 
 import { BatchCutter, withLength } from "./batches.ts";
 import { Reader } from "./bytes.ts";
-import type { NetworkMessage, WireKey } from "./network.ts";
-import { encodeMessage, readMessage } from "./network.ts";
+import { encodeMessage, readMessage, type NetworkMessage, type WireKey } from "./network.ts";
 import type { ReadTransport, TransportMessage } from "./transport.ts";
 import { decodeBatch, encodeTransport } from "./transport.ts";
 

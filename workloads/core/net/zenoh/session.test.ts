@@ -5,8 +5,7 @@ import fc from "fast-check";
 import { utf8Encode } from "#api/base/index.ts";
 
 import { BatchCutter, withLength } from "./batches.ts";
-import type { NetworkMessage } from "./network.ts";
-import { encodeMessage } from "./network.ts";
+import { encodeMessage, type NetworkMessage } from "./network.ts";
 import type { SessionEffect, SessionInput, SessionState } from "./session.ts";
 import { startSession, stepSession } from "./session.ts";
 import type { ReadTransport, TransportMessage } from "./transport.ts";

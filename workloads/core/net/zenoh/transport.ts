@@ -6,8 +6,7 @@ import { assertNever } from "#api/base/index.ts";
 
 import type { Extension } from "./bytes.ts";
 import { HAS_EXTENSIONS, Reader, readExtensions, Writer, writeExtensions } from "./bytes.ts";
-import type { ReadMessage } from "./network.ts";
-import { readMessage } from "./network.ts";
+import { readMessage, type ReadMessage } from "./network.ts";
 
 /** Maximum bytes of a batch, without its length prefix. */
 export const BATCH_BYTES_MAX = 0xffff;

@@ -1,7 +1,6 @@
 // Encodes replies, and answers the requests that need no device: the file's attributes and the
 // negotiation of features.
-import type { FuseRequest } from "./protocol.ts";
-import { fuseErrno, REPLY_HEAD_BYTES, TRANSFER_BYTES_MAX } from "./protocol.ts";
+import { fuseErrno, REPLY_HEAD_BYTES, TRANSFER_BYTES_MAX, type FuseRequest } from "./protocol.ts";
 
 const PROTOCOL_MAJOR = 7;
 /** The newest minor protocol version whose layouts match this code. */

@@ -1,7 +1,6 @@
 // Reads requests. The kernel is trusted to follow its headers, but a length that does not fit is
 // refused and never read past.
-import type { FuseRequest } from "./protocol.ts";
-import { fuseErrno, opcodes, REQUEST_HEAD_BYTES } from "./protocol.ts";
+import { fuseErrno, opcodes, REQUEST_HEAD_BYTES, type FuseRequest } from "./protocol.ts";
 
 /** The modes of discards and zero writes: FALLOC_FL_KEEP_SIZE with PUNCH_HOLE or ZERO_RANGE. */
 const ZEROING_MODES: readonly number[] = [0x03, 0x11];

@@ -1,6 +1,5 @@
 // Little-endian numbers and ids in byte arrays; u64 is narrowed to number here and nowhere else.
-import type { ObjectId } from "./protocol.ts";
-import { OFFSET_NEGATIVE } from "./protocol.ts";
+import { OFFSET_NEGATIVE, type ObjectId } from "./protocol.ts";
 
 const WORD = 0x1_0000_0000;
 

@@ -2,11 +2,9 @@
 // checks hashes and deadlines. Retries and the bound object are the library's concern. After `end`
 // the connection is unusable and every call has failed, because a late answer to a timed-out cid
 // could be taken for that of its successor.
-import { assert, assertNever } from "#api/base/index.ts";
-import type { Hasher } from "#api/base/index.ts";
+import { assert, assertNever, type Hasher } from "#api/base/index.ts";
 
-import type { OstCall, OstRequest, OstResponse } from "./protocol.ts";
-import { CID_COUNT } from "./protocol.ts";
+import { CID_COUNT, type OstCall, type OstRequest, type OstResponse } from "./protocol.ts";
 
 /** The caller's id for a call, which is unique while the call runs. */
 export type CallToken = number;

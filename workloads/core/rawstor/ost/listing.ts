@@ -1,7 +1,6 @@
 // Payloads of LIST, SPEC and LOCATION_INFO.
 import { readId, readSize, writeId, writeSize } from "./bytes.ts";
-import type { ObjectId } from "./protocol.ts";
-import { ID_BYTES, ID_ZERO } from "./protocol.ts";
+import { ID_BYTES, ID_ZERO, type ObjectId } from "./protocol.ts";
 
 /** A page of ids in ascending order; `next` is the token for the rest, undefined at the end. */
 export interface ListPage {

@@ -2,8 +2,7 @@
 // request may run, must wait or is refused; the store executes it. READ, WRITE, DISCARD and FLUSH
 // run concurrently and are answered as they finish. The commands about objects run alone, so that
 // requests after SET_OBJECT find the object bound.
-import { assert, assertNever } from "#api/base/index.ts";
-import type { Hasher } from "#api/base/index.ts";
+import { assert, assertNever, type Hasher } from "#api/base/index.ts";
 
 import type { CommandName, ObjectId, OstRequest, OstResponse } from "./protocol.ts";
 import { errno, PAYLOAD_BYTES_MAX } from "./protocol.ts";

@@ -1,11 +1,9 @@
 // Transcripts of the session machines: inputs and the exact effects they have.
 import { describe, expect, it } from "@jest/globals";
 
-import { startClientSession, stepClient } from "./client-session.ts";
-import type { ClientInput } from "./client-session.ts";
+import { startClientSession, stepClient, type ClientInput } from "./client-session.ts";
 import type { ObjectId, OstRequest } from "./protocol.ts";
-import { startServerSession, stepServer } from "./server-session.ts";
-import type { ServerInput } from "./server-session.ts";
+import { startServerSession, stepServer, type ServerInput } from "./server-session.ts";
 
 const id = "0190aaaa-bbbb-7ccc-8ddd-000000000001" as ObjectId;
 /** A stand-in for XXH3 that returns the number of bytes. */

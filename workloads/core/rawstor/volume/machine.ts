@@ -21,8 +21,7 @@ import type {
   VolumeRequest,
 } from "./model.ts";
 import { ShortMap, ShortSet } from "./short-lists.ts";
-import type { Member, Op, VolumeState } from "./state.ts";
-import { setMembers } from "./state.ts";
+import { setMembers, type Member, type Op, type VolumeState } from "./state.ts";
 
 /**
  * The duration of the read lease. A client may read from one replica only if every other current

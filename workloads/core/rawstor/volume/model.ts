@@ -56,7 +56,13 @@ export type CopyFailure = "gone" | "full" | "broken" | "damaged";
  * - `aborted`: the volume was closed.
  */
 export type VolumeFailure =
-  "timeout" | "full" | "broken" | "damaged" | "in-doubt" | "fenced" | "aborted";
+  | "timeout"
+  | "full"
+  | "broken"
+  | "damaged"
+  | "in-doubt"
+  | "fenced"
+  | "aborted";
 
 /** An event that drives the volume state machine. Times are monotonic milliseconds. */
 export type VolumeInput =

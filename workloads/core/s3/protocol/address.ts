@@ -1,10 +1,8 @@
 // The bucket and key that a request names, in path style or virtual-hosted, and a copy's source.
 import { utf8Encode } from "#api/base/index.ts";
 
-import type { Refusal } from "./refusal.ts";
-import { isRefusal, refuse } from "./refusal.ts";
-import type { RequestHead } from "./target.ts";
-import { uriDecode } from "./target.ts";
+import { isRefusal, refuse, type Refusal } from "./refusal.ts";
+import { uriDecode, type RequestHead } from "./target.ts";
 
 /** The longest key, prefix or marker, in bytes of UTF-8. */
 export const KEY_BYTES_MAX = 1024;

@@ -1,7 +1,6 @@
 // The checksums of S3: their names in headers and documents, and the CRC of a whole object from
 // the CRCs of its parts, without reading the parts again.
-import type { Refusal } from "./refusal.ts";
-import { refuse } from "./refusal.ts";
+import { refuse, type Refusal } from "./refusal.ts";
 import type { HeaderMap } from "./target.ts";
 
 /** All algorithms that are served. */

@@ -2,10 +2,8 @@
 // size 0 and optional trailers. It keeps no data, so a chunk may have any size. Data is therefore
 // handed on before its signature is checked: nothing may be committed until `end` has succeeded.
 // Source: Amazon S3 API Reference, "Transferring Payload in Multiple Chunks".
-import type { Refusal } from "./refusal.ts";
-import { refuse } from "./refusal.ts";
-import type { Signer, SigningHashes } from "./signature.ts";
-import { isSameSignature, signLines } from "./signature.ts";
+import { refuse, type Refusal } from "./refusal.ts";
+import { isSameSignature, signLines, type Signer, type SigningHashes } from "./signature.ts";
 
 /** The SHA-256 digest of empty input. */
 export const EMPTY_SHA256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
@@ -25,7 +23,8 @@ export interface ChunkedOptions {
   readonly trailer: string | undefined;
   /** The signing parameters; absent for unsigned chunks. `seed` is the request's signature. */
   readonly signing:
-    { readonly signer: Signer; readonly seed: string; readonly hashes: SigningHashes } | undefined;
+    | { readonly signer: Signer; readonly seed: string; readonly hashes: SigningHashes }
+    | undefined;
 }
 
 /**

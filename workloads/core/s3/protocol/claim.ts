@@ -3,8 +3,7 @@
 // `verifyClaim` checks the signature. Any region is accepted, because a store has only one.
 import type { FormFields } from "./form-fields.ts";
 import { HEADER_NAME } from "./headers.ts";
-import type { Refusal } from "./refusal.ts";
-import { isRefusal, refuse } from "./refusal.ts";
+import { isRefusal, refuse, type Refusal } from "./refusal.ts";
 import type { SigningHashes } from "./signature.ts";
 import {
   computeSignature,
@@ -14,8 +13,7 @@ import {
   timestampOf,
   UNSIGNED_PAYLOAD,
 } from "./signature.ts";
-import type { RequestHead } from "./target.ts";
-import { uriEncodePath } from "./target.ts";
+import { uriEncodePath, type RequestHead } from "./target.ts";
 
 /** How far a client's clock may differ from the gateway's. */
 export const CLOCK_SKEW_MS_MAX = 15 * 60_000;

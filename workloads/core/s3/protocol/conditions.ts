@@ -1,6 +1,5 @@
 // Conditional reads and byte ranges. Source: RFC 9110, sections 13 and 14.
-import type { Refusal } from "./refusal.ts";
-import { refuse } from "./refusal.ts";
+import { refuse, type Refusal } from "./refusal.ts";
 import type { HeaderMap } from "./target.ts";
 
 /** The values that conditions are compared with. The entity tag has no quotes. */

@@ -1,11 +1,9 @@
 // The two request documents of S3 that the gateway reads: the keys of DeleteObjects and the parts
 // of CompleteMultipartUpload.
 import { checkKeyLength } from "./address.ts";
-import type { StatedChecksum } from "./checksum.ts";
-import { CHECKSUM_ALGORITHMS } from "./checksum.ts";
+import { CHECKSUM_ALGORITHMS, type StatedChecksum } from "./checksum.ts";
 import { unquoted } from "./conditions.ts";
-import type { Refusal } from "./refusal.ts";
-import { isRefusal, refuse } from "./refusal.ts";
+import { isRefusal, refuse, type Refusal } from "./refusal.ts";
 import type { XmlNode } from "./xml.ts";
 
 /** The maximum number of keys in one DeleteObjects request. */

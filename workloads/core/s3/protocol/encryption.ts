@@ -1,7 +1,6 @@
 // The header x-amz-server-side-encryption. A store encrypts all objects or none, so the header
 // chooses nothing: it is accepted where the store does what it asks for.
-import type { Refusal } from "./refusal.ts";
-import { refuse } from "./refusal.ts";
+import { refuse, type Refusal } from "./refusal.ts";
 import type { Operation } from "./routes.ts";
 import type { HeaderMap } from "./target.ts";
 

@@ -2,8 +2,7 @@
 // Source: Amazon S3 API Reference, "POST Object".
 import { checkKeyLength } from "./address.ts";
 import { HEADER_NAME, parseHeaderValue, SIGNING } from "./headers.ts";
-import type { Refusal } from "./refusal.ts";
-import { isRefusal, refuse } from "./refusal.ts";
+import { isRefusal, refuse, type Refusal } from "./refusal.ts";
 import { CONTENT_HEADERS } from "./routes.ts";
 import type { HeaderMap } from "./target.ts";
 

@@ -1,8 +1,7 @@
 // The policy of a POST form. Only the policy is signed, so its conditions must cover every field.
 // Source: Amazon S3 API Reference, "POST Policy".
 import type { FormFields } from "./form-fields.ts";
-import type { Refusal } from "./refusal.ts";
-import { refuse } from "./refusal.ts";
+import { refuse, type Refusal } from "./refusal.ts";
 
 /** The sizes that a form's file may have, both inclusive. */
 export interface SizeRange {

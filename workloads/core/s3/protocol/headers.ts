@@ -3,10 +3,8 @@
 import { utf8Encode } from "#api/base/index.ts";
 
 import { CHECKSUM_ALGORITHMS, checksumHeaderOf } from "./checksum.ts";
-import type { Refusal } from "./refusal.ts";
-import { isRefusal, refuse } from "./refusal.ts";
-import type { Operation } from "./routes.ts";
-import { CONTENT_HEADERS } from "./routes.ts";
+import { isRefusal, refuse, type Refusal } from "./refusal.ts";
+import { CONTENT_HEADERS, type Operation } from "./routes.ts";
 import type { HeaderMap, RequestHead } from "./target.ts";
 
 /**

@@ -7,8 +7,7 @@ import {
   parseAlgorithm,
   parseStatedChecksum,
 } from "./checksum.ts";
-import type { Refusal } from "./refusal.ts";
-import { isRefusal, refuse } from "./refusal.ts";
+import { isRefusal, refuse, type Refusal } from "./refusal.ts";
 import { UNSIGNED_PAYLOAD } from "./signature.ts";
 import type { HeaderMap } from "./target.ts";
 

@@ -1,8 +1,7 @@
 // The operation that a request asks for. Query parameters are matched against a list for each
 // operation, so that `PUT /bucket/key?acl` can never overwrite the object with its ACL.
 import type { Address } from "./address.ts";
-import type { Refusal } from "./refusal.ts";
-import { refuse } from "./refusal.ts";
+import { refuse, type Refusal } from "./refusal.ts";
 import type { RequestHead } from "./target.ts";
 
 const LISTING = ["prefix", "delimiter", "encoding-type"];

@@ -4,8 +4,7 @@ import fc from "fast-check";
 
 import { signingHashes } from "#workloads/platform/hash/signing.ts";
 
-import type { ChunkedOptions } from "./chunked.ts";
-import { ChunkedDecoder } from "./chunked.ts";
+import { ChunkedDecoder, type ChunkedOptions } from "./chunked.ts";
 import { parseClaim, verifyClaim } from "./claim.ts";
 import { isRefusal } from "./refusal.ts";
 import { presign, signingKeyOf } from "./signature.ts";

@@ -2,8 +2,7 @@
 // Source: Amazon S3 API Reference, "Authenticating Requests (AWS Signature Version 4)".
 import { assert, utf8Encode } from "#api/base/index.ts";
 
-import type { HeaderMap } from "./target.ts";
-import { uriEncode, uriEncodePath } from "./target.ts";
+import { uriEncode, uriEncodePath, type HeaderMap } from "./target.ts";
 
 /** SHA-256 and its HMAC. Each character of a text is one byte; hexadecimal is lower-case. */
 export interface SigningHashes {

@@ -1,9 +1,7 @@
 // The tags of an object, from the header x-amz-tagging or from a Tagging document.
 // Source: Amazon S3 User Guide, "Categorizing your objects using tags".
-import type { Refusal } from "./refusal.ts";
-import { refuse } from "./refusal.ts";
-import type { HeaderMap } from "./target.ts";
-import { uriDecode } from "./target.ts";
+import { refuse, type Refusal } from "./refusal.ts";
+import { uriDecode, type HeaderMap } from "./target.ts";
 import type { XmlNode } from "./xml.ts";
 
 type Tag = readonly [key: string, value: string];

@@ -1,7 +1,6 @@
 // The request target of S3: percent-encoding as Signature Version 4 defines it, and a parser that
 // never normalizes. `a/../b` and `a//b` are keys of their own, which `new URL` would rewrite.
-import type { Refusal } from "./refusal.ts";
-import { refuse } from "./refusal.ts";
+import { refuse, type Refusal } from "./refusal.ts";
 
 /** Header values by lower-case name. Each character is one byte; repeats are joined by commas. */
 export type HeaderMap = ReadonlyMap<string, string>;

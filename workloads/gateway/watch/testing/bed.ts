@@ -2,11 +2,9 @@
 // One scripted member holds the polls and runs the method.
 import { hash } from "node:crypto";
 
-import type { MessageInitShape } from "@bufbuild/protobuf";
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { create, fromBinary, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
 
-import type { LogFields } from "#api/base/index.ts";
-import { joined } from "#api/base/index.ts";
+import { joined, type LogFields } from "#api/base/index.ts";
 import {
   AwaitVersionRequestSchema,
   AwaitVersionResponseSchema,
@@ -22,15 +20,13 @@ import {
   PRINCIPAL_HEADER,
   principalOf,
 } from "#api/workload/oaas/access/principal.ts";
-import type { Reason } from "#api/workload/reasons.ts";
-import { REASON_ROWS } from "#api/workload/reasons.ts";
+import { REASON_ROWS, type Reason } from "#api/workload/reasons.ts";
 import { READ_VERSION_HEADER, SHAREABLE_HEADER } from "#api/workload/oaas/calls/watch.ts";
 import { ByteBudget } from "#workloads/platform/bytes/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
 import { VirtualTimers } from "#workloads/platform/kv/testing/virtual-timers.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
-import type { OnReply, StreamCall } from "#workloads/platform/stream/index.ts";
-import { failedReply } from "#workloads/platform/stream/index.ts";
+import { failedReply, type OnReply, type StreamCall } from "#workloads/platform/stream/index.ts";
 
 import { Dispatcher } from "../../calls/dispatcher.ts";
 import type { MemberPool } from "../../calls/member-pool.ts";

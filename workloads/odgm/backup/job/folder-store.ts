@@ -1,6 +1,5 @@
 // Stores backups in a folder, such as the mount of a PersistentVolumeClaim.
-import type { Dirent } from "node:fs";
-import { createReadStream } from "node:fs";
+import { createReadStream, type Dirent } from "node:fs";
 import { mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 

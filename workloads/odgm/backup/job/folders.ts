@@ -4,8 +4,7 @@
 import { randomBytes, randomInt } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import type { BackupOwner } from "#api/workload/oaas/programs/backup.ts";
 import type { BackupManifest } from "#workloads/core/grid/backup/index.ts";
 import {
@@ -18,8 +17,7 @@ import {
 } from "#workloads/core/grid/backup/index.ts";
 
 import { isHeld } from "./holds.ts";
-import type { BackupStore } from "./store.ts";
-import { textChunks } from "./store.ts";
+import { textChunks, type BackupStore } from "./store.ts";
 
 /** The backups found in the folders of a target. */
 export interface Folders {

@@ -1,11 +1,9 @@
 // A restore puts a hold on the backup that it reads: a file in the backup's folder that tells every
 // schedule, also one of another namespace or cluster, not to prune it.
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, type Logger } from "#api/base/index.ts";
 import { idOf, timeOfId } from "#workloads/core/grid/backup/index.ts";
 
-import type { BackupStore } from "./store.ts";
-import { textChunks } from "./store.ts";
+import { textChunks, type BackupStore } from "./store.ts";
 
 /** The parts of a restore that its holds need. */
 export interface Holder {

@@ -2,8 +2,7 @@
 // is written to the file that the kubelet reads.
 import { writeFileSync } from "node:fs";
 
-import type { Logger } from "#api/base/index.ts";
-import { errorMessage, errorReasons } from "#api/base/index.ts";
+import { errorMessage, errorReasons, type Logger } from "#api/base/index.ts";
 import type {
   BackupJob,
   JobCollection,
@@ -12,8 +11,7 @@ import type {
 } from "#api/workload/oaas/programs/backup.ts";
 import { BACKUP_REPORT_PATH, renderReport } from "#api/workload/oaas/programs/backup.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
-import type { TlsFolder } from "#workloads/platform/index.ts";
-import { openTlsFolder } from "#workloads/platform/index.ts";
+import { openTlsFolder, type TlsFolder } from "#workloads/platform/index.ts";
 
 import { RefusedError } from "./choice.ts";
 import { FolderStore } from "./folder-store.ts";

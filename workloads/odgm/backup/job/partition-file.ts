@@ -7,13 +7,10 @@ import { createGunzip, createGzip } from "node:zlib";
 
 import { sizeDelimitedDecodeStream, sizeDelimitedEncode } from "@bufbuild/protobuf/wire";
 
-import type { ExportEnd, ExportPart } from "#api/gen/oaas-backup_pb.ts";
-import { ExportPartSchema } from "#api/gen/oaas-backup_pb.ts";
+import { ExportPartSchema, type ExportEnd, type ExportPart } from "#api/gen/oaas-backup_pb.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
-import type { BackupFile } from "#workloads/core/grid/backup/index.ts";
-import { storeKeyOf } from "#workloads/core/grid/backup/index.ts";
-import { isDurableQueueKey } from "#workloads/core/grid/invocations/index.ts";
-import { isCallFormatRecord } from "#workloads/core/grid/invocations/index.ts";
+import { storeKeyOf, type BackupFile } from "#workloads/core/grid/backup/index.ts";
+import { isCallFormatRecord, isDurableQueueKey } from "#workloads/core/grid/invocations/index.ts";
 
 import type { BackupStore } from "./store.ts";
 

@@ -5,8 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { parseClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
-import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
-import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
+import { objectIdsOf, type ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { RefusedError } from "./choice.ts";

@@ -4,13 +4,11 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { BackupRecord } from "#api/gen/oaas-backup_pb.ts";
 import { utf8Decode } from "#api/base/index.ts";
 import { slotOfCall, storeKeyOf } from "#workloads/core/grid/backup/index.ts";
-import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
-import { makeSlotTable, slotOf } from "#workloads/core/grid/slots/index.ts";
+import { makeSlotTable, slotOf, type SlotTable } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
-import type { Members } from "./members.ts";
-import { CALL } from "./members.ts";
+import { CALL, type Members } from "./members.ts";
 
 /** A part becomes one command in the log of a partition, and a command holds at most 1 MiB. */
 const PART_BYTES = 256 * 1024;

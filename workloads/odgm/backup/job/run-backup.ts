@@ -4,11 +4,6 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { JobReport } from "#api/workload/oaas/programs/backup.ts";
 import { historyAt } from "#api/workload/oaas/programs/grid.ts";
-import type {
-  BackupCollection,
-  BackupFile,
-  BackupManifest,
-} from "#workloads/core/grid/backup/index.ts";
 import {
   encodeManifest,
   formatOf,
@@ -18,10 +13,12 @@ import {
   partitionPath,
   sizeOf,
   storeKey,
+  type BackupCollection,
+  type BackupFile,
+  type BackupManifest,
 } from "#workloads/core/grid/backup/index.ts";
 
-import type { FolderUser } from "./folders.ts";
-import { prune, readFolders, reserveFolder } from "./folders.ts";
+import { prune, readFolders, reserveFolder, type FolderUser } from "./folders.ts";
 import { backupClock } from "./job-clock.ts";
 import type { Members } from "./members.ts";
 import { writePartition } from "./partition-file.ts";

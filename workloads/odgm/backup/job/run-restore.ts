@@ -17,8 +17,7 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { checkDistinct, chooseCollection, chooseManifest, RefusedError } from "./choice.ts";
 import { readFolders } from "./folders.ts";
-import type { Holder } from "./holds.ts";
-import { hold, release } from "./holds.ts";
+import { hold, release, type Holder } from "./holds.ts";
 import { holdClock } from "./job-clock.ts";
 import type { Members } from "./members.ts";
 import { checkFile, readPartition } from "./partition-file.ts";

@@ -4,8 +4,7 @@ import { readFileSync } from "node:fs";
 import { Agent } from "node:https";
 import { rootCertificates } from "node:tls";
 
-import type { S3ClientConfig } from "@aws-sdk/client-s3";
-import { S3Client } from "@aws-sdk/client-s3";
+import { S3Client, type S3ClientConfig } from "@aws-sdk/client-s3";
 import { fromHttp } from "@aws-sdk/credential-provider-http";
 import { fromTokenFile } from "@aws-sdk/credential-provider-web-identity";
 

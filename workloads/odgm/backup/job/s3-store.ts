@@ -13,8 +13,7 @@ import { Upload } from "@aws-sdk/lib-storage";
 import { errorMessage } from "#api/base/index.ts";
 import { MANIFEST_NAME } from "#workloads/core/grid/backup/index.ts";
 
-import type { S3Credentials, S3Place } from "./s3-client.ts";
-import { createS3Client } from "./s3-client.ts";
+import { createS3Client, type S3Credentials, type S3Place } from "./s3-client.ts";
 import type { BackupStore } from "./store.ts";
 
 /**

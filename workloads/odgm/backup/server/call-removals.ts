@@ -1,6 +1,5 @@
 import { callRanges, slotOfCall } from "#workloads/core/grid/backup/index.ts";
-import type { OutboxReader } from "#workloads/core/grid/events/index.ts";
-import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
+import { isWaitingEvent, type OutboxReader } from "#workloads/core/grid/events/index.ts";
 import type { PartChange } from "#workloads/core/grid/moves/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 

@@ -6,8 +6,7 @@
 import type { BackupRecord, BeginImportRequest, ImportRequest } from "#api/gen/oaas-backup_pb.ts";
 import { storeKeyOf } from "#workloads/core/grid/backup/index.ts";
 import { decodeObject, endTimes, objectAsOf } from "#workloads/core/grid/merge/index.ts";
-import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
-import { parseKey } from "#workloads/core/grid/store/index.ts";
+import { parseKey, type ObjectWrite } from "#workloads/core/grid/store/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";
@@ -16,8 +15,7 @@ import { nodeTimers } from "../../base/timers.ts";
 import type { Shard } from "../../shards/shard.ts";
 import { pulledFromAll } from "./export.ts";
 import { refuseAt, requireEmpty } from "./refusals.ts";
-import type { Sent } from "./restored-objects.ts";
-import { NOTHING_SENT, RestoredObjects } from "./restored-objects.ts";
+import { NOTHING_SENT, RestoredObjects, type Sent } from "./restored-objects.ts";
 
 /** The maximum number of objects that one commit deletes. */
 const DELETE_MAX = 500;

@@ -8,8 +8,7 @@ import {
   ImportResponseSchema,
 } from "#api/gen/oaas-backup_pb.ts";
 import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
-import type { GrpcServices } from "#workloads/platform/index.ts";
-import { addService } from "#workloads/platform/index.ts";
+import { addService, type GrpcServices } from "#workloads/platform/index.ts";
 
 import { toFailure } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";

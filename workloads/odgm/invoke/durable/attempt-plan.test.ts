@@ -3,8 +3,7 @@ import { expect, it } from "@jest/globals";
 import { renderAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import { DURABLE_RETRY_MS } from "#api/workload/oaas/calls/durable.ts";
 
-import type { FailedRun } from "./attempt-plan.ts";
-import { isExhausted, planNextAttempt } from "./attempt-plan.ts";
+import { isExhausted, planNextAttempt, type FailedRun } from "./attempt-plan.ts";
 
 const REPORT = { hadEffects: true, isFatal: false, unreached: [], forget: [] };
 const FATAL = { ...REPORT, isFatal: true };

@@ -1,8 +1,7 @@
 // Decides the next step after a failed attempt of a durable call, from its record and the runner's
 // report.
 import type { Rng } from "#api/base/index.ts";
-import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
-import { parseAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
+import { parseAttemptReport, type AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import type { DurableOrigin, Invocation } from "#workloads/core/grid/invocations/index.ts";
 import { planRetry } from "#workloads/core/grid/invocations/index.ts";
 

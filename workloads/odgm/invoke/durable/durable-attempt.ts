@@ -3,8 +3,7 @@ import { randomUUID } from "node:crypto";
 import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import { ATTEMPT_MS_MAX, parseAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import { OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
-import type { Suspension } from "#api/workload/oaas/calls/workflows.ts";
-import { CODE_CHANGED } from "#api/workload/oaas/calls/workflows.ts";
+import { CODE_CHANGED, type Suspension } from "#api/workload/oaas/calls/workflows.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import type {
   AttemptFailure,
@@ -20,12 +19,10 @@ import { traceFields } from "#workloads/platform/tracing/index.ts";
 import { refuse } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";
 import { mustStayPending } from "./letter-room.ts";
-import type { CallFate, Job } from "../function-call.ts";
-import { callFunction } from "../function-call.ts";
+import { callFunction, type CallFate, type Job } from "../function-call.ts";
 import { durableOwner } from "../sends/call-origin.ts";
 import { isLockConflict } from "../turns/chain.ts";
-import type { Blame } from "./attempt-plan.ts";
-import { isExhausted, planNextAttempt } from "./attempt-plan.ts";
+import { isExhausted, planNextAttempt, type Blame } from "./attempt-plan.ts";
 import { cancelled } from "./cancel.ts";
 import { failureText, LOGGED_MAX } from "./dead-call.ts";
 import { endCommands, propose, superseded } from "./durable-call.ts";

@@ -7,8 +7,7 @@ import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type { Invocation, InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import { findInvocation, keyOfId } from "#workloads/core/grid/invocations/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
-import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure } from "#workloads/platform/index.ts";
+import { GrpcFailure, type Responder } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../../base/call.ts";
 import { refuse } from "../../base/errors.ts";

@@ -5,8 +5,7 @@ import type {
   InvocationOutcome,
 } from "#workloads/core/grid/invocations/index.ts";
 import { keyOfId } from "#workloads/core/grid/invocations/index.ts";
-import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure } from "#workloads/platform/index.ts";
+import { GrpcFailure, type Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel } from "../../base/call.ts";
 import { guarded, refuse } from "../../base/errors.ts";
@@ -14,8 +13,7 @@ import { memberClock } from "../../base/member-clock.ts";
 import { needsObjectLock } from "../function-call.ts";
 import { commitsOnce, MethodRun } from "../method-run.ts";
 import type { Run, RunEnd } from "../run.ts";
-import type { CancelledCall } from "./cancel.ts";
-import { cancelCall, cancelled } from "./cancel.ts";
+import { cancelCall, cancelled, type CancelledCall } from "./cancel.ts";
 import type { DurableCall, DurableHost, NewDurableCall } from "./durable-call.ts";
 import {
   answering,

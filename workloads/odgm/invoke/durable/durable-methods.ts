@@ -1,31 +1,26 @@
 import type { CancelTimer } from "#api/base/index.ts";
 import { GIVEN_UP_HEADER, RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
-import type {
-  Invocation,
-  InvocationCommand,
-  InvocationOutcome,
-} from "#workloads/core/grid/invocations/index.ts";
 import {
   findInvocation,
   isDue,
   isSuspended,
   keyOfId,
+  type Invocation,
+  type InvocationCommand,
+  type InvocationOutcome,
 } from "#workloads/core/grid/invocations/index.ts";
 import { isFromTrustedTurn, isNested } from "#workloads/core/grid/turns/index.ts";
-import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure } from "#workloads/platform/index.ts";
+import { GrpcFailure, type Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel } from "../../base/call.ts";
 import { deadlineExceeded, refuse, toFailure } from "../../base/errors.ts";
 import type { Time } from "../../base/timers.ts";
-import type { RunEnd } from "../run.ts";
-import { holderAt } from "../run.ts";
+import { holderAt, type RunEnd } from "../run.ts";
 import { systemError } from "../runner-call.ts";
 import { GIVEN_WAY_MS } from "./durable-attempt.ts";
 import type { DurableCall, DurableHost, NewDurableCall } from "./durable-call.ts";
 import { answering, keyReused, refusalOf } from "./durable-call.ts";
-import type { DurableInvocations } from "./durable-invocations.ts";
-import { runKey } from "./durable-invocations.ts";
+import { runKey, type DurableInvocations } from "./durable-invocations.ts";
 import { acceptCommand } from "./first-commands.ts";
 import { isStillRunning, stillRunning } from "./method-answers.ts";
 import { replayResult } from "./results.ts";

@@ -7,8 +7,7 @@ import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
 
 import { needsObjectLock } from "../function-call.ts";
 import { isLeased } from "../method-run.ts";
-import type { RunEnd } from "../run.ts";
-import { Run } from "../run.ts";
+import { Run, type RunEnd } from "../run.ts";
 import type { Turn } from "../turns/turn.ts";
 import { cancelCall, cancelled, isBeingCancelled } from "./cancel.ts";
 import { DurableAttempt } from "./durable-attempt.ts";

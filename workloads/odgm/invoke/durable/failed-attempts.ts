@@ -1,5 +1,4 @@
-import type { LastFailure } from "../../base/last-failure.ts";
-import { lastFailureOf } from "../../base/last-failure.ts";
+import { lastFailureOf, type LastFailure } from "../../base/last-failure.ts";
 import { memberClock } from "../../base/member-clock.ts";
 
 /** The maximum number of calls whose last failure one member remembers. */

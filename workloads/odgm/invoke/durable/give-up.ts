@@ -1,14 +1,8 @@
 // Ends a stored call that has failed permanently, and keeps it as a dead letter.
 import { hash, randomUUID } from "node:crypto";
 
-import type { Logger } from "#api/base/index.ts";
-import { joined } from "#api/base/index.ts";
+import { joined, type Logger } from "#api/base/index.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
-import type {
-  Invocation,
-  InvocationCommand,
-  InvocationOutcome,
-} from "#workloads/core/grid/invocations/index.ts";
 import {
   findPendingCall,
   keyOfId,
@@ -16,6 +10,9 @@ import {
   letterIdOf,
   readSteps,
   SEND_FUNCTION,
+  type Invocation,
+  type InvocationCommand,
+  type InvocationOutcome,
 } from "#workloads/core/grid/invocations/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";

@@ -6,8 +6,7 @@ import { RETRIED_BY_HEADER, stillRunningMessage } from "#api/workload/oaas/calls
 import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
-import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/index.ts";
+import { GrpcFailure, status, type Responder } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../../base/call.ts";
 import { refuse } from "../../base/errors.ts";

@@ -4,16 +4,14 @@ import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { STORED_CALLS_OPTION } from "#api/workload/oaas/programs/options.ts";
-import type {
-  Invocation,
-  InvocationCommand,
-  InvocationOutcome,
-} from "#workloads/core/grid/invocations/index.ts";
 import {
   hasExpired,
   queueLater,
   runInvocation,
   timeText,
+  type Invocation,
+  type InvocationCommand,
+  type InvocationOutcome,
 } from "#workloads/core/grid/invocations/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import type {
@@ -30,8 +28,7 @@ import { nodeTimers } from "../../base/timers.ts";
 import type { RunEnd } from "../run.ts";
 import { PAGE_MAX } from "../schedule/due-index.ts";
 import type { Sending } from "../sends/call-origin.ts";
-import type { QueueHost } from "./queue.ts";
-import { InvocationQueue } from "./queue.ts";
+import { InvocationQueue, type QueueHost } from "./queue.ts";
 import { storedRequestOf } from "./stored-request.ts";
 
 const NOTHING = new Uint8Array(0);

@@ -2,8 +2,7 @@ import { EFFECT_BYTES_MAX, EFFECT_TOO_LARGE } from "#api/workload/oaas/calls/wri
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
-import type { ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
-import { planWrite } from "#workloads/core/grid/store/index.ts";
+import { planWrite, type ObjectWrite, type TableFilter } from "#workloads/core/grid/store/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";

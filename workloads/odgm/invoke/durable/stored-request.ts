@@ -3,8 +3,7 @@ import { create, fromBinary } from "@bufbuild/protobuf";
 
 import type { ObjectInvocationRequest } from "#api/gen/oprc-invoke_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
-import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
-import { queuedRequestOf } from "#workloads/core/grid/invocations/index.ts";
+import { queuedRequestOf, type Invocation } from "#workloads/core/grid/invocations/index.ts";
 
 /** Decodes the request of a stored call, for display. The request of a send names the target. */
 export function storedRequestOf(call: Invocation): ObjectInvocationRequest {

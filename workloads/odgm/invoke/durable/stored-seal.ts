@@ -4,8 +4,7 @@ import type { Invocation, InvocationOutcome } from "#workloads/core/grid/invocat
 import { readSteps } from "#workloads/core/grid/invocations/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
-import type { DurableHost, NewDurableCall } from "./durable-call.ts";
-import { propose } from "./durable-call.ts";
+import { propose, type DurableHost, type NewDurableCall } from "./durable-call.ts";
 import { headOf } from "./first-commands.ts";
 import { giveUp } from "./give-up.ts";
 

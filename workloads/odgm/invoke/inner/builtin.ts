@@ -1,8 +1,7 @@
 // The built-in functions new, get, update and delete, and a Collection's add, remove and list. They
 // use JSON instead of the messages of the data service, for callers and macros that can only call
 // functions.
-import { fromBinary } from "@bufbuild/protobuf";
-import type { DescMessage, MessageInitShape } from "@bufbuild/protobuf";
+import { fromBinary, type DescMessage, type MessageInitShape } from "@bufbuild/protobuf";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import {

@@ -1,8 +1,7 @@
 // The declarations of a class that builtins and macros need: entry types and related classes.
 import type { ClassState, RelatedClasses } from "#workloads/core/grid/entries/index.ts";
 
-import type { ClassSpec } from "../../meta/class-settings.ts";
-import { classState } from "../../meta/class-settings.ts";
+import { classState, type ClassSpec } from "../../meta/class-settings.ts";
 
 /** The type of each declared entry. */
 export function entryTypes(spec: ClassSpec): ClassState["types"] {

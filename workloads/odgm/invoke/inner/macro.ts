@@ -13,8 +13,7 @@ import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts"
 import { IDEMPOTENCY_KEY_BYTES_MAX } from "#workloads/core/grid/call-metadata/index.ts";
 import { jsonOfEntry } from "#workloads/core/grid/entries/index.ts";
 import { eventDepth, eventTrace } from "#workloads/core/grid/events/index.ts";
-import type { FlowCall, StepEnd } from "#workloads/core/grid/flows/index.ts";
-import { FlowProgress } from "#workloads/core/grid/flows/index.ts";
+import { FlowProgress, type FlowCall, type StepEnd } from "#workloads/core/grid/flows/index.ts";
 import {
   encodeDefaultArgs,
   INVOCATION_HEADER,
@@ -36,8 +35,7 @@ import type { CallEnded } from "../function-call.ts";
 import { inheritedOwner } from "../sends/call-origin.ts";
 import { jsonResponse, parsePayload, refusalResponse, resultOf } from "./answer.ts";
 import { entryTypes } from "./entry-types.ts";
-import type { InnerHost, InnerJob } from "./inner-job.ts";
-import { callerHeaders } from "./inner-job.ts";
+import { callerHeaders, type InnerHost, type InnerJob } from "./inner-job.ts";
 
 /** The request option in which a run stores the definition that it started with. */
 const RUN_OPTION = "oaas-macro-run";

@@ -20,10 +20,8 @@ import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/index
 import { refuse, toFailure } from "../../base/errors.ts";
 import type { CallEnded, Job } from "../function-call.ts";
 import { jsonResponse, systemErrorResponse } from "./answer.ts";
-import type { InnerHost } from "./inner-job.ts";
-import { callerHeaders } from "./inner-job.ts";
-import type { Output } from "./output-object.ts";
-import { outputIdOf, parseOutput } from "./output-object.ts";
+import { callerHeaders, type InnerHost } from "./inner-job.ts";
+import { outputIdOf, parseOutput, type Output } from "./output-object.ts";
 
 const BACKOFF = { baseMs: 50, maxMs: 1_000 };
 /** The write gets this long even if the function has used up the time of the call. */

@@ -11,8 +11,7 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 import { refuse } from "../../base/errors.ts";
 import { nodeTime } from "../../base/timers.ts";
 import { Invoker } from "../../events/invoker.ts";
-import type { InnerHost, InnerJob } from "./inner-job.ts";
-import { callerHeaders } from "./inner-job.ts";
+import { callerHeaders, type InnerHost, type InnerJob } from "./inner-job.ts";
 import { ROLLOUT_ATTEMPTS, send } from "./send.ts";
 
 const job: InnerJob = {

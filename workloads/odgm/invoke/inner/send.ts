@@ -15,8 +15,7 @@ import { mayBeInOtherSite, statusName } from "../../events/deliver.ts";
 import type { OwnInvocation, OwnOutcome } from "../../events/invoker.ts";
 import type { CallEnded } from "../function-call.ts";
 import { UNFINISHED_HEADER } from "../sends/call-origin.ts";
-import type { InnerHost, InnerJob } from "./inner-job.ts";
-import { callerHeaders } from "./inner-job.ts";
+import { callerHeaders, type InnerHost, type InnerJob } from "./inner-job.ts";
 
 /** The request option that holds the idempotency key. */
 export const KEY_OPTION = "oaas-key";

@@ -1,8 +1,7 @@
 // Makes one attempt of a stored call. A failed attempt is retried with backoff if the function was
 // certainly not reached, or if calling it twice is safe. Otherwise, or when the attempts run out,
 // the failure is the call's result. A durable call stores its next due time instead.
-import type { Logger } from "#api/base/index.ts";
-import { backoffMs } from "#api/base/index.ts";
+import { backoffMs, type Logger } from "#api/base/index.ts";
 import { OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import type { Invocation, InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
@@ -19,17 +18,14 @@ import { refuse, toFailure } from "../../base/errors.ts";
 import { areLettersFull } from "../durable/letter-room.ts";
 import type { DamageGuard } from "../../storage/damage-guard.ts";
 import { failureText } from "../durable/dead-call.ts";
-import type { DurableInvocations } from "../durable/durable-invocations.ts";
-import { runKey } from "../durable/durable-invocations.ts";
+import { runKey, type DurableInvocations } from "../durable/durable-invocations.ts";
 import type { DurableMethods } from "../durable/durable-methods.ts";
 import type { DurableCall } from "../durable/durable-call.ts";
 import type { FailedAttempts } from "../durable/failed-attempts.ts";
 import type { CallingHost } from "../function-call.ts";
-import type { Sending } from "../sends/call-origin.ts";
-import { sendOwner } from "../sends/call-origin.ts";
+import { sendOwner, type Sending } from "../sends/call-origin.ts";
 import type { LedPartition } from "./due-call.ts";
-import type { AttemptEvents } from "./scheduler.ts";
-import { POLL_MS } from "./scheduler.ts";
+import { POLL_MS, type AttemptEvents } from "./scheduler.ts";
 
 /** After this many attempts without a result, an invocation fails with FUNCTION_UNAVAILABLE. */
 const ATTEMPTS_MAX = 12;

@@ -14,8 +14,7 @@ import type { Time } from "../../base/timers.ts";
 import type { DamageGuard } from "../../storage/damage-guard.ts";
 import { NO_CODE } from "../durable/workflow-rules.ts";
 import type { AttemptKind } from "./budget.ts";
-import type { FindClass, LedPartition, Standing } from "./due-call.ts";
-import { standingOf } from "./due-call.ts";
+import { standingOf, type FindClass, type LedPartition, type Standing } from "./due-call.ts";
 import { DueIndex } from "./due-index.ts";
 import { WaitingLine } from "./waiting-line.ts";
 

@@ -1,7 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import type { AttemptKind, Release } from "./budget.ts";
-import { Budget, BUDGET_BYTES } from "./budget.ts";
+import { Budget, BUDGET_BYTES, type AttemptKind, type Release } from "./budget.ts";
 
 /** Takes every run slot that the class may have. */
 function fill(budget: Budget, kind: AttemptKind, cls: string, bytes = 0): Release[] {

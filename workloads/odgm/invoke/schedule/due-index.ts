@@ -6,8 +6,7 @@ import {
   parseIndexKey,
   timeText,
 } from "#workloads/core/grid/invocations/index.ts";
-import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
-import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
+import { recordKeyOf, type RecordReader } from "#workloads/core/grid/moves/index.ts";
 
 /** The maximum number of entries that one cursor reads in one event-loop turn. */
 export const PAGE_MAX = 256;

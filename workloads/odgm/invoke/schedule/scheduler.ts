@@ -1,13 +1,11 @@
 import type { CancelTimer } from "#api/base/index.ts";
 import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
-import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
-import { holderOf } from "#workloads/core/grid/invocations/index.ts";
+import { holderOf, type Invocation } from "#workloads/core/grid/invocations/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
-import type { BacklogHost, DueCall } from "./backlog.ts";
-import { Backlog } from "./backlog.ts";
+import { Backlog, type BacklogHost, type DueCall } from "./backlog.ts";
 import type { AttemptKind, Budget } from "./budget.ts";
 import type { LedPartition } from "./due-call.ts";
 

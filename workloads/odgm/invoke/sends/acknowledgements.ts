@@ -1,7 +1,6 @@
 import { InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
-import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
-import { findInvocation } from "#workloads/core/grid/invocations/index.ts";
+import { findInvocation, type Invocation } from "#workloads/core/grid/invocations/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
@@ -9,8 +8,7 @@ import { toFailure } from "../../base/errors.ts";
 import type { Time } from "../../base/timers.ts";
 import { areLettersFull } from "../durable/letter-room.ts";
 import type { NewDurableCall } from "../durable/durable-call.ts";
-import type { DurableInvocations } from "../durable/durable-invocations.ts";
-import { runKey } from "../durable/durable-invocations.ts";
+import { runKey, type DurableInvocations } from "../durable/durable-invocations.ts";
 import { needsObjectLock } from "../function-call.ts";
 import { isSend, UNFINISHED_HEADER } from "./call-origin.ts";
 import type { Receipts } from "./receipts.ts";

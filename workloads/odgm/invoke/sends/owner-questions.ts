@@ -1,7 +1,6 @@
 // Asks the leader of an owner's object whether the owner can still repeat its calls. A question has
 // one owner header per line, all of one object. The answer has one byte per owner.
-import type { CallOwner } from "#api/workload/oaas/calls/owners.ts";
-import { parseOwner, renderOwner } from "#api/workload/oaas/calls/owners.ts";
+import { parseOwner, renderOwner, type CallOwner } from "#api/workload/oaas/calls/owners.ts";
 import { demandOf } from "#workloads/core/grid/call-metadata/index.ts";
 import { findPendingCall, hasLetter } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";

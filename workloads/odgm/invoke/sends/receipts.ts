@@ -1,5 +1,4 @@
-import type { CallOwner } from "#api/workload/oaas/calls/owners.ts";
-import { OWNER_HEADER, parseOwner } from "#api/workload/oaas/calls/owners.ts";
+import { OWNER_HEADER, parseOwner, type CallOwner } from "#api/workload/oaas/calls/owners.ts";
 import { dueReceipts, findInvocation } from "#workloads/core/grid/invocations/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -10,8 +9,7 @@ import type { DamageGuard } from "../../storage/damage-guard.ts";
 import type { DurableCall } from "../durable/durable-call.ts";
 import type { LedPartition } from "../schedule/due-call.ts";
 import { isSend } from "./call-origin.ts";
-import type { AskOwners, OwnerState } from "./owner-questions.ts";
-import { OWNERS_MAX } from "./owner-questions.ts";
+import { OWNERS_MAX, type AskOwners, type OwnerState } from "./owner-questions.ts";
 
 /**
  * A receipt whose owner may still exist is checked again after an hour, or after a tenth of its

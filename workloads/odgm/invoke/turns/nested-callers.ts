@@ -3,12 +3,10 @@
 // Only a new waiter can close a cycle, because a new turn waits for nothing. So each
 // waiter probes once, on arrival. Probes can be lost, so a turn that lasts is probed again for all
 // its waiters together. A hot object with short turns thus costs at most one question per call.
-import type { CancelTimer } from "#api/base/index.ts";
-import { backoffMs } from "#api/base/index.ts";
+import { backoffMs, type CancelTimer } from "#api/base/index.ts";
 import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
 import { chainOf } from "#workloads/core/grid/call-metadata/index.ts";
-import type { Parent, Waiter } from "#workloads/core/grid/turns/index.ts";
-import { parentOf } from "#workloads/core/grid/turns/index.ts";
+import { parentOf, type Parent, type Waiter } from "#workloads/core/grid/turns/index.ts";
 
 import type { DataCall } from "../../base/call.ts";
 import { randomText } from "../../base/random-text.ts";

@@ -1,5 +1,4 @@
-import type { CancelTimer, Logger } from "#api/base/index.ts";
-import { backoffMs } from "#api/base/index.ts";
+import { backoffMs, type CancelTimer, type Logger } from "#api/base/index.ts";
 import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
 import { chainOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Conflict } from "#workloads/core/grid/turns/index.ts";
@@ -12,8 +11,7 @@ import { refuse, toFailure } from "../../base/errors.ts";
 import { randomText } from "../../base/random-text.ts";
 import type { Time } from "../../base/timers.ts";
 import type { Leaders } from "./leaders.ts";
-import type { CallName } from "./nested-callers.ts";
-import { NestedCallers } from "./nested-callers.ts";
+import { NestedCallers, type CallName } from "./nested-callers.ts";
 import { cycleRefusal, lateRefusal, placeRefusal, waitDieRefusal } from "./refusals.ts";
 import type { Holder, TurnPlace, TurnRequest } from "./request.ts";
 import { Turn } from "./turn.ts";

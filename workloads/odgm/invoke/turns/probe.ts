@@ -18,8 +18,7 @@ import { findVictims, turnsAwaitedBy } from "#workloads/core/grid/turns/index.ts
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
-import type { Answer, Leaders } from "./leaders.ts";
-import { decodeBody } from "./leaders.ts";
+import { decodeBody, type Answer, type Leaders } from "./leaders.ts";
 
 const ASK_MS = 2_000;
 /** The maximum number of turns that one probe visits. Beyond that, wait-die decides. */

@@ -7,8 +7,7 @@ import { refuse } from "../../base/errors.ts";
 import { tokenOf } from "../../base/request-identity.ts";
 import type { CallingHost } from "../function-call.ts";
 import { isDurableCall } from "../call-checks.ts";
-import type { LocalPartition, PlacedJob } from "../plain-call.ts";
-import { runPlain } from "../plain-call.ts";
+import { runPlain, type LocalPartition, type PlacedJob } from "../plain-call.ts";
 import type { Turn } from "./turn.ts";
 import type { Turns } from "./turns.ts";
 

@@ -1,7 +1,6 @@
 // The failures of calls that leave the queue of an object without a turn.
 import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
-import type { GrpcFailure } from "#workloads/platform/index.ts";
-import { lockConflict } from "#workloads/platform/index.ts";
+import { lockConflict, type GrpcFailure } from "#workloads/platform/index.ts";
 
 import { deadlineExceeded, refuse } from "../../base/errors.ts";
 import type { Holder, TurnPlace } from "./request.ts";

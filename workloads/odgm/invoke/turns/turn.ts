@@ -3,8 +3,7 @@ import {
   lockNames,
   withLockName,
 } from "#workloads/core/grid/call-metadata/index.ts";
-import type { Parent } from "#workloads/core/grid/turns/index.ts";
-import { withParent } from "#workloads/core/grid/turns/index.ts";
+import { withParent, type Parent } from "#workloads/core/grid/turns/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../../base/call.ts";

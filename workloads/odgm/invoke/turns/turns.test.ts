@@ -3,15 +3,13 @@ import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals
 import { assert } from "#api/base/index.ts";
 import { withChain, withLockName } from "#workloads/core/grid/call-metadata/index.ts";
 import { conflictOf, givingWayConflict } from "#workloads/core/grid/turns/index.ts";
-import type { GrpcFailure } from "#workloads/platform/index.ts";
-import { lockConflict, silentLogger } from "#workloads/platform/index.ts";
+import { lockConflict, silentLogger, type GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import { nodeTime } from "../../base/timers.ts";
 import type { Shard } from "../../shards/shard.ts";
 import type { Answer, AskedLeader, Leaders } from "./leaders.ts";
-import type { TurnsHost } from "./object-turns.ts";
-import { WAITING_MAX } from "./object-turns.ts";
+import { WAITING_MAX, type TurnsHost } from "./object-turns.ts";
 import type { TurnRequest } from "./request.ts";
 import type { Turn } from "./turn.ts";
 import { Turns } from "./turns.ts";

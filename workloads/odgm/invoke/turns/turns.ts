@@ -13,10 +13,8 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 import type { DataCall } from "../../base/call.ts";
 import { decodeBody } from "./leaders.ts";
 import type { NestedCallers } from "./nested-callers.ts";
-import type { TurnsHost } from "./object-turns.ts";
-import { ObjectTurns } from "./object-turns.ts";
-import type { TurnPlace, TurnRequest } from "./request.ts";
-import { lockNameOf } from "./request.ts";
+import { ObjectTurns, type TurnsHost } from "./object-turns.ts";
+import { lockNameOf, type TurnPlace, type TurnRequest } from "./request.ts";
 import type { Turn } from "./turn.ts";
 
 /** Interval at which waiting calls are checked for a lost leadership, a move or an ended hold. */

@@ -12,8 +12,7 @@ import {
 } from "#workloads/core/grid/entries/index.ts";
 import type { WriteSummary } from "#workloads/core/grid/events/index.ts";
 
-import type { ClassSpec } from "../../meta/class-settings.ts";
-import { classState } from "../../meta/class-settings.ts";
+import { classState, type ClassSpec } from "../../meta/class-settings.ts";
 
 /** The most entries that one event names. A deletion may have 100,000. */
 const CHANGES_MAX = 256;

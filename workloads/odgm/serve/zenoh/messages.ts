@@ -26,8 +26,7 @@ import {
   ObjectInvocationRequestSchema,
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
-import type { ZenohFault } from "#api/workload/oaas/calls/zenoh.ts";
-import { FAULT_HEADER } from "#api/workload/oaas/calls/zenoh.ts";
+import { FAULT_HEADER, type ZenohFault } from "#api/workload/oaas/calls/zenoh.ts";
 import { withNumbers } from "#workloads/core/grid/store/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import { restFromCall } from "#workloads/core/net/rest/index.ts";

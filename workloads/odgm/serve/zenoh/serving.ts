@@ -3,8 +3,7 @@ import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts
 import type { HostPort } from "#api/workload/host-port.ts";
 import { ZENOH_EVENTS_OPTION } from "#api/workload/oaas/programs/options.ts";
 import type { WriteSummary } from "#workloads/core/grid/events/index.ts";
-import type { Responder } from "#workloads/platform/index.ts";
-import { GRPC_MESSAGE_BYTES_MAX } from "#workloads/platform/index.ts";
+import { GRPC_MESSAGE_BYTES_MAX, type Responder } from "#workloads/platform/index.ts";
 import type {
   ZenohDeclaration,
   ZenohPublication,
@@ -20,11 +19,9 @@ import type { ServedCollection } from "../../member/collection.ts";
 import type { Member } from "../../member/member.ts";
 import { isProtected } from "../../meta/class-settings.ts";
 import type { Shard } from "../../shards/shard.ts";
-import type { ServiceContext } from "../services.ts";
-import { CountedCall } from "../services.ts";
+import { CountedCall, type ServiceContext } from "../services.ts";
 import { changeEventOf } from "./change-events.ts";
-import type { Target } from "./keys.ts";
-import { declarationsOf, parseKey } from "./keys.ts";
+import { declarationsOf, parseKey, type Target } from "./keys.ts";
 import { deletionOf, failedInvocation, repliesOf, requestOf } from "./messages.ts";
 import { SharedProbes } from "./shared-probes.ts";
 import { takersOf } from "./takers.ts";

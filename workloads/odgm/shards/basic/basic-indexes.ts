@@ -4,8 +4,7 @@ import type { IndexPage, IndexScan, IndexWriter } from "#workloads/core/grid/ind
 import { Indexes } from "#workloads/core/grid/indexes/index.ts";
 import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordWriter } from "#workloads/core/grid/moves/index.ts";
-import type { StoreValue, StoreWrite } from "#workloads/core/grid/store/index.ts";
-import { isDamage } from "#workloads/core/grid/store/index.ts";
+import { isDamage, type StoreValue, type StoreWrite } from "#workloads/core/grid/store/index.ts";
 
 import type { Committer } from "../../storage/committer.ts";
 import type { DamageGuard } from "../../storage/damage-guard.ts";

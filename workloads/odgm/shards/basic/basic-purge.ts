@@ -1,7 +1,6 @@
 // The purge of a Basic shard. The shard keeps its tokens in a bounded table in memory, so the purge
 // removes only tombstones.
-import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
-import { purgeTombstones } from "#workloads/core/grid/store/index.ts";
+import { purgeTombstones, type StoreWrite } from "#workloads/core/grid/store/index.ts";
 
 import { isMoving, Purge, tombstoneBatches } from "../purge.ts";
 import type { BasicSlots } from "./basic-slots.ts";

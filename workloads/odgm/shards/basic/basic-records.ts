@@ -1,12 +1,5 @@
 // A Basic shard's state other than its objects: its stored counters, and its pending writes in
 // memory.
-import type {
-  ObjectChange,
-  ObjectReader,
-  ObjectRecord,
-  Store,
-  StoreWrite,
-} from "#workloads/core/grid/store/index.ts";
 import { scanFields, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import {
   dueKey,
@@ -15,6 +8,11 @@ import {
   eventKey,
   objectKey,
   shardKey,
+  type ObjectChange,
+  type ObjectReader,
+  type ObjectRecord,
+  type Store,
+  type StoreWrite,
 } from "#workloads/core/grid/store/index.ts";
 
 const NOTHING = new Uint8Array(0);

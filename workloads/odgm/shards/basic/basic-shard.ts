@@ -25,8 +25,7 @@ import type { CommitMember, Committer } from "../../storage/committer.ts";
 import { dueBatch, timedSource } from "../expiry.ts";
 import { tokenStale, versionsAt } from "../invocations.ts";
 import { listObjects } from "../listing.ts";
-import type { EventWrite } from "../local-events.ts";
-import { LocalEvents } from "../local-events.ts";
+import { LocalEvents, type EventWrite } from "../local-events.ts";
 import type { ObjectSource } from "../objects.ts";
 import {
   keepChange,
@@ -49,8 +48,7 @@ import type {
   WriteOptions,
   WriteOutcome,
 } from "../shard.ts";
-import type { ChangeListener } from "../slots.ts";
-import { hasHere, refusalOfMark } from "../slots.ts";
+import { hasHere, refusalOfMark, type ChangeListener } from "../slots.ts";
 import { BasicIndexes } from "./basic-indexes.ts";
 import { BasicInvocations } from "./basic-invocations.ts";
 import { basicPurge } from "./basic-purge.ts";

@@ -1,8 +1,7 @@
 // Issues and checks the tokens of exclusive calls on one shard. A token is (term, sequence). The
 // term grows with every restart of the shard that issues tokens, and the sequence within a term, so
 // that late writes of a call from before a restart are recognised as stale.
-import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
-import { isOlderToken } from "#workloads/core/grid/call-metadata/index.ts";
+import { isOlderToken, type ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 
 /**
  * The maximum number of objects whose newest token is stored individually. The other objects share

@@ -1,7 +1,6 @@
 // Sends a replica's messages: replies on the call that they answer, and requests on the link.
 import { assert } from "#api/base/index.ts";
-import type { MstMessage } from "#workloads/core/grid/mst/index.ts";
-import { encodeMstMessage } from "#workloads/core/grid/mst/index.ts";
+import { encodeMstMessage, type MstMessage } from "#workloads/core/grid/mst/index.ts";
 
 /** Answers, or calls `request` with the message and the number of its pull. */
 export function sendMessage(

@@ -8,8 +8,7 @@ import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3, xxh128Text } from "#workloads/platform/hash/index.ts";
 
 import { refuse } from "../../base/errors.ts";
-import type { Time } from "../../base/timers.ts";
-import { nowOf } from "../../base/timers.ts";
+import { nowOf, type Time } from "../../base/timers.ts";
 import type { LocalEvents } from "../local-events.ts";
 import { automergeDocuments } from "./documents.ts";
 import { sendMessage } from "./mst-message.ts";

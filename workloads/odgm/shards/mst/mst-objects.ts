@@ -1,8 +1,7 @@
 // Stores the objects of an Mst shard. It tracks each object's newest state, which may be pending,
 // its durable state, and the changes of each commit. Observers of the shard are notified of each
 // object once it is durable.
-import type { Clock } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type Clock } from "#api/base/index.ts";
 import type { EntriesBefore } from "#workloads/core/grid/events/index.ts";
 import type { ObjectState, Stamp } from "#workloads/core/grid/merge/index.ts";
 import {
@@ -19,12 +18,6 @@ import {
 } from "#workloads/core/grid/merge/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import { CLOCK_BOUND_MS } from "#workloads/core/grid/mst/index.ts";
-import type {
-  ObjectWrite,
-  Store,
-  StoreRange,
-  StoreWrite,
-} from "#workloads/core/grid/store/index.ts";
 import {
   afterObject,
   afterShard,
@@ -32,6 +25,10 @@ import {
   objectKey,
   parseKey,
   shardKey,
+  type ObjectWrite,
+  type Store,
+  type StoreRange,
+  type StoreWrite,
 } from "#workloads/core/grid/store/index.ts";
 
 import { memberClock } from "../../base/member-clock.ts";
@@ -39,8 +36,7 @@ import type { Timers } from "../../base/timers.ts";
 import { keyAfter } from "../../raft/keys.ts";
 import type { CommitMember, Committer } from "../../storage/committer.ts";
 import { collectPage, pageStart } from "../listing.ts";
-import type { EventWrite } from "../local-events.ts";
-import { LocalEvents } from "../local-events.ts";
+import { LocalEvents, type EventWrite } from "../local-events.ts";
 import { listSorted } from "../objects.ts";
 import type { ObjectPage, PageOf, StoredObject, ValuesPage } from "../shard.ts";
 import { automergeDocuments } from "./documents.ts";

@@ -4,8 +4,7 @@ import { beforeEach, expect, it } from "@jest/globals";
 import type { ObjectState } from "#workloads/core/grid/merge/index.ts";
 import { HybridClock } from "#workloads/core/grid/mst/index.ts";
 
-import type { RemainsShard } from "./mst-remains.ts";
-import { MstRemains } from "./mst-remains.ts";
+import { MstRemains, type RemainsShard } from "./mst-remains.ts";
 
 const NOW_MS = 1_800_000_000_000;
 const CUT = 50;

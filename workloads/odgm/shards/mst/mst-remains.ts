@@ -1,5 +1,4 @@
-import type { Stamp } from "#workloads/core/grid/merge/index.ts";
-import { objectSince } from "#workloads/core/grid/merge/index.ts";
+import { objectSince, type Stamp } from "#workloads/core/grid/merge/index.ts";
 import type { HybridClock } from "#workloads/core/grid/mst/index.ts";
 
 import type { MstObjects } from "./mst-objects.ts";

@@ -4,8 +4,7 @@
 // this file adds storage, timers and the network. Writes, merges and purges of an object each build
 // on the previous one, whether or not that is durable; readers and other replicas see only the
 // durable state.
-import type { Logger } from "#api/base/index.ts";
-import { assertNever } from "#api/base/index.ts";
+import { assertNever, type Logger } from "#api/base/index.ts";
 import type { SessionMark } from "#workloads/core/grid/call-metadata/index.ts";
 import type { MergeWrite, Stamp } from "#workloads/core/grid/merge/index.ts";
 import { applyMergeWrite, objectVersion } from "#workloads/core/grid/merge/index.ts";
@@ -23,8 +22,7 @@ import { xxh128Text } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
-import type { Time } from "../../base/timers.ts";
-import { nodeTime, nowOf } from "../../base/timers.ts";
+import { nodeTime, nowOf, type Time } from "../../base/timers.ts";
 import type { Committer } from "../../storage/committer.ts";
 import type { ShardEvents } from "../shard-events.ts";
 import type {
@@ -43,8 +41,7 @@ import { hasHere } from "../slots.ts";
 import { automergeDocuments } from "./documents.ts";
 import { MstHandover } from "./mst-handover.ts";
 import { sendMessage } from "./mst-message.ts";
-import type { Accepted } from "./mst-objects.ts";
-import { MstObjects } from "./mst-objects.ts";
+import { MstObjects, type Accepted } from "./mst-objects.ts";
 import { MstPulling } from "./mst-pulling.ts";
 import { MstPurge } from "./mst-purge.ts";
 import { MstReads } from "./mst-reads.ts";
@@ -52,8 +49,7 @@ import type { MstCounters } from "./mst-records.ts";
 import { firstCounters, isLeftover, mergeWriteOf, storedView, unmetBy } from "./mst-records.ts";
 import { refusalOfWrite } from "./mst-refusals.ts";
 import { MstRemains } from "./mst-remains.ts";
-import type { MstSettings, MstShardOptions } from "./mst-settings.ts";
-import { pullIntervalMs } from "./mst-settings.ts";
+import { pullIntervalMs, type MstSettings, type MstShardOptions } from "./mst-settings.ts";
 import { MstSlots } from "./mst-slots.ts";
 import type { ReplicaGroup } from "./replica-group.ts";
 

@@ -2,8 +2,7 @@ import { expect, it } from "@jest/globals";
 
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 
-import type { MoveShard } from "./mst-move.ts";
-import { HAND_OVER_MS, MstMove } from "./mst-move.ts";
+import { HAND_OVER_MS, MstMove, type MoveShard } from "./mst-move.ts";
 import { MstSlots } from "./mst-slots.ts";
 
 it("reports gone slots after a move, so that a backup skips their records", () => {

@@ -8,10 +8,8 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
-import type { SlotPlaces } from "../slots.ts";
-import { refusalOfMark } from "../slots.ts";
-import type { MoveShard } from "./mst-move.ts";
-import { MstMove } from "./mst-move.ts";
+import { refusalOfMark, type SlotPlaces } from "../slots.ts";
+import { MstMove, type MoveShard } from "./mst-move.ts";
 import { decodeMovedEvents } from "./mst-outbox.ts";
 import type { GroupSlots } from "./replica-group.ts";
 

@@ -2,8 +2,7 @@
 // kept only in memory. A position in the feed is derived from the stored state, so all replicas
 // agree on it, also after a restart. Its digest tells apart two states of the same version, which
 // arise when members are started from older copies of their volumes.
-import type { Hasher } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type Hasher } from "#api/base/index.ts";
 import type { Entry, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { compareBytes, firstObject } from "#workloads/core/grid/store/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";

@@ -1,12 +1,10 @@
 // The feature levels that the commands of a slot move or restore need.
 import { bringsCallFormat, bringsDurableCalls } from "#workloads/core/grid/invocations/index.ts";
-import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
-import { replacesObject } from "#workloads/core/grid/moves/index.ts";
+import { replacesObject, type MoveCommand } from "#workloads/core/grid/moves/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Group } from "../../raft/group.ts";
-import type { ShardSlots } from "../slots.ts";
-import { bringsVersionFloor } from "../slots.ts";
+import { bringsVersionFloor, type ShardSlots } from "../slots.ts";
 import { COMMAND_LEVELS, DURABLE_LEVEL, IN_PLACE_LEVEL, PURGE_LEVEL } from "./raft-commands.ts";
 import type { RaftInvocations } from "./raft-invocations.ts";
 import { notUpgraded } from "./raft-refusals.ts";

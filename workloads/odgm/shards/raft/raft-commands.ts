@@ -3,8 +3,7 @@
 //
 //   command  | kind u8 | ... |
 //   outcome  | kind u8 | ... |    also what a session or key remembers
-import type { Rope } from "#api/base/index.ts";
-import { assert, assertNever } from "#api/base/index.ts";
+import { assert, assertNever, type Rope } from "#api/base/index.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import { decodeOutboxCommand, encodeOutboxCommand } from "#workloads/core/grid/events/index.ts";

@@ -6,8 +6,7 @@ import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { effectiveEvents } from "#api/oaas/v1alpha1/index.ts";
 import { isWaitingEvent, readEvents, rulesText } from "#workloads/core/grid/events/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
-import type { WriteTerms } from "#workloads/core/grid/store/index.ts";
-import { dueKey } from "#workloads/core/grid/store/index.ts";
+import { dueKey, type WriteTerms } from "#workloads/core/grid/store/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { Dispatcher } from "../../events/dispatcher.ts";

@@ -7,15 +7,12 @@ import { assert, utf8Encode } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { ObjectEventSchema } from "#api/gen/oprc-data_pb.ts";
 import { readEvents, rulesText } from "#workloads/core/grid/events/index.ts";
-import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
-import { FEATURE_LEVEL } from "#workloads/core/grid/raft/index.ts";
+import { FEATURE_LEVEL, type GroupId, type MemberId } from "#workloads/core/grid/raft/index.ts";
 
-import type { CommandOutcome, GroupReader } from "../../raft/group.ts";
-import { DEFAULT_GROUP_SETTINGS } from "../../raft/group.ts";
+import { DEFAULT_GROUP_SETTINGS, type CommandOutcome, type GroupReader } from "../../raft/group.ts";
 import { TestGrid } from "../../raft/testing/grid.ts";
 import type { WriteOutcome } from "../shard.ts";
-import type { EventsGroup } from "./raft-events.ts";
-import { MachineEvents, RaftEvents } from "./raft-events.ts";
+import { MachineEvents, RaftEvents, type EventsGroup } from "./raft-events.ts";
 import { CONDITIONS_LEVEL, DURABLE_LEVEL } from "./raft-commands.ts";
 import { RaftShard } from "./raft-shard.ts";
 

@@ -6,14 +6,7 @@
 //
 //   32 | outbox command (workloads/core/grid/events/commands.ts) |
 //   33 | event depth varint | command of raft-commands.ts |
-import type { CancelTimer, Rope, Scheduler } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
-import type {
-  OutboxCommand,
-  OutboxMoment,
-  OutboxWriter,
-  StoredEvent,
-} from "#workloads/core/grid/events/index.ts";
+import { assert, type CancelTimer, type Rope, type Scheduler } from "#api/base/index.ts";
 import {
   decodeOutboxCommand,
   encodeOutboxCommand,
@@ -22,13 +15,14 @@ import {
   Outbox,
   parseRules,
   writeSummaryOf,
+  type OutboxCommand,
+  type OutboxMoment,
+  type OutboxWriter,
+  type StoredEvent,
 } from "#workloads/core/grid/events/index.ts";
-import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
-import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
-import type { Term } from "#workloads/core/grid/raft/index.ts";
-import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
-import type { ObjectWrite, WritePlan } from "#workloads/core/grid/store/index.ts";
-import { eventKey } from "#workloads/core/grid/store/index.ts";
+import { changesPlaces, type MoveCommand } from "#workloads/core/grid/moves/index.ts";
+import { ByteReader, ByteWriter, type Term } from "#workloads/core/grid/raft/index.ts";
+import { eventKey, type ObjectWrite, type WritePlan } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";

@@ -1,6 +1,5 @@
 import type { Scheduler } from "#api/base/index.ts";
-import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
-import { storesLetter } from "#workloads/core/grid/invocations/index.ts";
+import { storesLetter, type InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 

@@ -8,11 +8,9 @@ import type { Group } from "../../raft/group.ts";
 import type { ObjectLease, WhenCertain } from "../invocations.ts";
 import type { PurgeBatch } from "../purge.ts";
 import { refusalOfMark } from "../slots.ts";
-import type { ProposedCommit } from "./proposed-object.ts";
-import { ProposedObject } from "./proposed-object.ts";
+import { ProposedObject, type ProposedCommit } from "./proposed-object.ts";
 import type { LeaseFence } from "./raft-commands.ts";
-import type { RaftMachine } from "./raft-machine.ts";
-import { storedToken } from "./raft-machine.ts";
+import { storedToken, type RaftMachine } from "./raft-machine.ts";
 
 /** The sequences of leases begin here, far above those of logged tokens. */
 const FIRST_SEQUENCE = 2 ** 51;

@@ -5,8 +5,7 @@ import fc from "fast-check";
 
 import { joined, utf8Encode } from "#api/base/index.ts";
 import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
-import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
-import { DEFAULT_SESSION_SETTINGS } from "#workloads/core/grid/raft/index.ts";
+import { DEFAULT_SESSION_SETTINGS, type RequestIdentity } from "#workloads/core/grid/raft/index.ts";
 import type { ObjectWrite, WriteTerms } from "#workloads/core/grid/store/index.ts";
 
 import { MemoryState } from "../../raft/testing/memory-state.ts";

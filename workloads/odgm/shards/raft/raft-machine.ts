@@ -9,8 +9,7 @@
 // it is applied, and time comes from the log entries. The outcome of a request with an identity is
 // stored in the state, so that a repetition gets the first answer, also from a new leader.
 import { assertNever } from "#api/base/index.ts";
-import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
-import { isOlderToken } from "#workloads/core/grid/call-metadata/index.ts";
+import { isOlderToken, type ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
 import { Indexes } from "#workloads/core/grid/indexes/index.ts";
 import {
@@ -39,10 +38,8 @@ import type { GroupCommand, GroupMachine, GroupReader, GroupWriter } from "../..
 import { dueObjects, timedSource } from "../expiry.ts";
 import { runAcrossSlots, versionsAt } from "../invocations.ts";
 import { failedCondition, keepChange, objectReader } from "../objects.ts";
-import type { PurgeBatch } from "../purge.ts";
-import { isMoving } from "../purge.ts";
-import type { SlotWatcher } from "../slots.ts";
-import { SWEPT_CALLS } from "../slots.ts";
+import { isMoving, type PurgeBatch } from "../purge.ts";
+import { SWEPT_CALLS, type SlotWatcher } from "../slots.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 import type {
   LoggedProposal,

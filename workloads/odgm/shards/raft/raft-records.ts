@@ -17,13 +17,11 @@ import {
   isInvocationRecord,
   slotOfInvocationRecord,
 } from "#workloads/core/grid/invocations/index.ts";
-import type { RecordSlots } from "#workloads/core/grid/moves/index.ts";
-import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
+import { recordKeyOf, type RecordSlots } from "#workloads/core/grid/moves/index.ts";
 import type { KeyRecord, SessionHeader, SessionRecords } from "#workloads/core/grid/raft/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
-import type { StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts";
-import { RECORD_KIND } from "#workloads/core/grid/store/index.ts";
+import { RECORD_KIND, type StoreItem, type StoreRange } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { encodeToken, readToken } from "./raft-commands.ts";

@@ -5,11 +5,9 @@ import { expect, it } from "@jest/globals";
 import type { Rope } from "#api/base/index.ts";
 import { readEvents, rulesText } from "#workloads/core/grid/events/index.ts";
 import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
-import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
-import { afterShard, firstObject } from "#workloads/core/grid/store/index.ts";
+import { afterShard, firstObject, type ObjectWrite } from "#workloads/core/grid/store/index.ts";
 
-import type { RaftBed } from "../testing/row-beds.ts";
-import { raftBed, writeCommand } from "../testing/row-beds.ts";
+import { raftBed, writeCommand, type RaftBed } from "../testing/row-beds.ts";
 import { encodeCommand } from "./raft-commands.ts";
 import { wrapOutboxCommand } from "./raft-events.ts";
 

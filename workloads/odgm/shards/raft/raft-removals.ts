@@ -6,8 +6,7 @@ import { entryRange, objectRange, recordAsOf } from "#workloads/core/grid/store/
 import type { GroupCommand, GroupReader } from "../../raft/group.ts";
 import { dueObjects } from "../expiry.ts";
 import { objectReader } from "../objects.ts";
-import type { PartitionCommand } from "./raft-commands.ts";
-import { decodeCommand, isMutationCommand } from "./raft-commands.ts";
+import { decodeCommand, isMutationCommand, type PartitionCommand } from "./raft-commands.ts";
 import { unwrapCommand } from "./raft-events.ts";
 
 /** Objects with at most this many entries are removed without preparation. */

@@ -1,6 +1,5 @@
 // Derives the settings of Raft shards from a generation, and opens their groups in the host.
-import type { Hasher } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type Hasher } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 import { historyAt } from "#api/workload/oaas/programs/grid.ts";
@@ -11,8 +10,7 @@ import { leadersInOrder, replicasLackingFunctions, wantedGroupOf } from "../../m
 import { DEFAULT_GROUP_SETTINGS } from "../../raft/group.ts";
 import type { GroupHost } from "../../raft/host.ts";
 import { ChangeFeed } from "./change-feed.ts";
-import type { RaftShardSettings } from "./raft-shard.ts";
-import { historyOf, RaftShard } from "./raft-shard.ts";
+import { historyOf, RaftShard, type RaftShardSettings } from "./raft-shard.ts";
 
 /** Options of a collection that its Raft shards know. */
 export const RAFT_OPTIONS = {

@@ -10,8 +10,7 @@
 // after the replica has reached the client's session mark, or after a majority or a lease has
 // confirmed the leader. If leadership is lost while a write is in flight, its outcome can be
 // unknown, and the caller is told so.
-import { assertNever, utf8Encode } from "#api/base/index.ts";
-import type { Scheduler } from "#api/base/index.ts";
+import { assertNever, utf8Encode, type Scheduler } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/call-metadata/index.ts";
 import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
 import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";

@@ -10,8 +10,7 @@ import type {
   SessionTable,
 } from "#workloads/core/grid/raft/index.ts";
 
-import type { PurgeBatch } from "../purge.ts";
-import { EMPTY_BATCH, PURGE_STEP_RECORDS } from "../purge.ts";
+import { EMPTY_BATCH, PURGE_STEP_RECORDS, type PurgeBatch } from "../purge.ts";
 import {
   decodeKeyRecord,
   encodeKeyRecord,

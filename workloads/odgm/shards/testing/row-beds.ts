@@ -1,10 +1,8 @@
 // One partition of each kind over a real engine in memory, with the store's traffic counted.
-import type { Rope } from "#api/base/index.ts";
-import { joined } from "#api/base/index.ts";
+import { joined, type Rope } from "#api/base/index.ts";
 import { EFFECT_BYTES_MAX } from "#api/workload/oaas/calls/write-limits.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
-import type { ObjectWrite, Store } from "#workloads/core/grid/store/index.ts";
-import { writeBytes } from "#workloads/core/grid/store/index.ts";
+import { writeBytes, type ObjectWrite, type Store } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { memoryEngine } from "#workloads/platform/kv/testing/memory-engine.ts";
 import { VirtualTimers } from "#workloads/platform/kv/testing/virtual-timers.ts";

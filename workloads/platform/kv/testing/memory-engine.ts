@@ -6,10 +6,8 @@ import { testCrc32 } from "#workloads/core/grid/store/testing/crc32.ts";
 import { MemoryCheckpoint } from "#workloads/core/grid/store/testing/memory-checkpoint.ts";
 import { MemoryDisk, Power } from "#workloads/core/grid/store/testing/memory-disk.ts";
 
-import type { EngineLimits } from "../engine-parts.ts";
-import { ENGINE_LIMITS } from "../engine-parts.ts";
-import type { OpenOutcome } from "../open.ts";
-import { openEngine } from "../open.ts";
+import { ENGINE_LIMITS, type EngineLimits } from "../engine-parts.ts";
+import { openEngine, type OpenOutcome } from "../open.ts";
 
 /** The in-memory disk and checkpoint, which survive a simulated crash. */
 export interface MemoryBackend {

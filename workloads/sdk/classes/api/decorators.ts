@@ -5,8 +5,7 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 
 import type { HttpVerb } from "#api/workload/oaas/calls/http.ts";
 import { allowedVerbs, HTTP_VERBS, isSafeVerb } from "#api/workload/oaas/calls/http.ts";
-import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
-import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/code.ts";
+import { METHOD_TIMEOUT_MS_MAX, type CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { ATTEMPTS_MAX } from "#api/workload/oaas/classes/method-options.ts";
 
 const MARK = Symbol.for("oaas.member");

@@ -3,8 +3,7 @@
 import { LATER_MS_MAX } from "#api/workload/oaas/calls/write-limits.ts";
 
 import type { LaterCall, TargetCall } from "../../object-client.ts";
-import type { Alarms } from "../state/alarms.ts";
-import { ALARM_OPTION } from "../state/alarms.ts";
+import { ALARM_OPTION, type Alarms } from "../state/alarms.ts";
 import { OaaSError } from "../errors.ts";
 import type { ObjectRef } from "./object-ref.ts";
 import { encodeArgument } from "../state/payloads.ts";

@@ -2,12 +2,9 @@
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 
 import type { Caller } from "../../caller.ts";
-import type { Binding } from "./binding.ts";
-import { bindingOf, findBinding } from "./binding.ts";
-import type { Key } from "../errors.ts";
-import { OaaSError } from "../errors.ts";
-import type { Files } from "./files.ts";
-import { filesOf } from "./files.ts";
+import { bindingOf, findBinding, type Binding } from "./binding.ts";
+import { OaaSError, type Key } from "../errors.ts";
+import { filesOf, type Files } from "./files.ts";
 import type { Later, Sender, SendOptions, When } from "./deferred-effects.ts";
 import { ObjectRef } from "./object-ref.ts";
 import { readFields, readKeys } from "./proxy-reads.ts";

@@ -1,6 +1,5 @@
 // The two ways in which a workflow waits.
-import type { WorkflowBinding } from "./binding.ts";
-import { runningBinding } from "./binding.ts";
+import { runningBinding, type WorkflowBinding } from "./binding.ts";
 import type { When } from "./deferred-effects.ts";
 import { remoteMethodOf } from "./remote.ts";
 

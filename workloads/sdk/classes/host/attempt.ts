@@ -10,8 +10,7 @@ import { FunctionError, isLockConflict, notNow, ObjectError } from "../../errors
 import type { ObjectRef } from "../api/object-ref.ts";
 import type { Step, StepContext } from "../api/step.ts";
 import { isOaaSError } from "../errors.ts";
-import type { ChunkSource } from "./emitter.ts";
-import { Emitter } from "./emitter.ts";
+import { Emitter, type ChunkSource } from "./emitter.ts";
 import { failureOf, isGivenUp } from "./failure.ts";
 import type { MethodCall } from "./method-call.ts";
 import { authorsKey } from "./nested/keys.ts";
@@ -22,8 +21,7 @@ import { refusingStep } from "./steps/options.ts";
 import { Steps } from "./steps/steps.ts";
 import { readYield, recordYield } from "./steps/yields.ts";
 import { CodeChanged } from "./workflow/replay.ts";
-import type { CheckCondition } from "./workflow/workflow.ts";
-import { Suspended, Workflow } from "./workflow/workflow.ts";
+import { Suspended, Workflow, type CheckCondition } from "./workflow/workflow.ts";
 
 /** The most unreached steps that a report names. */
 const UNREACHED_MAX = 10;

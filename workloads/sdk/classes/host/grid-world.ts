@@ -6,8 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import { create } from "@bufbuild/protobuf";
 
-import type { Logger } from "#api/base/index.ts";
-import { backoffMs } from "#api/base/index.ts";
+import { backoffMs, type Logger } from "#api/base/index.ts";
 import type { EmitRequest, EmitResponse, RecordStepRequest } from "#api/gen/oaas-steps_pb.ts";
 import {
   EmitRequestSchema,
@@ -21,8 +20,7 @@ import {
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
-import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
-import { CANCEL_POLL_MS } from "#api/workload/oaas/calls/attempts.ts";
+import { CANCEL_POLL_MS, type OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";

@@ -6,8 +6,7 @@ import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
 import { ObjectError } from "../../errors.ts";
 import type { Batch } from "../../object-client.ts";
 import { classHandlers } from "./host.ts";
-import type { ObjectRef } from "../index.ts";
-import { method, OaaSObject, TestWorld } from "../index.ts";
+import { method, OaaSObject, TestWorld, type ObjectRef } from "../index.ts";
 
 class Order extends OaaSObject {
   cents = 0;

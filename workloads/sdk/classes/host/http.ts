@@ -2,8 +2,7 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { HttpHeader } from "#api/gen/oaas-runner_pb.ts";
-import { HttpRequestSchema, HttpResponseSchema } from "#api/gen/oaas-runner_pb.ts";
+import { HttpRequestSchema, HttpResponseSchema, type HttpHeader } from "#api/gen/oaas-runner_pb.ts";
 import {
   allowedVerbs,
   HTTP_BODY_BYTES_MAX,

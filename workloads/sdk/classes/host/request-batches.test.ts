@@ -1,8 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
-import type { EmitRequest } from "#api/gen/oaas-steps_pb.ts";
-import { EmitRequestSchema, EmitResponseSchema } from "#api/gen/oaas-steps_pb.ts";
+import { EmitRequestSchema, EmitResponseSchema, type EmitRequest } from "#api/gen/oaas-steps_pb.ts";
 
 import { RequestBatches } from "./request-batches.ts";
 

@@ -3,15 +3,13 @@
 // refused either for one of those or for the id. Each target that exists is probed once.
 import { create } from "@bufbuild/protobuf";
 
-import type { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
+import { ObjectInvocationRequestSchema, type OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
 import {
   parseTraceParent,
   renderTraceParent,
 } from "#workloads/core/grid/call-metadata/traceparent.ts";
-import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
-import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
+import { GrpcFailure, type GrpcClient } from "#workloads/platform/grpc/index.ts";
 
 import { ObjectError } from "../../errors.ts";
 import { handedOn, timeLeftMs } from "../../call-context.ts";

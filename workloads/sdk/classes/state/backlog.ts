@@ -9,8 +9,7 @@ import { assertRowKey, entryKeyOf, nextPushAfter, pushKeyOf } from "./row-keys.t
 import type { RowChanges } from "./rows.ts";
 import type { Entries } from "./state.ts";
 import type { BacklogRecord, TableRecord } from "./system-entry.ts";
-import type { Encoded } from "./values.ts";
-import { encodeValue, isPlainObject } from "./values.ts";
+import { encodeValue, isPlainObject, type Encoded } from "./values.ts";
 import { entryBytes } from "./write-size.ts";
 
 type BacklogRow = readonly [key: string, value: Encoded];

@@ -3,8 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 import { OTHER_VERSION_MESSAGE } from "#api/workload/oaas/programs/function.ts";
 
 import { classHandlers } from "../host/host.ts";
-import type { Migration } from "../index.ts";
-import { OaaSObject, Table, TestWorld } from "../index.ts";
+import { OaaSObject, Table, TestWorld, type Migration } from "../index.ts";
 import { expose } from "../testing/expose.ts";
 import { callHandler } from "../testing/invocation.ts";
 

@@ -7,11 +7,9 @@ import { needsRollout } from "../../errors.ts";
 import type { ObjectState } from "../../object-client.ts";
 import { readsOwnMigrations } from "./own-migrations.ts";
 import { isRowKey } from "./row-keys.ts";
-import type { Entries } from "./state.ts";
-import { parseEntry } from "./state.ts";
+import { parseEntry, type Entries } from "./state.ts";
 import type { SystemEntry } from "./system-entry.ts";
-import type { Encoded } from "./values.ts";
-import { encodeValue, isPlainObject } from "./values.ts";
+import { encodeValue, isPlainObject, type Encoded } from "./values.ts";
 
 /**
  * An item of `static migrations`: a function from the stored fields of an object to its new ones. A

@@ -18,8 +18,7 @@ import {
 } from "./row-keys.ts";
 import type { Entries } from "./state.ts";
 import type { TableRecord } from "./system-entry.ts";
-import type { Encoded } from "./values.ts";
-import { encodeValue } from "./values.ts";
+import { encodeValue, type Encoded } from "./values.ts";
 
 /** The most entries that the data service lists at once. */
 const PAGE = 1_024;

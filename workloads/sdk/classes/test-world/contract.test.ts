@@ -1,8 +1,7 @@
 // The rules of docs/guides/contract.md in a TestWorld, with concurrent callers.
 import { describe, expect, it } from "@jest/globals";
 
-import type { Step, TestWorldOptions } from "../index.ts";
-import { OaaSError, OaaSObject, TestWorld } from "../index.ts";
+import { OaaSError, OaaSObject, TestWorld, type Step, type TestWorldOptions } from "../index.ts";
 import { expose } from "../testing/expose.ts";
 
 type Body = (self: OaaSObject & { count: number; notes: unknown[] }, argument: string) => unknown;

@@ -1,7 +1,6 @@
 // The virtual time of a TestWorld. It advances only while the test waits and all methods are
 // blocked, so a test sees the same order of sends, alarms and retries in every run.
-import type { CancelTimer } from "#api/base/index.ts";
-import { VirtualClock } from "#api/base/index.ts";
+import { VirtualClock, type CancelTimer } from "#api/base/index.ts";
 
 /**
  * Timers that fire one at a time, each once the work of the previous one has ended or is blocked.

@@ -7,8 +7,7 @@
 import { backoffMs, errorMessage } from "#api/base/index.ts";
 import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import { parseAttemptReport, REPORT_HEADER } from "#api/workload/oaas/calls/attempts.ts";
-import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
-import { DURABLE_RETRY_MS } from "#api/workload/oaas/calls/durable.ts";
+import { DURABLE_RETRY_MS, type DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
 import type { BegunWait, WorkflowTerms } from "#api/workload/oaas/calls/workflows.ts";
 import { planWait } from "#api/workload/oaas/calls/workflows.ts";
 

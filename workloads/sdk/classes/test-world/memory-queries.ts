@@ -6,8 +6,7 @@ import { compareText } from "#workloads/core/grid/store/index.ts";
 
 import type { FoundPage, PageRequest } from "../../object-queries.ts";
 import type { ObjectState } from "../../object-client.ts";
-import type { Migration } from "../state/migrations.ts";
-import { migrate } from "../state/migrations.ts";
+import { migrate, type Migration } from "../state/migrations.ts";
 import { parseSystemEntry } from "../state/system-entry.ts";
 
 /** What a query needs of its class. */

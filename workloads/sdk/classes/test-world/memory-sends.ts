@@ -1,6 +1,5 @@
 // The due sends and alarms of a TestWorld.
-import type { CallRequest, MemoryCalls } from "./memory-calls.ts";
-import { WaitTimeout } from "./memory-calls.ts";
+import { WaitTimeout, type CallRequest, type MemoryCalls } from "./memory-calls.ts";
 
 /** Delivers the calls of each queue one at a time. */
 export class MemorySends {

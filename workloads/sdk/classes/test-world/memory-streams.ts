@@ -1,9 +1,7 @@
 // The chunks that the calls of a TestWorld emit, as a client that follows each call would keep
 // them.
-import type { Reset } from "#api/workload/oaas/calls/streams.ts";
-import { afterReset } from "#api/workload/oaas/calls/streams.ts";
-import type { ChunkBatch } from "#workloads/core/grid/streams/index.ts";
-import { ChunkBuffer } from "#workloads/core/grid/streams/index.ts";
+import { afterReset, type Reset } from "#api/workload/oaas/calls/streams.ts";
+import { ChunkBuffer, type ChunkBatch } from "#workloads/core/grid/streams/index.ts";
 
 import { decodeValue } from "../state/revive.ts";
 

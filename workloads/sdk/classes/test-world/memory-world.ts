@@ -1,8 +1,7 @@
 // Objects in memory, so that a class is tested without a server. It runs the same host and codec as
 // the runner, and applies the id rules and write limits of odgm.
 import type { DurableCalls } from "#api/oaas/v1alpha1/durable-calls.ts";
-import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
-import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
+import { parseId, type ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import type { ChunkBatch } from "#workloads/core/grid/streams/index.ts";
 
@@ -19,8 +18,7 @@ import type { FoundPage, PageRequest } from "../../object-queries.ts";
 import { Later } from "../api/deferred-effects.ts";
 import { ObjectProxy } from "../api/oaas-object.ts";
 import { ObjectRef } from "../api/object-ref.ts";
-import type { QueryOptions, QueryPage } from "../api/query.ts";
-import { queryIn } from "../api/query.ts";
+import { queryIn, type QueryOptions, type QueryPage } from "../api/query.ts";
 import type { Upload, UploadWish } from "../api/upload.ts";
 import type { HostWorld, LogLevel, Queueing, ReadOptions, Sealed, World } from "../api/world.ts";
 import type { ObjectClass } from "../host/host.ts";
@@ -35,8 +33,7 @@ import { MemoryObjects } from "./memory-objects.ts";
 import { findInMemory } from "./memory-queries.ts";
 import { MemorySends } from "./memory-sends.ts";
 import { MemoryStreams } from "./memory-streams.ts";
-import type { TestCaller } from "./test-callers.ts";
-import { actAs, callerFor, classCaller, parseTestCaller } from "./test-callers.ts";
+import { actAs, callerFor, classCaller, parseTestCaller, type TestCaller } from "./test-callers.ts";
 
 export type { TestCaller };
 

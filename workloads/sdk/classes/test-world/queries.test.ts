@@ -4,8 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import { encodeCodeReport, parseCodeReport } from "#api/workload/oaas/classes/code.ts";
 
 import { indexesOf } from "../api/indexes.ts";
-import type { Migration, Step } from "../index.ts";
-import { index, OaaSObject, query, Table, TestWorld } from "../index.ts";
+import { index, OaaSObject, query, Table, TestWorld, type Migration, type Step } from "../index.ts";
 import { expose } from "../testing/expose.ts";
 
 class Order extends OaaSObject {

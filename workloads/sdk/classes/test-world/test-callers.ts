@@ -4,8 +4,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { classPrincipal, principalOf } from "#api/workload/oaas/access/principal.ts";
 import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 
-import type { Caller } from "../../caller.ts";
-import { frozenCaller } from "../../caller.ts";
+import { frozenCaller, type Caller } from "../../caller.ts";
 
 /** A caller in a test: an id such as "login:alice", alone or with a namespace and claims. */
 export type TestCaller = string | (Pick<Caller, "id"> & Partial<Caller>);

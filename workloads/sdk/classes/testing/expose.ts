@@ -1,7 +1,6 @@
 // Node cannot parse decorators, so unit tests apply them by hand, in TypeScript's experimental
 // form.
-import type { MethodOptions } from "../api/decorators.ts";
-import { method } from "../api/decorators.ts";
+import { method, type MethodOptions } from "../api/decorators.ts";
 
 /** Puts `@method(options)` on these methods. */
 export function expose(

@@ -9,8 +9,7 @@ import type { MethodOptions } from "../api/decorators.ts";
 import { OaaSObject } from "../api/oaas-object.ts";
 import type { Step } from "../api/step.ts";
 import type { HostWorld, Sealed } from "../api/world.ts";
-import type { ObjectClass } from "../host/host.ts";
-import { classHandlers } from "../host/host.ts";
+import { classHandlers, type ObjectClass } from "../host/host.ts";
 import { expose } from "./expose.ts";
 import { callHandler } from "./invocation.ts";
 

@@ -1,9 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { Answer, Invocation } from "../../index.ts";
-import { ObjectError } from "../../index.ts";
-import type { CounterObjects } from "./counter.ts";
-import { counterFunctions } from "./counter.ts";
+import { ObjectError, type Answer, type Invocation } from "../../index.ts";
+import { counterFunctions, type CounterObjects } from "./counter.ts";
 
 function call(more: Partial<Invocation> = {}): Invocation {
   return {

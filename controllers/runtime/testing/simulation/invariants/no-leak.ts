@@ -1,6 +1,5 @@
 import { stampNames } from "../../../apply/stamp.ts";
-import type { StoredMeta } from "../../fake-storage.ts";
-import { FOREGROUND, ORPHAN } from "../../fake-storage.ts";
+import { FOREGROUND, ORPHAN, type StoredMeta } from "../../fake-storage.ts";
 import type { Invariant } from "../types.ts";
 import type { SimWorld } from "../world.ts";
 

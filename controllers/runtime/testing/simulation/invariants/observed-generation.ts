@@ -17,7 +17,8 @@ export const observedGeneration: Invariant<SimWorld> = {
       if (type === "DELETED" || !ours.has(kindId(kind))) return;
       const { name, uid, generation = 0 } = stored.object.metadata;
       const status = stored.object["status"] as
-        { readonly observedGeneration?: number } | undefined;
+        | { readonly observedGeneration?: number }
+        | undefined;
       if (status === undefined || Object.keys(status).length === 0) return;
       const what = `${kind.kind} ${name}`;
       const { observedGeneration: observed } = status;

@@ -1,6 +1,5 @@
 import type { AnyController, Reader } from "../../../controller/types.ts";
-import type { Live } from "../../../kinds/kind.ts";
-import { describeObject, isOfKind } from "../../../kinds/kind.ts";
+import { describeObject, isOfKind, type Live } from "../../../kinds/kind.ts";
 import type { SimProcess } from "../process.ts";
 import type { Invariant, Violated } from "../types.ts";
 import type { SimWorld } from "../world.ts";

@@ -1,8 +1,7 @@
 import { stampNames } from "../../../apply/stamp.ts";
 import { kindId } from "../../../kinds/kind.ts";
 import type { StoredMeta } from "../../fake-storage.ts";
-import type { Json } from "../../json.ts";
-import { sameJson } from "../../json.ts";
+import { sameJson, type Json } from "../../json.ts";
 import type { Invariant } from "../types.ts";
 import type { SimWorld } from "../world.ts";
 

@@ -3,8 +3,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 
 import { notNow } from "#workloads/sdk/errors.ts";
-import type { Answer, Invocation } from "#workloads/sdk/index.ts";
-import { jsonAnswer, runFunctions } from "#workloads/sdk/index.ts";
+import { jsonAnswer, runFunctions, type Answer, type Invocation } from "#workloads/sdk/index.ts";
 
 const { env } = process;
 const refusedOnce = new Set<string>();

@@ -5,8 +5,7 @@ import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { applyManifest, deploymentsIn } from "#hack/scripts/deploy/deploy.ts";
 import { archivesOf } from "#hack/images/index.ts";
-import type { ReleaseAt } from "#test/support/release-at.ts";
-import { releaseAt } from "#test/support/release-at.ts";
+import { releaseAt, type ReleaseAt } from "#test/support/release-at.ts";
 
 import { buildDeclaredImages } from "../../images.ts";
 import { Kube } from "../../kube.ts";

@@ -7,8 +7,7 @@ import { RELAY_PORTS } from "#api/workload/oaas/programs/relay.ts";
 import { API_PORT } from "#hack/cluster/engines/local/layout.ts";
 import { SlowLink } from "#test/support/slow-link.ts";
 
-import type { Plane, Site } from "../bed.ts";
-import { ONE_WAY_MS } from "../bed.ts";
+import { ONE_WAY_MS, type Plane, type Site } from "../bed.ts";
 import { addHost, networkOf, publicName, publish } from "./public-names.ts";
 
 /** One direction between two clusters, or from a cluster to its own public names. */

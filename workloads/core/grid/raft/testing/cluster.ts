@@ -1,20 +1,5 @@
-import type { Rng } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
+import { assert, type Rng } from "#api/base/index.ts";
 
-import type {
-  ConfigChange,
-  Effects,
-  Entry,
-  LogIndex,
-  MemberChange,
-  MemberId,
-  Message,
-  Persist,
-  ProposalOutcome,
-  RaftSettings,
-  RequestId,
-  SnapshotHandle,
-} from "../index.ts";
 import {
   DEFAULT_SETTINGS,
   foundingBase,
@@ -23,10 +8,21 @@ import {
   MemoryLog,
   RaftGroup,
   snapshotMessage,
+  type ConfigChange,
+  type Effects,
+  type Entry,
+  type LogIndex,
+  type MemberChange,
+  type MemberId,
+  type Message,
+  type Persist,
+  type ProposalOutcome,
+  type RaftSettings,
+  type RequestId,
+  type SnapshotHandle,
 } from "../index.ts";
 import { checkLogMatching, Promises } from "./promises.ts";
-import { stateAfter } from "./state.ts";
-import type { AppliedState } from "./state.ts";
+import { stateAfter, type AppliedState } from "./state.ts";
 
 /**
  * The clients that send requests to the members, and their results. Numbers of requests are unique.

@@ -1,20 +1,9 @@
 // Plays a scenario on groups in memory and reports their effects line by line. In a scenario, lines
 // that begin with "> " are commands, and the lines below each are its effects. `testdata/README.md`
 // explains the commands. Only commands cause events.
-import type { Rng } from "#api/base/index.ts";
-import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
+import { assert, utf8Decode, utf8Encode, type Rng } from "#api/base/index.ts";
 
 import { decodeConfigChange, decodeLevel } from "../entry-data.ts";
-import type {
-  ConfigChange,
-  Effects,
-  Input,
-  MemberChange,
-  Message,
-  Persist,
-  RaftSettings,
-  SnapshotHandle,
-} from "../index.ts";
 import {
   DEFAULT_SETTINGS,
   foundingBase,
@@ -23,6 +12,14 @@ import {
   MemoryLog,
   RaftGroup,
   snapshotMessage,
+  type ConfigChange,
+  type Effects,
+  type Input,
+  type MemberChange,
+  type Message,
+  type Persist,
+  type RaftSettings,
+  type SnapshotHandle,
 } from "../index.ts";
 import type { Configuration, Entry, HardState, LogIndex, MemberId } from "../types.ts";
 

@@ -1,19 +1,6 @@
 // A single replica with a controllable disk, for tests that inspect its messages.
 import { utf8Encode } from "#api/base/index.ts";
 
-import type {
-  Entry,
-  HardState,
-  Input,
-  LogBase,
-  MemberId,
-  Message,
-  MessageOf,
-  Persist,
-  ProposalOutcome,
-  RaftSettings,
-  ReadOutcome,
-} from "../index.ts";
 import {
   DEFAULT_SETTINGS,
   EMPTY_HARD_STATE,
@@ -21,6 +8,17 @@ import {
   makeConfiguration,
   MemoryLog,
   RaftGroup,
+  type Entry,
+  type HardState,
+  type Input,
+  type LogBase,
+  type MemberId,
+  type Message,
+  type MessageOf,
+  type Persist,
+  type ProposalOutcome,
+  type RaftSettings,
+  type ReadOutcome,
 } from "../index.ts";
 
 /** Short names of members. */

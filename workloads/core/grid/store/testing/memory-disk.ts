@@ -1,5 +1,4 @@
-import { PlatformError } from "#api/base/index.ts";
-import type { Rng } from "#api/base/index.ts";
+import { PlatformError, type Rng } from "#api/base/index.ts";
 
 import type { Disk, DiskFile } from "../backend.ts";
 

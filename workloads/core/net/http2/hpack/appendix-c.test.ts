@@ -1,8 +1,7 @@
 // The examples of RFC 7541 appendix C, byte for byte as they are there.
 import { describe, expect, it } from "@jest/globals";
 
-import type { FieldList } from "./index.ts";
-import { HpackDecoder } from "./index.ts";
+import { HpackDecoder, type FieldList } from "./index.ts";
 
 const bytesOf = (hex: string): Uint8Array => Buffer.from(hex.replaceAll(/\s/g, ""), "hex");
 

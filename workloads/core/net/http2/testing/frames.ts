@@ -1,7 +1,6 @@
 // Builds valid and invalid frames as a peer sends them, and describes a connection's output.
 import { uint32 } from "../frame-reader.ts";
-import type { FieldList } from "../hpack/index.ts";
-import { encodeFields, HpackDecoder } from "../hpack/index.ts";
+import { encodeFields, HpackDecoder, type FieldList } from "../hpack/index.ts";
 import { Flag, FRAME_HEAD_BYTES, FrameType, Http2Code } from "../protocol.ts";
 
 export { concat } from "../frame-reader.ts";

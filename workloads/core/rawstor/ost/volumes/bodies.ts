@@ -1,8 +1,7 @@
 // JSON payloads of the volume protocol, and its bitmaps.
 import { isRecord, utf8Decode, utf8Encode } from "#api/base/index.ts";
 
-import type { ObjectId } from "../protocol.ts";
-import { parseObjectId } from "../protocol.ts";
+import { parseObjectId, type ObjectId } from "../protocol.ts";
 import type { TargetHello, VolumeId, VolumeMapDocument, VolumeRecord } from "./port.ts";
 import { CHECKPOINT_ID_BYTES_MAX } from "./port.ts";
 

@@ -1,9 +1,7 @@
 // JSON payloads of the layer commands. Each parser returns the value or an error message.
-import type { ObjectId } from "../protocol.ts";
-import { parseObjectId } from "../protocol.ts";
+import { parseObjectId, type ObjectId } from "../protocol.ts";
 import { decodeBody } from "./bodies.ts";
-import type { NewLayer } from "./layer-port.ts";
-import { LAYER_NAME_PATTERN } from "./layer-port.ts";
+import { LAYER_NAME_PATTERN, type NewLayer } from "./layer-port.ts";
 import { CHECKSUM_BLOCK_BYTES } from "./port.ts";
 
 /** The body of LAYER_OPEN and LAYER_DELETE. */

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { ChainLayer } from "./layer-chain.ts";
-import { keepersOf, membersBetween, planLayer } from "./layer-chain.ts";
+import { keepersOf, membersBetween, planLayer, type ChainLayer } from "./layer-chain.ts";
 import type { NewLayer } from "./layer-port.ts";
 
 const chain: readonly ChainLayer[] = [

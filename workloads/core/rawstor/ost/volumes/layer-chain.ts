@@ -1,7 +1,6 @@
 // The decisions about a chain of layers, without any storage. A chain is an array, oldest first.
 // The index `chain.length` stands for the live object. layer-port.ts describes the whole scheme.
-import type { LayerIdentity, LayerState, NewLayer } from "./layer-port.ts";
-import { LAYERS_MAX } from "./layer-port.ts";
+import { LAYERS_MAX, type LayerIdentity, type LayerState, type NewLayer } from "./layer-port.ts";
 
 /** The fields of a layer that the decisions about its chain need. */
 export interface ChainLayer extends LayerIdentity {

@@ -1,15 +1,13 @@
 // Tests runs whose nested calls are refused or have an unknown outcome, in virtual time.
 import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
 
-import type { Reason } from "#api/workload/reasons.ts";
-import { REASON_ROWS } from "#api/workload/reasons.ts";
+import { REASON_ROWS, type Reason } from "#api/workload/reasons.ts";
 import { conflictOf } from "#workloads/core/grid/turns/index.ts";
 import { GrpcFailure, lockConflict } from "#workloads/platform/grpc/index.ts";
 
 import { isLockConflict } from "../../../errors.ts";
 import { FailedCall } from "../../errors.ts";
-import type { Ended, Tools } from "../../testing/scripted-call.ts";
-import { ScriptedCall } from "../../testing/scripted-call.ts";
+import { ScriptedCall, type Ended, type Tools } from "../../testing/scripted-call.ts";
 import { after, driveTimers } from "../../testing/virtual-time.ts";
 
 let stopTimers: () => Promise<void>;

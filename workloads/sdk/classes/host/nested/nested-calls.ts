@@ -14,14 +14,11 @@ import { isOaaSError } from "../../errors.ts";
 import { decodePayload, encodeArgument } from "../../state/payloads.ts";
 import { messageOf } from "../error-codec.ts";
 import type { MethodCall } from "../method-call.ts";
-import type { Run } from "../run.ts";
-import { Halt } from "../run.ts";
-import type { CallKeys } from "./keys.ts";
-import { identityOf, keysOf } from "./keys.ts";
+import { Halt, type Run } from "../run.ts";
+import { identityOf, keysOf, type CallKeys } from "./keys.ts";
 import { Notes } from "./notes.ts";
 import { isBarrier, outcomeOf, sealFor } from "./outcomes.ts";
-import type { EarlierRun } from "./reruns.ts";
-import { RunLog } from "./reruns.ts";
+import { RunLog, type EarlierRun } from "./reruns.ts";
 
 const WITHDRAWAL: Seal = {
   reason: "CALL_CANCELLED",

@@ -11,8 +11,7 @@ import { ObjectError } from "../../../errors.ts";
 import { FailedCall, OaaSError } from "../../errors.ts";
 import { ALARM_OPTION } from "../../state/alarms.ts";
 import { encodeSystemEntry, parseSystemEntry } from "../../state/system-entry.ts";
-import type { Tools } from "../../testing/scripted-call.ts";
-import { ScriptedCall } from "../../testing/scripted-call.ts";
+import { ScriptedCall, type Tools } from "../../testing/scripted-call.ts";
 import { after, driveTimers } from "../../testing/virtual-time.ts";
 
 let stopTimers: () => Promise<void>;

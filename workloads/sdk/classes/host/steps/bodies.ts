@@ -7,8 +7,7 @@ import { timeoutOf } from "../../api/decorators.ts";
 import type { StepContext, StepOptions } from "../../api/step.ts";
 import { messageOf } from "../error-codec.ts";
 import type { MethodCall } from "../method-call.ts";
-import type { Run } from "../run.ts";
-import { Halt } from "../run.ts";
+import { Halt, type Run } from "../run.ts";
 
 const STEP_TIMEOUT_MS = 300_000;
 /** Steps that are shorter than this cause no poll for a cancellation. */

@@ -17,13 +17,11 @@ import { cutMessage, decodeError, encodeError } from "../error-codec.ts";
 import { causeChainOf, failureOf } from "../failure.ts";
 import { digestOf } from "../nested/keys.ts";
 import { outcomeOf } from "../nested/outcomes.ts";
-import type { Run } from "../run.ts";
-import { Halt } from "../run.ts";
+import { Halt, type Run } from "../run.ts";
 import type { Scope } from "./bodies.ts";
 import type { Journal } from "./journal.ts";
 import { RESERVED_PREFIX } from "./options.ts";
-import type { Task } from "./task.ts";
-import { briefRecord } from "./task.ts";
+import { briefRecord, type Task } from "./task.ts";
 
 const FOLLOWED =
   "another step or call began after this failure; a step with the option attempts retries first";

@@ -5,8 +5,7 @@ import { GrpcCode } from "#api/workload/reasons.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import type { ObjectProxy } from "../../api/oaas-object.ts";
-import type { Tools } from "../../testing/scripted-call.ts";
-import { ScriptedCall } from "../../testing/scripted-call.ts";
+import { ScriptedCall, type Tools } from "../../testing/scripted-call.ts";
 
 /** Each read of the other object finds a higher `n`. */
 function durable(body: (tools: Tools, other: ObjectProxy) => unknown, holds = true) {

@@ -16,8 +16,7 @@ import {
 
 import { needsRollout } from "../../../errors.ts";
 import type { LaterCall } from "../../../object-client.ts";
-import type { Run } from "../run.ts";
-import { Halt } from "../run.ts";
+import { Halt, type Run } from "../run.ts";
 import { RESERVED_PREFIX } from "./options.ts";
 
 /** Stores one record durably, and with it a send of a workflow. */

@@ -1,6 +1,5 @@
 // The steps and nested calls that have begun and have no outcome, which `oaas calls show` lists.
-import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
-import { OPEN_STEPS_MAX } from "#api/workload/oaas/calls/attempts.ts";
+import { OPEN_STEPS_MAX, type OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import { stepTitleOf } from "#api/workload/oaas/calls/step-records.ts";
 
 import { messageOf } from "../error-codec.ts";

@@ -7,8 +7,7 @@ import { DURABLE_RETRY_MS, STEPS_MAX } from "#api/workload/oaas/calls/durable.ts
 import { ObjectError } from "../../../errors.ts";
 import type { Invocation } from "../../../serve.ts";
 import { classHandlers } from "../host.ts";
-import type { Step } from "../../index.ts";
-import { OaaSError, OaaSObject, TestWorld } from "../../index.ts";
+import { OaaSError, OaaSObject, TestWorld, type Step } from "../../index.ts";
 import { expose } from "../../testing/expose.ts";
 import { callHandler } from "../../testing/invocation.ts";
 

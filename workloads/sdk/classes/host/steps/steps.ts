@@ -13,20 +13,15 @@ import { failureOf } from "../failure.ts";
 import type { MethodCall } from "../method-call.ts";
 import { digestOf } from "../nested/keys.ts";
 import type { Callee, NestedCalls } from "../nested/nested-calls.ts";
-import type { Run } from "../run.ts";
-import { Halt } from "../run.ts";
-import type { Scope, StepBody } from "./bodies.ts";
-import { Bodies } from "./bodies.ts";
+import { Halt, type Run } from "../run.ts";
+import { Bodies, type Scope, type StepBody } from "./bodies.ts";
 import { Delivery } from "./delivery.ts";
-import type { StepFailure } from "./failures.ts";
-import { Failures } from "./failures.ts";
-import type { StoreRecord } from "./journal.ts";
-import { Journal } from "./journal.ts";
+import { Failures, type StepFailure } from "./failures.ts";
+import { Journal, type StoreRecord } from "./journal.ts";
 import { OpenTasks } from "./open-tasks.ts";
 import { assertStep, RESERVED_PREFIX } from "./options.ts";
 import { Reads } from "./reads.ts";
-import type { Settled, Task, TaskGate } from "./task.ts";
-import { briefRecord } from "./task.ts";
+import { briefRecord, type Settled, type Task, type TaskGate } from "./task.ts";
 
 interface StoredCall {
   readonly id: string;
