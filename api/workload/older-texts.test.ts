@@ -124,6 +124,10 @@ it.each(FAILURES.slice(4))("a function cannot state what only members know: %s",
   expect(fromFunction(failure, true).details).toEqual(NONE);
 });
 
+it("a serialized failure has no details", () => {
+  expect(JSON.parse(JSON.stringify(needsRollout("why")))).not.toHaveProperty("details");
+});
+
 it("a malformed trailer gives no details", () => {
   const end = endOf(needsRollout("why"), true);
   const trailers = ["oaas-reason", "FUNCTION_UNAVAILABLE", "oaas-details-bin", "////"];

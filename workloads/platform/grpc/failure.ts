@@ -36,8 +36,7 @@ export class GrpcFailure extends PlatformError {
   readonly rightPartition: number | undefined;
   readonly generation: bigint | undefined;
   readonly leader: { readonly member: bigint; readonly address: string } | undefined;
-  /** The facts to decide from. The message is only for people. */
-  readonly details: FailureDetails;
+  readonly #details: FailureDetails;
 
   /** A code that gRPC does not know becomes UNKNOWN. */
   constructor(code: number, reason: string, message: string, fields?: FailureFields) {
@@ -51,7 +50,15 @@ export class GrpcFailure extends PlatformError {
     this.rightPartition = fields?.rightPartition;
     this.generation = fields?.generation;
     this.leader = fields?.leader;
-    this.details = create(FailureDetailsSchema, fields?.details);
+    this.#details = create(FailureDetailsSchema, fields?.details);
+  }
+
+  /**
+   * The facts to decide from; the message is only for people. They are no own property, so a method
+   * that serializes a caught error does not show them.
+   */
+  get details(): FailureDetails {
+    return this.#details;
   }
 }
 
