@@ -1,6 +1,4 @@
 // Measures the loads of one group of servers: first in interleaved, timed rounds, then with counts.
-import { setTimeout as delay } from "node:timers/promises";
-
 import type { Say } from "#hack/cluster/run.ts";
 import { median } from "#test/bench/odgm/report.ts";
 
@@ -30,8 +28,6 @@ export type Results = ReadonlyMap<NamedLoad, readonly Measured[]>;
 
 const WARM_UP_CALLERS = 32;
 const COUNT_MS = 1_000;
-/** A Raft replica writes its applied changes within this time. */
-const FLUSHED_MS = 550;
 
 /** Measures every load on the servers that have its method. */
 export async function measure(
@@ -95,13 +91,9 @@ async function count(
   if ((await probes.read(server, pass)).size === 0) return;
   // The work of setting the hooks, and of calls that wrk has left behind, must not be counted.
   await makeWholeCalls(server, load, 0);
-  const read = async () => {
-    if (pass === "work" && load.members > 1) await delay(FLUSHED_MS);
-    return await probes.read(server, pass);
-  };
-  const before = await read();
+  const before = await probes.read(server, pass);
   const calls = await makeWholeCalls(server, load, COUNT_MS);
-  for (const [name, after] of await read()) {
+  for (const [name, after] of await probes.read(server, pass)) {
     const perCall = combined(before.get(name) ?? {}, after, (from, to) => (to - from) / calls);
     work.set(name, { ...work.get(name), ...perCall });
   }

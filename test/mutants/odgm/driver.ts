@@ -15,8 +15,6 @@ const inApplier = testsOf(`${RAFT}/applier.test.ts`);
 const inHeld = testsOf(`${RAFT}/matched-index.test.ts`);
 const inLease = testsOf(`${RAFT}/lease-reads.test.ts`);
 const inElections = testsOf(`${RAFT}/elections.test.ts`);
-const inBatching = testsOf(`${RAFT}/batching.test.ts`);
-const inState = testsOf(`${RAFT}/state.test.ts`);
 const inHost = testsOf(`${RAFT}/host.test.ts`);
 const inTrouble = testsOf(`${RAFT}/trouble.test.ts`);
 const inMachine = testsOf(`${SHARDS}/raft/raft-machine.test.ts`);
@@ -168,30 +166,6 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
     find: "  drop(): void {\n    this.waiting = [];\n    this.next = 0;",
     replace: "  drop(): void {",
     killers: [inApplier("applying of what a snapshot replaces never happens")],
-  },
-  {
-    id: "stored-key-counts-as-new",
-    breaks: "the deletion of a stored key is dropped",
-    file: `${RAFT}/state.ts`,
-    find: "?.isNew ?? old === undefined;",
-    replace: "?.isNew ?? true;",
-    killers: [inBatching("deletes a stored key that was deleted and set again before its flush")],
-  },
-  {
-    id: "flushed-key-counts-as-new",
-    breaks: "the deletion of a key that is on its way to the store is dropped",
-    file: `${RAFT}/state.ts`,
-    find: "      change.isNew = false;\n",
-    replace: "",
-    killers: [inState("deletes a key whose creation is in a commit that is not durable yet")],
-  },
-  {
-    id: "failed-replica-flushes",
-    breaks: "half of an entry is stored as if it were the whole",
-    file: `${RAFT}/replica.ts`,
-    find: 'if (this.standing !== "failed") this.storage.state.flush();',
-    replace: "this.storage.state.flush();",
-    killers: [inBatching("stores nothing of an entry that has failed halfway")],
   },
   {
     id: "digest-never-taken",

@@ -94,7 +94,7 @@ export class Applier {
       if (isOver()) break;
     }
     const { state } = this.replica.storage;
-    state.endTurn();
+    state.flush();
     this.replica.step({ kind: "applied", index: state.applied });
   }
 
@@ -152,7 +152,6 @@ export class Applier {
       }
     }
     if (count <= logEntriesMax && log.bytes <= logBytesMax) return;
-    state.flush();
     const kept = Math.min(logEntriesMax, logBytesMax / Math.max(1, perEntry)) * KEPT_SHARE;
     const index = Math.min(state.durableIndex, log.lastIndex() - Math.floor(kept));
     // A compaction shows in the log only once it is durable, so do not repeat a recent one.

@@ -9,7 +9,7 @@ import { objectKey, shardKey } from "#workloads/core/grid/store/index.ts";
 
 import type { CommandOutcome, Group, GroupOptions, ReadReady } from "./group.ts";
 import { baseKey, hardKey, indexOf, logKey, logRange } from "./keys.ts";
-import { FLUSHED_MS, TestGrid } from "./testing/grid.ts";
+import { TestGrid } from "./testing/grid.ts";
 import { textOf, wordOf, Words } from "./testing/words.ts";
 
 const GROUP = 7 as GroupId;
@@ -411,7 +411,6 @@ describe("damage", () => {
     await town.led(A);
     for (let at = 0; at < 10; at += 1) await town.set(`n${at}=${at}`);
     await town.everywhere("n9", "9");
-    await town.grid.time.pass(FLUSHED_MS);
     town.kill(C);
     town.grid.members.get(C)?.disk.damage(shardKey(GROUP));
     const group = town.open(C);
@@ -463,7 +462,7 @@ describe("damage", () => {
     const leader = await town.led(A);
     await town.set("k=v");
     await town.everywhere("k", "v");
-    await town.grid.time.pass(FLUSHED_MS);
+    await town.grid.time.pass(100);
     town.grid.members.get(leader)?.disk.damage(objectKey(GROUP, "k"));
     expect(await town.propose("k=w")).toEqual({ kind: "unknown" });
     await town.everywhere("k", "w");

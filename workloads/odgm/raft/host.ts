@@ -567,10 +567,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.awaitingClock.clear();
     this.node.tick(nowMs);
     this.answerFrames();
-    for (const replica of this.replicas.values()) {
-      replica.flushIfDue();
-      if (replica.awaitsOutcomes) replica.tick();
-    }
+    for (const replica of this.replicas.values()) if (replica.awaitsOutcomes) replica.tick();
     if (this.ticks % SAMPLE_TICKS === 0) {
       for (const replica of this.replicas.values())
         if (replica.isLeading) replica.sampleCommitIndex();

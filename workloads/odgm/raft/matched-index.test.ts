@@ -7,7 +7,7 @@ import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import type { Group } from "./group.ts";
-import { FLUSHED_MS, TestGrid } from "./testing/grid.ts";
+import { TestGrid } from "./testing/grid.ts";
 import { wordOf, Words } from "./testing/words.ts";
 
 const [A, B, C] = ["a", "b", "c"] as MemberId[] as [MemberId, MemberId, MemberId];
@@ -40,8 +40,6 @@ async function write(town: Town, count: number, word: string): Promise<void> {
   const group = town.groups.get(A);
   assert(group !== undefined, "A is open");
   for (let at = 0; at < count; at += 1) {
-    // An entry compacts the log only behind the flushed state.
-    if (at === count - 10) await town.grid.time.pass(FLUSHED_MS);
     let isDone = false;
     group.propose(utf8Encode(`name${at}=${word.padEnd(24, ".")}`), ({ kind }) => {
       isDone = kind === "applied";
@@ -55,7 +53,7 @@ it("cuts what all have, on every member, and nothing that one lacks", async () =
   const entries = (id: MemberId): number => {
     const view = town.groups.get(id)?.view();
     assert(view !== undefined, `${id} is open`);
-    return view.appliedIndex - view.firstIndex + 1;
+    return view.appliedIndex - view.firstIndex;
   };
   for (const id of ABC) open(town, id);
   await town.grid.time.until(() => town.groups.get(A)?.isLeading === true, "A leads");
@@ -64,8 +62,6 @@ it("cuts what all have, on every member, and nothing that one lacks", async () =
 
   town.grid.members.get(C)?.kill();
   await write(town, 200, "two");
-  // B learns of the last commit with the next tick.
-  await town.grid.time.pass(100);
   for (const id of [A, B]) expect(entries(id)).toBeGreaterThanOrEqual(200);
 
   open(town, C);

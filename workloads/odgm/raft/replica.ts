@@ -41,7 +41,7 @@ import type {
   ReadReady,
   WantedGroup,
 } from "./group.ts";
-import { DEFAULT_GROUP_SETTINGS, META_GROUP } from "./group.ts";
+import { DEFAULT_GROUP_SETTINGS } from "./group.ts";
 import { Leadership } from "./leadership.ts";
 import type { StatePlace } from "./log.ts";
 import { MatchedIndex } from "./matched-index.ts";
@@ -51,9 +51,6 @@ import { Requests } from "./requests.ts";
 import type { GroupState } from "./state.ts";
 import { logTrace } from "./traces.ts";
 import { viewOf } from "./view.ts";
-
-/** A busy replica commits its applied changes after this many ticks; see `GroupState`. */
-const STAGED_TICKS_MAX = 10;
 
 /**
  * This member's replica of one Raft group. It passes its user's commands and reads to the Raft
@@ -96,9 +93,6 @@ export class Replica implements Group {
   private keepsLeases = false;
   /** Set by `proposeQueued` when commands wait for a batch, and reset by its timer. */
   private isBatching = false;
-  /** Set by `flushIfDue`: the applied index at the last tick, and the ticks since a flush. */
-  private tickedIndex: LogIndex = 0;
-  private stagedTicks = 0;
 
   constructor(host: ReplicaHost<Replica>, options: GroupOptions) {
     this.host = host;
@@ -325,7 +319,6 @@ export class Replica implements Group {
 
   close(): void {
     if (this.isClosed) return;
-    this.flushState();
     this.stopCore("closed");
     this.isClosed = true;
     this.host.onReplicaClosed(this);
@@ -466,28 +459,10 @@ export class Replica implements Group {
       else this.fail(`cannot apply: ${errorMessage(cause)}`);
       return;
     }
-    // Its member stores decisions that follow from this state, and these must not overtake it.
-    if (this.id === META_GROUP) this.flushState();
     this.storage.log.appliedTo(this.appliedIndex);
     this.options.onApplied?.(this.appliedIndex);
     this.applier.compactIfDue();
     if (this.isBatching) this.host.scheduleProposals(this);
-  }
-
-  /**
-   * Called on each tick. A replica without a quorum cannot replay its log after a crash, and its
-   * weak reads then show the stored state. So changes stay staged only while more entries arrive.
-   */
-  flushIfDue(): void {
-    const isBusy = this.appliedIndex !== this.tickedIndex;
-    this.tickedIndex = this.appliedIndex;
-    this.stagedTicks = isBusy ? (this.stagedTicks + 1) % STAGED_TICKS_MAX : 0;
-    if (this.stagedTicks === 0) this.flushState();
-  }
-
-  /** Commits the applied changes, unless the replica has failed, perhaps within an entry. */
-  private flushState(): void {
-    if (this.standing !== "failed") this.storage.state.flush();
   }
 
   private onTrace(trace: Trace): void {

@@ -41,25 +41,3 @@ it("a write reads once what it replaces, and what it has set is what the next on
   for (const name of batch) state.set(key(name), new Uint8Array(20));
   expect(reads).toEqual([1, 2, ...batch]);
 });
-
-it("deletes a key whose creation is in a commit that is not durable yet", () => {
-  const commits: (number | undefined)[][] = [];
-  const state = new GroupState({
-    number: SHARD,
-    store: { get: () => undefined, scan: () => [] },
-    committer: {
-      openBatch: 1,
-      add: (_member, writes) => commits.push(writes.map(({ value }) => value?.length)),
-      whenDurable: NOTHING,
-    },
-    hasher: (data) => BigInt(data.byteLength),
-    seal: undefined,
-    isVoid: false,
-  });
-  for (const value of [new Uint8Array(5), undefined]) {
-    state.begin(state.applied + 1);
-    state.set(key(1), value);
-    state.flush();
-  }
-  expect(commits).toEqual([[5], [undefined]]);
-});

@@ -43,24 +43,12 @@ const READS_MAX = 8;
  */
 const ENTRY_READ_BYTES = 1 << 20;
 
-/** Staged changes beyond these limits are flushed at once, which bounds memory and commits. */
-const STAGED_KEYS_MAX = 1024;
-const STAGED_BYTES_MAX = 256 << 10;
-
 const NO_REMOVALS: readonly Removal[] = [];
 
 interface Pending {
   readonly value: StoreValue | undefined;
   readonly key: Uint8Array;
-  readonly index: LogIndex;
-  /** Whether neither the store nor a commit has the key. Reset by `flush`. */
-  isNew: boolean;
-}
-
-interface Flush {
   readonly batch: number;
-  readonly applied: LogIndex;
-  readonly changes: ReadonlyMap<string, Pending>;
 }
 
 /** The dependencies and initial settings of a state. */
@@ -77,41 +65,34 @@ export interface StateOptions {
 
 /**
  * The applied state of one group: the stored records, overlaid by applied changes that are not
- * readable in the store yet.
- *
- * A commit after each entry would double the commits of a replica, and would write many records
- * that a later entry replaces or deletes, such as the steps of a short workflow. The state can be
- * rebuilt from the log, which is only compacted behind it. So changes are staged in memory until
- * `flush`, whose commit is not synced, and a key that is created and deleted in between is never
- * written. The state's own record names the last entry included, and is part of every flush, so
- * that the two never disagree.
+ * readable in the store yet. Its own record names the last entry included, and is written with
+ * every commit of the state, so that the two never disagree. These commits are not synced, because
+ * the state can be rebuilt from the log, which is only compacted behind it.
  */
 export class GroupState implements GroupWriter, GroupCommitMember {
   readonly number: number;
   private readonly options: StateOptions;
   private readonly pending = new ChangeMap<Pending>();
-  /** The pending changes that are in no commit yet. `flush` moves them to `flushed`. */
-  private staged = new Map<string, Pending>();
-  private stagedBytes = 0;
-  /** The flushes whose batches are not durable yet, oldest first. */
-  private readonly flushed: Flush[] = [];
+  private readonly batches = new Map<number, string[]>();
+  private readonly sealedAt = new Map<number, LogIndex>();
+  private writes: StoreWrite[] = [];
   /** The values that this entry has read last, since a write nearly always follows a read. */
   private readonly reads = new Map<string, StoreValue | undefined>();
-  /** Bytes that `reads` may still take beyond READS_MAX. Set by `begin`, and to 0 by `endTurn`. */
+  /** Bytes that `reads` may still take beyond READS_MAX. Set by `begin`, and to 0 by `flush`. */
   private readRoom = 0;
   private readonly sum: StateDigest;
   /** Ranges that the next entry is expected to clear. Set by `expectRemovals`, taken by `begin`. */
   private expected: readonly Removal[] = NO_REMOVALS;
   /** Whether `prepareSome` has read all of `expected`. */
   private isPrepared = false;
-  /** Ranges that the current entry may clear. `set` updates them, and `endTurn` drops them. */
+  /** Ranges that the current entry may clear. `set` keeps them current, and `flush` drops them. */
   private removals: readonly Removal[] = NO_REMOVALS;
   private index: LogIndex;
   private unsealed = 0;
   /** The last index whose changes are in the store, and reach the disk before any new write. */
   durableIndex: LogIndex;
   /** Called with the keys of each batch as it becomes durable. */
-  follower: ((keys: Iterable<string>) => void) | undefined;
+  follower: ((keys: readonly string[]) => void) | undefined;
 
   constructor(options: StateOptions) {
     this.options = options;
@@ -225,9 +206,7 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     const isApart = (other: Removal): boolean => other.end <= start || other.start >= end;
     this.removals = [removal, ...this.removals.filter(isApart)];
     this.sum.subtract(removal.sum);
-    for (const [text, key] of removal.keys()) {
-      this.stage(text, { key, value: undefined, index: this.index, isNew: false });
-    }
+    for (const [text, key] of removal.keys()) this.keep(text, key, undefined, this.index);
     removal.noteCleared();
     this.reads.clear();
   }
@@ -246,69 +225,70 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     if (value !== undefined) this.sum.add(key, value);
     for (const removal of this.removals) removal.noteWrite(key, old?.value, value);
     this.reads.delete(text);
-    const isNew = this.pending.get(text)?.isNew ?? old === undefined;
-    if (value === undefined && isNew) {
-      this.pending.delete(text);
-      this.staged.delete(text);
-    } else this.stage(text, { key, value: value && { value, index }, index, isNew });
+    this.keep(text, key, value, index);
   }
 
-  private stage(text: string, change: Pending): void {
-    this.pending.set(text, change);
-    this.staged.set(text, change);
-    this.stagedBytes += change.value?.value.byteLength ?? 0;
+  private keep(
+    text: string,
+    key: Uint8Array,
+    value: Uint8Array | undefined,
+    index: LogIndex,
+  ): void {
+    const batch = this.options.committer.openBatch;
+    this.pending.set(text, { key, value: value && { value, index }, batch });
+    const keys = this.batches.get(batch);
+    if (keys === undefined) this.batches.set(batch, [text]);
+    else keys.push(text);
+    this.writes.push({ key, value, index });
   }
 
-  /** Ends a turn of applying entries. Flushes only if much is staged. */
-  endTurn(): void {
+  /** Adds the staged writes to the open commit. Must be called in the turn that made them. */
+  flush(): void {
     this.readRoom = 0;
     if (this.reads.size > READS_MAX) this.reads.clear();
     this.removals = NO_REMOVALS;
-    if (this.staged.size > STAGED_KEYS_MAX || this.stagedBytes > STAGED_BYTES_MAX) this.flush();
-  }
-
-  /**
-   * Adds the staged changes and the state's record to the open commit. Must not be called in the
-   * middle of an entry.
-   */
-  flush(unsealedMax = UNSEALED_MAX): void {
-    const { staged: changes, index: applied, bytes, digest } = this;
-    if (changes.size === 0 && this.unsealed < unsealedMax) return;
-    const { committer, seal } = this.options;
-    const writes: StoreWrite[] = [];
-    for (const change of changes.values()) {
-      change.isNew = false;
-      writes.push({ key: change.key, value: change.value?.value, index: change.index });
-    }
-    if (seal !== undefined) {
-      const value = encodeStateRecord({ applied, bytes, digest, sealed: seal() });
-      writes.push({ key: shardKey(this.number), value, index: applied });
-    }
-    this.staged = new Map();
-    this.stagedBytes = this.unsealed = 0;
-    this.flushed.push({ batch: committer.openBatch, applied, changes });
-    committer.add(this, writes, { sync: false });
+    if (this.writes.length === 0 && this.unsealed < UNSEALED_MAX) return;
+    const { writes } = this;
+    this.writes = [];
+    this.unsealed = 0;
+    this.options.committer.add(this, writes, { sync: false });
   }
 
   /** Resolves when the record on disk is as new as the state is now. */
   settle(): Promise<void> {
-    this.flush(1);
-    return new Promise((resolve) => this.options.committer.whenDurable(resolve));
+    const { committer } = this.options;
+    this.flush();
+    if (this.durableIndex < this.index) committer.add(this, [], { sync: false });
+    return new Promise((resolve) => committer.whenDurable(resolve));
   }
 
-  sealBatch(): readonly StoreWrite[] {
-    return [];
+  sealBatch(batch: number): readonly StoreWrite[] {
+    const { seal } = this.options;
+    this.sealedAt.set(batch, this.index);
+    if (seal === undefined) return [];
+    return [
+      {
+        key: shardKey(this.number),
+        value: encodeStateRecord({
+          applied: this.index,
+          bytes: this.bytes,
+          digest: this.digest,
+          sealed: seal(),
+        }),
+        index: this.index,
+      },
+    ];
   }
 
   batchDurable(batch: number): void {
-    const count = this.flushed.findLastIndex((flush) => flush.batch === batch) + 1;
-    for (const { applied, changes } of this.flushed.splice(0, count)) {
-      for (const [text, change] of changes) {
-        if (this.pending.get(text) === change) this.pending.delete(text);
-      }
-      this.durableIndex = applied;
-      this.follower?.(changes.keys());
+    const keys = this.batches.get(batch) ?? [];
+    for (const text of keys) {
+      if (this.pending.get(text)?.batch === batch) this.pending.delete(text);
     }
+    this.batches.delete(batch);
+    this.durableIndex = this.sealedAt.get(batch) ?? this.durableIndex;
+    this.sealedAt.delete(batch);
+    this.follower?.(keys);
   }
 }
 

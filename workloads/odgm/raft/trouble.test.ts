@@ -10,7 +10,7 @@ import { objectKey } from "#workloads/core/grid/store/index.ts";
 
 import type { Group, WantedGroup } from "./group.ts";
 import { keyText } from "./keys.ts";
-import { FLUSHED_MS, TestGrid } from "./testing/grid.ts";
+import { TestGrid } from "./testing/grid.ts";
 import { wordOf, Words } from "./testing/words.ts";
 
 const GROUP = 7 as GroupId;
@@ -36,7 +36,6 @@ async function three(seed: number) {
     () => groups.every(({ state }) => wordOf(state, "k") === "v"),
     "everybody has it",
   );
-  await grid.time.pass(FLUSHED_MS);
   return { grid, leader, groups };
 }
 

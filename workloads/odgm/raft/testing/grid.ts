@@ -22,9 +22,6 @@ export interface GridDelays {
   readonly diskMs: number;
 }
 
-/** An applied change is on its member's disk after this time. */
-export const FLUSHED_MS = 600;
-
 const FAST: GridDelays = { linkMs: 1, diskMs: 1 };
 
 /** A virtual clock that advances only on request. */
