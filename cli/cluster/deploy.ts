@@ -35,7 +35,7 @@ import { clusterProblem } from "./connection.ts";
 import { erasuresOf, refuseHalfRenames, runningDeployments, type Erasure } from "./deployments.ts";
 import { extraRules, managersOf, removalOf } from "./extra-rules.ts";
 import { keptWarnings } from "./kept-fields.ts";
-import { refuseRemovedMigrations } from "./migrations.ts";
+import { guardMigrations } from "./migrations.ts";
 import { conditionWith, OAAS_API, type PackageObject } from "./package-object.ts";
 import { noticesOf, stageOf, stalledProblem, timeoutProblem, type Stage } from "./progress.ts";
 
@@ -193,14 +193,13 @@ function removalWarnings(
 async function guardObjects(
   config: KubeConfig,
   { before, preview }: Change,
-  { classes, force, warn, confirm }: DeployOptions,
+  { force, warn, confirm }: DeployOptions,
 ): Promise<void> {
   const [old, next] = [before?.spec?.classes ?? [], preview.spec?.classes ?? []];
   const running = await runningDeployments(config, before);
   if (!force) {
     refuseRenaming(old, next);
     refuseHalfRenames(running, preview);
-    refuseRemovedMigrations(before?.status?.classes ?? [], classes);
   }
   const erasures = erasuresOf(running, preview);
   for (const warning of removalWarnings(before, preview, erasures)) warn?.(warning);
@@ -249,7 +248,8 @@ async function applyPackage(
     if (cause instanceof ApiException && cause.code === 404) return undefined;
     throw cause;
   });
-  const sent = withAttempts(document, before);
+  const guarded = guardMigrations(document, before?.status?.classes ?? [], options);
+  const sent = withAttempts(guarded, before);
   const apply = (dryRun?: "All"): Promise<PackageObject> =>
     api.patch(sent, undefined, dryRun, FIELD_MANAGER, force, PatchStrategy.ServerSideApply);
   const preview = await apply("All");

@@ -43,6 +43,7 @@ import { codeParts, runnerEnv } from "./render/code.ts";
 import { functionPort } from "./render/container.ts";
 import { keptTemplate, partsWithPort, renderKnative, revisionTemplate } from "./render/knative.ts";
 import { renderGoalsRecord, type RecordChild } from "./render/goals-record.ts";
+import { renderMigrationCount, withMigrationCount } from "./render/migrations.ts";
 import {
   bundleCopyNames,
   collectionName,
@@ -85,7 +86,11 @@ export function render(
     plan.collection === undefined
       ? []
       : [renderCollection(observed, plan, plan.collection, defaults)];
-  return sortObjects([...withTrust(functions, observed, defaults.systemNamespace), ...data]);
+  return sortObjects([
+    ...withTrust(functions, observed, defaults.systemNamespace),
+    ...renderMigrationCount(observed),
+    ...data,
+  ]);
 }
 
 /**
@@ -186,11 +191,13 @@ function renderFunction(
   fn: FunctionPlan,
   defaults: ClassRuntimeDefaults,
 ): readonly Rendered[] {
+  const { runtime } = observed;
   const { deployment, knative, code } = fn.spec.provision ?? {};
   const parts =
-    deployment ?? (knative && partsWithPort(knative)) ?? (code && codeParts(code, defaults));
+    deployment ??
+    (knative && partsWithPort(knative)) ??
+    (code && codeParts(withMigrationCount(code, runtime), defaults));
   if (fn.scale === undefined || parts === undefined) return [];
-  const { runtime } = observed;
   const deploymentName = functionChildName(runtime, "Deployment", fn.spec.name);
   const live = observed.deployments.get(deploymentName);
   if (fn.awaitsCode === true && live === undefined) return [];

@@ -7,7 +7,13 @@ import { gunzipSync } from "node:zlib";
 
 import { errorMessage } from "#api/base/index.ts";
 import { BUNDLE_MODULE_BYTES_MAX, bundlePartFile } from "#api/workload/oaas/classes/bundle.ts";
-import type { CodeReport } from "#api/workload/oaas/classes/code.ts";
+import {
+  mstProblemOf,
+  removedMigrationsText,
+  RESTORE_MIGRATIONS,
+  type CodeReport,
+} from "#api/workload/oaas/classes/code.ts";
+import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 
 import { compileClass, sdkModule } from "./compile.ts";
 import { loadClass, reportOf } from "./load.ts";
@@ -53,6 +59,20 @@ export async function checkBundle(bundle: MountedBundle, path: string): Promise<
   }
   await writeModule(path, module);
   return await checkModule(path, BUNDLE);
+}
+
+/** Why the code cannot serve the stored objects of its class; undefined if it can. */
+export function storageProblemOf(
+  report: CodeReport,
+  env: Readonly<Record<string, string | undefined>>,
+): string | undefined {
+  const { migrations = 0 } = report;
+  const least = env[RUNNER_ENV.migrationsMin] ?? "0";
+  if (!/^\d+$/.test(least)) return `${RUNNER_ENV.migrationsMin} must be a whole number, such as 0`;
+  if (migrations < Number(least)) {
+    return `the code ${removedMigrationsText(migrations, Number(least))}; ${RESTORE_MIGRATIONS}`;
+  }
+  return env[RUNNER_ENV.shardType] === "Mst" ? mstProblemOf(report) : undefined;
 }
 
 /** Writes a module, and beside it the package "oaas" that leads to this program's SDK. */

@@ -8,15 +8,10 @@ import { basename, join } from "node:path";
 import { Command } from "commander";
 
 import { errorMessage } from "#api/base/index.ts";
-import {
-  encodeCodeReport,
-  mstProblemOf,
-  REPORT_BYTES_MAX,
-} from "#api/workload/oaas/classes/code.ts";
-import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
+import { encodeCodeReport, REPORT_BYTES_MAX } from "#api/workload/oaas/classes/code.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 
-import { checkBundle, checkSource, SourceError } from "./check.ts";
+import { checkBundle, checkSource, SourceError, storageProblemOf } from "./check.ts";
 import { serveClass } from "./serve.ts";
 import { logUnhandledErrors } from "./unhandled.ts";
 
@@ -42,7 +37,7 @@ async function check(
       bundle === undefined
         ? await checkSource(await readFile(source, "utf8"), basename(source), path)
         : await checkBundle({ folder: source, parts: Number(parts), sha256: bundle }, path);
-    const problem = process.env[RUNNER_ENV.shardType] === "Mst" ? mstProblemOf(report) : undefined;
+    const problem = storageProblemOf(report, process.env);
     if (problem !== undefined) throw new SourceError(problem);
     const text = encodeCodeReport({ ...report, callFormat: CALL_FORMAT });
     if (text.length > REPORT_BYTES_MAX) throw new SourceError(TOO_LONG);

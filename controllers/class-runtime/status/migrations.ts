@@ -1,6 +1,6 @@
 // Code with fewer migrations than an earlier version refuses every object that that version has
-// written, although its pods are ready. Status remembers the highest count that has served, because
-// the pods of that version are gone by then.
+// written. It runs only if the user overrides render/migrations.ts, and its pods are then ready.
+// Status remembers the highest count that has served, because the pods of that version are gone.
 
 import { REASONS } from "#api/meta/index.ts";
 import type { FunctionStatus, MigrationCounts } from "#api/oaas/v1alpha1/index.ts";

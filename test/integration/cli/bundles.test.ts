@@ -263,6 +263,18 @@ describe("the runner's check", () => {
     expect((await check(pack(module))).stdout).toBe("src/pay ment.ts:3:1: no key\n");
   }, 120_000);
 
+  it("refuses fewer migrations than the serving pods have", async () => {
+    const source = ORDER.replace("@method()", "static migrations = [(old) => old];\n@method()");
+    const bundle = pack(await moduleOf(source, MONEY));
+    const after = (count: string) => check(bundle, { [RUNNER_ENV.migrationsMin]: count });
+    expect((await after("1")).stdout).toMatch(/^methods go/);
+    expect(await after("2")).toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(/has 1 of the 2 migrations.*only append/),
+    });
+    expect((await after("none")).stdout).toContain("OAAS_MIGRATIONS_MIN must be a whole number");
+  }, 120_000);
+
   it("refuses a durable method on Mst shards", async () => {
     const bundle = pack(
       await moduleOf(ORDER.replace("method()", "method({ durable: true })"), MONEY),

@@ -151,6 +151,9 @@ it("refuses fewer migrations than have served, unless it is forced", async () =>
   await expect(runAfterTwo(1)).rejects.toThrow("class Cart has 1 of the 2 migrations");
   expect(events).toEqual([]);
   await runAfterTwo(1, true);
+  expect(stored.get("shop")).toMatchObject({
+    spec: { classes: [{ code: { env: [{ name: "OAAS_MIGRATIONS_MIN", value: "0" }] } }] },
+  });
   expect(events).toContain("apply opackages");
   await runAfterTwo(2);
   expect(events).toContain("apply opackages");

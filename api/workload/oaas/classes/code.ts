@@ -123,7 +123,7 @@ export function mstProblemOf({
  */
 export function removedMigrationsText(current: number, highest: number): string {
   const counts = `has ${current} of the ${highest} migrations that have already served`;
-  return `${counts}, so calls on migrated objects fail`;
+  return `${counts}, so it cannot serve migrated objects`;
 }
 
 /** The fix for {@link removedMigrationsText}. */

@@ -21,6 +21,8 @@ export const RUNNER_ENV = {
   namespace: "OAAS_NAMESPACE",
   /** "Mst" for `check` if the class has Mst shards; otherwise unset. */
   shardType: "OAAS_SHARD_TYPE",
+  /** `check` refuses code with fewer migrations. It is the count of the pods that serve. */
+  migrationsMin: "OAAS_MIGRATIONS_MIN",
 } as const;
 
 /** Arguments of the two containers for a source file of this name. */
