@@ -149,8 +149,9 @@ async function rollbacksOf(
     .flatMap(({ status }) => status?.functions ?? [])
     .flatMap(({ name, rollback }) => {
       if (rollback === undefined) return [];
-      const text = `a version of ${name} was rolled back: ${rollback.message}`;
-      return note(text, Date.parse(rollback.time));
+      const { message, exceptions, time } = rollback;
+      const why = exceptions === undefined ? message : `${message}; its exceptions: ${exceptions}`;
+      return note(`a version of ${name} was rolled back: ${why}`, Date.parse(time));
     });
 }
 

@@ -21,6 +21,8 @@ import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
 import { NO_BUNDLES, type BundlePort } from "./bundle-port.ts";
+import { NO_LOGS, type LogPort } from "./log-port.ts";
+import { logKeyOf } from "./plan/exceptions.ts";
 import { observeBundles, PART_INDEX } from "./observe-bundles.ts";
 import type { ClassRuntimeDefaults, ObservedEnvironment, ObservedRuntime } from "./plan.ts";
 import { firstClaimant } from "./plan/claim.ts";
@@ -99,6 +101,7 @@ export function observe(
   port: GoalsPort = NOTHING_MEASURED,
   rules: RulesPort = offlineRules(),
   bundles: BundlePort = NO_BUNDLES,
+  logs: LogPort = NO_LOGS,
 ): ObservedRuntime | undefined {
   const runtime = reader.get(RUNTIMES, key);
   if (runtime === undefined) return undefined;
@@ -152,11 +155,24 @@ export function observe(
     ...observeGoals(runtime, reader),
     sources: observeSources(runtime, reader),
     bundles: observeBundles(runtime, reader, bundles),
+    exceptions: observeExceptions(runtime, logs),
     siblings: observeSiblings(runtime, reader),
     rules: runtime.spec.resolvedClass?.allow && observeRules(runtime, reader, rules),
     missingRoute: rules.missingRoute?.(namespace, runtime.spec.class),
     restriction: observeRestriction(namespace, reader, defaults),
   };
+}
+
+function observeExceptions(
+  runtime: ClassRuntime,
+  logs: LogPort,
+): ReadonlyMap<string, string | undefined> {
+  return new Map(
+    runtime.status?.functions?.map(({ name, rollback }) => [
+      name,
+      rollback && logs.exceptions(logKeyOf(runtime, name, rollback.refused)),
+    ]),
+  );
 }
 
 function observeRestriction(

@@ -35,6 +35,7 @@ import {
 
 import { unsupportedValues } from "./fields.ts";
 import { planBundles, type BundleCall, type BundlePlan } from "./plan/bundle.ts";
+import { planLogReads, withExceptions, type ReadLogs } from "./plan/exceptions.ts";
 import { withKnative } from "./plan/knative.ts";
 import { withFreeze } from "./plan/freeze.ts";
 import { withFunctionUrl } from "./plan/function-urls.ts";
@@ -113,6 +114,7 @@ export interface RuntimePlan {
   readonly codeWait: Halt | undefined;
   /** Copies of bundles to make or delete. */
   readonly bundleCalls: readonly BundleCall[];
+  readonly logReads: readonly ReadLogs[];
   /** The time at which the plan was made. */
   readonly nowMs: number;
 }
@@ -151,6 +153,7 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
   const sized = unraised.map((fn) => withRaisedRequests(fn, raised));
   const functions = withinBudget(observed, { functions: sized, nodes: collection?.nodes ?? 0 })
     .map((fn) => planVersion(observed, fn, names.get(fn.spec.name) ?? [], now))
+    .map((fn) => withExceptions(observed, fn))
     .map((fn) => withSleep(observed, fn, halt !== undefined || fn.awaitsCode === true, now));
   const goals = planGoals(observed, functions, names, now);
   const isHalted = halt !== undefined || wait !== undefined;
@@ -177,6 +180,7 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
     }),
     codeWait: wait,
     bundleCalls: calls,
+    logReads: planLogReads(observed.runtime, functions),
     nowMs: now.getTime(),
   };
 }

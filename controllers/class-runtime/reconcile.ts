@@ -15,6 +15,7 @@ import { defineController, index, KINDS, watch } from "#controllers/runtime/inde
 
 import { NO_BUNDLES, type BundlePort } from "./bundle-port.ts";
 import { CLASS_RUNTIME_SERVED, CLASS_RUNTIME_UNSERVED } from "./fields.ts";
+import { NO_LOGS, type LogPort } from "./log-port.ts";
 import {
   CLAIM_INDEX,
   claimOf,
@@ -52,6 +53,7 @@ import {
 } from "./observe-bundles.ts";
 import { plan, type ClassRuntimeDefaults, type ObservedRuntime, type RuntimePlan } from "./plan.ts";
 import type { BundleCall } from "./plan/bundle.ts";
+import type { ReadLogs } from "./plan/exceptions.ts";
 import { hasPendingScaling } from "./plan/goals/class-goals.ts";
 import { drainRecheckMs } from "./plan/knative.ts";
 import { hasPendingRollback } from "./plan/rollback.ts";
@@ -109,6 +111,12 @@ const PERMISSIONS: readonly PermissionRule[] = [
     reason: "the parts of bundles, and the copies of them that pods mount",
   },
   {
+    apiGroups: [""],
+    resources: ["pods/log"],
+    verbs: ["get"],
+    reason: "the exceptions of a version that is rolled back",
+  },
+  {
     apiGroups: ["discovery.k8s.io"],
     resources: ["endpointslices"],
     verbs: ["list", "watch"],
@@ -117,21 +125,22 @@ const PERMISSIONS: readonly PermissionRule[] = [
 ];
 
 /**
- * The controller. Without `port` goals are not judged, without `rules` rules stay Pending, and
- * without `bundles` no bundle is copied.
+ * The controller. Without `port` goals are not judged, without `rules` rules stay Pending,
+ * without `bundles` no bundle is copied, and without `logs` a rollback names no exception.
  */
 export function classRuntimeController(
   defaults: ClassRuntimeDefaults,
   port: GoalsPort = NOTHING_MEASURED,
   rules: RulesPort = offlineRules(),
   bundles: BundlePort = NO_BUNDLES,
+  logs: LogPort = NO_LOGS,
 ): AnyController {
   return defineController<
     ClassRuntime,
     ObservedRuntime,
     RuntimePlan,
     ClassRuntimeFields,
-    BundleCall,
+    BundleCall | ReadLogs,
     GoalsPort,
     ClassRuntimeDefaults
   >({
@@ -147,16 +156,18 @@ export function classRuntimeController(
     port,
     sources: [port, rules],
     defaults,
-    observe: (key, reader) => observe(key, reader, defaults, port, rules, bundles),
+    observe: (key, reader) => observe(key, reader, defaults, port, rules, bundles, logs),
     plan,
     render: renderChildren,
     explain: (_observed, _plan, refusal) =>
       refusal.child?.kind === ODGM_COLLECTION.kind
         ? refusalAtOrigins(refusal, COLLECTION_ORIGINS)
         : refusal,
-    calls: (decided) => decided.bundleCalls,
+    calls: (decided) => [...decided.logReads, ...decided.bundleCalls],
     act: async (calls, _port, signal) => {
-      for (const call of calls) await bundles.call(call, signal);
+      for (const call of calls) {
+        await (call.kind === "logs" ? logs.call(call, signal) : bundles.call(call, signal));
+      }
     },
     computeStatus: (observed, decided, outcome) => {
       const status = computeStatus(observed, decided, outcome, defaults.deferNewFormats);

@@ -180,7 +180,9 @@ function judgeFunction(observed: ObservedRuntime, fn: FunctionPlan, nowMs: numbe
     ? judgeKnativeService(knative.live, podsOf(observed, name, LABELS.knativeFunction))
     : healthInSleep(judgeWorkload(deployment, pods), fn.sleep);
   const seen = withConnections(running, { observed, fn, deployment, pods, nowMs });
-  const health = isKnative ? seen : withBlockedRollback(withRollback(withCanary(seen, fn), fn), fn);
+  const health = isKnative
+    ? seen
+    : withBlockedRollback(withRollback(withCanary(seen, fn), fn, observed), fn);
   const isAbsent = (isKnative ? knative.live : deployment) === undefined;
   const isSwitching = knative !== undefined && knative.serving !== knative.wanted;
   const sleep = knative?.serving === "Knative" ? undefined : fn.sleep;
@@ -222,9 +224,17 @@ function withCanary(health: WorkloadHealth, { canary }: FunctionPlan): WorkloadH
  * After a rollback, ready pods belong to the last good version, so they do not make the current
  * version healthy.
  */
-function withRollback(health: WorkloadHealth, { rollback }: FunctionPlan): WorkloadHealth {
+function withRollback(
+  health: WorkloadHealth,
+  { rollback }: FunctionPlan,
+  { runtime }: ObservedRuntime,
+): WorkloadHealth {
   if (rollback === undefined) return health;
-  const { message: why } = rollback.record;
+  const { message: failure, exceptions } = rollback.record;
+  // Conditions reach Events and Argo CD, so they leave out the error texts that rules protect.
+  const { allow } = runtime.spec.resolvedClass ?? {};
+  const shown = allow === undefined ? exceptions : `see "oaas logs ${runtime.spec.class}"`;
+  const why = exceptions === undefined ? failure : `${failure}; its exceptions: ${shown}`;
   const message = `the last good version runs until the next edit; the present one failed: ${why}`;
   const trouble = { reason: REASONS.RolledBack, message, failing: true, stalled: true } as const;
   return { ...health, settled: false, trouble };

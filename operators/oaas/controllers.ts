@@ -8,6 +8,7 @@ import { defaultAuthorityPolicy } from "#controllers/certificates/authority.ts";
 import { SYSTEM_CERTIFICATE } from "#controllers/certificates/keeper.ts";
 import { KubeSecretStore } from "#controllers/certificates/secret-store.ts";
 import { KubeBundlePort, type BundlePort } from "#controllers/class-runtime/bundle-port.ts";
+import { kubeLogPort, type LogPort } from "#controllers/class-runtime/log-port.ts";
 import { ENVIRONMENTS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
 import type { GoalsPort, RulesPort } from "#controllers/class-runtime/port.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
@@ -90,6 +91,8 @@ export interface ControllerSettings extends Pick<
   readonly rotation?: RotationPort;
   /** The port for bundles; absent if the controllers are only listed. */
   readonly bundles?: BundlePort;
+  /** The port for the logs of pods; absent if the controllers are only listed. */
+  readonly logs?: LogPort;
   /** The members of groups; absent if the controllers are only listed. */
   readonly groups?: GroupPort | undefined;
   /** The other clusters. Absent without `--sites`; the fields for them are then refused. */
@@ -305,6 +308,7 @@ export function controllersOf(
       goals,
       settings.rules,
       settings.bundles,
+      settings.logs,
     ),
     odgmCollectionController(
       {
@@ -364,6 +368,7 @@ export async function start(parts: Parts): Promise<void> {
     rotation: rotationPort(manager, held.keeper),
     client: manager.client,
     bundles: new KubeBundlePort(manager.client),
+    logs: kubeLogPort(manager.client),
   };
   log.info("images", { odgm: settings.odgmImage, runner: settings.runnerImage ?? "none" });
   const pool = memberPool(held.own);

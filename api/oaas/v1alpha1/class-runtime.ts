@@ -378,6 +378,12 @@ export interface FunctionRollback {
    * @maxLength 512
    */
   readonly message: string;
+  /**
+   * The exceptions in the logs of its pods, with method and source line.
+   *
+   * @maxLength 1024
+   */
+  readonly exceptions?: string;
   /** When. */
   readonly time: Time;
 }

@@ -116,6 +116,8 @@ export interface ObservedRuntime {
   /** Sources of its code that lie in ConfigMaps, as {@link sourceKey} names them. */
   readonly sources?: ReadonlyMap<string, string>;
   readonly bundles?: ObservedBundles;
+  /** The exceptions that were read for the recorded rollback of each function, by its name. */
+  readonly exceptions?: ReadonlyMap<string, string | undefined>;
   /** The members of `autoscaled` whose autoscaler the operator does not own. */
   readonly foreignAutoscaled?: ReadonlySet<string>;
   /** The figures of the class's calls and pods; undefined if nothing is measured here. */

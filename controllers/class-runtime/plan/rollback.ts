@@ -27,6 +27,8 @@ export interface RollbackPlan {
   readonly record: FunctionRollback;
   /** Pod template of the last good version; undefined until the rollback is recorded in status. */
   readonly template: PodTemplateSpec | undefined;
+  /** The pods whose logs explain a regression, while its rollback is pending. */
+  readonly failedPods?: readonly string[];
 }
 
 /** True if this pass has decided on a rollback that the next pass must carry out. */
@@ -58,6 +60,7 @@ export interface Versions {
 const STARTUP_GRACE_MS = 30_000;
 const RESTARTS_MAX = 3;
 const MESSAGE_LENGTH_MAX = 512;
+const LOGS_MAX = 3;
 
 /** Pod failures that the version itself causes. A pod that cannot be scheduled is not one. */
 const VERSION_FAULTS: ReadonlySet<string> = new Set([
@@ -97,10 +100,12 @@ export function planRollback(
   const good = templateOf(replicaSets, replicaSet);
   if (message === undefined || replicaSet === undefined || good === undefined) return undefined;
   const { protocol, timeoutMs } = endpointOf(good);
+  const newPods = podsOfVersion(byRevision(replicaSets)[0], versions.pods).slice(0, LOGS_MAX);
   const time = formatTime(now.getTime());
   return {
     record: present({ refused: wantedVersion, replicaSet, protocol, timeoutMs, message, time }),
     template: undefined,
+    ...(regression && { failedPods: newPods.flatMap(({ metadata }) => metadata?.name ?? []) }),
   };
 }
 

@@ -141,6 +141,22 @@ export class Client {
     return (await this.#rest.call({ ...request, ...limitsOf(options) })).body;
   }
 
+  /** The log of a pod, with a timestamp before each line. `query` has PodLogOptions. */
+  async getLog(
+    key: ObjectKey,
+    query: Readonly<Record<string, string>>,
+    options: CallOptions = {},
+  ): Promise<string> {
+    const { body } = await this.#rest.call({
+      method: "GET",
+      path: objectPath(KINDS.Pod, key, "log"),
+      // Without timestamps, the transport would decode a log that is a single line of JSON.
+      query: { ...query, timestamps: "true" },
+      ...limitsOf(options),
+    });
+    return typeof body === "string" ? body : "";
+  }
+
   /** Whether the API server serves this group, directly or through an aggregated server. */
   async hasGroup(group: string, options: CallOptions = {}): Promise<boolean> {
     try {
