@@ -7,6 +7,7 @@ import { oneLine } from "#controllers/objects/index.ts";
 import type { Client } from "#controllers/runtime/index.ts";
 
 import { exceptionsOf, type ReadLogs } from "./plan/exceptions.ts";
+import { FUNCTION_CONTAINER } from "./render/container.ts";
 
 /** Reads the exceptions of versions that are about to be rolled back. */
 export interface LogPort {
@@ -19,7 +20,7 @@ export interface LogPort {
 export const NO_LOGS: LogPort = { call: () => Promise.resolve(), exceptions: () => undefined };
 
 const READ_MS = 5_000;
-const LOG_END = { container: "function", tailLines: "2000", limitBytes: String(4 << 20) };
+const LOG_END = { container: FUNCTION_CONTAINER, tailLines: "2000", limitBytes: String(4 << 20) };
 /** A result is needed only until the next pass has written it to status. */
 const RESULTS_MAX = 256;
 

@@ -306,7 +306,7 @@ function deployedCondition(
   if (worst?.trouble !== undefined) {
     const { reason, message } = worst.trouble;
     const others = troubled.length - 1;
-    const more = others === 0 ? "" : `; ${counted(others, "more deployment")} not running`;
+    const more = others === 0 ? "" : `; ${counted(others, "more deployment")} not yet as wanted`;
     return { ...draft, status: "False", reason, message: message + more };
   }
   const [gone] = leaving;

@@ -87,7 +87,7 @@ describe("judgeWorkload", () => {
         pod({
           restartCount: 3,
           state: { waiting: { reason: "CrashLoopBackOff" } },
-          lastState: { terminated: { exitCode: 137, reason: "OOMKilled" } },
+          lastState: { terminated: { exitCode: 137, reason: "OOMKilled", message: "an old line" } },
         }),
       ],
       want: {

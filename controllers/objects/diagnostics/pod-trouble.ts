@@ -102,6 +102,8 @@ function crashTrouble(container: ContainerStatus, ended: Ended | undefined): Pod
   const detail = ended?.reason === undefined ? "" : ` (${ended.reason})`;
   const how = ended === undefined ? "ended" : `ended with code ${ended.exitCode}${detail}`;
   const head = `container ${container.name} ${how}, ${container.restartCount} restarts`;
+  // A program that is killed for its memory writes no error, so its log ends with unrelated lines.
+  if (ended?.reason === "OOMKilled") return { reason: REASONS.CrashLooping, message: head };
   // If the program left no message, the kubelet uses its log, as our pods request.
   const last = lastWords(ended?.message ?? "", TOLD_MAX - head.length - 2);
   return { reason: REASONS.CrashLooping, message: last === "" ? head : `${head}: ${last}` };
