@@ -10,7 +10,7 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
 
-import { startArgoCd } from "./support/argocd.ts";
+import { git, startArgoCd, type ApplicationStatus } from "./support/argocd.ts";
 import { condition, eventually, Kube, type AnyObject } from "./support/kube.ts";
 import { orLogs } from "./support/own-cluster.ts";
 import { ReleaseCluster, VERSION } from "./support/release-cluster.ts";
@@ -30,17 +30,6 @@ export default class Box extends OaaSObject {
 `;
 const WELL = { sync: "Synced", health: "Healthy" };
 
-/** The part of an Application's status that the test reads. */
-interface Status {
-  readonly sync?: { readonly status: string; readonly revision?: string };
-  readonly health?: { readonly status: string };
-  readonly resources?: readonly {
-    readonly name: string;
-    readonly requiresPruning?: boolean;
-    readonly health?: { readonly message?: string };
-  }[];
-}
-
 let world: ReleaseCluster;
 let argo: Kube;
 let stopArgo: (() => Promise<void>) | undefined;
@@ -59,12 +48,6 @@ afterAll(async () => {
   await world?.close();
 }, 300_000);
 
-async function git(...args: readonly string[]): Promise<string> {
-  const author = ["-c", "user.name=test", "-c", "user.email=test@example.com"];
-  const argv = ["git", ...author, "-c", "commit.gpgSign=false", ...args];
-  return (await check(hostRunner, argv, { cwd: world.folder })).stdout.trim();
-}
-
 async function edit(path: string, from: string, to: string): Promise<void> {
   const text = await readFile(join(world.folder, path), "utf8");
   expect(text).toContain(from);
@@ -72,15 +55,16 @@ async function edit(path: string, from: string, to: string): Promise<void> {
 }
 
 async function commit(message: string): Promise<void> {
-  await git("add", "release", "packages");
-  await git("commit", "--message", message);
-  head = await git("rev-parse", "HEAD");
+  await git(world.folder, "add", "release", "packages");
+  await git(world.folder, "commit", "--message", message);
+  head = await git(world.folder, "rev-parse", "HEAD");
 }
 
 /** Waits until the Application shows this for the newest commit. */
-async function shows(name: string, want: typeof WELL): Promise<Status> {
+async function shows(name: string, want: typeof WELL): Promise<ApplicationStatus> {
   const startedMs = performance.now();
-  const read = async (): Promise<Status> => (await argo.get("application", name))?.status ?? {};
+  const read = async (): Promise<ApplicationStatus> =>
+    (await argo.get("application", name))?.status ?? {};
   const found = await eventually(
     `${name} to be ${want.sync} and ${want.health}`,
     MINUTES_5,
@@ -108,7 +92,7 @@ async function createdAt(name: string): Promise<string> {
 
 it("syncs CRDs, operators and a package, each wave after the one before", async () => {
   await orLogs(world.cluster, async () => {
-    await git("init", "--initial-branch=main");
+    await git(world.folder, "init", "--initial-branch=main");
     await mkdir(join(world.folder, "packages"));
     await writeFile(join(world.folder, PACKAGE), await readFile(world.path("quickstart.yaml")));
     const settings = "release/kustomize/argocd/settings/settings.yaml";

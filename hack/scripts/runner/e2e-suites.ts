@@ -185,6 +185,20 @@ const OTHERS: readonly E2eSuite[] = [
     about: ["examples/shop", "examples/chat", "workloads/sdk/client", ...CLASSES, ...GRID],
   },
   {
+    name: "bad-days",
+    minutes: 7,
+    images: CODE,
+    about: [
+      ...CLASSES,
+      "workloads/odgm/invoke",
+      "controllers/class-runtime",
+      "operators/oaas/goals",
+      "cli/calls",
+      "config/argocd/health",
+      "docs/runbooks/bad-deploy.md",
+    ],
+  },
+  {
     name: "locked-down",
     minutes: 6,
     images: [...CODE, ...VOLUMES, "s3"],

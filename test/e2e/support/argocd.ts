@@ -5,6 +5,8 @@ import { delimiter, dirname, join } from "node:path";
 
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
+import { hostRunner } from "#hack/cluster/run-host.ts";
+import { check } from "#hack/cluster/run.ts";
 import { ensureCondaProgram } from "#test/support/conda.ts";
 import { startDaemon } from "#test/support/daemon.ts";
 import { freePorts } from "#test/support/free-ports.ts";
@@ -14,8 +16,34 @@ import { logsOf } from "./own-cluster.ts";
 
 const HOST = "127.0.0.1";
 const NAMESPACE = "argocd";
+const KINDS = ["Application", "ApplicationSet", "AppProject"];
 /** Argo CD polls at this interval, in place of a Git server's webhook. */
 const POLL_SECONDS = 10;
+
+/** The part of an Application's status that tests read. */
+export interface ApplicationStatus {
+  readonly sync?: { readonly status: string; readonly revision?: string };
+  readonly health?: { readonly status: string };
+  readonly resources?: readonly {
+    readonly name: string;
+    readonly requiresPruning?: boolean;
+    readonly health?: { readonly message?: string };
+  }[];
+}
+
+/** Runs git in a repository of the test, and returns its output. */
+export async function git(cwd: string, ...args: readonly string[]): Promise<string> {
+  const author = ["-c", "user.name=test", "-c", "user.email=test@example.com"];
+  const argv = ["git", ...author, "-c", "commit.gpgSign=false", ...args];
+  return (await check(hostRunner, argv, { cwd })).stdout.trim();
+}
+
+/** Removes the objects and kinds of Argo CD from a cluster that other suites share. */
+export async function removeArgoCd(cluster: Cluster): Promise<void> {
+  const crds = KINDS.map((kind) => `crd/${kind.toLowerCase()}s.argoproj.io`);
+  await cluster.kubectl(["delete", "--ignore-not-found", `namespace/${NAMESPACE}`]);
+  await cluster.kubectl(["delete", "--ignore-not-found", ...crds]);
+}
 
 /** Installs and starts Argo CD, with its files in `folder`. Returns a function that stops it. */
 export async function startArgoCd(cluster: Cluster, folder: string): Promise<() => Promise<void>> {
@@ -92,7 +120,7 @@ function components([redis = 0, repo = 0, metrics = 0, probe = 0, ...more]: read
  */
 async function install(kube: Kube): Promise<void> {
   await kube.run("create", "namespace", NAMESPACE);
-  for (const kind of ["Application", "ApplicationSet", "AppProject"]) {
+  for (const kind of KINDS) {
     const plural = `${kind.toLowerCase()}s`;
     const version = {
       name: "v1alpha1",
