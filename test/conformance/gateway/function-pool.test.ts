@@ -62,7 +62,7 @@ afterEach(async () => {
 });
 
 function start(limits: Partial<FunctionPoolLimits>): void {
-  pool = new FunctionPool({ ...FUNCTION_POOL_LIMITS, ...limits });
+  pool = new FunctionPool({ ...FUNCTION_POOL_LIMITS, turnMs: Infinity, ...limits });
 }
 
 const request = toBinary(
@@ -180,6 +180,23 @@ describe("FunctionPool", () => {
     gates[2]?.();
     expect(await third).toBe("done");
     await waitUntil(() => open.size <= 1, { what: "old connections closing", deadlineMs: 10_000 });
+  });
+
+  it("replaces one connection a second, so that a canary gets its share of calls", async () => {
+    let nowMs = Math.ceil(performance.now());
+    const clock = jest.spyOn(performance, "now").mockImplementation(() => nowMs);
+    pool = new FunctionPool();
+    try {
+      for (let count = 1; count <= 12; count += 1, nowMs += 250) {
+        const one = call();
+        await arrived(count);
+        gates[count - 1]?.();
+        expect(await one).toBe("done");
+      }
+    } finally {
+      clock.mockRestore();
+    }
+    expect(accepted).toBe(3);
   });
 
   it("refuses calls over its limit instead of queueing them", async () => {

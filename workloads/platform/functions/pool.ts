@@ -1,6 +1,6 @@
 // Calls of functions at their Service. Kubernetes balances connections, not calls, so each URL gets
 // up to one connection per concurrent call; fast calls share a few, which batches their writes.
-// Connections live for a bounded time: new replicas get load within that time, and no call is ever
+// Connections are replaced in turn, so that new replicas and canaries get their share; no call is
 // cut for it. No retries: only the caller knows which calls are safe to repeat, and it learns
 // whether the call may have been sent. Only a call that waits for a first pod is sent again here.
 import type { LookupFunction } from "node:net";
@@ -64,6 +64,8 @@ export type FunctionDone = (result: Uint8Array | GrpcFailure, maybeSent: boolean
 export interface FunctionPoolLimits {
   readonly connectionsMax: number;
   readonly ageMaxMs: number;
+  /** How often the oldest connection of a URL in use is replaced, whatever its age. */
+  readonly turnMs: number;
   readonly idleMaxMs: number;
   /** Maximum calls in flight per URL. Further ones fail with OVERLOADED. */
   readonly callsMax: number;
@@ -73,6 +75,7 @@ export interface FunctionPoolLimits {
 export const FUNCTION_POOL_LIMITS: FunctionPoolLimits = {
   connectionsMax: 256,
   ageMaxMs: 60_000,
+  turnMs: 1_000,
   idleMaxMs: 300_000,
   callsMax: 65_536,
 };
@@ -95,6 +98,8 @@ interface Upstream {
   places: Place[];
   inflight: number;
   usedAtMs: number;
+  /** When `takeTurn` last replaced a connection, or found none. */
+  turnedAtMs: number;
   /** Rounds of connection attempts that have timed out since one last succeeded. */
   timeouts: number;
   /** Moving average of the duration of calls. */
@@ -355,6 +360,7 @@ export class FunctionPool {
       places: [],
       inflight: 0,
       usedAtMs: performance.now(),
+      turnedAtMs: 0,
       timeouts: 0,
       // Calls count as slow until some have ended quickly.
       callMs: FAST_CALL_MS,
@@ -370,6 +376,7 @@ export class FunctionPool {
   #pick(upstream: Upstream): ClientConnection {
     const nowMs = performance.now();
     upstream.usedAtMs = nowMs;
+    takeTurn(upstream, nowMs);
     retire(upstream, nowMs);
     let best: ClientConnection | undefined;
     for (const { connection } of upstream.places) {
@@ -427,6 +434,17 @@ function noteRunner(upstream: Upstream, method: FunctionCall["method"], end: Cal
   if (method === "runner" && end.code === status.UNIMPLEMENTED) upstream.isRunner = false;
   if (method !== "invokeObj" || end.code !== status.OK) return;
   upstream.isRunner = fieldOf(end.trailers ?? [], RUNNER_TRAILER) !== undefined;
+}
+
+/**
+ * Closes the oldest connection once per turn. Under light load that connection carries all calls,
+ * which would otherwise reach a single pod. The cost is one new connection per turn at any load.
+ */
+function takeTurn(upstream: Upstream, nowMs: number): void {
+  const oldest = upstream.places[0]?.connection;
+  if (oldest !== undefined && nowMs - upstream.turnedAtMs < upstream.limits.turnMs) return;
+  upstream.turnedAtMs = nowMs;
+  if (oldest?.isReady === true) oldest.close();
 }
 
 /** Retires connections that are old or were lost. Their calls in flight finish first. */
