@@ -14,7 +14,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file oaas-admin.proto.
  */
 export const file_oaas_admin: GenFile = /*@__PURE__*/
-  fileDesc("ChBvYWFzLWFkbWluLnByb3RvEgRvYWFzIhIKEEdldFN0YXR1c1JlcXVlc3Qi5AYKDE1lbWJlclN0YXR1cxISCgpjb2xsZWN0aW9uGAEgASgJEg8KB29yZGluYWwYAiABKA0SJQoLc3RvcmVfc3RhdGUYAyABKA4yEC5vYWFzLlN0b3JlU3RhdGUSFQoNc3RvcmVfbWVzc2FnZRgEIAEoCRITCgtpbmNhcm5hdGlvbhgFIAEoCRIWCg5mb3JtYXRfdmVyc2lvbhgGIAEoDRISCgpnZW5lcmF0aW9uGAcgASgEEhcKD21ldGFfZ2VuZXJhdGlvbhgIIAEoBBIhCgZzaGFyZHMYCSADKAsyES5vYWFzLlNoYXJkU3RhdHVzEhYKDmNhcGFjaXR5X2J5dGVzGAogASgEEhIKCnVzZWRfYnl0ZXMYCyABKAQSFwoPcHJvZ3JhbV92ZXJzaW9uGAwgASgJEhYKDmNvbnRlbnRfZGlnZXN0GA0gASgJEicKCWNvbW1pdHRlZBgOIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSEAoIaWRlbnRpdHkYDyABKAkSHgoEbWV0YRgQIAEoCzIQLm9hYXMuUmFmdFN0YXR1cxIQCghyZXNpZ25lZBgRIAEoCBISCgpvYmplY3RfaWRzGBIgASgJEhkKEXdhbnRlZF9vYmplY3RfaWRzGBMgASgJEhYKDmVuZm9yY2VzX3J1bGVzGBQgASgIEhYKDmNvbnZlcnRzX2Jhc2ljGBUgASgIEhgKEGNoZWNrc192YXJpYWJsZXMYRiABKAgSDwoHaXNfZ3JpZBgoIAEoCBImCgdjbGFzc2VzGCkgAygLMhUub2Fhcy5HcmlkQ2xhc3NTdGF0dXMSGQoRc2VydmVzX3JlZmVyZW5jZXMYMiABKAgSFAoMc2VydmVzX3NpdGVzGDwgASgIEg8KB2ZvdW5kZXIYPSABKAkSIAoFc2l0ZXMYPiADKAsyES5vYWFzLlNpdGVDb250YWN0EhgKEHRydXN0ZWRfY2x1c3RlcnMYPyADKAkSGAoQcmV2b2tlZF9jbHVzdGVycxhAIAMoCRITCgtjYWxsX2Zvcm1hdBhHIAEoDRI0ChNmYWlsaW5nX2Nvbm5lY3Rpb25zGEggAygLMhcub2Fhcy5GYWlsaW5nQ29ubmVjdGlvbhIVCg1jbG9ja19za2V3X21zGEkgASgSImwKEUZhaWxpbmdDb25uZWN0aW9uEiYKBnRhcmdldBgBIAEoDjIWLm9hYXMuQ29ubmVjdGlvblRhcmdldBIPCgdhZGRyZXNzGAIgASgJEg0KBWVycm9yGAMgASgJEg8KB2xhc3RpbmcYBCABKAgiVQoLU2l0ZUNvbnRhY3QSDAoEc2l0ZRgBIAEoDRIRCglyZWFjaGFibGUYAiABKAgSEQoJc2lsZW50X21zGAMgASgEEhIKCmdlbmVyYXRpb24YBCABKAQiegoPR3JpZENsYXNzU3RhdHVzEhIKCmNvbGxlY3Rpb24YASABKAkSEAoIcG9zaXRpb24YAiABKA0SEgoKZ2VuZXJhdGlvbhgDIAEoBBISCgpvYmplY3RfaWRzGAQgASgJEhkKEXdhbnRlZF9vYmplY3RfaWRzGAUgASgJIq8DCgtTaGFyZFN0YXR1cxIRCglwYXJ0aXRpb24YASABKA0SHwoFc3RhdGUYAiABKA4yEC5vYWFzLlNoYXJkU3RhdGUSDgoGbGVhZGVyGAMgASgIEg8KB29iamVjdHMYBCABKAQSDQoFYnl0ZXMYBSABKAQSFQoNYXBwbGllZF9pbmRleBgGIAEoBBIPCgdtZXNzYWdlGAcgASgJEg4KBmxhZ19tcxgIIAEoBBIeCgRyYWZ0GAkgASgLMhAub2Fhcy5SYWZ0U3RhdHVzEiMKBW1vdmVzGAogAygLMhQub2Fhcy5TbG90TW92ZVN0YXR1cxIPCgd1bmhlYXJkGAsgAygJEg8KB3JldGlyZWQYDCABKAgSEQoJaW5oZXJpdGVkGA0gAygJEioKCmNvbnZlcnNpb24YDiABKAsyFi5vYWFzLkNvbnZlcnNpb25TdGF0dXMSHwoFY2FsbHMYDyABKAsyEC5vYWFzLkNhbGxIZWFsdGgSKQoNcGVuZGluZ19pbmRleBgQIAEoCzISLm9hYXMuUGVuZGluZ0luZGV4EhIKCmNvbGxlY3Rpb24YKCABKAkiMgoMUGVuZGluZ0luZGV4EgwKBG5hbWUYASABKAkSFAoMaXNfbWlncmF0aW5nGAIgASgIImMKCkNhbGxIZWFsdGgSDwoHZmFpbGluZxgBIAEoDRIUCgxkZWFkX2xldHRlcnMYAiABKA0SGAoQZXhhbXBsZV9mdW5jdGlvbhgDIAEoCRIUCgxleGFtcGxlX2NvZGUYBCABKAkiSQoQQ29udmVyc2lvblN0YXR1cxIkCgVzdGF0ZRgBIAEoDjIVLm9hYXMuQ29udmVyc2lvblN0YXRlEg8KB21lc3NhZ2UYAiABKAkiRgoOU2xvdE1vdmVTdGF0dXMSCgoCaWQYASABKAQSKAoIcHJvZ3Jlc3MYAiABKA4yFi5vYWFzLlNsb3RNb3ZlUHJvZ3Jlc3Mi1wEKClJhZnRTdGF0dXMSHAoEcm9sZRgBIAEoDjIOLm9hYXMuUmFmdFJvbGUSDAoEdGVybRgCIAEoBBIOCgZsZWFkZXIYAyABKAkSDgoGdm90ZXJzGAQgAygJEhAKCGxlYXJuZXJzGAUgAygJEhAKCG91dGdvaW5nGAYgAygJEhQKDGNvbW1pdF9pbmRleBgHIAEoBBInCgdtZW1iZXJzGAggAygLMhYub2Fhcy5SYWZ0TWVtYmVyU3RhdHVzEhoKEnJlYWNoZWRfZ2VuZXJhdGlvbhgJIAEoBCJxChBSYWZ0TWVtYmVyU3RhdHVzEhMKC2luY2FybmF0aW9uGAEgASgJEhMKC2xhZ19lbnRyaWVzGAIgASgEEg4KBmFjdGl2ZRgDIAEoCBIRCgljYXVnaHRfdXAYBCABKAgSEAoIc25hcHNob3QYBSABKAgiRgoNRm9ybWF0UmVxdWVzdBISCgpjb2xsZWN0aW9uGAEgASgJEg8KB29yZGluYWwYAiABKA0SEAoIaWRlbnRpdHkYAyABKAkiJQoORm9ybWF0UmVzcG9uc2USEwoLaW5jYXJuYXRpb24YASABKAkiqwUKDkNvbGxlY3Rpb25TcGVjEhIKCmNvbGxlY3Rpb24YASABKAkSDwoHcGFja2FnZRgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEhQKDHBhcnRpdGlvbmluZxgEIAEoCRIUCgxoYXNoX3ZlcnNpb24YBSABKA0SJwoHbWVtYmVycxgGIAMoCzIWLm9hYXMuQ29sbGVjdGlvbk1lbWJlchItCgpwYXJ0aXRpb25zGAcgAygLMhkub2Fhcy5QYXJ0aXRpb25Bc3NpZ25tZW50EiMKBXNsb3RzGAggAygLMhQub2Fhcy5TbG90QXNzaWdubWVudBIrCglmdW5jdGlvbnMYCSADKAsyGC5vYWFzLkNvbGxlY3Rpb25GdW5jdGlvbhIyCgdvcHRpb25zGAogAygLMiEub2Fhcy5Db2xsZWN0aW9uU3BlYy5PcHRpb25zRW50cnkSEgoKc2hhcmRfdHlwZRgLIAEoCRISCgpwZXJzaXN0ZW50GAwgASgIEhAKCGRpc2FibGVkGA0gASgIEhsKE3Jlc29sdmVkX2NsYXNzX2pzb24YDiABKAkSEwoLbWV0YV92b3RlcnMYDyADKAQSHQoFbW92ZXMYECADKAsyDi5vYWFzLlNsb3RNb3ZlEhIKCm9iamVjdF9pZHMYESABKAkSGAoEZ3JpZBgoIAEoCzIKLm9hYXMuR3JpZBIPCgdyZXN0aW5nGCkgASgIEiMKBXNpdGVzGDwgAygLMhQub2Fhcy5Db2xsZWN0aW9uU2l0ZRIRCgluZXh0X3NpdGUYPSABKA0SDwoHZm91bmRlchg+IAEoCRITCgtjYWxsX2Zvcm1hdBhHIAEoDRouCgxPcHRpb25zRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKrAQoOQ29sbGVjdGlvblNpdGUSDgoGbnVtYmVyGAEgASgNEhMKC2Vudmlyb25tZW50GAIgASgJEg8KB2NsdXN0ZXIYAyABKAkSEQoJbmFtZXNwYWNlGAQgASgJEgwKBG5hbWUYBSABKAkSKwoJZnVuY3Rpb25zGAYgAygLMhgub2Fhcy5Db2xsZWN0aW9uRnVuY3Rpb24SFQoNemVub2hfcm91dGVycxgUIAMoCSI/CgRHcmlkEiAKB2NsYXNzZXMYASADKAsyDy5vYWFzLkdyaWRDbGFzcxIVCg1uZXh0X3Bvc2l0aW9uGAIgASgNIrcBCglHcmlkQ2xhc3MSEAoIcG9zaXRpb24YASABKA0SIgoEc3BlYxgCIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSFQoNd2l0aG91dF96ZW5vaBgDIAEoCBINCgVvd25lchgEIAEoCRIaChJkZWxldGVkX3dpdGhfb3duZXIYBSABKAgSFwoPd2FudGVkX3JlcGxpY2FzGAYgASgNEhkKEXdhbnRlZF9zaGFyZF90eXBlGAcgASgJInMKCFNsb3RNb3ZlEgoKAmlkGAEgASgEEgwKBGZyb20YAiABKA0SCgoCdG8YAyABKA0SHQoFc2xvdHMYBCADKAsyDi5vYWFzLlNsb3RTcGFuEiIKBXN0YXRlGAUgASgOMhMub2Fhcy5TbG90TW92ZVN0YXRlIicKCFNsb3RTcGFuEg0KBWZpcnN0GAEgASgNEgwKBGxhc3QYAiABKA0igQEKEENvbGxlY3Rpb25NZW1iZXISCgoCaWQYASABKAQSEwoLZW52aXJvbm1lbnQYAiABKAkSDwoHb3JkaW5hbBgDIAEoDRITCgtpbmNhcm5hdGlvbhgEIAEoCRIUCgxsaW5rX2FkZHJlc3MYBSABKAkSEAoIZGF0YV91cmwYBiABKAki9QEKE1BhcnRpdGlvbkFzc2lnbm1lbnQSEQoJcGFydGl0aW9uGAEgASgNEg8KB21lbWJlcnMYAiADKAQSDwoHZm91bmRlZBgDIAEoBBIQCghmb3VuZGVycxgEIAMoCRIRCgl1bnNsb3R0ZWQYBSABKAgSEAoIcmV0aXJpbmcYBiADKAQSDwoHcmV0aXJlZBgHIAMoCRIzCgVzaW5jZRgIIAMoCzIkLm9hYXMuUGFydGl0aW9uQXNzaWdubWVudC5TaW5jZUVudHJ5GiwKClNpbmNlRW50cnkSCwoDa2V5GAEgASgEEg0KBXZhbHVlGAIgASgEOgI4ASJACg5TbG90QXNzaWdubWVudBINCgVmaXJzdBgBIAEoDRIMCgRsYXN0GAIgASgNEhEKCXBhcnRpdGlvbhgDIAEoDSKiBQoSQ29sbGVjdGlvbkZ1bmN0aW9uEgwKBG5hbWUYASABKAkSCwoDdXJsGAIgASgJEhEKCXN0YXRlbGVzcxgDIAEoCBIPCgdzdGFuZGJ5GAQgASgIEhQKDGFjdGl2ZV9ncm91cBgFIAMoBBIQCghkaXNhYmxlZBgGIAEoCBIOCgZhY2Nlc3MYByABKAkSEgoKdGltZW91dF9tcxgIIAEoDRIRCglpbW11dGFibGUYCSABKAgSEwoLY29uY3VycmVuY3kYCiABKAkSGgoScmVzdWx0X3R0bF9zZWNvbmRzGAsgASgNEj8KDGRlZmF1bHRfYXJncxgMIAMoCzIpLm9hYXMuQ29sbGVjdGlvbkZ1bmN0aW9uLkRlZmF1bHRBcmdzRW50cnkSFwoPbWF4X2NvbmN1cnJlbmN5GA0gASgNEhUKDWRlZmF1bHRfcm91dGUYDiABKAgSEQoJY29uZGl0aW9uGA8gASgJEhAKCHByb3RvY29sGBAgASgJEg0KBW1hY3JvGBEgASgJEg8KB2J1aWx0aW4YEiABKAkSFwoPd2FrZV90aW1lb3V0X21zGBMgASgNEhAKCGV4dGVybmFsGBQgASgIEg8KB2R1cmFibGUYFSABKAgSFAoMb3V0cHV0X2NsYXNzGDIgASgJEhoKEnJlcXVpcmVkX3ZhcmlhYmxlcxhGIAMoCRIMCgRob2xkGEcgASgIEhAKCGF0dGVtcHRzGEggASgNEg4KBm1ldGhvZBhJIAEoCBIQCgh3b3JrZmxvdxhKIAEoCBIVCg1jb2RlX3JldmlzaW9uGEsgASgJEgwKBGh0dHAYTCADKAkaMgoQRGVmYXVsdEFyZ3NFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIlMKDlByb3Bvc2VSZXF1ZXN0EhsKE2V4cGVjdGVkX2dlbmVyYXRpb24YASABKAQSJAoGd2FudGVkGAIgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIlCg9Qcm9wb3NlUmVzcG9uc2USEgoKZ2VuZXJhdGlvbhgBIAEoBCJHCgxBcHBseVJlcXVlc3QSIgoEc3BlYxgBIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSEwoLdm90ZXJzX2xvc3QYAiABKAgiIwoNQXBwbHlSZXNwb25zZRISCgpnZW5lcmF0aW9uGAEgASgEIjIKDEFkb3B0UmVxdWVzdBIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIjCg1BZG9wdFJlc3BvbnNlEhIKCmdlbmVyYXRpb24YASABKAQiEgoQR2V0U2VydmVkUmVxdWVzdCI3ChFHZXRTZXJ2ZWRSZXNwb25zZRIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYyIgCg1SZXNpZ25SZXF1ZXN0Eg8KB3NlY29uZHMYASABKA0iEAoOUmVzaWduUmVzcG9uc2UqiQEKClN0b3JlU3RhdGUSGwoXU1RPUkVfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFTVE9SRV9TVEFURV9FTVBUWRABEhUKEVNUT1JFX1NUQVRFX1JFQURZEAISFwoTU1RPUkVfU1RBVEVfRk9SRUlHThADEhcKE1NUT1JFX1NUQVRFX1JFRlVTRUQQBCqUAQoQQ29ubmVjdGlvblRhcmdldBIhCh1DT05ORUNUSU9OX1RBUkdFVF9VTlNQRUNJRklFRBAAEh4KGkNPTk5FQ1RJT05fVEFSR0VUX0RBVEFfUE9EEAESHQoZQ09OTkVDVElPTl9UQVJHRVRfR0FURVdBWRACEh4KGkNPTk5FQ1RJT05fVEFSR0VUX0ZVTkNUSU9OEAMqkAEKClNoYXJkU3RhdGUSGwoXU0hBUkRfU1RBVEVfVU5TUEVDSUZJRUQQABIYChRTSEFSRF9TVEFURV9TVEFSVElORxABEhUKEVNIQVJEX1NUQVRFX1JFQURZEAISFgoSU0hBUkRfU1RBVEVfRkFJTEVEEAMSHAoYU0hBUkRfU1RBVEVfU1RPUkFHRV9GVUxMEAQqjQEKD0NvbnZlcnNpb25TdGF0ZRIgChxDT05WRVJTSU9OX1NUQVRFX1VOU1BFQ0lGSUVEEAASHQoZQ09OVkVSU0lPTl9TVEFURV9DSEVDS0lORxABEhsKF0NPTlZFUlNJT05fU1RBVEVfUEFVU0VEEAISHAoYQ09OVkVSU0lPTl9TVEFURV9CTE9DS0VEEAMq2AEKEFNsb3RNb3ZlUHJvZ3Jlc3MSIgoeU0xPVF9NT1ZFX1BST0dSRVNTX1VOU1BFQ0lGSUVEEAASHgoaU0xPVF9NT1ZFX1BST0dSRVNTX0NPUFlJTkcQARIdChlTTE9UX01PVkVfUFJPR1JFU1NfQ09QSUVEEAISHwobU0xPVF9NT1ZFX1BST0dSRVNTX0NVVF9PVkVSEAMSIAocU0xPVF9NT1ZFX1BST0dSRVNTX0FDVElWQVRFRBAEEh4KGlNMT1RfTU9WRV9QUk9HUkVTU19DTEVBTkVEEAUqagoIUmFmdFJvbGUSGQoVUkFGVF9ST0xFX1VOU1BFQ0lGSUVEEAASFgoSUkFGVF9ST0xFX0ZPTExPV0VSEAESFAoQUkFGVF9ST0xFX0xFQURFUhACEhUKEVJBRlRfUk9MRV9MRUFSTkVSEAMqigEKDVNsb3RNb3ZlU3RhdGUSHwobU0xPVF9NT1ZFX1NUQVRFX1VOU1BFQ0lGSUVEEAASGwoXU0xPVF9NT1ZFX1NUQVRFX0NPUFlJTkcQARIcChhTTE9UX01PVkVfU1RBVEVfQ1VUX09WRVIQAhIdChlTTE9UX01PVkVfU1RBVEVfQUNUSVZBVEVEEAMyxQMKCU9kZ21BZG1pbhI3CglHZXRTdGF0dXMSFi5vYWFzLkdldFN0YXR1c1JlcXVlc3QaEi5vYWFzLk1lbWJlclN0YXR1cxI7CgtXYXRjaFN0YXR1cxIWLm9hYXMuR2V0U3RhdHVzUmVxdWVzdBoSLm9hYXMuTWVtYmVyU3RhdHVzMAESMwoGRm9ybWF0EhMub2Fhcy5Gb3JtYXRSZXF1ZXN0GhQub2Fhcy5Gb3JtYXRSZXNwb25zZRI2CgdQcm9wb3NlEhQub2Fhcy5Qcm9wb3NlUmVxdWVzdBoVLm9hYXMuUHJvcG9zZVJlc3BvbnNlEjAKBUFkb3B0EhIub2Fhcy5BZG9wdFJlcXVlc3QaEy5vYWFzLkFkb3B0UmVzcG9uc2USMAoFQXBwbHkSEi5vYWFzLkFwcGx5UmVxdWVzdBoTLm9hYXMuQXBwbHlSZXNwb25zZRI8CglHZXRTZXJ2ZWQSFi5vYWFzLkdldFNlcnZlZFJlcXVlc3QaFy5vYWFzLkdldFNlcnZlZFJlc3BvbnNlEjMKBlJlc2lnbhITLm9hYXMuUmVzaWduUmVxdWVzdBoULm9hYXMuUmVzaWduUmVzcG9uc2ViBnByb3RvMw");
+  fileDesc("ChBvYWFzLWFkbWluLnByb3RvEgRvYWFzIhIKEEdldFN0YXR1c1JlcXVlc3QiiwcKDE1lbWJlclN0YXR1cxISCgpjb2xsZWN0aW9uGAEgASgJEg8KB29yZGluYWwYAiABKA0SJQoLc3RvcmVfc3RhdGUYAyABKA4yEC5vYWFzLlN0b3JlU3RhdGUSFQoNc3RvcmVfbWVzc2FnZRgEIAEoCRITCgtpbmNhcm5hdGlvbhgFIAEoCRIWCg5mb3JtYXRfdmVyc2lvbhgGIAEoDRISCgpnZW5lcmF0aW9uGAcgASgEEhcKD21ldGFfZ2VuZXJhdGlvbhgIIAEoBBIhCgZzaGFyZHMYCSADKAsyES5vYWFzLlNoYXJkU3RhdHVzEhYKDmNhcGFjaXR5X2J5dGVzGAogASgEEhIKCnVzZWRfYnl0ZXMYCyABKAQSFwoPcHJvZ3JhbV92ZXJzaW9uGAwgASgJEhYKDmNvbnRlbnRfZGlnZXN0GA0gASgJEicKCWNvbW1pdHRlZBgOIAEoCzIULm9hYXMuQ29sbGVjdGlvblNwZWMSEAoIaWRlbnRpdHkYDyABKAkSHgoEbWV0YRgQIAEoCzIQLm9hYXMuUmFmdFN0YXR1cxIQCghyZXNpZ25lZBgRIAEoCBISCgpvYmplY3RfaWRzGBIgASgJEhkKEXdhbnRlZF9vYmplY3RfaWRzGBMgASgJEhYKDmVuZm9yY2VzX3J1bGVzGBQgASgIEhYKDmNvbnZlcnRzX2Jhc2ljGBUgASgIEhgKEGNoZWNrc192YXJpYWJsZXMYRiABKAgSDwoHaXNfZ3JpZBgoIAEoCBImCgdjbGFzc2VzGCkgAygLMhUub2Fhcy5HcmlkQ2xhc3NTdGF0dXMSGQoRc2VydmVzX3JlZmVyZW5jZXMYMiABKAgSFAoMc2VydmVzX3NpdGVzGDwgASgIEg8KB2ZvdW5kZXIYPSABKAkSIAoFc2l0ZXMYPiADKAsyES5vYWFzLlNpdGVDb250YWN0EhgKEHRydXN0ZWRfY2x1c3RlcnMYPyADKAkSGAoQcmV2b2tlZF9jbHVzdGVycxhAIAMoCRITCgtjYWxsX2Zvcm1hdBhHIAEoDRI0ChNmYWlsaW5nX2Nvbm5lY3Rpb25zGEggAygLMhcub2Fhcy5GYWlsaW5nQ29ubmVjdGlvbhIVCg1jbG9ja19za2V3X21zGEkgASgSEiUKC3JlY2VudF9ydW5zGEogAygLMhAub2Fhcy5SZWNlbnRSdW5zIo8BCgpSZWNlbnRSdW5zEhIKCmNvbGxlY3Rpb24YASABKAkSEAoIZnVuY3Rpb24YAiABKAkSEAoIcmV2aXNpb24YAyABKAkSDAoEcnVucxgEIAEoDRIOCgZmYWlsZWQYBSABKA0SDAoEY29kZRgGIAEoCRIdCgVjcmFzaBgHIAEoCzIOLm9hYXMuUnVuQ3Jhc2giNwoIUnVuQ3Jhc2gSDgoGb2JqZWN0GAEgASgJEg0KBWNhdXNlGAIgASgJEgwKBGxpbmUYAyABKAkibAoRRmFpbGluZ0Nvbm5lY3Rpb24SJgoGdGFyZ2V0GAEgASgOMhYub2Fhcy5Db25uZWN0aW9uVGFyZ2V0Eg8KB2FkZHJlc3MYAiABKAkSDQoFZXJyb3IYAyABKAkSDwoHbGFzdGluZxgEIAEoCCJVCgtTaXRlQ29udGFjdBIMCgRzaXRlGAEgASgNEhEKCXJlYWNoYWJsZRgCIAEoCBIRCglzaWxlbnRfbXMYAyABKAQSEgoKZ2VuZXJhdGlvbhgEIAEoBCJ6Cg9HcmlkQ2xhc3NTdGF0dXMSEgoKY29sbGVjdGlvbhgBIAEoCRIQCghwb3NpdGlvbhgCIAEoDRISCgpnZW5lcmF0aW9uGAMgASgEEhIKCm9iamVjdF9pZHMYBCABKAkSGQoRd2FudGVkX29iamVjdF9pZHMYBSABKAkirwMKC1NoYXJkU3RhdHVzEhEKCXBhcnRpdGlvbhgBIAEoDRIfCgVzdGF0ZRgCIAEoDjIQLm9hYXMuU2hhcmRTdGF0ZRIOCgZsZWFkZXIYAyABKAgSDwoHb2JqZWN0cxgEIAEoBBINCgVieXRlcxgFIAEoBBIVCg1hcHBsaWVkX2luZGV4GAYgASgEEg8KB21lc3NhZ2UYByABKAkSDgoGbGFnX21zGAggASgEEh4KBHJhZnQYCSABKAsyEC5vYWFzLlJhZnRTdGF0dXMSIwoFbW92ZXMYCiADKAsyFC5vYWFzLlNsb3RNb3ZlU3RhdHVzEg8KB3VuaGVhcmQYCyADKAkSDwoHcmV0aXJlZBgMIAEoCBIRCglpbmhlcml0ZWQYDSADKAkSKgoKY29udmVyc2lvbhgOIAEoCzIWLm9hYXMuQ29udmVyc2lvblN0YXR1cxIfCgVjYWxscxgPIAEoCzIQLm9hYXMuQ2FsbEhlYWx0aBIpCg1wZW5kaW5nX2luZGV4GBAgASgLMhIub2Fhcy5QZW5kaW5nSW5kZXgSEgoKY29sbGVjdGlvbhgoIAEoCSIyCgxQZW5kaW5nSW5kZXgSDAoEbmFtZRgBIAEoCRIUCgxpc19taWdyYXRpbmcYAiABKAgiYwoKQ2FsbEhlYWx0aBIPCgdmYWlsaW5nGAEgASgNEhQKDGRlYWRfbGV0dGVycxgCIAEoDRIYChBleGFtcGxlX2Z1bmN0aW9uGAMgASgJEhQKDGV4YW1wbGVfY29kZRgEIAEoCSJJChBDb252ZXJzaW9uU3RhdHVzEiQKBXN0YXRlGAEgASgOMhUub2Fhcy5Db252ZXJzaW9uU3RhdGUSDwoHbWVzc2FnZRgCIAEoCSJGCg5TbG90TW92ZVN0YXR1cxIKCgJpZBgBIAEoBBIoCghwcm9ncmVzcxgCIAEoDjIWLm9hYXMuU2xvdE1vdmVQcm9ncmVzcyLXAQoKUmFmdFN0YXR1cxIcCgRyb2xlGAEgASgOMg4ub2Fhcy5SYWZ0Um9sZRIMCgR0ZXJtGAIgASgEEg4KBmxlYWRlchgDIAEoCRIOCgZ2b3RlcnMYBCADKAkSEAoIbGVhcm5lcnMYBSADKAkSEAoIb3V0Z29pbmcYBiADKAkSFAoMY29tbWl0X2luZGV4GAcgASgEEicKB21lbWJlcnMYCCADKAsyFi5vYWFzLlJhZnRNZW1iZXJTdGF0dXMSGgoScmVhY2hlZF9nZW5lcmF0aW9uGAkgASgEInEKEFJhZnRNZW1iZXJTdGF0dXMSEwoLaW5jYXJuYXRpb24YASABKAkSEwoLbGFnX2VudHJpZXMYAiABKAQSDgoGYWN0aXZlGAMgASgIEhEKCWNhdWdodF91cBgEIAEoCBIQCghzbmFwc2hvdBgFIAEoCCJGCg1Gb3JtYXRSZXF1ZXN0EhIKCmNvbGxlY3Rpb24YASABKAkSDwoHb3JkaW5hbBgCIAEoDRIQCghpZGVudGl0eRgDIAEoCSIlCg5Gb3JtYXRSZXNwb25zZRITCgtpbmNhcm5hdGlvbhgBIAEoCSKrBQoOQ29sbGVjdGlvblNwZWMSEgoKY29sbGVjdGlvbhgBIAEoCRIPCgdwYWNrYWdlGAIgASgJEhIKCmdlbmVyYXRpb24YAyABKAQSFAoMcGFydGl0aW9uaW5nGAQgASgJEhQKDGhhc2hfdmVyc2lvbhgFIAEoDRInCgdtZW1iZXJzGAYgAygLMhYub2Fhcy5Db2xsZWN0aW9uTWVtYmVyEi0KCnBhcnRpdGlvbnMYByADKAsyGS5vYWFzLlBhcnRpdGlvbkFzc2lnbm1lbnQSIwoFc2xvdHMYCCADKAsyFC5vYWFzLlNsb3RBc3NpZ25tZW50EisKCWZ1bmN0aW9ucxgJIAMoCzIYLm9hYXMuQ29sbGVjdGlvbkZ1bmN0aW9uEjIKB29wdGlvbnMYCiADKAsyIS5vYWFzLkNvbGxlY3Rpb25TcGVjLk9wdGlvbnNFbnRyeRISCgpzaGFyZF90eXBlGAsgASgJEhIKCnBlcnNpc3RlbnQYDCABKAgSEAoIZGlzYWJsZWQYDSABKAgSGwoTcmVzb2x2ZWRfY2xhc3NfanNvbhgOIAEoCRITCgttZXRhX3ZvdGVycxgPIAMoBBIdCgVtb3ZlcxgQIAMoCzIOLm9hYXMuU2xvdE1vdmUSEgoKb2JqZWN0X2lkcxgRIAEoCRIYCgRncmlkGCggASgLMgoub2Fhcy5HcmlkEg8KB3Jlc3RpbmcYKSABKAgSIwoFc2l0ZXMYPCADKAsyFC5vYWFzLkNvbGxlY3Rpb25TaXRlEhEKCW5leHRfc2l0ZRg9IAEoDRIPCgdmb3VuZGVyGD4gASgJEhMKC2NhbGxfZm9ybWF0GEcgASgNGi4KDE9wdGlvbnNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIqsBCg5Db2xsZWN0aW9uU2l0ZRIOCgZudW1iZXIYASABKA0SEwoLZW52aXJvbm1lbnQYAiABKAkSDwoHY2x1c3RlchgDIAEoCRIRCgluYW1lc3BhY2UYBCABKAkSDAoEbmFtZRgFIAEoCRIrCglmdW5jdGlvbnMYBiADKAsyGC5vYWFzLkNvbGxlY3Rpb25GdW5jdGlvbhIVCg16ZW5vaF9yb3V0ZXJzGBQgAygJIj8KBEdyaWQSIAoHY2xhc3NlcxgBIAMoCzIPLm9hYXMuR3JpZENsYXNzEhUKDW5leHRfcG9zaXRpb24YAiABKA0itwEKCUdyaWRDbGFzcxIQCghwb3NpdGlvbhgBIAEoDRIiCgRzcGVjGAIgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYxIVCg13aXRob3V0X3plbm9oGAMgASgIEg0KBW93bmVyGAQgASgJEhoKEmRlbGV0ZWRfd2l0aF9vd25lchgFIAEoCBIXCg93YW50ZWRfcmVwbGljYXMYBiABKA0SGQoRd2FudGVkX3NoYXJkX3R5cGUYByABKAkicwoIU2xvdE1vdmUSCgoCaWQYASABKAQSDAoEZnJvbRgCIAEoDRIKCgJ0bxgDIAEoDRIdCgVzbG90cxgEIAMoCzIOLm9hYXMuU2xvdFNwYW4SIgoFc3RhdGUYBSABKA4yEy5vYWFzLlNsb3RNb3ZlU3RhdGUiJwoIU2xvdFNwYW4SDQoFZmlyc3QYASABKA0SDAoEbGFzdBgCIAEoDSKBAQoQQ29sbGVjdGlvbk1lbWJlchIKCgJpZBgBIAEoBBITCgtlbnZpcm9ubWVudBgCIAEoCRIPCgdvcmRpbmFsGAMgASgNEhMKC2luY2FybmF0aW9uGAQgASgJEhQKDGxpbmtfYWRkcmVzcxgFIAEoCRIQCghkYXRhX3VybBgGIAEoCSL1AQoTUGFydGl0aW9uQXNzaWdubWVudBIRCglwYXJ0aXRpb24YASABKA0SDwoHbWVtYmVycxgCIAMoBBIPCgdmb3VuZGVkGAMgASgEEhAKCGZvdW5kZXJzGAQgAygJEhEKCXVuc2xvdHRlZBgFIAEoCBIQCghyZXRpcmluZxgGIAMoBBIPCgdyZXRpcmVkGAcgAygJEjMKBXNpbmNlGAggAygLMiQub2Fhcy5QYXJ0aXRpb25Bc3NpZ25tZW50LlNpbmNlRW50cnkaLAoKU2luY2VFbnRyeRILCgNrZXkYASABKAQSDQoFdmFsdWUYAiABKAQ6AjgBIkAKDlNsb3RBc3NpZ25tZW50Eg0KBWZpcnN0GAEgASgNEgwKBGxhc3QYAiABKA0SEQoJcGFydGl0aW9uGAMgASgNIqIFChJDb2xsZWN0aW9uRnVuY3Rpb24SDAoEbmFtZRgBIAEoCRILCgN1cmwYAiABKAkSEQoJc3RhdGVsZXNzGAMgASgIEg8KB3N0YW5kYnkYBCABKAgSFAoMYWN0aXZlX2dyb3VwGAUgAygEEhAKCGRpc2FibGVkGAYgASgIEg4KBmFjY2VzcxgHIAEoCRISCgp0aW1lb3V0X21zGAggASgNEhEKCWltbXV0YWJsZRgJIAEoCBITCgtjb25jdXJyZW5jeRgKIAEoCRIaChJyZXN1bHRfdHRsX3NlY29uZHMYCyABKA0SPwoMZGVmYXVsdF9hcmdzGAwgAygLMikub2Fhcy5Db2xsZWN0aW9uRnVuY3Rpb24uRGVmYXVsdEFyZ3NFbnRyeRIXCg9tYXhfY29uY3VycmVuY3kYDSABKA0SFQoNZGVmYXVsdF9yb3V0ZRgOIAEoCBIRCgljb25kaXRpb24YDyABKAkSEAoIcHJvdG9jb2wYECABKAkSDQoFbWFjcm8YESABKAkSDwoHYnVpbHRpbhgSIAEoCRIXCg93YWtlX3RpbWVvdXRfbXMYEyABKA0SEAoIZXh0ZXJuYWwYFCABKAgSDwoHZHVyYWJsZRgVIAEoCBIUCgxvdXRwdXRfY2xhc3MYMiABKAkSGgoScmVxdWlyZWRfdmFyaWFibGVzGEYgAygJEgwKBGhvbGQYRyABKAgSEAoIYXR0ZW1wdHMYSCABKA0SDgoGbWV0aG9kGEkgASgIEhAKCHdvcmtmbG93GEogASgIEhUKDWNvZGVfcmV2aXNpb24YSyABKAkSDAoEaHR0cBhMIAMoCRoyChBEZWZhdWx0QXJnc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiUwoOUHJvcG9zZVJlcXVlc3QSGwoTZXhwZWN0ZWRfZ2VuZXJhdGlvbhgBIAEoBBIkCgZ3YW50ZWQYAiABKAsyFC5vYWFzLkNvbGxlY3Rpb25TcGVjIiUKD1Byb3Bvc2VSZXNwb25zZRISCgpnZW5lcmF0aW9uGAEgASgEIkcKDEFwcGx5UmVxdWVzdBIiCgRzcGVjGAEgASgLMhQub2Fhcy5Db2xsZWN0aW9uU3BlYxITCgt2b3RlcnNfbG9zdBgCIAEoCCIjCg1BcHBseVJlc3BvbnNlEhIKCmdlbmVyYXRpb24YASABKAQiMgoMQWRvcHRSZXF1ZXN0EiIKBHNwZWMYASABKAsyFC5vYWFzLkNvbGxlY3Rpb25TcGVjIiMKDUFkb3B0UmVzcG9uc2USEgoKZ2VuZXJhdGlvbhgBIAEoBCISChBHZXRTZXJ2ZWRSZXF1ZXN0IjcKEUdldFNlcnZlZFJlc3BvbnNlEiIKBHNwZWMYASABKAsyFC5vYWFzLkNvbGxlY3Rpb25TcGVjIiAKDVJlc2lnblJlcXVlc3QSDwoHc2Vjb25kcxgBIAEoDSIQCg5SZXNpZ25SZXNwb25zZSqJAQoKU3RvcmVTdGF0ZRIbChdTVE9SRV9TVEFURV9VTlNQRUNJRklFRBAAEhUKEVNUT1JFX1NUQVRFX0VNUFRZEAESFQoRU1RPUkVfU1RBVEVfUkVBRFkQAhIXChNTVE9SRV9TVEFURV9GT1JFSUdOEAMSFwoTU1RPUkVfU1RBVEVfUkVGVVNFRBAEKpQBChBDb25uZWN0aW9uVGFyZ2V0EiEKHUNPTk5FQ1RJT05fVEFSR0VUX1VOU1BFQ0lGSUVEEAASHgoaQ09OTkVDVElPTl9UQVJHRVRfREFUQV9QT0QQARIdChlDT05ORUNUSU9OX1RBUkdFVF9HQVRFV0FZEAISHgoaQ09OTkVDVElPTl9UQVJHRVRfRlVOQ1RJT04QAyqQAQoKU2hhcmRTdGF0ZRIbChdTSEFSRF9TVEFURV9VTlNQRUNJRklFRBAAEhgKFFNIQVJEX1NUQVRFX1NUQVJUSU5HEAESFQoRU0hBUkRfU1RBVEVfUkVBRFkQAhIWChJTSEFSRF9TVEFURV9GQUlMRUQQAxIcChhTSEFSRF9TVEFURV9TVE9SQUdFX0ZVTEwQBCqNAQoPQ29udmVyc2lvblN0YXRlEiAKHENPTlZFUlNJT05fU1RBVEVfVU5TUEVDSUZJRUQQABIdChlDT05WRVJTSU9OX1NUQVRFX0NIRUNLSU5HEAESGwoXQ09OVkVSU0lPTl9TVEFURV9QQVVTRUQQAhIcChhDT05WRVJTSU9OX1NUQVRFX0JMT0NLRUQQAyrYAQoQU2xvdE1vdmVQcm9ncmVzcxIiCh5TTE9UX01PVkVfUFJPR1JFU1NfVU5TUEVDSUZJRUQQABIeChpTTE9UX01PVkVfUFJPR1JFU1NfQ09QWUlORxABEh0KGVNMT1RfTU9WRV9QUk9HUkVTU19DT1BJRUQQAhIfChtTTE9UX01PVkVfUFJPR1JFU1NfQ1VUX09WRVIQAxIgChxTTE9UX01PVkVfUFJPR1JFU1NfQUNUSVZBVEVEEAQSHgoaU0xPVF9NT1ZFX1BST0dSRVNTX0NMRUFORUQQBSpqCghSYWZ0Um9sZRIZChVSQUZUX1JPTEVfVU5TUEVDSUZJRUQQABIWChJSQUZUX1JPTEVfRk9MTE9XRVIQARIUChBSQUZUX1JPTEVfTEVBREVSEAISFQoRUkFGVF9ST0xFX0xFQVJORVIQAyqKAQoNU2xvdE1vdmVTdGF0ZRIfChtTTE9UX01PVkVfU1RBVEVfVU5TUEVDSUZJRUQQABIbChdTTE9UX01PVkVfU1RBVEVfQ09QWUlORxABEhwKGFNMT1RfTU9WRV9TVEFURV9DVVRfT1ZFUhACEh0KGVNMT1RfTU9WRV9TVEFURV9BQ1RJVkFURUQQAzLFAwoJT2RnbUFkbWluEjcKCUdldFN0YXR1cxIWLm9hYXMuR2V0U3RhdHVzUmVxdWVzdBoSLm9hYXMuTWVtYmVyU3RhdHVzEjsKC1dhdGNoU3RhdHVzEhYub2Fhcy5HZXRTdGF0dXNSZXF1ZXN0GhIub2Fhcy5NZW1iZXJTdGF0dXMwARIzCgZGb3JtYXQSEy5vYWFzLkZvcm1hdFJlcXVlc3QaFC5vYWFzLkZvcm1hdFJlc3BvbnNlEjYKB1Byb3Bvc2USFC5vYWFzLlByb3Bvc2VSZXF1ZXN0GhUub2Fhcy5Qcm9wb3NlUmVzcG9uc2USMAoFQWRvcHQSEi5vYWFzLkFkb3B0UmVxdWVzdBoTLm9hYXMuQWRvcHRSZXNwb25zZRIwCgVBcHBseRISLm9hYXMuQXBwbHlSZXF1ZXN0GhMub2Fhcy5BcHBseVJlc3BvbnNlEjwKCUdldFNlcnZlZBIWLm9hYXMuR2V0U2VydmVkUmVxdWVzdBoXLm9hYXMuR2V0U2VydmVkUmVzcG9uc2USMwoGUmVzaWduEhMub2Fhcy5SZXNpZ25SZXF1ZXN0GhQub2Fhcy5SZXNpZ25SZXNwb25zZWIGcHJvdG8z");
 
 /**
  * @generated from message oaas.GetStatusRequest
@@ -246,6 +246,13 @@ export type MemberStatus = Message<"oaas.MemberStatus"> & {
    * @generated from field: sint64 clock_skew_ms = 73;
    */
   clockSkewMs: bigint;
+
+  /**
+   * Empty from releases that do not count runs.
+   *
+   * @generated from field: repeated oaas.RecentRuns recent_runs = 74;
+   */
+  recentRuns: RecentRuns[];
 };
 
 /**
@@ -254,6 +261,94 @@ export type MemberStatus = Message<"oaas.MemberStatus"> & {
  */
 export const MemberStatusSchema: GenMessage<MemberStatus> = /*@__PURE__*/
   messageDesc(file_oaas_admin, 1);
+
+/**
+ * The calls of one version of a function that a member has made in the last five minutes.
+ *
+ * @generated from message oaas.RecentRuns
+ */
+export type RecentRuns = Message<"oaas.RecentRuns"> & {
+  /**
+   * @generated from field: string collection = 1;
+   */
+  collection: string;
+
+  /**
+   * @generated from field: string function = 2;
+   */
+  function: string;
+
+  /**
+   * The pod-template-hash of the pods that ran them; empty if it is unknown.
+   *
+   * @generated from field: string revision = 3;
+   */
+  revision: string;
+
+  /**
+   * Includes the failed ones. A stored call fails only once, however often it is retried.
+   *
+   * @generated from field: uint32 runs = 4;
+   */
+  runs: number;
+
+  /**
+   * @generated from field: uint32 failed = 5;
+   */
+  failed: number;
+
+  /**
+   * The error code of one failed call.
+   *
+   * @generated from field: string code = 6;
+   */
+  code: string;
+
+  /**
+   * One call that has ended its process.
+   *
+   * @generated from field: oaas.RunCrash crash = 7;
+   */
+  crash?: RunCrash | undefined;
+};
+
+/**
+ * Describes the message oaas.RecentRuns.
+ * Use `create(RecentRunsSchema)` to create a new message.
+ */
+export const RecentRunsSchema: GenMessage<RecentRuns> = /*@__PURE__*/
+  messageDesc(file_oaas_admin, 2);
+
+/**
+ * @generated from message oaas.RunCrash
+ */
+export type RunCrash = Message<"oaas.RunCrash"> & {
+  /**
+   * Empty for a call on the class.
+   *
+   * @generated from field: string object = 1;
+   */
+  object: string;
+
+  /**
+   * @generated from field: string cause = 2;
+   */
+  cause: string;
+
+  /**
+   * "file:line"; empty if it is unknown.
+   *
+   * @generated from field: string line = 3;
+   */
+  line: string;
+};
+
+/**
+ * Describes the message oaas.RunCrash.
+ * Use `create(RunCrashSchema)` to create a new message.
+ */
+export const RunCrashSchema: GenMessage<RunCrash> = /*@__PURE__*/
+  messageDesc(file_oaas_admin, 3);
 
 /**
  * An address that has never accepted a connection from this member, or whose failure is lasting.
@@ -294,7 +389,7 @@ export type FailingConnection = Message<"oaas.FailingConnection"> & {
  * Use `create(FailingConnectionSchema)` to create a new message.
  */
 export const FailingConnectionSchema: GenMessage<FailingConnection> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 2);
+  messageDesc(file_oaas_admin, 4);
 
 /**
  * Another site as one member sees it. The member asks that site's members about once a second.
@@ -336,7 +431,7 @@ export type SiteContact = Message<"oaas.SiteContact"> & {
  * Use `create(SiteContactSchema)` to create a new message.
  */
 export const SiteContactSchema: GenMessage<SiteContact> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 3);
+  messageDesc(file_oaas_admin, 5);
 
 /**
  * The fields of MemberStatus that differ between the classes of a grid.
@@ -375,7 +470,7 @@ export type GridClassStatus = Message<"oaas.GridClassStatus"> & {
  * Use `create(GridClassStatusSchema)` to create a new message.
  */
 export const GridClassStatusSchema: GenMessage<GridClassStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 4);
+  messageDesc(file_oaas_admin, 6);
 
 /**
  * @generated from message oaas.ShardStatus
@@ -502,7 +597,7 @@ export type ShardStatus = Message<"oaas.ShardStatus"> & {
  * Use `create(ShardStatusSchema)` to create a new message.
  */
 export const ShardStatusSchema: GenMessage<ShardStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 5);
+  messageDesc(file_oaas_admin, 7);
 
 /**
  * @generated from message oaas.PendingIndex
@@ -526,7 +621,7 @@ export type PendingIndex = Message<"oaas.PendingIndex"> & {
  * Use `create(PendingIndexSchema)` to create a new message.
  */
 export const PendingIndexSchema: GenMessage<PendingIndex> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 6);
+  messageDesc(file_oaas_admin, 8);
 
 /**
  * The stored calls of a partition that need attention.
@@ -564,7 +659,7 @@ export type CallHealth = Message<"oaas.CallHealth"> & {
  * Use `create(CallHealthSchema)` to create a new message.
  */
 export const CallHealthSchema: GenMessage<CallHealth> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 7);
+  messageDesc(file_oaas_admin, 9);
 
 /**
  * @generated from message oaas.ConversionStatus
@@ -588,7 +683,7 @@ export type ConversionStatus = Message<"oaas.ConversionStatus"> & {
  * Use `create(ConversionStatusSchema)` to create a new message.
  */
 export const ConversionStatusSchema: GenMessage<ConversionStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 8);
+  messageDesc(file_oaas_admin, 10);
 
 /**
  * @generated from message oaas.SlotMoveStatus
@@ -612,7 +707,7 @@ export type SlotMoveStatus = Message<"oaas.SlotMoveStatus"> & {
  * Use `create(SlotMoveStatusSchema)` to create a new message.
  */
 export const SlotMoveStatusSchema: GenMessage<SlotMoveStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 9);
+  messageDesc(file_oaas_admin, 11);
 
 /**
  * One replica of a Raft group as it knows itself. Members are named by their incarnation.
@@ -681,7 +776,7 @@ export type RaftStatus = Message<"oaas.RaftStatus"> & {
  * Use `create(RaftStatusSchema)` to create a new message.
  */
 export const RaftStatusSchema: GenMessage<RaftStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 10);
+  messageDesc(file_oaas_admin, 12);
 
 /**
  * A member as its group's leader sees it.
@@ -728,7 +823,7 @@ export type RaftMemberStatus = Message<"oaas.RaftMemberStatus"> & {
  * Use `create(RaftMemberStatusSchema)` to create a new message.
  */
 export const RaftMemberStatusSchema: GenMessage<RaftMemberStatus> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 11);
+  messageDesc(file_oaas_admin, 13);
 
 /**
  * @generated from message oaas.FormatRequest
@@ -757,7 +852,7 @@ export type FormatRequest = Message<"oaas.FormatRequest"> & {
  * Use `create(FormatRequestSchema)` to create a new message.
  */
 export const FormatRequestSchema: GenMessage<FormatRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 12);
+  messageDesc(file_oaas_admin, 14);
 
 /**
  * @generated from message oaas.FormatResponse
@@ -774,7 +869,7 @@ export type FormatResponse = Message<"oaas.FormatResponse"> & {
  * Use `create(FormatResponseSchema)` to create a new message.
  */
 export const FormatResponseSchema: GenMessage<FormatResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 13);
+  messageDesc(file_oaas_admin, 15);
 
 /**
  * The content of a generation: everything that a member needs to serve.
@@ -935,7 +1030,7 @@ export type CollectionSpec = Message<"oaas.CollectionSpec"> & {
  * Use `create(CollectionSpecSchema)` to create a new message.
  */
 export const CollectionSpecSchema: GenMessage<CollectionSpec> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 14);
+  messageDesc(file_oaas_admin, 16);
 
 /**
  * One environment of a collection. Its members have the ordinals from 256 x number on.
@@ -995,7 +1090,7 @@ export type CollectionSite = Message<"oaas.CollectionSite"> & {
  * Use `create(CollectionSiteSchema)` to create a new message.
  */
 export const CollectionSiteSchema: GenMessage<CollectionSite> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 15);
+  messageDesc(file_oaas_admin, 17);
 
 /**
  * The classes that share the members of one generation.
@@ -1024,7 +1119,7 @@ export type Grid = Message<"oaas.Grid"> & {
  * Use `create(GridSchema)` to create a new message.
  */
 export const GridSchema: GenMessage<Grid> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 16);
+  messageDesc(file_oaas_admin, 18);
 
 /**
  * @generated from message oaas.GridClass
@@ -1080,7 +1175,7 @@ export type GridClass = Message<"oaas.GridClass"> & {
  * Use `create(GridClassSchema)` to create a new message.
  */
 export const GridClassSchema: GenMessage<GridClass> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 17);
+  messageDesc(file_oaas_admin, 19);
 
 /**
  * Slots that go from one partition to another, with everything that is in them.
@@ -1123,7 +1218,7 @@ export type SlotMove = Message<"oaas.SlotMove"> & {
  * Use `create(SlotMoveSchema)` to create a new message.
  */
 export const SlotMoveSchema: GenMessage<SlotMove> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 18);
+  messageDesc(file_oaas_admin, 20);
 
 /**
  * Slots first..last, both included.
@@ -1147,7 +1242,7 @@ export type SlotSpan = Message<"oaas.SlotSpan"> & {
  * Use `create(SlotSpanSchema)` to create a new message.
  */
 export const SlotSpanSchema: GenMessage<SlotSpan> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 19);
+  messageDesc(file_oaas_admin, 21);
 
 /**
  * Everybody who holds a replica, shall hold one, or is to be reached until it holds none any more.
@@ -1195,7 +1290,7 @@ export type CollectionMember = Message<"oaas.CollectionMember"> & {
  * Use `create(CollectionMemberSchema)` to create a new message.
  */
 export const CollectionMemberSchema: GenMessage<CollectionMember> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 20);
+  messageDesc(file_oaas_admin, 22);
 
 /**
  * @generated from message oaas.PartitionAssignment
@@ -1270,7 +1365,7 @@ export type PartitionAssignment = Message<"oaas.PartitionAssignment"> & {
  * Use `create(PartitionAssignmentSchema)` to create a new message.
  */
 export const PartitionAssignmentSchema: GenMessage<PartitionAssignment> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 21);
+  messageDesc(file_oaas_admin, 23);
 
 /**
  * @generated from message oaas.SlotAssignment
@@ -1297,7 +1392,7 @@ export type SlotAssignment = Message<"oaas.SlotAssignment"> & {
  * Use `create(SlotAssignmentSchema)` to create a new message.
  */
 export const SlotAssignmentSchema: GenMessage<SlotAssignment> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 22);
+  messageDesc(file_oaas_admin, 24);
 
 /**
  * @generated from message oaas.CollectionFunction
@@ -1497,7 +1592,7 @@ export type CollectionFunction = Message<"oaas.CollectionFunction"> & {
  * Use `create(CollectionFunctionSchema)` to create a new message.
  */
 export const CollectionFunctionSchema: GenMessage<CollectionFunction> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 23);
+  messageDesc(file_oaas_admin, 25);
 
 /**
  * @generated from message oaas.ProposeRequest
@@ -1519,7 +1614,7 @@ export type ProposeRequest = Message<"oaas.ProposeRequest"> & {
  * Use `create(ProposeRequestSchema)` to create a new message.
  */
 export const ProposeRequestSchema: GenMessage<ProposeRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 24);
+  messageDesc(file_oaas_admin, 26);
 
 /**
  * @generated from message oaas.ProposeResponse
@@ -1536,7 +1631,7 @@ export type ProposeResponse = Message<"oaas.ProposeResponse"> & {
  * Use `create(ProposeResponseSchema)` to create a new message.
  */
 export const ProposeResponseSchema: GenMessage<ProposeResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 25);
+  messageDesc(file_oaas_admin, 27);
 
 /**
  * @generated from message oaas.ApplyRequest
@@ -1561,7 +1656,7 @@ export type ApplyRequest = Message<"oaas.ApplyRequest"> & {
  * Use `create(ApplyRequestSchema)` to create a new message.
  */
 export const ApplyRequestSchema: GenMessage<ApplyRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 26);
+  messageDesc(file_oaas_admin, 28);
 
 /**
  * @generated from message oaas.ApplyResponse
@@ -1578,7 +1673,7 @@ export type ApplyResponse = Message<"oaas.ApplyResponse"> & {
  * Use `create(ApplyResponseSchema)` to create a new message.
  */
 export const ApplyResponseSchema: GenMessage<ApplyResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 27);
+  messageDesc(file_oaas_admin, 29);
 
 /**
  * @generated from message oaas.AdoptRequest
@@ -1595,7 +1690,7 @@ export type AdoptRequest = Message<"oaas.AdoptRequest"> & {
  * Use `create(AdoptRequestSchema)` to create a new message.
  */
 export const AdoptRequestSchema: GenMessage<AdoptRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 28);
+  messageDesc(file_oaas_admin, 30);
 
 /**
  * @generated from message oaas.AdoptResponse
@@ -1612,7 +1707,7 @@ export type AdoptResponse = Message<"oaas.AdoptResponse"> & {
  * Use `create(AdoptResponseSchema)` to create a new message.
  */
 export const AdoptResponseSchema: GenMessage<AdoptResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 29);
+  messageDesc(file_oaas_admin, 31);
 
 /**
  * @generated from message oaas.GetServedRequest
@@ -1625,7 +1720,7 @@ export type GetServedRequest = Message<"oaas.GetServedRequest"> & {
  * Use `create(GetServedRequestSchema)` to create a new message.
  */
 export const GetServedRequestSchema: GenMessage<GetServedRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 30);
+  messageDesc(file_oaas_admin, 32);
 
 /**
  * @generated from message oaas.GetServedResponse
@@ -1644,7 +1739,7 @@ export type GetServedResponse = Message<"oaas.GetServedResponse"> & {
  * Use `create(GetServedResponseSchema)` to create a new message.
  */
 export const GetServedResponseSchema: GenMessage<GetServedResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 31);
+  messageDesc(file_oaas_admin, 33);
 
 /**
  * @generated from message oaas.ResignRequest
@@ -1663,7 +1758,7 @@ export type ResignRequest = Message<"oaas.ResignRequest"> & {
  * Use `create(ResignRequestSchema)` to create a new message.
  */
 export const ResignRequestSchema: GenMessage<ResignRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 32);
+  messageDesc(file_oaas_admin, 34);
 
 /**
  * @generated from message oaas.ResignResponse
@@ -1676,7 +1771,7 @@ export type ResignResponse = Message<"oaas.ResignResponse"> & {
  * Use `create(ResignResponseSchema)` to create a new message.
  */
 export const ResignResponseSchema: GenMessage<ResignResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_admin, 33);
+  messageDesc(file_oaas_admin, 35);
 
 /**
  * @generated from enum oaas.StoreState

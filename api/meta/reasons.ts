@@ -37,7 +37,9 @@ export const REASONS = {
   AmbiguousHistory: "AmbiguousHistory",
   NotEmpty: "NotEmpty",
   AlreadyStarted: "AlreadyStarted",
-  // Reasons about stored calls.
+  // Reasons about failing calls.
+  FailureRate: "FailureRate",
+  Crashing: "Crashing",
   Retrying: "Retrying",
   DeadLetters: "DeadLetters",
   CallsFailing: "CallsFailing",

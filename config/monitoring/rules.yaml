@@ -117,6 +117,17 @@ spec:
             summary: "stored calls of {{ $labels.collection }} in {{ $labels.namespace }} keep failing"
             description: "Durable calls, queued calls, sends, alarms or events have failed at least five times, and are still retried."
             runbook_url: docs/runbooks/failing-calls.md
+        # A series ends ten minutes after its last crash.
+        - alert: OaasCallsCrash
+          expr: |
+            sum by (namespace, class, function, cause) (oaas_function_crashes_total) > 0
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: "a call of {{ $labels.class }}.{{ $labels.function }} in {{ $labels.namespace }} has crashed its process"
+            description: "The cause is {{ $labels.cause }}. The log of the class names the object and the line."
+            runbook_url: docs/runbooks/failing-calls.md
         - alert: OaasDeadLetters
           expr: |
             sum by (namespace, collection) (max_over_time(odgm_calls_dead[2m])) > 0

@@ -86,6 +86,17 @@ it.each([
   ).toEqual(want);
 });
 
+it("dead letters do not hide a crash", () => {
+  const both = ["Ready=True", "CallsFailing=True=Crashing=add crashed; has letters"];
+  const letters = ["Ready=True", "CallsFailing=True=DeadLetters=has letters"];
+  const rows = rowsOf(
+    itemOf("OPackage/shop", "", both),
+    itemOf("ClassRuntime/cart", "OPackage/shop", both),
+    itemOf("OdgmCollection/data", "ClassRuntime/cart", letters),
+  );
+  expect(rows.toSorted()).toEqual(["shop cart Crashing", "shop data DeadLetters"]);
+});
+
 it("objects that own each other do not hang the page", () => {
   const ready = "Ready=False=Invalid=";
   const items = [itemOf("A/a", "B/b", [`${ready}one`]), itemOf("B/b", "A/a", [`${ready}two`])];

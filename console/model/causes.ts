@@ -27,6 +27,9 @@ const OF_NAMESPACE: ReadonlySet<string> = new Set([
   REASONS.PodSecurityViolation,
 ]);
 
+/** Faults that a runtime adds to the failing calls that it quotes from its collection. */
+const OF_CODE: ReadonlySet<string> = new Set([REASONS.FailureRate, REASONS.Crashing]);
+
 /** Owners shorten the messages that they quote, so only the start is compared. */
 const QUOTE_LENGTH = 80;
 
@@ -58,6 +61,7 @@ export function causesOf(cluster: Cluster): readonly Cause[] {
 }
 
 function repeats(own: Health, other: Health): boolean {
+  if (OF_CODE.has(own.reason) && own.reason !== other.reason) return false;
   if (other.message !== "" && own.message.includes(other.message.slice(0, QUOTE_LENGTH))) {
     return true;
   }

@@ -32,6 +32,7 @@ import type { FunctionPlan, ObservedRuntime, RuntimePlan } from "./plan.ts";
 import { workloadFields } from "./plan/knative.ts";
 import { functionChildName } from "./render/names.ts";
 import { addressOf, elsewhere } from "./status/address.ts";
+import { currentCallFaults } from "./status/calls.ts";
 import { withConnections } from "./status/connections.ts";
 import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 import { goalsEvents, goalsStatus, type GoalsEvent } from "./status/goals.ts";
@@ -82,7 +83,11 @@ export function computeStatus(
   const functionsReady = functionsCondition(plan, functions);
   const dataReady = dataCondition(plan, observed.collection);
   const goals = goalsStatus(observed, plan);
-  const calls = mirrorFailingCalls(observed.runtime, [observed.collection]);
+  const calls = mirrorFailingCalls(
+    observed.runtime,
+    [observed.collection],
+    currentCallFaults(observed),
+  );
   const retained = mirrorRetainedData(observed.runtime, [observed.collection]);
   const isHalted = outcome.kind === "refused" || plan.halt !== undefined;
   const rules = protectionStatus(observed, plan, isHalted);

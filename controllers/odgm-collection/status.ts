@@ -27,6 +27,7 @@ import { NO_VOTER } from "./plan/site/history.ts";
 import { slotsLeft, slotsToMove } from "./plan/slots.ts";
 import { podSelector } from "./render.ts";
 import { callsConditions } from "./status/calls.ts";
+import { failingFunctions } from "./status/failing-functions.ts";
 import { indexConditions } from "./status/indexes.ts";
 import { clockConditions } from "./status/clocks.ts";
 import { connectionConditions, failingConnections } from "./status/connections.ts";
@@ -335,6 +336,7 @@ export function computeStatus(
       ...recorded(plan),
       ...present({ callFormat: callFormatOf(observed, plan) }),
       ...present({ failingConnections: nonEmpty(failingConnections(observed)) }),
+      ...present({ failingFunctions: nonEmpty(failingFunctions(observed)) }),
       ...present({ shardType: committedShardType(plan.committed, observed.collection.status) }),
       ...siteFields(observed),
       ...(isSite ? { siteConfirmed: isConfirmed(observed) } : {}),

@@ -1,10 +1,10 @@
 import type { Registry } from "prom-client";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import type { CallFault, Outcome } from "#workloads/core/net/rest/index.ts";
+import { outcomeOfFault, outcomeOfResponse } from "#workloads/core/net/rest/index.ts";
 import { addMeasured, Timing, type Line } from "#workloads/platform/metrics/index.ts";
 
-import { outcomeOfFault, outcomeOfResponse, type Outcome } from "./outcome.ts";
 import type { ClassRoute } from "./routing/class-route.ts";
 import type { CallSubject } from "./routing/resolve.ts";
 

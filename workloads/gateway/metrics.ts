@@ -3,7 +3,7 @@ import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
 import { MethodSchema, type Method } from "#api/gen/oaas-stream_pb.ts";
 import { GrpcCode, type CallFault } from "#workloads/core/net/rest/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
-import { Endings, LazyMap, type Ending } from "#workloads/platform/metrics/index.ts";
+import { Endings, FunctionRuns, LazyMap, type Ending } from "#workloads/platform/metrics/index.ts";
 
 import type { CallWatch } from "./calls/options.ts";
 import { FunctionMetrics } from "./function-metrics.ts";
@@ -30,6 +30,7 @@ export interface GaugeSources {
  */
 export class GatewayMetrics {
   readonly registry = new Registry();
+  readonly runs = new FunctionRuns(this.registry, { monotonicMs: () => performance.now() });
   readonly retries: Counter;
   /** Closed connections, by the limit that the client exceeded; see `FrontOptions`. */
   readonly cuts: Counter;

@@ -203,6 +203,7 @@ function callSettings(
     waiting: new ByteBudget(WAITING_BYTES_MAX),
     onRefusal: ({ namespace, cls }, reason) =>
       metrics.refusals.inc({ namespace, class: cls, reason }),
+    runs: metrics.runs,
     onRetry: () => metrics.retries.inc(),
     onCall: (call) => metrics.begin(call, table && findClass(table, call)),
   };

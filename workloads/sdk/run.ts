@@ -110,7 +110,8 @@ export async function runFunctions(
     const listen = { port, ...(host === undefined ? {} : { host }) };
     // parseFunctionEnv gives no trust without a class.
     const trust = config.trust && { ...config.trust, class: config.class ?? "" };
-    const options = { ...listen, log, trust, admit: about.admit, runner: about.runner };
+    const revision = about.env[FUNCTION_ENV.revision];
+    const options = { ...listen, log, trust, revision, admit: about.admit, runner: about.runner };
     const starting = serveFunctions(handlersOf({ config, objects }), options);
     exitOnSignal({
       steps: starting.then((server) => [

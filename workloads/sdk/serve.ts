@@ -7,7 +7,11 @@ import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/oaas/calls/attemp
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
 import { DURABLE_HEADER, parseDurableAttempt } from "#api/workload/oaas/calls/durable.ts";
-import { FUNCTION_PORTS } from "#api/workload/oaas/programs/function.ts";
+import {
+  FUNCTION_PORTS,
+  parseRevision,
+  REVISION_HEADER,
+} from "#api/workload/oaas/programs/function.ts";
 import {
   InvocationResponseSchema,
   ObjectInvocationRequestSchema,
@@ -110,6 +114,8 @@ export interface ServeOptions {
   readonly trust?: ClassTrust | undefined;
   /** Admits calls where there is no `trust`, as on a developer's machine. */
   readonly admit?: Admit | undefined;
+  /** The version of the code, by which callers count its failures. */
+  readonly revision?: string | undefined;
   /** Given if the handlers are those of a class: oaas.Runner is then served too. */
   readonly runner?: RunnerOptions | undefined;
 }
@@ -285,6 +291,7 @@ export function serveFunctions(
     host: options.host ?? ANY_HOST,
     port: options.port ?? FUNCTION_PORTS.container,
   };
+  const revision = parseRevision(options.revision);
   const admission = options.trust && new Admission(options.trust, log);
   const serve: Serve = async (request, context, { carried, instead } = {}) => {
     const admitted = admission ? { caller: admission.admit(context) } : options.admit?.(context);
@@ -298,6 +305,7 @@ export function serveFunctions(
     {
       listen,
       incoming: functionLimits(),
+      headers: revision === "" ? undefined : [REVISION_HEADER, revision],
       ...(options.maxMessageBytes === undefined
         ? {}
         : { maxMessageBytes: options.maxMessageBytes }),

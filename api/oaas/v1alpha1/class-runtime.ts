@@ -49,6 +49,7 @@ import type {
  *   {name: "Reason", condition: "Ready", field: "reason"},
  *   {name: "Functions", condition: "FunctionsReady"},
  *   {name: "Data", condition: "DataReady"},
+ *   {name: "Calls", condition: "CallsFailing", field: "reason"},
  *   {name: "Goals", type: "string", jsonPath: ".status.nfr.summary"},
  *   {name: "NFR", condition: "NfrMet", priority: 1},
  *   {name: "Copies", type: "string", jsonPath: ".status.collection.copies", priority: 1},

@@ -384,6 +384,13 @@ export interface OdgmCollectionStatus extends StatusBase {
    * @x-kubernetes-list-map-keys ["address"]
    */
   readonly failingConnections?: readonly FailingConnection[];
+  /**
+   * The functions whose calls have failed often, or have crashed, in the last five minutes.
+   *
+   * @maxItems 32
+   * @x-kubernetes-list-type atomic
+   */
+  readonly failingFunctions?: readonly FailingFunction[];
   /** Service in front of the data pods. */
   readonly service?: DnsLabel;
   /**
@@ -488,6 +495,30 @@ export interface TroubledPartition {
    * @maxLength 512
    */
   readonly message?: string;
+}
+
+/** A fault of one version of a function. */
+export interface FailingFunction {
+  /**
+   * The method or binding.
+   *
+   * @maxLength 253
+   */
+  readonly name: string;
+  /**
+   * The `pod-template-hash` of the pods that ran the calls, if it is known.
+   *
+   * @maxLength 63
+   */
+  readonly revision?: string;
+  /** Whether calls fail often, or a call has ended its process. */
+  readonly reason: "FailureRate" | "Crashing";
+  /**
+   * The error code, or the object, cause and line of a crash.
+   *
+   * @maxLength 1024
+   */
+  readonly message: string;
 }
 
 /** An address that a data pod has tried in vain, or has yet to try. */

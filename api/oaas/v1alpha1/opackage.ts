@@ -47,6 +47,7 @@ import type {
  *   {name: "Classes", type: "string", jsonPath: ".status.classNames"},
  *   {name: "Deployments", type: "string", jsonPath: ".status.deploymentConditions"},
  *   {name: "Access", condition: "Protected", field: "reason"},
+ *   {name: "Calls", condition: "CallsFailing", field: "reason"},
  *   {name: "Valid", condition: "Valid", priority: 1},
  *   {name: "Planned", condition: "Planned", priority: 1},
  *   {name: "Message", condition: "Ready", field: "message", priority: 1},

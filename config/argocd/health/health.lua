@@ -18,7 +18,13 @@ if ready == nil then
   return health
 end
 health.message = ready.reason .. ": " .. (ready.message or "")
-if is("Ready") then
+if is("CallsFailing") then
+  health.message = health.message .. "; CallsFailing: " .. (conditions.CallsFailing.message or "")
+end
+-- Only this reason condemns the current version. The others can come from one old or bad call.
+if is("CallsFailing") and conditions.CallsFailing.reason == "FailureRate" and ready.reason ~= "Suspended" then
+  health.status = "Degraded"
+elseif is("Ready") then
   health.status = "Healthy"
 elseif is("Stalled") then
   health.status = "Degraded"

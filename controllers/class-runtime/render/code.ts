@@ -6,6 +6,7 @@ import type { Container, Volume } from "kubernetes-types/core/v1.js";
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { ClassCode, CodeBundle, ContainerParts, ShardType } from "#api/oaas/v1alpha1/index.ts";
 import { BUNDLE_PART_KEY, bundlePartFile } from "#api/workload/oaas/classes/bundle.ts";
+import { FUNCTION_ENV } from "#api/workload/oaas/programs/function.ts";
 import {
   bundleCheckArgs,
   RUNNER_ENV,
@@ -15,6 +16,7 @@ import {
 import { container, present, type PodInput } from "#controllers/objects/index.ts";
 
 import type { ClassRuntimeDefaults } from "../plan.ts";
+import { HASH_LABEL } from "../plan/replica-sets.ts";
 import { CHECK_CONTAINER } from "../plan/reports.ts";
 
 const SOURCE_VOLUME = "oaas-source";
@@ -22,6 +24,10 @@ const COMPILED_VOLUME = "oaas-compiled";
 const SOURCE_FILE = "class.ts";
 /** The gateway's Service declares this port as HTTP/2, so a service mesh keeps gRPC intact. */
 const GATEWAY_PORT = 8080;
+const REVISION_ENV = {
+  name: FUNCTION_ENV.revision,
+  valueFrom: { fieldRef: { fieldPath: `metadata.labels['${HASH_LABEL}']` } },
+};
 
 /** A bundle, with the names of the copies of its parts. */
 export interface MountedBundle {
@@ -43,6 +49,7 @@ export function codeParts(
     ...rest,
     image: runnerImage,
     args: runnerArgs("serve", SOURCE_FILE),
+    env: [REVISION_ENV, ...(code.env ?? []).filter(({ name }) => name !== REVISION_ENV.name)],
     ...(imagePullSecrets.length === 0
       ? {}
       : { imagePullSecrets: imagePullSecrets.map((name) => ({ name })) }),

@@ -36,6 +36,18 @@ const classPage: Dashboard = {
       ],
     },
     {
+      title: "Failures by version",
+      about: "Includes background work, of which each call counts once.",
+      unit: "reqps",
+      queries: [
+        [
+          "sum by (function, revision) " +
+            `(rate(oaas_function_runs_total{${OF_CLASS},outcome="failed"}${RATE}))`,
+          "{{function}} {{revision}}",
+        ],
+      ],
+    },
+    {
       title: "Time of 95 of 100 calls",
       about: "Of calls that went well.",
       unit: "s",

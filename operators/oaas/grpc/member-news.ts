@@ -15,6 +15,7 @@ function withoutCounts(status: MemberStatus): MemberStatus {
     ...status,
     usedBytes: 0n,
     capacityBytes: 0n,
+    recentRuns: [],
     ...(status.meta === undefined ? {} : { meta: withoutIndexes(status.meta) }),
     sites: status.sites.map((site) => ({ ...site, silentMs: 0n })),
     shards: status.shards.map(({ calls: _calls, ...shard }) => ({

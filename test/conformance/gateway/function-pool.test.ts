@@ -37,7 +37,10 @@ beforeEach(async () => {
     new Promise((resolve) => {
       gates.push(() => resolve({}));
     });
-  functions = await serveFunctions({ held }, { host: "127.0.0.1", port: 0, log: silentLogger });
+  functions = await serveFunctions(
+    { held },
+    { host: "127.0.0.1", port: 0, log: silentLogger, revision: "v2" },
+  );
   proxy = createServer((socket) => {
     accepted += 1;
     open.add(socket);
@@ -85,6 +88,21 @@ function call(more: Partial<FunctionCall> = {}): Promise<string> {
     );
   });
 }
+
+it.each<Partial<FunctionCall>>([
+  {},
+  { concurrencyMax: 1 },
+  { route: { timeoutMs: 0, wakeTimeoutMs: 1_000 } },
+])("learns the revision of a pod that never answers, with %j", async (more) => {
+  start({});
+  const url = `http://127.0.0.1:${functions.port}`;
+  const ended = await new Promise((resolve) => {
+    pool.call({ url, method: "invokeFn", request, timeoutMs: 1_500, ...more }, (...all) =>
+      resolve(all),
+    );
+  });
+  expect(ended).toMatchObject([{ code: "DEADLINE_EXCEEDED" }, true, "v2"]);
+});
 
 const BACKLOG = 16;
 /**

@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 import { assert } from "#api/base/index.ts";
 import { OprcFunction, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
+import { FUNCTION_ENV, renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
@@ -45,6 +45,9 @@ export default class Counter extends OaaSObject {
 }
 ${more}`;
 }
+
+/** The version that the runner names in its answers. */
+export const REVISION = "5d8f7c9b6";
 
 const WRITERS = ["add", "addHalf", "peek", "refuse", "fill", "tell", "addAndTell"];
 /** Under `npm run mutants`, the programs load the mutant too. */
@@ -133,7 +136,12 @@ export class CounterBed {
     await this.#runner?.stop();
     const config = { port: this.#port, odgmService: this.#member.at("grpc"), class: COLLECTION };
     const gateway = `127.0.0.1:${this.#mock.port}`;
-    const env = { ...renderFunctionEnv(config), ...MUTANT, [RUNNER_ENV.gateway]: gateway };
+    const env = {
+      ...renderFunctionEnv(config),
+      ...MUTANT,
+      [RUNNER_ENV.gateway]: gateway,
+      [FUNCTION_ENV.revision]: REVISION,
+    };
     const args = ["serve", folder];
     this.#runner = await startProgram("runner", args, "functions are served", env, main);
   }

@@ -4,9 +4,12 @@
 import { join } from "node:path";
 
 import { ListBucketsCommand } from "@aws-sdk/client-s3";
+import { create } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 import { stringify } from "yaml";
 
+import { CrashSchema } from "#api/gen/oaas-stream_pb.ts";
+import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { COLLECTION, GATEWAY, Grid } from "#test/conformance/odgm/support/members.ts";
 import { clearAll, scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 import { Scratch, startOst, stopOst, type OstProcess } from "#test/conformance/ost/ost-process.ts";
@@ -15,6 +18,8 @@ import { startGatewayProgram } from "#test/conformance/gateway/support/process.t
 import { explicitClass, writeRoutes } from "#test/conformance/gateway/support/routes.ts";
 import { startTestGateway, type TestGateway } from "#test/conformance/s3/gateway-bed.ts";
 import { freePort } from "#test/support/free-ports.ts";
+import type { GrpcServer } from "#workloads/platform/index.ts";
+import { addService, GrpcFailure, startGrpcServer, status } from "#workloads/platform/index.ts";
 import { recordBackups } from "#workloads/s3/sweeper/index.ts";
 import { MemoryIndex } from "#workloads/s3/testing/memory-index.ts";
 
@@ -31,6 +36,7 @@ jest.setTimeout(180_000);
 const folders = new Scratch();
 let world: World;
 let gateway: GatewayProgram;
+let crashing: GrpcServer;
 let ost: OstProcess;
 let s3: TestGateway;
 let grids: readonly Grid[] = [];
@@ -56,6 +62,16 @@ async function startGrid(shardType: "Raft" | "Mst", count: number): Promise<Grid
   const spanned = shardType === "Mst" ? both : {};
   await grid.rollOut(0n, grid.spec(1, { members: named, shardType, partitions, ...spanned }));
   return grid;
+}
+
+/** A function that answers like a runner whose process the call has ended. */
+function startCrashing(): Promise<GrpcServer> {
+  const details = { crash: create(CrashSchema, { isCulprit: true }) };
+  const fail = (): Promise<never> =>
+    Promise.reject(new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", "", { details }));
+  return startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
+    addService(server, OprcFunction, { invokeFn: fail, invokeObj: fail }),
+  );
 }
 
 async function startOperator(name: "oaas" | "rawstor"): Promise<Running> {
@@ -99,17 +115,21 @@ beforeAll(async () => {
   ost = await startOst({ dataDir: folders.folder(), args: ["--health-listen", "127.0.0.1:0"] });
   pages.set("ost", `http://127.0.0.1:${ost.healthPort}/metrics`);
   const routes = join(scratch(), "routes.json");
-  const functions = [{ name: "add", url: "http://127.0.0.1:9", latencyGoalMs: 50 }];
+  crashing = await startCrashing();
+  const url = `http://127.0.0.1:${crashing.port}`;
+  const functions = [{ name: "add", url, stateless: true, latencyGoalMs: 50 }];
   const member = raft?.pod(0).odgm.at("link") ?? "";
   await writeRoutes(routes, [explicitClass(COLLECTION, member, { namespace: "shop", functions })]);
   const tls = raft?.tlsDir(GATEWAY) ?? "";
   gateway = await startGatewayProgram(["--routes", routes, "--tls-dir", tls]);
   pages.set("gateway", `${gateway.healthUrl}/metrics`);
+  await fetch(`${gateway.url}/api/class/${COLLECTION}/0/invokes/add`, { method: "POST" });
 });
 
 afterAll(async () => {
   await s3?.close();
   await gateway?.stop();
+  await crashing?.close(0);
   if (ost !== undefined) await stopOst(ost);
   await folders.clear();
   for (const grid of grids) grid.close();

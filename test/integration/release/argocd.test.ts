@@ -59,6 +59,25 @@ describe("health", () => {
     expect((await healthOf(object)).startsWith(`${health} `)).toBe(true);
   });
 
+  it.each([
+    ["True", "FailureRate", "Degraded Available: runs; CallsFailing: pay"],
+    ["True", "Crashing", "Healthy Available: runs; CallsFailing: pay"],
+    ["True", "DeadLetters", "Healthy Available: runs; CallsFailing: pay"],
+    ["Unknown", "Unreachable", "Healthy Available: runs"],
+  ])("with CallsFailing=%s for %s", async (status, reason, want) => {
+    const conditions = [
+      { type: "Ready", status: "True", reason: "Available", message: "runs" },
+      { type: "CallsFailing", status, reason, message: "pay" },
+    ];
+    const object = {
+      apiVersion: "oaas.io/v1alpha1",
+      kind: "OPackage",
+      metadata: { generation: 1 },
+      status: { observedGeneration: 1, conditions },
+    };
+    expect(await healthOf(object)).toBe(want);
+  });
+
   it("is known for every kind with conditions", () => {
     const folder = join(ROOT, "crds");
     const kinds = readdirSync(folder)

@@ -10,10 +10,14 @@ import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_p
 import { GIVEN_UP_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { detailsOfText, quotedLimitOf } from "#api/workload/older-texts.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
-import { GrpcCode, responseStatus, type CallFault } from "#workloads/core/net/rest/index.ts";
+import {
+  outcomeOfFault,
+  GrpcCode,
+  responseStatus,
+  type CallFault,
+} from "#workloads/core/net/rest/index.ts";
 
 import type { CallSink, ReplyAbout } from "../calls/call.ts";
-import { outcomeOfFault } from "../outcome.ts";
 import type { Audit, AuditedCall } from "./audit.ts";
 import { shownCall, shownCallPage } from "./call-values.ts";
 import { isInspection, isInvocation } from "./operations.ts";

@@ -2,6 +2,7 @@
 import type { Hasher } from "#api/base/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
+import type { FunctionRuns } from "#workloads/platform/metrics/index.ts";
 
 import type { GuardOptions } from "../access/guard.ts";
 import type { Caller } from "../routing/find-class.ts";
@@ -54,6 +55,8 @@ export interface DispatcherOptions extends RetryOptions, GuardOptions {
     namespace: string,
     isForProtected: boolean,
   ) => string | undefined;
+  /** Counts the calls of stateless functions, which no member sees. */
+  readonly runs?: Pick<FunctionRuns, "count">;
   /** Called at the start of every call that arrives through a protocol edge. */
   readonly onCall?: (call: CallSubject) => CallWatch;
 }

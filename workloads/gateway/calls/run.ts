@@ -17,6 +17,7 @@ import {
   variablesProblem,
   withDefaultArgs,
 } from "#workloads/core/net/rest/index.ts";
+import { runOf } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 import type { StreamCall, WireReply } from "#workloads/platform/stream/index.ts";
 
@@ -203,7 +204,12 @@ export class CallRun {
     return Math.max(1, this.#deadlineAtMs - performance.now());
   }
 
-  #callFunction({ partition, fn, namespace }: Extract<Destination, { kind: "function" }>): void {
+  #callFunction({
+    cls,
+    partition,
+    fn,
+    namespace,
+  }: Extract<Destination, { kind: "function" }>): void {
     const method = this.#call.method === Method.INVOKE_OBJ ? "invokeObj" : "invokeFn";
     const request = withDefaultArgs(fn.defaultArgs, joined(this.#requestFor(partition)));
     const missing = variablesProblem(fn.requiredVariables, request);
@@ -219,9 +225,13 @@ export class CallRun {
     const headers = this.#headersFor(fn.external ? undefined : this.#call.cls, namespace);
     const limits = { timeoutMs: this.#remainingMs(fn), concurrencyMax: fn.maxConcurrency };
     const { url, protocol, confinement } = fn;
+    const sentAtMs = performance.now();
     this.#cancelAttempt = this.#host.options.functions.call(
       { url, protocol, confinement, route: fn, method, request, headers, ...limits },
-      (result, maybeSent) => {
+      (result, maybeSent, revision) => {
+        const milliseconds = performance.now() - sentAtMs;
+        const run = runOf({ result, maybeSent, revision, milliseconds });
+        if (run) this.#host.options.runs?.count({ namespace, cls, fn: fn.name }, run);
         if (!(result instanceof GrpcFailure)) {
           this.#end();
           this.#answered(undefined, result);

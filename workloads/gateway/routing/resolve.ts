@@ -83,6 +83,8 @@ export type Destination =
   | MemberDestination
   | {
       readonly kind: "function";
+      /** The class, without its namespace. */
+      readonly cls: string;
       /** The namespace of the class; empty if it is unknown. */
       readonly namespace: string;
       readonly partition: number;
@@ -347,7 +349,7 @@ function destination(
   // their namespace.
   const isForMembers = (fn?.confinement?.refusal ?? "") !== "" && hasMembers(route);
   if (fn?.stateless === true && !isForMembers)
-    return { kind: "function", namespace, partition, fn };
+    return { kind: "function", cls: route.cls, namespace, partition, fn };
   const address = route.links[partition] ?? "";
   if (address === "") {
     const message = `partition ${partition} of class "${route.name}" has no member yet`;

@@ -10,9 +10,13 @@ import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_p
 import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
 import { READ_VERSION_HEADER, SHAREABLE_HEADER } from "#api/workload/oaas/calls/watch.ts";
 import type { CallFault, RestFault } from "#workloads/core/net/rest/index.ts";
-import { restFault, restFromCall, restFromResponseStatus } from "#workloads/core/net/rest/index.ts";
+import {
+  outcomeOfFault,
+  restFault,
+  restFromCall,
+  restFromResponseStatus,
+} from "#workloads/core/net/rest/index.ts";
 
-import { outcomeOfFault } from "../outcome.ts";
 import type { Failure } from "./parts.ts";
 
 /** A result of the method. All streams that get it share the bytes of its event. */

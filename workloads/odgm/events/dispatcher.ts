@@ -20,6 +20,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 
 import { lastFailureOf, type LastFailure } from "../base/last-failure.ts";
+import type { StartDelay } from "../base/start-delay.ts";
 import type { Time } from "../base/timers.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
@@ -174,6 +175,16 @@ export class Dispatcher {
   /** Returns the state of every event whose delivery has started. */
   deliveries(): readonly Delivering[] {
     return this.#session?.queue.progress().map((one) => this.#delivering(one)) ?? [];
+  }
+
+  /** How long the events have waited that are next in their lanes. */
+  delays(): readonly StartDelay[] {
+    const nowMs = this.#options.time.clock.nowMs();
+    return (this.#session?.queue.unstarted() ?? []).map(({ event: { target, atMs } }) => ({
+      cls: target.cls,
+      fn: target.fn,
+      delayMs: nowMs - atMs,
+    }));
   }
 
   #delivering({ notBeforeMs, ...progress }: EventProgress): Delivering {

@@ -10,6 +10,7 @@ import { EVENT_RECORD } from "#workloads/core/grid/events/index.ts";
 import { readinessOf } from "#workloads/core/grid/indexes/index.ts";
 import { kindRange } from "#workloads/core/grid/invocations/index.ts";
 
+import type { StartDelay } from "../base/start-delay.ts";
 import type { Dispatcher } from "../events/dispatcher.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { indexesOf } from "../shards/indexes.ts";
@@ -75,6 +76,15 @@ export class CallCensus {
   /** The first index of such a shard that could not answer at its last count. */
   pendingIndexOf(shard: Shard): PendingIndex | undefined {
     return runsCalls(shard) ? this.#counts.get(shard)?.pendingIndex : undefined;
+  }
+
+  /** How long due calls and events have waited for their start. This reads only memory. */
+  delays(): readonly StartDelay[] {
+    const { member, events, queue } = this.#host;
+    const ofEvents = member.collections.flatMap((one) =>
+      one.ownShards.flatMap((shard) => events.dispatcherOf(one, shard)?.delays() ?? []),
+    );
+    return [...queue.delays(), ...ofEvents];
   }
 
   #tick(): void {

@@ -19,7 +19,7 @@ export interface InspectionHost {
   readonly member: Member;
   readonly callers: Callers | undefined;
   readonly durable: Pick<DurableInvocations, "runningFingerprint" | "findAttempt" | "cancel">;
-  readonly queue: Pick<InvocationQueue, "endPause" | "pauseMsOf">;
+  readonly queue: Pick<InvocationQueue, "endPause" | "pauseMsOf" | "delays">;
   readonly failures: FailedAttempts;
   readonly events: Pick<Events, "dispatcherOf">;
   readonly time: Time;

@@ -30,6 +30,7 @@ import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { Events } from "../events/events.ts";
 import type { Member } from "../member/member.ts";
+import type { CountedJob, CountedRuns } from "./counted-runs.ts";
 import { functionHeaders, passedOn } from "./function-headers.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { RunnerCallAttempt, type RunnerHost } from "./runner-call.ts";
@@ -40,6 +41,7 @@ import type { Sending } from "./sends/call-origin.ts";
 export interface CallingHost {
   readonly member: Member;
   readonly functions: FunctionPool;
+  readonly runs: Pick<CountedRuns, "note">;
   readonly data: RunnerHost["data"];
   /** Runs the functions that no workload serves, and stores the answers that become objects. */
   readonly inner: {
@@ -98,6 +100,8 @@ export interface Job {
   readonly durable?: DurableAttempt | undefined;
   /** Present if the call has a turn or a record, which its headers alone do not describe. */
   readonly terms?: AttemptTerms | undefined;
+  /** The record of a logged call, as it was when the attempt began. */
+  readonly stored?: CountedJob["stored"];
   /** Present for the attempt of a send or an alarm. */
   readonly sending?: Sending | undefined;
   /** Present if the call runs on the state that earlier calls have proposed. */
@@ -195,9 +199,11 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
       concurrencyMax: fn.maxConcurrency,
       route: fn,
     };
-    cancel = send(host, job, sent, (result, mayHaveArrived) => {
+    cancel = send(host, job, sent, (result, mayHaveArrived, revision) => {
       const failure = result instanceof GrpcFailure ? result : undefined;
       const maybeSent = mayHaveArrived && !isRefusedUnrun(failure);
+      const milliseconds = performance.now() - startedAt;
+      host.runs.note(job, { result, maybeSent, revision, milliseconds });
       const isSafe = failure?.status === status.UNAVAILABLE && (!maybeSent || fn.immutable);
       const delayMs = backoffMs({ baseMs: BACKOFF_MS, maxMs: Infinity }, retries);
       if (isSafe && retries < RETRIES_MAX && performance.now() + delayMs < endsAt) {
@@ -208,7 +214,7 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
       member.observeInvocation(fn.name, {
         collection: spec.collection,
         status: failure?.status ?? 0,
-        milliseconds: performance.now() - startedAt,
+        milliseconds,
       });
       const isUnknown = failure !== undefined && UNKNOWN.has(failure.status);
       const told = failure === undefined ? result : ofFunction(failure, maybeSent);

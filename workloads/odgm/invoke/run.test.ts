@@ -24,6 +24,7 @@ function waiting(passed?: GrpcFailure) {
     turns: { take: (_at: unknown, request: TurnRequest) => (requests.push(request), note("left")) },
     inner: { call: (_job: unknown, done: CallEnded) => (calls.push(done), note("cancelled")) },
     member: { observeInvocation: () => undefined },
+    runs: { note: () => undefined },
     events: { recordEnd: (_end: unknown, done: () => void) => done() },
   };
   const issueToken = jest.fn((_object: string, done: (token: object) => void) =>

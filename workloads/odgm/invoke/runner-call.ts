@@ -58,6 +58,8 @@ export class RunnerCallAttempt {
   /** Cancels the running step. Each step that does not end at once sets this field. */
   #cancelStep: Cancel;
   #isCancelled = false;
+  /** The version that has run the method. `#call` sets it, because the commit ends later. */
+  #revision: string | undefined;
 
   constructor(
     host: RunnerHost,
@@ -69,7 +71,8 @@ export class RunnerCallAttempt {
     this.#host = host;
     this.#sent = sent;
     this.#pipeline = pipeline;
-    this.#done = done;
+    this.#done = (result, maybeSent, revision) =>
+      done(result, maybeSent, revision ?? this.#revision);
     this.#endsAtMs = performance.now() + sent.timeoutMs;
     this.#token = token === undefined ? undefined : parseExclusiveToken(token);
     this.#request = invocationWithNumber(sent.request);
@@ -131,7 +134,8 @@ export class RunnerCallAttempt {
       request,
       timeoutMs: this.#leftMs,
     };
-    this.#cancelStep = this.#host.functions.call(call, (result, maybeSent) => {
+    this.#cancelStep = this.#host.functions.call(call, (result, maybeSent, revision) => {
+      this.#revision = revision;
       if (!(result instanceof GrpcFailure)) this.#commit(decodeRunnerAnswer(result));
       // An older runner does not know this request, so it has not run the method.
       else if (result.status === status.UNIMPLEMENTED) this.#callPlainly();

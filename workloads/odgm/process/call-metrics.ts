@@ -1,6 +1,10 @@
 import { Counter, Gauge, type Registry } from "prom-client";
 
+import { addMeasured, functionLabelsOf } from "#workloads/platform/metrics/index.ts";
+
+import type { StartDelay } from "../base/start-delay.ts";
 import type { CallCensus } from "../inspect/census.ts";
+import type { CountedRuns } from "../invoke/counted-runs.ts";
 import type { Member } from "../member/member.ts";
 
 const GAUGES = [
@@ -11,6 +15,13 @@ const GAUGES = [
   },
   { name: "odgm_calls_dead", help: "Dead letters that are kept", field: "deadLetters" },
 ] as const;
+const DELAY = {
+  name: "oaas_background_delay_seconds",
+  help: "The longest time for which due background work has waited for its start",
+  type: "gauge",
+};
+/** Code chooses the target of a send, so the series of targets in other pods are bounded. */
+const FOREIGN = { countMax: 100, lengthMax: 400 };
 
 /** The metrics of stored calls, by class. Only leaders count, so the values of all pods add up. */
 export class CallMetrics {
@@ -32,7 +43,13 @@ export class CallMetrics {
   }
 
   /** Adds the gauges. A scrape reads the last counts of the census, and no record. */
-  observe(member: Member, census: CallCensus): void {
+  observe(member: Member, census: CallCensus, runs: CountedRuns): void {
+    addMeasured(this.#registry, DELAY, () =>
+      longestDelays(member, [...runs.delays(), ...census.delays()]).map(({ cls, fn, delayMs }) => ({
+        labels: functionLabelsOf({ namespace: runs.namespace, cls, fn }),
+        value: delayMs / 1000,
+      })),
+    );
     for (const { name, help, field } of GAUGES) {
       new Gauge({
         name,
@@ -49,4 +66,21 @@ export class CallMetrics {
       });
     }
   }
+}
+
+/** The longest delay of each function. It is 0 for a served function without waiting work. */
+function longestDelays(member: Member, delays: readonly StartDelay[]): readonly StartDelay[] {
+  const longest = new Map<string, StartDelay>();
+  for (const { name: cls, spec } of member.collections) {
+    for (const { name: fn } of spec.functions) longest.set(`${cls}/${fn}`, { cls, fn, delayMs: 0 });
+  }
+  const sizeMax = longest.size + FOREIGN.countMax;
+  for (const delay of delays) {
+    const name = `${delay.cls}/${delay.fn}`;
+    const known = longest.get(name);
+    const fits =
+      known !== undefined || (longest.size < sizeMax && name.length <= FOREIGN.lengthMax);
+    if (fits && delay.delayMs > (known?.delayMs ?? 0)) longest.set(name, delay);
+  }
+  return [...longest.values()];
 }

@@ -3,8 +3,9 @@ import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "prom
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { statusName } from "#workloads/platform/index.ts";
-import { Counts, LazyMap, type Count } from "#workloads/platform/metrics/index.ts";
+import { Counts, FunctionRuns, LazyMap, type Count } from "#workloads/platform/metrics/index.ts";
 
+import { nodeTime } from "../base/timers.ts";
 import type { EventObserver } from "../events/dispatcher.ts";
 import type { InvocationResult } from "../member/member-options.ts";
 import type { GroupObserver } from "../raft/ports.ts";
@@ -48,6 +49,7 @@ const SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5
 export class OdgmMetrics implements CommitObserver, GroupObserver {
   readonly registry = new Registry();
   readonly storedCalls = new CallMetrics(this.registry);
+  readonly runs = new FunctionRuns(this.registry, nodeTime.clock);
   /** Counts of calls, by method and status code. */
   readonly #calls: LazyMap<Method, LazyMap<number, Count>>;
   readonly #commitSeconds: Histogram;

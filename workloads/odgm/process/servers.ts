@@ -72,7 +72,12 @@ export async function startServers(
   const admin =
     role.kind === "member"
       ? await startGrpcServer({ listen: role.adminListen, ...admit(adminAdmission) }, (server) =>
-          addAdmin(server, member, { version, census: context.calls.census, connections }),
+          addAdmin(server, member, {
+            version,
+            census: context.calls.census,
+            runs: context.metrics.runs,
+            connections,
+          }),
         )
       : undefined;
   const loopback = options.hasLoopbackLink === true ? { host: "127.0.0.1", port: 0 } : undefined;

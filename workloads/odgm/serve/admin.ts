@@ -19,6 +19,7 @@ import {
 } from "#api/gen/oaas-admin_pb.ts";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { addService, type GrpcServices } from "#workloads/platform/index.ts";
+import type { FunctionRuns } from "#workloads/platform/metrics/index.ts";
 
 import { refuse } from "../base/errors.ts";
 import { memberClock } from "../base/member-clock.ts";
@@ -38,11 +39,14 @@ import { FORMAT_VERSION } from "../storage/data-dir.ts";
 const WATCH_MS = 1000;
 /** Minimum time before WatchStatus sends a status in which only the counters have changed. */
 const COUNTS_MS = 15_000;
+/** Bounds the size of a status. Functions with failures come first. */
+const RECENT_RUNS_MAX = 1_000;
 
 /** The parts of the status that come from the program, not from the member. */
 interface Program {
   readonly version: string;
   readonly census: Pick<CallCensus, "healthOf" | "pendingIndexOf">;
+  readonly runs: Pick<FunctionRuns, "recent">;
   /** The connection checks, which are absent outside Kubernetes. */
   readonly connections?: Pick<ConnectionChecks, "failing"> | undefined;
 }
@@ -144,10 +148,19 @@ export function statusOf(member: Member, program: Program): MemberStatus {
     callFormat: CALL_FORMAT,
     checksVariables: true,
     failingConnections: [...(connections?.failing ?? [])],
+    recentRuns: recentRunsOf(program),
     ...sitesOf(member),
     ...(member.committed === undefined ? {} : { committed: member.committed }),
     ...(member.metaStatus === undefined ? {} : { meta: member.metaStatus }),
   });
+}
+
+function recentRunsOf({ runs }: Program) {
+  return runs
+    .recent()
+    .toSorted((a, b) => b.failed - a.failed)
+    .slice(0, RECENT_RUNS_MAX)
+    .map((one) => ({ ...one, collection: one.cls, function: one.fn }));
 }
 
 function sitesOf({ founder, peers }: Member) {
@@ -248,11 +261,12 @@ async function* watchStatus(
 }
 
 /** The counters as text. A change in them alone is sent at most every {@link COUNTS_MS}. */
-function countsOf({ shards }: MemberStatus): string {
+function countsOf({ shards, recentRuns }: MemberStatus): string {
   return shards
     .map(({ partition, objects, bytes, calls }) =>
       [partition, objects, bytes, calls?.failing, calls?.deadLetters].join(":"),
     )
+    .concat(JSON.stringify(recentRuns))
     .join();
 }
 

@@ -8,7 +8,7 @@ import type { LookupFunction } from "node:net";
 import { backoffMs } from "#api/base/index.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { Runner } from "#api/gen/oaas-runner_pb.ts";
-import { HTTP_CONNECTION_SECONDS } from "#api/workload/oaas/programs/function.ts";
+import { HTTP_CONNECTION_SECONDS, REVISION_HEADER } from "#api/workload/oaas/programs/function.ts";
 import { invocationWithNumber, RUNNER_TRAILER } from "#workloads/core/grid/store/index.ts";
 import { fieldOf } from "#workloads/core/net/http2/index.ts";
 
@@ -56,9 +56,14 @@ export interface FunctionCall {
  * Called once at the end of a call, unless it was cancelled. The result is the encoded
  * oprc.InvocationResponse, the function's own status with the reason FUNCTION_STATUS, or one of
  * FUNCTION_UNAVAILABLE, FUNCTION_URL, FUNCTION_BUSY, OVERLOADED, DEADLINE_EXCEEDED and CANCELLED.
- * `maybeSent` means that the function may have run.
+ * `maybeSent` means that the function may have run. `revision` is the unchecked revision header of
+ * the pod that the call went to.
  */
-export type FunctionDone = (result: Uint8Array | GrpcFailure, maybeSent: boolean) => void;
+export type FunctionDone = (
+  result: Uint8Array | GrpcFailure,
+  maybeSent: boolean,
+  revision?: string,
+) => void;
 
 /** The number of connections per URL, and how long a connection accepts new calls. */
 export interface FunctionPoolLimits {
@@ -226,9 +231,9 @@ export class FunctionPool {
     const leave = upstream.line.take(call.concurrencyMax, (end) => {
       clearTimeout(timer);
       const timeoutMs = Math.max(1, endsAtMs - performance.now());
-      const cancelCall = this.#start(upstream, { ...call, timeoutMs }, (result, maybeSent) => {
+      const cancelCall = this.#start(upstream, { ...call, timeoutMs }, (...outcome) => {
         end();
-        done(result, maybeSent);
+        done(...outcome);
       });
       cancel = () => {
         cancelCall();
@@ -255,13 +260,15 @@ export class FunctionPool {
     let isCancelled = false;
     let cancel = (): void => undefined;
     let mayBeSent = false;
+    let ranOn: string | undefined;
     const ended = (result: Uint8Array | GrpcFailure): void => {
-      if (!isCancelled) done(result, mayBeSent);
+      if (!isCancelled) done(result, mayBeSent, ranOn);
     };
     const start = (): Promise<Uint8Array> =>
       new Promise((resolve, reject) => {
-        cancel = this.#send(upstream, call, (result, maybeSent) => {
+        cancel = this.#send(upstream, call, (result, maybeSent, revision) => {
           mayBeSent = maybeSent;
+          ranOn = revision;
           if (result instanceof GrpcFailure) reject(result);
           else resolve(result);
         });
@@ -285,10 +292,10 @@ export class FunctionPool {
   #send(upstream: Upstream, call: FunctionCall, done: FunctionDone): () => void {
     upstream.inflight += 1;
     this.use.begin(call.url);
-    const ended: FunctionDone = (result, maybeSent) => {
+    const ended: FunctionDone = (result, maybeSent, revision) => {
       upstream.inflight -= 1;
       this.use.end(call.url);
-      done(result, maybeSent);
+      done(result, maybeSent, revision);
     };
     const { request, headers = {}, timeoutMs, confinement } = call;
     if (call.protocol === "Http") {
@@ -326,11 +333,12 @@ export class FunctionPool {
         upstream.callMs += (performance.now() - startedAtMs - upstream.callMs) * LATEST_WEIGHT;
         noteRunner(upstream, call.method, end);
         const isMissed = connection.isLate && !end.maybeSent && end.code === status.UNAVAILABLE;
+        const revision = fieldOf(connection.lastHead, REVISION_HEADER);
         const refusal = this.#refused.get(connection);
         if (refusal !== undefined) done(refusal, false);
         else if (isMissed && mayRetry && performance.now() < endsAtMs && !this.#isClosed) send();
-        else if (end.code === status.OK) done(response, end.maybeSent);
-        else done(functionFailure(end, call.isGateway), end.maybeSent);
+        else if (end.code === status.OK) done(response, end.maybeSent, revision);
+        else done(functionFailure(end, call.isGateway), end.maybeSent, revision);
       });
       const timeoutMs = Math.max(1, endsAtMs - performance.now());
       const sent = connection.call({ path, message, headers, timeoutMs }, answer);

@@ -7,7 +7,7 @@ import { probe, PROBE_PAUSE_MS } from "./probe.ts";
 import type { FunctionUse } from "./use.ts";
 
 /** The same callback as `FunctionDone`. */
-type Done = (result: Uint8Array | GrpcFailure, maybeSent: boolean) => void;
+type Done = (result: Uint8Array | GrpcFailure, maybeSent: boolean, revision?: string) => void;
 
 /** A call that may wait for its function's first pod. */
 export interface PatientCall {
@@ -91,7 +91,7 @@ export class WaitingRoom {
   #send(run: Run): void {
     const { call, startedAtMs } = run;
     const leftMs = Math.max(1, startedAtMs + call.timeoutMs - performance.now());
-    run.cancelAttempt = call.send(leftMs, (result, maybeSent) => {
+    run.cancelAttempt = call.send(leftMs, (result, maybeSent, revision) => {
       if (!(result instanceof GrpcFailure)) {
         this.#awakeUntilMs.set(call.url, performance.now() + AWAKE_MS);
       } else if (result.status === status.UNAVAILABLE && !maybeSent) {
@@ -99,7 +99,7 @@ export class WaitingRoom {
         this.#wait(run, PROBE_PAUSE_MS);
         return;
       }
-      call.done(result, maybeSent);
+      call.done(result, maybeSent, revision);
     });
   }
 

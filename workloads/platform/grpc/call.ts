@@ -57,6 +57,23 @@ export interface CallOptions {
   /** If set, the call is refused with this failure. */
   readonly refusal?: GrpcFailure | undefined;
   readonly onEnd?: OnCallEnd | undefined;
+  /**
+   * Replaces the default head. The first call of a connection gets it at once, so that the client
+   * learns it even if no call ever ends.
+   */
+  readonly head?: ResponseHead | undefined;
+}
+
+/** The headers of a response, which are encoded once for all calls. */
+export interface ResponseHead {
+  readonly fields: FieldList;
+  readonly encoded: Uint8Array;
+}
+
+/** The head of a response with these additional headers. */
+export function responseHeadOf(headers: FieldList): ResponseHead {
+  const fields = [...HEAD_FIELDS, ...headers];
+  return { fields, encoded: encodeFields(fields) };
 }
 
 /** The header fields that start every response. */
@@ -64,7 +81,7 @@ const HEAD_FIELDS = [
   ...[":status", "200", "content-type", "application/grpc"],
   ...["grpc-accept-encoding", ACCEPTED_ENCODINGS],
 ];
-const HEAD = encodeFields(HEAD_FIELDS);
+const HEAD = responseHeadOf([]);
 const OK_TRAILERS = encodeFields(["grpc-status", "0"]);
 /**
  * A grace period after a deadline, in which the handler can report more precisely what timed out.
@@ -108,6 +125,7 @@ export class ServerCall extends Timed implements StreamListener {
   readonly endsAtMs: number;
   readonly #stream: Stream;
   readonly #fields: FieldList;
+  readonly #head: ResponseHead;
   readonly #onEnd: OnCallEnd | undefined;
   readonly #reader: MessageReader;
   readonly #messageBytesMax: number;
@@ -133,6 +151,8 @@ export class ServerCall extends Timed implements StreamListener {
     this.#claim = inbound?.claim((reason) => this.#abort(shedFailure(reason)));
     this.#stream = stream;
     this.#fields = fields;
+    this.#head = options.head ?? HEAD;
+    if (options.head !== undefined && stream.id === 1) this.#sendHead();
     this.peerAddress = stream.peerAddress;
     this.#onEnd = options.onEnd;
     this.#reader = new MessageReader(options.maxMessageBytes);
@@ -172,15 +192,14 @@ export class ServerCall extends Timed implements StreamListener {
   /** Sends a message. */
   write(message: Uint8Array): void {
     if (this.#hasEnded) return;
-    if (!this.#hasHead) this.#stream.sendFields(HEAD, false);
-    this.#hasHead = true;
+    this.#sendHead();
     this.#stream.send(frameMessage(message));
   }
 
   /** Ends the call with status OK and these trailers. */
   finish(trailers?: FieldList): void {
     if (this.#hasEnded) return;
-    if (!this.#hasHead) this.#stream.sendFields(HEAD, false);
+    this.#sendHead();
     this.#note(status.OK);
     const block =
       trailers === undefined || trailers.length === 0
@@ -195,7 +214,7 @@ export class ServerCall extends Timed implements StreamListener {
     const { code, message, trailers } = sentFor(cause);
     this.#note(code);
     const fields = [
-      ...(this.#hasHead ? [] : HEAD_FIELDS),
+      ...(this.#hasHead ? [] : this.#head.fields),
       ...["grpc-status", String(code), "grpc-message", encodeGrpcMessage(message)],
       ...trailers,
     ];
@@ -265,6 +284,11 @@ export class ServerCall extends Timed implements StreamListener {
   expire(): void {
     const text = "no answer in time";
     this.#abort(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text));
+  }
+
+  #sendHead(): void {
+    if (!this.#hasHead) this.#stream.sendFields(this.#head.encoded, false);
+    this.#hasHead = true;
   }
 
   #abort(failure: GrpcFailure): void {

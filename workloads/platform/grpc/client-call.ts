@@ -27,6 +27,8 @@ export interface CallHost {
   readonly isConnected: boolean;
   /** Why there is no answer, if the connection is gone. */
   readonly problem: string;
+  /** Called with the headers of each response. */
+  noteHead?(fields: FieldList): void;
   /** Called when one of the connection's calls ends, before the call's listener is. */
   ended?(): void;
 }
@@ -92,6 +94,7 @@ export class ClientCall extends Timed implements StreamListener {
     if (this.#httpStatus === undefined) {
       this.#httpStatus = Number(fieldOf(fields, ":status"));
       this.#encoding = fieldOf(fields, "grpc-encoding");
+      this.#host.noteHead?.(fields);
     }
     if (fieldOf(fields, "grpc-status") !== undefined) this.#trailers = fields;
   }

@@ -2,7 +2,7 @@ import type { Duplex } from "node:stream";
 
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import { EXCLUSIVE_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
-import { HpackEncoder } from "#workloads/core/net/http2/index.ts";
+import { HpackEncoder, type FieldList } from "#workloads/core/net/http2/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 
 import { afterRunningFor } from "../clock/index.ts";
@@ -61,6 +61,7 @@ export class ClientConnection implements CallHost {
   #isReady = false;
   #isClosed = false;
   #isLate = false;
+  #lastHead: FieldList = [];
 
   /** Connects to the target, giving up after `connectMs`, or uses `socket` if that is given. */
   constructor(target: DialTarget, socket?: Duplex, connectMs = CONNECT_MS) {
@@ -91,6 +92,16 @@ export class ClientConnection implements CallHost {
   /** Whether the server has sent any data yet. */
   get isReady(): boolean {
     return this.#isReady;
+  }
+
+  /** The headers of the latest response; empty before the first. */
+  get lastHead(): FieldList {
+    return this.#lastHead;
+  }
+
+  /** Called by a call with the headers of its response. */
+  noteHead(fields: FieldList): void {
+    this.#lastHead = fields;
   }
 
   /** Why there is no answer, if the connection is gone. */

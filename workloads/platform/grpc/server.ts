@@ -12,7 +12,7 @@ import { Http2Connections, NO_ONE, UnreadAnswers, type UnreadOptions } from "../
 import { processIncoming, type Inbound, type IncomingLimits } from "../incoming/index.ts";
 import type { TlsFolder } from "../tls/index.ts";
 import { Admissions, type Admit } from "./admissions.ts";
-import { GrpcServices, isGrpc, ServerCall, type CallOptions } from "./call.ts";
+import { GrpcServices, isGrpc, responseHeadOf, ServerCall, type CallOptions } from "./call.ts";
 
 /** An address, or the path of a Unix socket, which must not exist. */
 export type GrpcListen =
@@ -35,6 +35,8 @@ export interface GrpcServerOptions {
   readonly unread?: UnreadOptions;
   /** The limits for clients without a verified certificate; by default those of the process. */
   readonly incoming?: IncomingLimits;
+  /** Headers of every response, which describe this server. */
+  readonly headers?: FieldList | undefined;
 }
 
 /** A listening gRPC server. */
@@ -67,6 +69,7 @@ export async function startGrpcServer(
   const calls: CallOptions = {
     services,
     maxMessageBytes: options.maxMessageBytes ?? GRPC_MESSAGE_BYTES_MAX,
+    head: options.headers && responseHeadOf(options.headers),
   };
   const admissions = new Admissions(options.tls?.admit ?? [], calls);
   const { incoming = processIncoming } = options;

@@ -13,11 +13,24 @@ export const FUNCTION_ENV = {
   odgmEnabled: "ODGM_ENABLED",
   class: "OAAS_CLASS",
   callTimeoutMs: "OAAS_CALL_TIMEOUT_MS",
+  /** The version of the pod, for {@link REVISION_HEADER}. Set only for the code of a class. */
+  revision: "OAAS_REVISION",
   // The next three are set only for classes with rules.
   namespace: "OAAS_NAMESPACE",
   callerCaFile: "OAAS_CALLER_CA_FILE",
   callerSigners: "OAAS_CALLER_SIGNERS",
 } as const;
+
+/**
+ * The response header in which a function names its pod's `pod-template-hash`. Callers connect to a
+ * Service, so nothing else tells them which version has run a call.
+ */
+export const REVISION_HEADER = "oaas-revision";
+
+/** Reads a revision. Returns the empty text, which means unknown, if it is absent or malformed. */
+export function parseRevision(text = ""): string {
+  return /^[\w.-]{1,63}$/.test(text) ? text : "";
+}
 
 /**
  * Duration of the preStop hook. A terminating pod keeps serving for this long, until new calls no

@@ -66,6 +66,20 @@ tests:
       - expr: ALERTS
         eval_time: 30m
 
+  - name: one call crashes, and its series begins at 1
+    interval: 1m
+    input_series:
+      - series: oaas_function_crashes_total{namespace="shop",class="shop.Cart",function="add",cause="blocked"}
+        values: 1x10 stale
+    promql_expr_test:
+      - expr: count by (alertname, function) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - labels: '{alertname="OaasCallsCrash",function="add"}'
+            value: 1
+      - expr: ALERTS
+        eval_time: 13m
+
   - name: calls fail
     interval: 1m
     input_series:

@@ -48,7 +48,13 @@ export type {
   OutboxWriter,
   PendingWrite,
 } from "./outbox.ts";
-export { eventCallKey, eventInfo, eventPayload, isEventPayload } from "./payload.ts";
+export {
+  eventCallKey,
+  firstEventCallKey,
+  eventInfo,
+  eventPayload,
+  isEventPayload,
+} from "./payload.ts";
 export type { EventSource, PayloadForm } from "./payload.ts";
 export { EventQueue, fateOf } from "./queue.ts";
 export type { EventProgress, Fate, Verdict } from "./queue.ts";

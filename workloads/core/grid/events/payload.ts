@@ -31,6 +31,11 @@ export function eventCallKey(source: EventSource, stored: StoredEvent, failures:
   return failures === 0 ? key : `${key}.${failures}`;
 }
 
+/** Removes the number of failures from an {@link eventCallKey}. Other keys stay as they are. */
+export function firstEventCallKey(key: string): string {
+  return key.startsWith(EVENT_KEY_PREFIX) ? key.replace(/\.\d+$/, "") : key;
+}
+
 /** The options for encoding an event's payload. */
 export interface PayloadForm {
   readonly format: PayloadFormat;

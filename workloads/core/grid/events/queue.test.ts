@@ -39,6 +39,16 @@ describe("a queue of events", () => {
     expect(queue.hold(second)).toBe(false);
   });
 
+  it("lists the events that wait for their start, but none behind a failure", () => {
+    const queue = new EventQueue();
+    const first = event(1, "a");
+    for (const each of [first, event(2, "a"), event(3, "b")]) queue.add(each);
+    queue.startDue(0, 1);
+    expect(names(queue.unstarted())).toBe("a2 b3");
+    queue.finishAttempt(first, "failed", 0);
+    expect(names(queue.unstarted())).toBe("b3");
+  });
+
   it("hands out one of each object and target at a time, in their order", () => {
     const queue = new EventQueue();
     const [a1, b2, a3, other] = [event(1, "a"), event(2, "b"), event(3, "a"), event(4, "a", "g")];

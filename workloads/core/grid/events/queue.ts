@@ -230,6 +230,13 @@ export class EventQueue {
     return lane && progressIn(lane);
   }
 
+  /** The oldest event of each lane that has not started, unless it waits behind a failed one. */
+  unstarted(): readonly StoredEvent[] {
+    return [...this.lanes.values()].flatMap(({ events, tries, isInFlight }) =>
+      tries === Number(isInFlight) ? (events[tries] ?? []) : [],
+    );
+  }
+
   /** The attempts of the first event of every lane. */
   progress(): readonly EventProgress[] {
     return [...this.lanes.values()].flatMap((lane) => progressIn(lane) ?? []);

@@ -15,6 +15,8 @@ export type { CorsPolicy } from "./cors.ts";
 export { encodeDefaultArgs, withDefaultArgs } from "./default-args.ts";
 export { renderFault, restFault, restFromCall, restFromResponseStatus } from "./fault.ts";
 export type { CallFault, RestFault } from "./fault.ts";
+export { outcomeOfFault, outcomeOfResponse } from "./outcome.ts";
+export type { Outcome } from "./outcome.ts";
 export {
   FUNCTION_HEADER,
   INVOCATION_HEADER,

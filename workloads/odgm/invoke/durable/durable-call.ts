@@ -118,13 +118,24 @@ export function jobOf(
     pipeline,
     durable,
     terms,
+    stored,
     isWanted,
-  }: Pick<Job, "pipeline" | "durable" | "terms"> & Pick<DataCall, "isWanted">,
+  }: Pick<Job, "pipeline" | "durable" | "terms" | "stored"> & Pick<DataCall, "isWanted">,
 ): Job {
   const method = object === undefined ? Method.INVOKE_FN : Method.INVOKE_OBJ;
   const headers = id === undefined ? given : { ...given, [INVOCATION_HEADER]: keyOfId(id) };
   const call = { method, request, headers, timeoutMs: timeLimitMs, isWanted };
-  return { call, fn, timeLimitMs, spec: collection.spec, pipeline, durable, terms, sending };
+  return {
+    call,
+    fn,
+    timeLimitMs,
+    spec: collection.spec,
+    pipeline,
+    durable,
+    terms,
+    sending,
+    stored,
+  };
 }
 
 /** The end of a call as triggers see it. */

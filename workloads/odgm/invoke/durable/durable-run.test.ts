@@ -57,6 +57,7 @@ class Partition {
     };
     const host = {
       member: { observeInvocation: () => undefined },
+      runs: { note: () => undefined },
       inner: { call: send },
       events: {
         recordEnd: (_end: unknown, done: () => void) => done(),

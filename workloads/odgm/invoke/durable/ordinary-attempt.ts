@@ -116,6 +116,7 @@ export function attemptJob(
         isNested,
         notes: stage?.notes?.term,
       },
+      stored,
       isWanted: () => isCurrentAttempt(invocations.reader, { id, attempt }, memberClock.nowMs()),
     },
   );

@@ -448,3 +448,30 @@ it.each([
   pass(2_000);
   expect(bed.started).toEqual(["book", "book"]);
 });
+
+const delays = (): string[] =>
+  bed.queue.delays().map(({ fn, delayMs }) => `${fn} ${Math.round(delayMs / 1000)}`);
+
+it("shows the delay of a call that has not started, and of a queue that is behind", () => {
+  bed.send("a", "c", "first");
+  bed.send("b", "c", "second");
+  bed.send("b", "d", "later", 3_600_000);
+  pass(40_000);
+  expect(delays()).toEqual(["second 40"]);
+  bed.end("done");
+  pass(10_000);
+  expect(delays()).toEqual(["second 40"]);
+  bed.drain();
+  expect(delays()).toEqual([]);
+});
+
+it("shows no delay for a retry, or for the calls of a held object", () => {
+  bed.send("a", "b", "send");
+  bed.accept("c", "holder", { hold: true });
+  pass(5);
+  bed.end("failed", "send");
+  bed.end("retry", "holder");
+  for (const id of ["next", "last"]) bed.accept("c", id, { hold: true });
+  pass(10_000);
+  expect([bed.started, delays()]).toEqual([["send", "holder", "send"], []]);
+});

@@ -4,6 +4,7 @@ import { lockNames } from "#workloads/core/grid/call-metadata/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
+import type { StartDelay } from "../../base/start-delay.ts";
 import type { Time } from "../../base/timers.ts";
 import type { Member } from "../../member/member.ts";
 import type { Shard } from "../../shards/shard.ts";
@@ -115,6 +116,11 @@ export class InvocationQueue {
       release();
       this.#scheduler.released(cls, object);
     };
+  }
+
+  /** See {@link Scheduler.delays}. */
+  delays(): readonly StartDelay[] {
+    return this.#scheduler.delays();
   }
 
   /** See {@link SendPositions.assign}. */

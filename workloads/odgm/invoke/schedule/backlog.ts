@@ -10,6 +10,7 @@ import {
   sendQueueOf,
 } from "#workloads/core/grid/invocations/index.ts";
 
+import type { StartDelay } from "../../base/start-delay.ts";
 import type { Time } from "../../base/timers.ts";
 import type { DamageGuard } from "../../storage/damage-guard.ts";
 import { NO_CODE } from "../durable/workflow-rules.ts";
@@ -22,6 +23,8 @@ import { WaitingLine } from "./waiting-line.ts";
 const LANE_MAX = 512;
 /** The maximum number of calls in memory, per partition and kind, that wait only for a run slot. */
 const READY_MAX = 2_048;
+/** A running call shows its delay for this long, because the sends behind it are not in memory. */
+const STARTED_MS = 30_000;
 const QUEUE_KINDS: readonly number[] = [
   INVOCATION_KINDS.waiting,
   INVOCATION_KINDS.durableWaiting,
@@ -35,6 +38,11 @@ export interface DueCall extends ListedInvocation, Standing {
   readonly name: string;
   /** Set when its attempt starts. Only the end of that attempt, or `close`, removes it then. */
   isRunning: boolean;
+  /** When its attempt started, in epoch milliseconds. Set together with `isRunning`. */
+  startedAtMs?: number;
+  readonly fn: string;
+  /** True if an attempt has already begun at or after `atMs`. */
+  readonly isRetry: boolean;
 }
 
 /** The services that the backlogs of one member share. */
@@ -183,6 +191,19 @@ export class Backlog {
     return Math.max(0, Math.ceil(pause.untilMs - this.#host.time.clock.monotonicMs()));
   }
 
+  /** The delays of the due calls, except for retries and for calls in the lanes of `held`. */
+  delays(held: ReadonlySet<DueCall>): readonly StartDelay[] {
+    const { lanes, time } = this.#host;
+    const nowMs = time.clock.nowMs();
+    return [...this.#calls.values()].flatMap((call) => {
+      const { lane = "", startedAtMs = nowMs, isRetry, atMs } = call;
+      const isHeld = held.has(lanes.get(lane)?.first ?? call);
+      if (isRetry || isHeld || nowMs - startedAtMs > STARTED_MS) return [];
+      const { cls, fn } = call.callee ?? { cls: this.at.collection.name, fn: call.fn };
+      return { cls, fn, delayMs: startedAtMs - atMs };
+    });
+  }
+
   /** Drops the lanes and cancels the timers. Running attempts continue. */
   close(): void {
     this.#isClosed = true;
@@ -206,7 +227,9 @@ export class Backlog {
       if (index !== undefined) line.turnAway(index, listed);
       return;
     }
-    const call = { ...listed, ...standing, name, backlog: this, isRunning: false };
+    const { fn, durable, attempt, state } = found.call;
+    const isRetry = durable === undefined ? attempt > 0 : state === "running";
+    const call = { ...listed, ...standing, name, fn, isRetry, backlog: this, isRunning: false };
     this.#calls.set(name, call);
     line.add(call);
     if (lane === undefined || busy !== undefined) return;

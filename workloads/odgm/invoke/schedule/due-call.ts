@@ -23,6 +23,8 @@ export interface Standing {
   readonly lane: string | undefined;
   /** The object whose holder the call must wait for. */
   readonly target: Target | undefined;
+  /** The function that a send or an alarm calls. */
+  readonly callee?: { readonly cls: string; readonly fn: string } | undefined;
 }
 
 /** An object of any class. */
@@ -69,15 +71,16 @@ function standingOfSend(
 ): Standing {
   const kind = isAlarm(listed.id, call) ? "alarm" : "ordinary";
   const request = decodeInvokeRequest(queuedRequestOf(call)?.request ?? new Uint8Array(0));
-  if (!request?.id) return { kind, ...WITHOUT_TURN };
+  const callee = request && { cls: request.cls, fn: request.fn };
+  if (!request?.id) return { kind, callee, ...WITHOUT_TURN };
   const served = findClass(request.cls);
   const partition = served?.isHashed === true ? 0 : request.partition;
   const target = { cls: request.cls, partition, object: request.id };
   const fn = served?.functions.find(request.fn);
   const takesTurn = fn === undefined ? sendQueueOf(listed) !== undefined : needsObjectLock(fn);
   return takesTurn
-    ? { kind, lane: `${kind} to ${nameOf(target)}`, target }
-    : { kind, ...WITHOUT_TURN };
+    ? { kind, callee, lane: `${kind} to ${nameOf(target)}`, target }
+    : { kind, callee, ...WITHOUT_TURN };
 }
 
 function nameOf({ cls, partition, object }: Target): string {

@@ -5,6 +5,7 @@ import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
+import type { StartDelay } from "../../base/start-delay.ts";
 import { Backlog, type BacklogHost, type DueCall } from "./backlog.ts";
 import type { AttemptKind, Budget } from "./budget.ts";
 import type { LedPartition } from "./due-call.ts";
@@ -115,6 +116,12 @@ export class Scheduler {
     return invocations && this.#backlogs.get(invocations);
   }
 
+  /** The delays of the due calls. A held object waits for its holder, so its calls are left out. */
+  delays(): readonly StartDelay[] {
+    const held = new Set([...this.#held.values()].flatMap((calls) => [...calls]));
+    return [...this.#backlogs.values()].flatMap((backlog) => backlog.delays(held));
+  }
+
   /** Starts the due calls, and arranges the next turn. */
   turn(): void {
     const { guard, time } = this.#host;
@@ -201,6 +208,7 @@ export class Scheduler {
     const bytes = call.work?.request.byteLength ?? 0;
     let release = budget.take(kind, cls, bytes);
     due.isRunning = true;
+    due.startedAtMs = time.clock.nowMs();
     this.#young.get(kind)?.set(due, time.clock.monotonicMs());
     let hasAwaited = false;
     const mayAwait = (): boolean => {

@@ -1,12 +1,9 @@
 // Attributes a failed call to the function itself or to the system. Goals count only system errors,
 // and the duration of neither kind.
-import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import {
-  GrpcCode,
-  responseStatus,
-  restFromCall,
-  restFromResponseStatus,
-} from "#workloads/core/net/rest/index.ts";
+import { GrpcCode } from "#api/workload/reasons.ts";
+
+import { restFromCall, restFromResponseStatus, type CallFault } from "./fault.ts";
+import { responseStatus } from "./target.ts";
 
 /** The values of the metric label `outcome`. */
 export type Outcome = "ok" | "function_error" | "system_error";
