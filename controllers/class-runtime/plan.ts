@@ -49,7 +49,7 @@ import type { DataShape } from "./plan/goals/data.ts";
 import { readMemory } from "./plan/goals/memory.ts";
 import { DATA_NAME, entryOf, raisedOf } from "./plan/goals/raised.ts";
 import { planRaises, type RaisePlan } from "./plan/goals/raises.ts";
-import { withRaisedRequests } from "./plan/goals/requests.ts";
+import { AUTOSCALED_CPU, withRaisedRequests } from "./plan/goals/requests.ts";
 import { boundsOfScale, enforceScale, planScale, scaleProblems } from "./plan/scale.ts";
 import { withSleep } from "./plan/sleep.ts";
 import { missingSource, sourceProblems } from "./plan/source.ts";
@@ -223,7 +223,13 @@ function withGoals(observed: ObservedRuntime, fn: FunctionPlan): FunctionPlan {
   const isDirect = fn.scale.kind === "fixed" || (fn.scale.kind === "autoscaled" && !hasMetricsApi);
   const present = isDirect ? deployments.get(name)?.spec?.replicas : undefined;
   const target = readMemory(status?.nfr, fn.spec.name).target ?? present ?? bounds.min;
-  return { ...fn, bounds, scale: enforceScale(fn.scale, bounds, target, hasMetricsApi) };
+  const scale = enforceScale(fn.scale, bounds, target, hasMetricsApi);
+  if (scale.kind !== "fixed" || fn.scale.kind === "fixed") return { ...fn, bounds, scale };
+  // The metrics API is often found just after the first deployment, which must not replace the
+  // pods. So new pods have the autoscaler's request from the start; running ones keep theirs.
+  const [live] = deployments.get(name)?.spec?.template.spec?.containers ?? [];
+  const isSized = live === undefined || live.resources?.requests?.["cpu"] === AUTOSCALED_CPU;
+  return { ...fn, bounds, scale: isSized ? { ...scale, awaitsMetricsApi: true } : scale };
 }
 
 interface Place extends EffectiveEnvironment {

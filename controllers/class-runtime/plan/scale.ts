@@ -13,7 +13,8 @@ export const DEFAULT_PODS_MAX = 10;
 
 /** Pods of a function: a fixed count, or what an autoscaler decides between two bounds. */
 export type ScalePlan =
-  | { readonly kind: "fixed"; readonly replicas: number }
+  /** With `awaitsMetricsApi`, the function gets an autoscaler once the cluster has that API. */
+  | { readonly kind: "fixed"; readonly replicas: number; readonly awaitsMetricsApi?: true }
   | {
       readonly kind: "autoscaled";
       readonly min: number;
@@ -61,6 +62,11 @@ export function planScale(
         ? DEFAULT_CPU_PERCENT
         : Math.max(1, Math.round(Number(targetCpuUtilization) * 100)),
   };
+}
+
+/** True if the pods get the default CPU request of an autoscaled function. */
+export function isSizedForAutoscaler(scale: ScalePlan | undefined): boolean {
+  return scale?.kind === "fixed" ? scale.awaitsMetricsApi === true : scale?.kind === "autoscaled";
 }
 
 /** The range within which goals may change the number of a function's pods. */

@@ -19,7 +19,7 @@ import {
 } from "#controllers/objects/index.ts";
 
 import { AUTOSCALED_CPU, CODE_REQUESTS } from "../plan/goals/requests.ts";
-import type { ScalePlan } from "../plan/scale.ts";
+import { isSizedForAutoscaler, type ScalePlan } from "../plan/scale.ts";
 import type { ServedTemplate } from "../plan/template.ts";
 import {
   functionContainer,
@@ -188,7 +188,7 @@ function withRequests({ parts, scale, source }: FunctionWorkload): ContainerPart
   const { requests, limits } = parts.resources ?? {};
   const defaults = {
     ...(source === undefined ? {} : CODE_REQUESTS),
-    ...(scale.kind === "autoscaled" ? { cpu: AUTOSCALED_CPU } : {}),
+    ...(isSizedForAutoscaler(scale) ? { cpu: AUTOSCALED_CPU } : {}),
   };
   const missing = Object.entries(defaults).filter(
     ([name]) => requests?.[name] === undefined && limits?.[name] === undefined,

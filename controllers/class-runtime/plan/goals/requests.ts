@@ -6,6 +6,7 @@ import { parseQuantity, type Quantity } from "#api/meta/index.ts";
 import type { NfrDecision } from "#api/oaas/v1alpha1/index.ts";
 
 import type { FunctionPlan } from "../observed.ts";
+import { isSizedForAutoscaler } from "../scale.ts";
 import { formatFigure } from "./judge.ts";
 import { entryOf } from "./raised.ts";
 import type { Proposal } from "./steps.ts";
@@ -66,7 +67,7 @@ export function requestOf(
   const { deployment, knative, code } = spec.provision ?? {};
   const { requests, limits } = (deployment ?? knative ?? code)?.resources ?? {};
   const ofCode = code === undefined ? 0 : CODE_REQUESTS[resource];
-  const byDefault = resource === "cpu" && scale?.kind === "autoscaled" ? AUTOSCALED_CPU : ofCode;
+  const byDefault = resource === "cpu" && isSizedForAutoscaler(scale) ? AUTOSCALED_CPU : ofCode;
   const limit = limits?.[resource];
   return {
     request: amountOf(resource, requests?.[resource] ?? limit ?? byDefault),
