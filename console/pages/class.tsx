@@ -175,6 +175,7 @@ export function Runtime({ runtime }: { readonly runtime: ClassRuntime }): ReactN
               "Calls per second": goals.throughputRps,
               "95th percentile, ms": goals.latencyMs,
               Availability: goals.availability,
+              "Background delay, ms": goals.backgroundDelayMs,
               Enforcement: enforcement?.mode ?? "Observe",
             }}
           />
@@ -188,6 +189,7 @@ export function Runtime({ runtime }: { readonly runtime: ClassRuntime }): ReactN
               ["Calls per second", (seen) => seen.throughputRps],
               ["95th percentile, ms", (seen) => seen.latencyMs],
               ["Availability", (seen) => seen.availability],
+              ["Background delay, ms", (seen) => seen.backgroundDelayMs],
               ["When", (seen) => <When time={seen.time} />],
             ]}
           />

@@ -53,6 +53,7 @@ export const CLASS_RUNTIME_SERVED: readonly string[] = [
   ...servedFunctionFields("functions[]"),
   "functions[].provision.code",
   "requirements.availability",
+  "requirements.backgroundDelayMs",
   "requirements.latencyMs",
   "requirements.throughputRps",
   "resolvedClass.ancestors",

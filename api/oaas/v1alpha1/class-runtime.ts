@@ -336,6 +336,15 @@ export interface FunctionCanary {
   readonly baseline: CallBaseline;
   /** Measurements count from this time on. */
   readonly startTime: Time;
+  /** Since when the calls look worse. A rollback waits to see whether the old pods suffer too. */
+  readonly suspectedTime?: Time;
+  /**
+   * Methods that failed or were slow in the old pods too. They are not compared with the baseline.
+   *
+   * @maxItems 256
+   * @x-kubernetes-list-type atomic
+   */
+  readonly excusedMethods?: readonly BindingName[];
   /** When the last old pod was replaced. */
   readonly rolledOutTime?: Time;
   /** Number of migrations of the version before. Default 0. */
@@ -357,6 +366,13 @@ export interface CallBaseline {
   readonly failedShare: DecimalString;
   /** Share of calls over the latency goal; absent without one. */
   readonly lateShare?: DecimalString;
+  /**
+   * Methods of which over 1 % of the calls failed in the five minutes before the edit.
+   *
+   * @maxItems 256
+   * @x-kubernetes-list-type atomic
+   */
+  readonly failingMethods?: readonly BindingName[];
 }
 
 /** Why a function runs its last good version instead of the present one. */
@@ -490,6 +506,8 @@ export interface NfrMark {
   readonly throughputRps?: DecimalString;
   /** 95th percentile. */
   readonly latencyMs?: DecimalString;
+  /** Stored calls per second, if the delay of background work caused the step. */
+  readonly backgroundRps?: DecimalString;
 }
 
 /** Measurements of one function or of the data; unknown ones are absent, never zero. */
@@ -502,6 +520,8 @@ export interface NfrObservation {
   readonly latencyMs?: DecimalString;
   /** Share of calls that were answered without a system error. */
   readonly availability?: DecimalString;
+  /** Longest time that due background work waited for its start. */
+  readonly backgroundDelayMs?: DecimalString;
   /** CPU of all pods. */
   readonly cpuMillicores?: Int64;
   /** Working set of all pods. */

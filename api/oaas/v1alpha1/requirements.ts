@@ -10,6 +10,8 @@ export interface FunctionRequirements {
   readonly latencyMs?: Int32;
   /** Share of time in which calls are answered, such as "0.999". */
   readonly availability?: Ratio;
+  /** Longest time that a due send, alarm, trigger, durable call or workflow waits for its start. */
+  readonly backgroundDelayMs?: Int32;
 }
 
 /** Limits of a function. */

@@ -1,12 +1,12 @@
 // Canary rollout of a function. After an edit, the rollout is held at its first new pod, which
-// serves beside all old pods while the function's calls are compared with a baseline from the
-// minute before the edit. A regression leads to a rollback (rollback.ts).
+// serves beside all old pods while the calls of both versions are compared
+// (goals/evidence.ts). A regression leads to a rollback (rollback.ts).
 //
 // The states of a canary, which is stored in `status.functions[].canary`:
 // - Held: `minReadySeconds` on the Deployment keeps the new pod from replacing an old one.
 // - Rolling out: the hold is lifted, and the comparison continues while old pods are replaced.
-// - Rolled out: `rolledOutTime` is set. The comparison continues for FOLLOW_UP_MS, because callers
-//   keep their connections and may never have reached the first new pod.
+// - Rolled out: `rolledOutTime` is set. The comparison continues for FOLLOW_UP_MS, because a rare
+//   method may never have reached the first new pod.
 // - Rolled back: the record stays for FOLLOW_UP_MS, so that a further edit can reuse its baseline.
 //
 // A version with more migrations is never held, because old pods refuse the objects that it has
@@ -18,11 +18,19 @@ import type { FunctionCanary } from "#api/oaas/v1alpha1/index.ts";
 import { present } from "#controllers/objects/index.ts";
 
 import { readySinceMs } from "../status/workload.ts";
-import type { CallFigures } from "./goals/figures.ts";
+import type { FunctionFigures, Trial } from "./goals/evidence.ts";
+import { collectFindings, excuseMethods, measureBaseline } from "./goals/evidence.ts";
+import { RUN_WINDOWS } from "./goals/figures.ts";
 import type { Goals } from "./goals/judge.ts";
 import { formatTime } from "./goals/memory.ts";
-import { baselineOf, regressionOf } from "./goals/regression.ts";
-import { byRevision, endpointOf, podsOfVersion, revisionOf, templateOf } from "./replica-sets.ts";
+import {
+  byRevision,
+  endpointOf,
+  HASH_LABEL,
+  podsOfVersion,
+  revisionOf,
+  templateOf,
+} from "./replica-sets.ts";
 import { migrationsOf } from "./reports.ts";
 import type { Versions } from "./rollback.ts";
 
@@ -45,7 +53,7 @@ export interface CanaryInput extends Versions {
    * The call metrics of all the function's pods, old and new, and the time of their query.
    * Undefined if there are no fresh metrics, or if the class's data was recently unavailable.
    */
-  readonly calls: { readonly atMs: number; readonly seen: CallFigures } | undefined;
+  readonly calls: FunctionFigures | undefined;
   /** Time added to each wait because Prometheus scrapes rarely; see `lagOf`. */
   readonly lagMs: number;
 }
@@ -60,6 +68,13 @@ export const WINDOW_CLEAR_MS = 75_000;
  * operator queries Prometheus every 15 seconds, so this allows two measurements.
  */
 const OBSERVATION_MS = 30_000;
+/** While the evidence is inconclusive, the hold lasts until the new pod has this age. */
+const INCONCLUSIVE_MS_MAX = 210_000;
+/**
+ * How long a suspicion must last. The first failures of an outage may all hit the new pod; after
+ * this time, the latest window shows what the outage does to the old pods.
+ */
+const CONFIRMATION_MS = RUN_WINDOWS.latest * 1_000;
 /** How long the canary's record is kept after the end of the rollout or after a rollback. */
 const FOLLOW_UP_MS = 120_000;
 
@@ -111,7 +126,7 @@ function startCanary(input: CanaryInput, nowMs: number): FunctionCanary | undefi
   // Once the rollout has begun, the newest ready ReplicaSet may be the canary; take the oldest.
   const serving = input.isEdited ? ready[0] : ready.at(-1);
   const replicaSet = serving?.metadata?.name;
-  const baseline = baselineOf(input.calls?.seen);
+  const baseline = input.calls && measureBaseline(input.calls);
   if (replicaSet === undefined || baseline === undefined) return undefined;
   const migrations = migrationsOf(podsOfVersion(serving, input.pods)) || undefined;
   return present({ version, replicaSet, baseline, startTime: formatTime(nowMs), migrations });
@@ -131,7 +146,8 @@ function advanceCanary(
   const goodTemplate = templateOf(replicaSets, canary.replicaSet);
   if (deployment?.spec === undefined || goodTemplate === undefined) return undefined;
   const rolledOutMs = Date.parse(canary.rolledOutTime ?? formatTime(nowMs));
-  if (nowMs - rolledOutMs >= FOLLOW_UP_MS + lagMs) return undefined;
+  if (nowMs - rolledOutMs >= FOLLOW_UP_MS + lagMs && !isConfirming(canary, lagMs, nowMs))
+    return undefined;
   const { metadata, spec, status = {} } = deployment;
   const isHeld = (spec.minReadySeconds ?? 0) > 0;
   const [newest = {}] = byRevision(replicaSets);
@@ -157,40 +173,61 @@ function advanceCanary(
     return { record: { ...canary, startTime, rolledOutTime: formatTime(nowMs) }, isHeld: false };
   }
   if (!isCompatible && !isRolledOut) return { record: canary, isHeld: false };
-  const { regression, isObservationOver } = compareWithBaseline(canary, input, nowMs);
-  if (addsMigrations) return { record: present({ ...canary, regression }), isHeld: false };
-  // A regression keeps the hold, so that the bad version does not spread before the rollback.
-  return {
-    record: canary,
-    isHeld: isHeld && (!isObservationOver || regression !== undefined),
-    regression,
-  };
+  const judged = judgeCalls(canary, input, { isHeld, isCompatible }, nowMs);
+  if (!addsMigrations) return judged;
+  return { record: present({ ...judged.record, regression: judged.regression }), isHeld: false };
 }
 
 /**
- * Compares the current call metrics with the canary's baseline. `isObservationOver` depends on time
- * alone, so that a held rollout continues even if Prometheus is unreachable.
+ * Judges the current call metrics. Without a regression, every hold ends after a bounded time, so
+ * that the rollout continues even if Prometheus is unreachable.
  */
-function compareWithBaseline(
-  { baseline, startTime }: FunctionCanary,
-  { calls, goals, pods, replicaSets, lagMs }: CanaryInput,
+function judgeCalls(
+  canary: FunctionCanary,
+  { calls: figures, goals, pods, replicaSets, lagMs }: CanaryInput,
+  { isHeld, isCompatible }: Pick<Trial, "isHeld" | "isCompatible">,
   nowMs: number,
-): { readonly regression: string | undefined; readonly isObservationOver: boolean } {
-  const startMs = Date.parse(startTime);
-  const newPods = podsOfVersion(byRevision(replicaSets)[0], pods);
-  const readyTimesMs = newPods.flatMap((pod) => readySinceMs(pod) ?? []);
-  if (readyTimesMs.length === 0) return { regression: undefined, isObservationOver: false };
-  const isObservationOver =
-    nowMs >=
-    Math.max(Math.min(...readyTimesMs) + WINDOW_CLEAR_MS + lagMs, startMs) + OBSERVATION_MS;
-  if (calls === undefined || calls.atMs < startMs)
-    return { regression: undefined, isObservationOver };
-  const regression = regressionOf(baseline, {
+): CanaryPlan {
+  const startMs = Date.parse(canary.startTime);
+  const [newest] = byRevision(replicaSets);
+  const readyTimesMs = podsOfVersion(newest, pods).flatMap((pod) => readySinceMs(pod) ?? []);
+  if (readyTimesMs.length === 0) return { record: canary, isHeld };
+  const readyMs = Math.min(...readyTimesMs);
+  const isObserving = (record: FunctionCanary): boolean =>
+    nowMs < Math.max(readyMs + WINDOW_CLEAR_MS + lagMs, startMs) + OBSERVATION_MS ||
+    isConfirming(record, lagMs, nowMs);
+  if (figures === undefined || figures.atMs < startMs)
+    return { record: canary, isHeld: isHeld && isObserving(canary) };
+  const readyPods = pods.filter((pod) => readySinceMs(pod) !== undefined).length;
+  const oldSet = replicaSets.find(({ metadata }) => metadata?.name === canary.replicaSet);
+  const [old = "", next = ""] = [oldSet, newest].map((set) => set?.metadata?.labels?.[HASH_LABEL]);
+  const trial: Trial = {
+    figures,
     goals,
-    seen: calls.seen,
-    pods: pods.filter((pod) => readySinceMs(pod) !== undefined).length,
+    split: { old, next, podShare: readyTimesMs.length / readyPods },
+    pods: readyPods,
     newPods: readyTimesMs.length,
-    isWarm: calls.atMs >= Math.max(...readyTimesMs) + WINDOW_CLEAR_MS + lagMs,
-  });
-  return { regression, isObservationOver };
+    isWarm: figures.atMs >= Math.max(...readyTimesMs) + WINDOW_CLEAR_MS + lagMs,
+    isHeld,
+    isCompatible,
+  };
+  const { suspectedTime = formatTime(figures.atMs), ...unsuspected } = canary;
+  // Without runs, waiting would show nothing about the old pods.
+  const isDue =
+    figures.runs.size === 0 || figures.atMs - Date.parse(suspectedTime) >= CONFIRMATION_MS + lagMs;
+  const excused = isDue ? excuseMethods(unsuspected, trial) : unsuspected;
+  const findings = collectFindings(excused, trial);
+  const isSuspected = findings.some(({ kind }) => kind !== "Weak");
+  const record = isSuspected ? { ...excused, suspectedTime } : excused;
+  const regression = isDue ? findings.find(({ kind }) => kind === "Current")?.message : undefined;
+  // A regression keeps the hold, so that the bad version does not spread before the rollback.
+  if (regression !== undefined) return { record, isHeld, regression };
+  const isInconclusive = findings.length > 0 && nowMs < readyMs + INCONCLUSIVE_MS_MAX;
+  return { record, isHeld: isHeld && (isObserving(record) || isInconclusive) };
+}
+
+/** True while a suspicion waits for the measurement that confirms it. */
+function isConfirming({ suspectedTime }: FunctionCanary, lagMs: number, nowMs: number): boolean {
+  if (suspectedTime === undefined) return false;
+  return nowMs < Date.parse(suspectedTime) + CONFIRMATION_MS + lagMs + OBSERVATION_MS;
 }

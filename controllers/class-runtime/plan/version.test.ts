@@ -9,7 +9,7 @@ import type { Rendered } from "#controllers/objects/index.ts";
 import { plan, type ObservedRuntime } from "../plan.ts";
 import { render } from "../render.ts";
 import { computeStatus } from "../status.ts";
-import type { CallFigures } from "./goals/figures.ts";
+import type { CallFigures, MethodRuns } from "./goals/figures.ts";
 
 const good: CallFigures = { okRps: 30, failedRps: 0, slowRps: 0 };
 const failing: CallFigures = { okRps: 20, failedRps: 10, slowRps: 0 };
@@ -41,6 +41,7 @@ class World {
   /** The class's source in a ConfigMap; undefined for a function with an image. */
   source: string | undefined;
   scrapeMs = 15_000;
+  readonly runs = new Map<string, MethodRuns>();
   /** The version whose pods crash after their check. */
   crashing: string | undefined;
 
@@ -157,6 +158,7 @@ class World {
       atMs: this.#nowMs,
       scrapeMs: this.scrapeMs,
       calls: new Map([["f", calls]]),
+      runs: this.runs,
       pods: new Map(),
     };
     return {
@@ -201,6 +203,20 @@ describe("a new version", () => {
 
   it("is refused although it fails only the share of one pod in 41", () => {
     expect(edited(40).over(30, { okRps: 400, failedRps: 10 }).images).not.toContain("v2");
+  });
+
+  it.each([
+    [0, "v1 v1", "100 % of calls failed in f (0 % with the old version)"],
+    [40, "v2 v2", undefined],
+  ])("whose stored calls fail, beside %d failures of old pods, ends as %s", (failed, end, why) => {
+    const world = edited();
+    const runs = new Map([
+      ["v1", { ok: 200, failed, seconds: 0 }],
+      ["v2", { ok: 0, failed: 20, seconds: 0 }],
+    ]);
+    world.runs.set("f", { latest: runs, short: runs, long: runs });
+    expect(world.over(30, good).images).toBe("v1 v1 v2");
+    expect([world.over(300, good).images, world.status?.rollback?.message]).toEqual([end, why]);
   });
 
   it("is refused if calls fail just after the rollout", () => {

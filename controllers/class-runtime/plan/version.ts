@@ -10,7 +10,7 @@ import { functionChildName } from "../render/names.ts";
 import { mountsBundle } from "./bundle.ts";
 import { WINDOW_CLEAR_MS, planCanary, type CanaryInput } from "./canary.ts";
 import { goalsOf } from "./goals/class-goals.ts";
-import { freshFigures, lagOf, sumCalls } from "./goals/figures.ts";
+import { freshFigures, lagOf } from "./goals/figures.ts";
 import type { FunctionPlan, ObservedRuntime } from "./observed.ts";
 import { hasNewerMigrations, planRollback, versionOf, type Versions } from "./rollback.ts";
 import { sourceOf } from "./source.ts";
@@ -18,7 +18,7 @@ import { sourceOf } from "./source.ts";
 /**
  * Adds the canary and the rollback, if any, to a function's plan. While a rollback is in force, the
  * plan has the protocol and timeout of the good version. `bindings` are the names under which the
- * function is called; their metrics are added up.
+ * function is called.
  */
 export function planVersion(
   observed: ObservedRuntime,
@@ -100,6 +100,7 @@ function usableCallMetrics(
     (data.status === "True" &&
       figures.atMs - Date.parse(data.lastTransitionTime) >= WINDOW_CLEAR_MS + lagOf(figures));
   if (!isDataSteady) return undefined;
-  const seen = sumCalls(bindings.flatMap((name) => figures.calls.get(name) ?? []));
-  return { atMs: figures.atMs, seen };
+  const own = <T>(all: ReadonlyMap<string, T> = new Map()): ReadonlyMap<string, T> =>
+    new Map([...all].filter(([name]) => bindings.includes(name)));
+  return { atMs: figures.atMs, calls: own(figures.calls), runs: own(figures.runs) };
 }

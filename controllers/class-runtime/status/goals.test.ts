@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 import type { Deployment } from "kubernetes-types/apps/v1.js";
-import type { Pod } from "kubernetes-types/core/v1.js";
+import type { Pod, PodTemplateSpec } from "kubernetes-types/core/v1.js";
 
 import { LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
@@ -44,6 +44,7 @@ class World {
   nowMs = START;
   seen: Partial<ObservedRuntime>;
   replicas = 1;
+  template: PodTemplateSpec = {};
   readonly events: string[] = [];
 
   constructor(spec: Partial<ClassRuntimeSpec> = {}, seen: Partial<ObservedRuntime> = {}) {
@@ -58,6 +59,7 @@ class World {
     const objects = "length" in rendered ? rendered : [];
     const deployment = objects.find(({ kind }) => kind === "Deployment") as Deployment | undefined;
     this.replicas = deployment?.spec?.replicas ?? 0;
+    this.template = deployment?.spec?.template ?? {};
     const { fields, conditions, events } = computeStatus(observed, decided, { kind: "applied" });
     this.events.push(...events.map(({ message }) => message));
     const lastTransitionTime = "2026-01-01T00:00:00Z";
@@ -94,7 +96,7 @@ class World {
     const count = this.replicas;
     const deployment: Deployment = {
       metadata: { name, generation: 1 },
-      spec: { replicas: count, selector: {}, template: {} },
+      spec: { replicas: count, selector: {}, template: this.template },
       status: {
         observedGeneration: 1,
         replicas: count,
@@ -237,6 +239,43 @@ describe("enforcement", () => {
     blind.over(45, slow);
     expect(blind.pass(measure(slow, blind.nowMs)).autoscaler).toBeUndefined();
     expect(blind.replicas).toBe(4);
+  });
+
+  it("replaces no pod when the metrics API is found or lost", () => {
+    const world = new World({ enforcement, templateHint: "Cloud" });
+    const requestWith = (hasMetricsApi: boolean) => {
+      world.seen = { hasMetricsApi };
+      world.pass(undefined);
+      return world.template.spec?.containers[0]?.resources?.requests?.["cpu"];
+    };
+    expect([false, false, true, false].map(requestWith)).toEqual(Array(4).fill("100m"));
+    // An earlier release made this pod without a request.
+    world.template = { spec: { containers: [{ name: "function" }] } };
+    expect(requestWith(false)).toBeUndefined();
+  });
+
+  it.each([
+    [20, 4],
+    [10, 1],
+  ])("adds pods for late background work; if it goes from 10 to %d/s, %d run", (rps, pods) => {
+    const world = new World({ enforcement, requirements: { backgroundDelayMs: 2_000 } });
+    const late = { okRps: 500, backgroundRps: 10, backgroundDelayMs: 9_000 };
+    expect(world.over(45, late).nfr).toMatchObject({
+      summary: "resize: background delay 9000 ms, goal 2000 ms",
+      observed: [{ backgroundDelayMs: "9000" }],
+    });
+    expect(world.replicas).toBe(2);
+    world.over(180, { ...late, backgroundRps: rps });
+    expect(world.replicas).toBe(pods);
+  });
+
+  it("adds pods for slow calls although they did not help the background work", () => {
+    const requirements = { backgroundDelayMs: 2_000, latencyMs: 100 };
+    const world = new World({ enforcement, requirements });
+    const late = { ...slow, backgroundRps: 10, backgroundDelayMs: 9_000 };
+    expect(world.over(300, { ...late, slowRps: 0 }).met?.message).toContain("did not help");
+    world.over(60, late);
+    expect(world.replicas).toBe(2);
   });
 
   it("changes nothing while Prometheus is away, and keeps what is in force", () => {

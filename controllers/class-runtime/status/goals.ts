@@ -167,11 +167,12 @@ function observationOf(
   { name, seen, usage }: Measurement,
   { figures }: ClassGoals,
 ): readonly NfrObservation[] {
-  const { okRps, refusedRps = 0, latencyMs, availability } = seen ?? {};
+  const { okRps, refusedRps = 0, latencyMs, availability, backgroundDelayMs } = seen ?? {};
   const known = present({
     throughputRps: okRps === undefined ? undefined : decimal(okRps + refusedRps),
     latencyMs: latencyMs === undefined ? undefined : decimal(latencyMs),
     availability: availability === undefined ? undefined : share(availability),
+    backgroundDelayMs: backgroundDelayMs === undefined ? undefined : decimal(backgroundDelayMs),
     cpuMillicores: usage.cpuMillicores === undefined ? undefined : Math.round(usage.cpuMillicores),
     memoryBytes: usage.memoryBytes === undefined ? undefined : Math.round(usage.memoryBytes),
   });

@@ -1,4 +1,4 @@
-// Queries the metrics of all classes from one Prometheus, with ten queries regardless of the
+// Queries the metrics of all classes from one Prometheus, with 16 queries regardless of the
 // number of classes. A rate spans the last minute, or the last two samples if that minute has fewer
 // than two.
 
@@ -6,21 +6,26 @@ import type { PrometheusLabel } from "#api/oaas/v1alpha1/index.ts";
 import type {
   CallFigures,
   ClassFigures,
+  MethodRuns,
   PartitionFigures,
   PodFigures,
+  Runs,
+  RunWindow,
 } from "#controllers/class-runtime/plan/goals/figures.ts";
+import { RUN_WINDOWS } from "#controllers/class-runtime/plan/goals/figures.ts";
 
 import type { Query, Sample } from "./prometheus.ts";
 
 /**
  * The result of one round of queries. `calls` is keyed by namespace and class, then by binding;
- * `partitions` likewise, then by partition; `pods` by namespace, then by pod name.
+ * `runs` too; `partitions` likewise, then by partition; `pods` by namespace, then by pod name.
  */
 export interface Snapshot {
   readonly atMs: number;
-  /** Prometheus's scrape interval for the gateways; undefined while there are no calls. */
+  /** The longest scrape interval of the counters of calls; undefined while there are no calls. */
   readonly scrapeMs: number | undefined;
   readonly calls: ReadonlyMap<string, ReadonlyMap<string, CallFigures>>;
+  readonly runs: ReadonlyMap<string, ReadonlyMap<string, MethodRuns>>;
   readonly pods: ReadonlyMap<string, ReadonlyMap<string, PodFigures>>;
   readonly partitions: ReadonlyMap<string, ReadonlyMap<number, PartitionFigures>>;
 }
@@ -31,6 +36,11 @@ export interface Snapshot {
  */
 const rate = (series: string): string =>
   `(rate(${series}[1m]) or (irate(${series}[5m]) and ${series}))`;
+/** PromQL for the increase of a counter in a window, or else between its last two samples. */
+const increase = (series: string, window: RunWindow): string =>
+  `(increase(${series}[${RUN_WINDOWS[window]}s]) or (idelta(${series}[5m]) > 0 and ${series}))`;
+/** The increase between the last two samples, divided by their rate, is the scrape interval. */
+const interval = (series: string): string => `idelta(${series}[5m]) / (irate(${series}[5m]) > 0)`;
 // Prometheus renames our label `namespace` to `exported_namespace` if the target has one too.
 const CALL_LABELS = "namespace, exported_namespace, class, function";
 const PARTITION_LABELS = "namespace, exported_namespace, class, partition";
@@ -39,6 +49,10 @@ const OUR_CONTAINERS = 'container=~"function|odgm"';
 
 type Figure =
   | "calls"
+  | RunWindow
+  | "runSeconds"
+  | "background"
+  | "delay"
   | "slow"
   | "latency"
   | "inFlight"
@@ -60,7 +74,16 @@ function queriesOf(cluster: PrometheusLabel | undefined): Readonly<Record<Figure
   const memory = series("container_memory_working_set_bytes", OUR_CONTAINERS);
   const byPartition = (name: string): string =>
     `sum by (${PARTITION_LABELS}) ${rate(series(name))}`;
+  const runs = "oaas_function_runs_total";
+  const byRevision = (name: string, window: RunWindow): string =>
+    `sum by (${CALL_LABELS}, revision, outcome) ${increase(series(name), window)} > 0`;
   return {
+    latest: byRevision(runs, "latest"),
+    short: byRevision(runs, "short"),
+    long: byRevision(runs, "long"),
+    runSeconds: byRevision("oaas_function_run_seconds_total", "latest"),
+    background: `sum by (${CALL_LABELS}) ${rate(series(runs, 'kind="stored"', 'outcome="ok"'))}`,
+    delay: `1000 * max by (${CALL_LABELS}) (${series("oaas_background_delay_seconds")})`,
     calls: `sum by (${CALL_LABELS}, outcome) ${rate(calls)}`,
     slow: `sum by (${CALL_LABELS}) ${rate(series("oaas_function_over_goal_total"))}`,
     latency:
@@ -68,8 +91,7 @@ function queriesOf(cluster: PrometheusLabel | undefined): Readonly<Record<Figure
       `sum by (${CALL_LABELS}, le) ${rate(series("oaas_function_duration_seconds_bucket"))})`,
     inFlight: `sum by (${CALL_LABELS}) (${series("oaas_function_in_flight")})`,
     recentCalls: `sum by (${CALL_LABELS}, outcome) (increase(${calls}[5m]))`,
-    // The increase between the last two samples, divided by their rate, is the scrape interval.
-    scrape: `max(idelta(${calls}[5m]) / (irate(${calls}[5m]) > 0))`,
+    scrape: `max(${interval(calls)} or ${interval(series(runs))})`,
     cpu: `1000 * sum by (${POD_LABELS}) ${rate(cpu)}`,
     memory: `sum by (${POD_LABELS}) (${memory})`,
     partitionCalls: byPartition("oaas_partition_calls_total"),
@@ -107,6 +129,8 @@ export function snapshotOf(answers: Answers, atMs: number): Snapshot {
   for (const sample of answers.slow) addCall(sample, { slowRps: nonNegative(sample) });
   for (const sample of answers.latency) addCall(sample, { latencyMs: nonNegative(sample) });
   for (const sample of answers.inFlight) addCall(sample, { inFlight: nonNegative(sample) });
+  for (const sample of answers.background) addCall(sample, { backgroundRps: nonNegative(sample) });
+  for (const sample of answers.delay) addCall(sample, { backgroundDelayMs: nonNegative(sample) });
   for (const [sample, figures] of availabilities(answers.recentCalls)) addCall(sample, figures);
   const pods = new Map<string, Map<string, PodFigures>>();
   const addPod = (sample: Sample, figures: PodFigures): void =>
@@ -122,18 +146,38 @@ export function snapshotOf(answers: Answers, atMs: number): Snapshot {
   for (const sample of answers.sameObjectCalls)
     addPartition(sample, { sameObjectRps: nonNegative(sample) });
   const [scrapeMs] = answers.scrape.map((sample) => Math.round(nonNegative(sample) * 1000));
-  return { atMs, scrapeMs, calls, pods, partitions };
+  return { atMs, scrapeMs, calls, runs: runsOf(answers), pods, partitions };
+}
+
+function runsOf(answers: Answers): Snapshot["runs"] {
+  const all = new Map<string, Map<string, MethodRuns>>();
+  const add = (sample: Sample, window: RunWindow, figure: keyof Runs): void => {
+    const { class: cls = "", function: name = "", revision = "" } = sample.labels;
+    const key = classKey(namespaceOf(sample), cls);
+    const revisions = new Map(all.get(key)?.get(name)?.[window]);
+    const runs = revisions.get(revision) ?? { ok: 0, failed: 0, seconds: 0 };
+    // Gateways and data pods can differ in their target's `namespace`, and then give two samples.
+    revisions.set(revision, { ...runs, [figure]: runs[figure] + sample.value });
+    merge(all, key, name, { [window]: revisions });
+  };
+  for (const window of ["latest", "short", "long"] as const) {
+    for (const sample of answers[window])
+      add(sample, window, sample.labels["outcome"] === "ok" ? "ok" : "failed");
+  }
+  for (const sample of answers.runSeconds) add(sample, "latest", "seconds");
+  return all;
 }
 
 /** Extracts the metrics of one class. Its `calls` are empty if Prometheus has no series for it. */
 export function figuresOf(
-  { atMs, scrapeMs, calls, pods, partitions }: Snapshot,
+  { atMs, scrapeMs, calls, runs, pods, partitions }: Snapshot,
   of: { readonly namespace: string; readonly class: string },
 ): ClassFigures {
   return {
     atMs,
     scrapeMs,
     calls: calls.get(classKey(of.namespace, of.class)) ?? new Map(),
+    runs: runs.get(classKey(of.namespace, of.class)) ?? new Map(),
     pods: pods.get(of.namespace) ?? new Map(),
     partitions: partitions.get(classKey(of.namespace, of.class)) ?? new Map(),
   };

@@ -1,4 +1,4 @@
-// Exports a function's metrics as gateways and kubelets do, for the test's Prometheus.
+// Exports a function's metrics as gateways, data pods and kubelets do, for the test's Prometheus.
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 
@@ -18,6 +18,8 @@ export interface Exported {
   readonly class: string;
   readonly function: string;
   readonly pods: readonly string[];
+  /** If set, this revision also runs the same load as stored calls, of 30 ms and 1.5 s late. */
+  readonly revision?: string;
 }
 
 const BOUNDS = [0.05, 0.1, 0.25, 1];
@@ -63,9 +65,21 @@ export class Exporter {
     this.#sums.cpu += cpuCores * seconds;
   }
 
+  #background(labels: string, revision: string): readonly string[] {
+    const { ok, failed } = this.#sums;
+    const stored = `${labels},revision="${revision}",kind="stored"`;
+    return [
+      `oaas_function_runs_total{${stored},outcome="ok"} ${ok}`,
+      `oaas_function_runs_total{${stored},outcome="failed"} ${failed}`,
+      `oaas_function_runs_total{${labels},revision="",kind="direct",outcome="ok"} ${ok}`,
+      `oaas_function_run_seconds_total{${stored}} ${(ok + failed) * 0.03}`,
+      `oaas_background_delay_seconds{${labels}} 1.5`,
+    ];
+  }
+
   #text(): string {
     this.#grow();
-    const { namespace, pods } = this.#of;
+    const { namespace, pods, revision } = this.#of;
     const { ok, failed, slow, cpu } = this.#sums;
     const labels = `namespace="${namespace}",class="${this.#of.class}",function="${this.#of.function}"`;
     const upTo = (bound: number): number => (bound < 0.15 ? (bound < 0.03 ? 0 : ok - slow) : ok);
@@ -87,6 +101,7 @@ export class Exporter {
       `oaas_function_duration_seconds_bucket{${labels},le="+Inf"} ${ok}`,
       `oaas_function_duration_seconds_sum{${labels}} ${slow * 0.15 + (ok - slow) * 0.03}`,
       `oaas_function_duration_seconds_count{${labels}} ${ok}`,
+      ...(revision === undefined ? [] : this.#background(labels, revision)),
       "# TYPE container_cpu_usage_seconds_total counter",
       ...pods.map((pod) => `container_cpu_usage_seconds_total{${container(pod)}} ${cpu}`),
       "# TYPE container_memory_working_set_bytes gauge",

@@ -17,7 +17,7 @@ const never = new AbortController().signal;
 
 describe("a Prometheus", () => {
   const of = { namespace: "shop", class: "shop.Cart", function: "add" };
-  const exporter = new Exporter({ ...of, pods: ["add-1"] });
+  const exporter = new Exporter({ ...of, pods: ["add-1"], revision: "abc" });
   let service: RunningService;
 
   beforeAll(async () => {
@@ -40,7 +40,15 @@ describe("a Prometheus", () => {
       return okRps > 2 ? found : undefined;
     }, FIGURES);
     const calls = figures.calls.get("add");
-    expect(calls).toMatchObject({ refusedRps: 0, inFlight: 7 });
+    expect(calls).toMatchObject({ refusedRps: 0, inFlight: 7, backgroundDelayMs: 1_500 });
+    expect((calls?.backgroundRps ?? 0) / (calls?.okRps ?? 0)).toBeCloseTo(1, 0);
+    const { latest, short, long } = figures.runs?.get("add") ?? {};
+    for (const runs of [latest, short, long]) {
+      expect((runs?.get("abc")?.ok ?? 0) / (runs?.get("abc")?.failed ?? 0)).toBeCloseTo(4, 0);
+      expect(runs?.get("")).toMatchObject({ failed: 0 });
+    }
+    const { ok = 0, failed = 0, seconds = 0 } = latest?.get("abc") ?? {};
+    expect(seconds / (ok + failed) / 0.03).toBeCloseTo(1, 0);
     expect((calls?.okRps ?? 0) / (calls?.failedRps ?? 0)).toBeCloseTo(4, 0);
     expect((calls?.slowRps ?? 0) / (calls?.okRps ?? 0)).toBeCloseTo(0.5, 1);
     expect(calls?.availability).toBeCloseTo(0.8, 1);

@@ -9,6 +9,7 @@ import { Dice } from "#controllers/runtime/testing/index.ts";
 
 import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
 import { simulateDimensions } from "./dimensions.ts";
+import { simulateRollouts } from "./rollouts.ts";
 import { FunctionWorld, type Faults, type Shape } from "./world.ts";
 
 const PHASES = 4;
@@ -39,13 +40,15 @@ export function simulate(options: SeedOptions): Promise<SeedReport> {
   if (options.bug !== undefined) throw new Error("this simulation has no bugs; see hack/mutants");
   const dice = new Dice(seed);
   const isHot = dice.chance(0.2);
+  const isBackground = seed % 4 === 0;
   const podRps = dice.int(20, 200);
   const shape: Shape = {
     podRps,
     callMs: 50,
-    goalMs: dice.pick([110, 200, 500]),
+    goalMs: dice.pick([110, 200, 500]) * (isBackground ? 20 : 1),
     hotRps: isHot ? podRps * 0.8 : undefined,
     startSeconds: dice.int(2, 40),
+    isBackground,
   };
   const faults: Faults = {
     missing: dice.pick([0, 0, 0.3]),
@@ -64,9 +67,11 @@ export function simulate(options: SeedOptions): Promise<SeedReport> {
     run.phase(isHot ? podRps * 1.5 : share * max * podRps, { isHot, isHonest: faults.wrong === 0 });
   }
   const others = simulateDimensions(dice.fork(), steps);
-  const trace = [...run.lines, ...others.lines];
+  const rollouts = simulateRollouts(dice.fork());
+  const trace = [...run.lines, ...others.lines, ...rollouts.lines];
   const digest = sha256Hex(utf8Encode(trace.join("\n"))).slice(0, 16);
   const injected = {
+    ...(isBackground ? { "background-work": 1 } : {}),
     ...(isHot ? { "hot-object": 1 } : {}),
     ...(faults.scrapeSeconds === undefined ? {} : { "rare-scrapes": 1 }),
     ...(faults.missing > 0 ? { "missing-samples": 1 } : {}),
@@ -76,7 +81,7 @@ export function simulate(options: SeedOptions): Promise<SeedReport> {
   return Promise.resolve({
     seed,
     digest,
-    violations: [...run.violations, ...others.violations],
+    violations: [...run.violations, ...others.violations, ...rollouts.violations],
     trace,
     faults: { ...injected, ...others.faults },
     writes: run.changes,
@@ -111,7 +116,9 @@ class Run {
     const world = this.#world;
     const changes: Change[] = [];
     let missed = 0;
-    const climbSeconds = CLIMB_SECONDS + (CLIMB_STEPS * world.lagMs) / 1_000;
+    // Background work is never dropped, so the backlog of the climb must be worked off too.
+    const climbs = world.goals.backgroundDelayMs === undefined ? 1 : 2;
+    const climbSeconds = climbs * (CLIMB_SECONDS + (CLIMB_STEPS * world.lagMs) / 1_000);
     this.note(`load ${Math.round(rps)}/s`);
     for (let second = 1; second <= PHASE_SECONDS; second += 1) {
       world.step(rps);
@@ -139,7 +146,7 @@ class Run {
     const { min, max } = this.#bounds;
     const from = this.#memory.target ?? min;
     const { memory, why } = decideReplicas(this.#memory, {
-      goals: { latencyMs: world.goalMs, throughputRps: undefined, availability: undefined },
+      goals: world.goals,
       nowMs: world.nowMs,
       seen: world.measure(),
       lagMs: world.lagMs,
@@ -172,6 +179,7 @@ class Run {
 /** The {@link Suite} of the goals simulation. */
 export const suite: Suite = {
   faultsPerThousand: {
+    "background-work": 200,
     "hot-object": 150,
     "missing-samples": 250,
     "wrong-samples": 250,

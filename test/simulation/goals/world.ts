@@ -3,6 +3,7 @@
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type { CallFigures } from "#controllers/class-runtime/plan/goals/figures.ts";
 import { FIGURES_MS_MAX, lagOf } from "#controllers/class-runtime/plan/goals/figures.ts";
+import type { Goals } from "#controllers/class-runtime/plan/goals/judge.ts";
 import type { PodState } from "#controllers/class-runtime/plan/goals/replicas.ts";
 
 /** The characteristics of the simulated function. */
@@ -15,6 +16,8 @@ export interface Shape {
   /** The limit of calls per second for all pods together, when they all wait for one object. */
   readonly hotRps: number | undefined;
   readonly startSeconds: number;
+  /** If true, the load is stored calls, which wait without limit, and the goal is their delay. */
+  readonly isBackground?: boolean;
 }
 
 /** The measurement faults, each as a share of all measurements. */
@@ -75,7 +78,7 @@ export class FunctionWorld {
     const fill = Math.min(1, calls / capacity);
     const latencyMs = callMs * (1 + fill ** 8) + waitMs;
     // Callers that have waited too long give up.
-    const failed = waitMs > CALLER_WAITS_MS ? calls : 0;
+    const failed = waitMs > CALLER_WAITS_MS && this.#shape.isBackground !== true ? calls : 0;
     const served = Math.min(capacity, this.#queue + calls - failed);
     this.#queue += calls - failed - served;
     const lateShare = latencyMs > goalMs ? 1 : 0.01;
@@ -95,8 +98,14 @@ export class FunctionWorld {
     this.#ready -= fewer - notStarted;
   }
 
-  get goalMs(): number {
-    return this.#shape.goalMs;
+  get goals(): Goals {
+    const { goalMs, isBackground = false } = this.#shape;
+    return {
+      latencyMs: isBackground ? undefined : goalMs,
+      backgroundDelayMs: isBackground ? goalMs : undefined,
+      throughputRps: undefined,
+      availability: undefined,
+    };
   }
 
   get lagMs(): number {
@@ -134,6 +143,8 @@ export class FunctionWorld {
     const { ok, failed, slow } = sumOf(window);
     const latencies = window.map((one) => one.latencyMs).toSorted((a, b) => a - b);
     const latencyMs = latencies[Math.floor(latencies.length * 0.95)] ?? 0;
+    if (this.#shape.isBackground === true)
+      return { okRps: 0, backgroundRps: ok / WINDOW_SECONDS, backgroundDelayMs: latencyMs };
     return {
       okRps: ok / WINDOW_SECONDS,
       failedRps: failed / WINDOW_SECONDS,
@@ -149,6 +160,7 @@ export class FunctionWorld {
       ...figures,
       slowRps: (figures.okRps ?? 0) * Math.min(1, factor),
       latencyMs: (figures.latencyMs ?? 0) * factor,
+      backgroundDelayMs: (figures.backgroundDelayMs ?? 0) * factor,
     };
   }
 }

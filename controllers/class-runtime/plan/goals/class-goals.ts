@@ -63,12 +63,14 @@ export function goalsOf(
   const all = [fn?.requirements, requirements];
   const latencies = all.flatMap((asked) => asked?.latencyMs ?? []).filter((goal) => goal > 0);
   const rates = all.flatMap((asked) => asked?.throughputRps ?? []).filter((goal) => goal > 0);
+  const delays = all.flatMap((asked) => asked?.backgroundDelayMs ?? []).filter((goal) => goal > 0);
   const shares = all.flatMap((asked) => asked?.availability ?? []).map(Number);
   const known = shares.filter((goal) => goal > 0);
   return {
     latencyMs: latencies.length === 0 ? undefined : Math.min(...latencies),
     throughputRps: rates.length === 0 ? undefined : Math.max(...rates),
     availability: known.length === 0 ? undefined : Math.max(...known),
+    backgroundDelayMs: delays.length === 0 ? undefined : Math.min(...delays),
   };
 }
 
@@ -244,7 +246,10 @@ function measureData(
   figures: ClassFigures | undefined,
 ): Measurement | undefined {
   if (collection === undefined) return undefined;
-  const goals = goalsOf(undefined, runtime.spec.requirements);
+  const { backgroundDelayMs: _ofFunctions, ...goals } = goalsOf(
+    undefined,
+    runtime.spec.requirements,
+  );
   const calls = figures?.calls.get("");
   // Gateways count late calls for functions only, so the data is judged by its p95 latency.
   const { slowRps: _slowRps, ...seen } = calls ?? {};

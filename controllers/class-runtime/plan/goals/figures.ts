@@ -19,7 +19,27 @@ export interface CallFigures {
   readonly availability?: number;
   /** Number of calls of the last five minutes that ended in a system error. */
   readonly failures?: number;
+  /** Stored calls per second that ran successfully. */
+  readonly backgroundRps?: number;
+  /** The longest time that a due stored call has recently waited for its start. */
+  readonly backgroundDelayMs?: number;
 }
+
+/** The windows over which runs are counted, in seconds. Each spans at least two scrapes. */
+export const RUN_WINDOWS = { latest: 30, short: 120, long: 300 } as const;
+/** The name of a window. */
+export type RunWindow = keyof typeof RUN_WINDOWS;
+
+/** Direct and stored calls that reached a pod. A stored call counts as failed only once. */
+export interface Runs {
+  readonly ok: number;
+  readonly failed: number;
+  /** Their summed duration. It is measured for the latest window only, and is 0 otherwise. */
+  readonly seconds: number;
+}
+
+/** The runs of one binding by window and revision. The revision "" stands for an unknown one. */
+export type MethodRuns = { readonly [window in RunWindow]?: ReadonlyMap<string, Runs> };
 
 /** CPU and memory usage of one pod, or the sum over several pods. */
 export interface PodFigures {
@@ -38,10 +58,12 @@ export interface PartitionFigures {
 /** The metrics of one class, as queried from Prometheus at `atMs`. */
 export interface ClassFigures {
   readonly atMs: number;
-  /** Prometheus's scrape interval for the gateways; absent if unknown. */
+  /** The longest scrape interval of the counters of calls; absent if unknown. */
   readonly scrapeMs?: number | undefined;
   /** Call metrics by binding name. The key "" holds the reads and writes of the class's objects. */
   readonly calls: ReadonlyMap<string, CallFigures>;
+  /** Runs by binding name; a binding without recent runs is missing. */
+  readonly runs?: ReadonlyMap<string, MethodRuns>;
   /** Resource usage by pod name. */
   readonly pods: ReadonlyMap<string, PodFigures>;
   /** Calls by partition; a partition without recent calls may be missing. */
@@ -78,7 +100,7 @@ export function freshFigures(measured: Measured | undefined, nowMs: number) {
 
 /**
  * Combines the metrics of a function's bindings: adds up rates and counts, and takes the worst
- * latency and availability.
+ * latency, delay and availability.
  */
 export function sumCalls(parts: readonly CallFigures[]): CallFigures {
   const [first, ...others] = parts;
@@ -90,6 +112,8 @@ export function sumCalls(parts: readonly CallFigures[]): CallFigures {
     ...total(parts, "slowRps"),
     ...total(parts, "inFlight"),
     ...total(parts, "failures"),
+    ...total(parts, "backgroundRps"),
+    ...worst(parts, "backgroundDelayMs", Math.max),
     ...worst(parts, "latencyMs", Math.max),
     ...worst(parts, "availability", Math.min),
   };

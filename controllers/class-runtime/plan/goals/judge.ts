@@ -3,11 +3,12 @@
 
 import type { CallFigures } from "./figures.ts";
 
-/** A function's goals for p95 latency, throughput and availability; undefined where it has none. */
+/** A function's goals, as in its `requirements`; undefined where it has none. */
 export interface Goals {
   readonly latencyMs: number | undefined;
   readonly throughputRps: number | undefined;
   readonly availability: number | undefined;
+  readonly backgroundDelayMs?: number | undefined;
 }
 
 /**
@@ -26,12 +27,16 @@ export interface Verdict {
   readonly factor: number;
   /** The measured value and the goal, for status, such as "p95 180 ms, goal 100 ms". */
   readonly summary: string;
+  /** Set if the goal that is missed is that of background work. */
+  readonly isBackground?: true;
 }
 
 /** Share of calls that may exceed the latency goal, which applies to the 95th percentile. */
 const LATE_SHARE = 0.05;
 /** Up to this share of late calls, the latency goal counts as met with headroom. */
 const EASY_SHARE = LATE_SHARE / 2;
+/** Up to this share of its goal, the delay of background work counts as met with headroom. */
+const EASY_DELAY = 0.5;
 /** Minimum number of calls per minute for a meaningful percentile or baseline. */
 export const CALLS_MIN = 20;
 /** The availability goal counts as missed only from this many failures in five minutes. */
@@ -49,11 +54,12 @@ export function hasGoals(goals: Goals): boolean {
 
 /** Returns one verdict per goal, the worst first; an empty list if there are no goals. */
 export function judgeGoals(goals: Goals, seen: CallFigures, pods: number): readonly Verdict[] {
-  const { latencyMs, throughputRps, availability } = goals;
+  const { latencyMs, throughputRps, availability, backgroundDelayMs } = goals;
   const verdicts = [
     ...(latencyMs === undefined ? [] : [judgeLatency(latencyMs, seen)]),
     ...(throughputRps === undefined ? [] : [judgeThroughput(throughputRps, seen, pods)]),
     ...(availability === undefined ? [] : [judgeAvailability(availability, seen)]),
+    ...(backgroundDelayMs === undefined ? [] : [judgeDelay(backgroundDelayMs, seen)]),
   ];
   const rank = { Missed: 0, Unknown: 1, Met: 2, Easy: 3 };
   return verdicts.toSorted((a, b) => rank[a.kind] - rank[b.kind] || b.factor - a.factor);
@@ -125,6 +131,16 @@ function judgeAvailability(goal: number, seen: CallFigures): Verdict {
   if (availability >= goal) return { kind: "Easy", factor: 0, summary };
   if (failures < FAILURES_MIN) return { kind: "Met", factor: 1, summary };
   return { kind: "Missed", factor: 1 + (goal - availability), summary };
+}
+
+function judgeDelay(goalMs: number, { backgroundDelayMs: delayMs }: CallFigures): Verdict {
+  const goal = `goal ${goalMs} ms`;
+  if (delayMs === undefined)
+    return { kind: "Unknown", factor: 1, summary: `background delay unknown, ${goal}` };
+  const summary = `background delay ${formatFigure(delayMs)} ms, ${goal}`;
+  const factor = delayMs / goalMs;
+  if (factor > 1) return { kind: "Missed", factor, summary, isBackground: true };
+  return { kind: factor > EASY_DELAY ? "Met" : "Easy", factor, summary };
 }
 
 /** Formats a metric for a message: two significant digits, or a whole number from 100 up. */

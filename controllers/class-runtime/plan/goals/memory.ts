@@ -54,17 +54,19 @@ function readMark<K extends string>(key: K, mark: NfrMark | undefined): { [key i
     sinceMs: parseTime(mark.time),
     ...(mark.throughputRps === undefined ? {} : { okRps: Number(mark.throughputRps) }),
     ...(mark.latencyMs === undefined ? {} : { latencyMs: Number(mark.latencyMs) }),
+    ...(mark.backgroundRps === undefined ? {} : { backgroundRps: Number(mark.backgroundRps) }),
   };
   // The cast is needed because TypeScript widens a computed key to `string`.
   return { [key]: read } as { [key in K]?: Mark };
 }
 
-function writeMark({ pods, sinceMs, okRps, latencyMs }: Mark): NfrMark {
+function writeMark({ pods, sinceMs, okRps, latencyMs, backgroundRps }: Mark): NfrMark {
   return {
     pods,
     time: formatTime(sinceMs),
     ...(okRps === undefined ? {} : { throughputRps: decimal(okRps) }),
     ...(latencyMs === undefined ? {} : { latencyMs: decimal(latencyMs) }),
+    ...(backgroundRps === undefined ? {} : { backgroundRps: decimal(backgroundRps) }),
   };
 }
 

@@ -9,20 +9,19 @@ import { CALLS_MIN, judgeGoals, percent, type Goals } from "./judge.ts";
 import { decimal } from "./memory.ts";
 
 /** A regression is a rise of more than 5 percentage points in the share of failed or late calls. */
-const MARGIN = 0.05;
+export const MARGIN = 0.05;
 /**
  * The wider margin for failed calls of a function that missed its latency goal before the edit,
  * because overload alone makes some calls fail.
  */
 const OVERLOAD_MARGIN = 0.25;
-/** Minimum number of failed or late calls per minute for a regression. */
-const BAD_CALLS_MIN = 5;
+/** Minimum number of failed or late calls in a window for a regression. */
+export const BAD_CALLS_MIN = 5;
 /** If the load has grown by more than this factor, slow calls are not blamed on the edit. */
 const LOAD_SURGE_FACTOR = 1.5;
 
 /** Turns call metrics into a baseline; undefined if calls are too few or over 5 % of them fail. */
-export function baselineOf(seen: CallFigures | undefined): CallBaseline | undefined {
-  if (seen === undefined) return undefined;
+export function baselineOf(seen: CallFigures): CallBaseline | undefined {
   const rps = rpsOf(seen);
   const failedShare = (seen.failedRps ?? 0) / rps;
   if (rps * 60 < CALLS_MIN || failedShare > MARGIN) return undefined;
@@ -61,14 +60,13 @@ export function regressionOf(before: CallBaseline, now: Comparison): string | un
     const shares = `${percent(badRps / rps)} of calls ${verb}`;
     return `${shares} (${percent(Number(shareBefore))} before the edit)`;
   };
-  const wasLate = Number(before.lateShare ?? 0) > MARGIN;
-  const budget = wasLate ? OVERLOAD_MARGIN : Math.min(MARGIN, 1 - (goals.availability ?? 0));
+  const budget = wasLate(before) ? OVERLOAD_MARGIN : marginOf(goals);
   const failing = describeRise(seen.failedRps ?? 0, before.failedShare, budget, "failed");
   if (failing !== undefined) return failing;
-  if (wasLate || !now.isWarm || rps > Number(before.throughputRps) * LOAD_SURGE_FACTOR)
+  if (wasLate(before) || !now.isWarm || rps > Number(before.throughputRps) * LOAD_SURGE_FACTOR)
     return undefined;
   const [rate] = judgeGoals(
-    { ...goals, latencyMs: undefined, availability: undefined },
+    { throughputRps: goals.throughputRps, latencyMs: undefined, availability: undefined },
     seen,
     pods,
   );
@@ -83,6 +81,17 @@ export function regressionOf(before: CallBaseline, now: Comparison): string | un
   );
 }
 
-function rpsOf({ okRps = 0, failedRps = 0 }: CallFigures): number {
+/** The rise in the share of failed calls that a new version is allowed. */
+export function marginOf({ availability = 0 }: Goals): number {
+  return Math.min(MARGIN, 1 - availability);
+}
+
+/** True if the function missed its latency goal before the edit. */
+export function wasLate({ lateShare }: CallBaseline): boolean {
+  return Number(lateShare ?? 0) > MARGIN;
+}
+
+/** The calls per second that succeeded or ended in a system error. */
+export function rpsOf({ okRps = 0, failedRps = 0 }: CallFigures): number {
   return okRps + failedRps;
 }

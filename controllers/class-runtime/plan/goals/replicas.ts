@@ -4,7 +4,7 @@
 // more pods cannot fix a contended object or a slow database.
 
 import type { CallFigures } from "./figures.ts";
-import { hasGoals, judgeGoals, type Goals } from "./judge.ts";
+import { hasGoals, judgeGoals, type Goals, type Verdict } from "./judge.ts";
 
 /** Rate limits for scaling in one direction, up or down. */
 export interface Pace {
@@ -22,6 +22,8 @@ export interface Mark {
   readonly sinceMs: number;
   readonly okRps?: number;
   readonly latencyMs?: number;
+  /** Replaces the other two figures if the pods were too few for the background work. */
+  readonly backgroundRps?: number;
 }
 
 /**
@@ -153,7 +155,11 @@ export function decideReplicas(before: ReplicaMemory, input: ReplicaInput): Repl
     return revertTrial(before.trial, input, `the pods above ${before.trial.pods} did not start`);
   }
   const { seen } = input;
-  const [worst] = seen === undefined ? [] : judgeGoals(input.goals, seen, pods);
+  const verdicts = seen === undefined ? [] : judgeGoals(input.goals, seen, pods);
+  // A backlog that more pods did not shorten must not keep pods from the direct calls.
+  const isBacklogFutile = before.futile?.backgroundRps !== undefined;
+  const direct = verdicts.find(({ kind, isBackground }) => kind === "Missed" && !isBackground);
+  const worst = (isBacklogFutile ? direct : undefined) ?? verdicts[0];
   if (seen === undefined || worst === undefined || worst.kind === "Unknown") {
     return hold(worst?.summary ?? "no figures");
   }
@@ -174,9 +180,7 @@ export function decideReplicas(before: ReplicaMemory, input: ReplicaInput): Repl
 type MemoryWithTarget = ReplicaDecision["memory"];
 
 /** The worst verdict on a function's goals, with the metrics that it is based on. */
-interface Assessment {
-  readonly factor: number;
-  readonly summary: string;
+interface Assessment extends Verdict {
   readonly seen: CallFigures;
   /** Time since the pods last changed; the metrics are settled once it reaches SETTLE_MS. */
   readonly steadyMs: number;
@@ -208,7 +212,8 @@ function planScaleUp(
     const why = `${summary}; ${pods} pods instead of ${trial.pods} did not help`;
     return revertTrial(trial, input, why);
   }
-  if (futile !== undefined && isFutile(futile, seen, nowMs)) {
+  const isOtherLoad = futile?.backgroundRps !== undefined && assessment.isBackground !== true;
+  if (futile !== undefined && !isOtherLoad && isFutile(futile, seen, nowMs)) {
     return stay(`more than ${formatPods(futile.pods)} did not help`);
   }
   if (pods >= max) return stay(`${max} pods are the most that it may have`);
@@ -223,7 +228,7 @@ function planScaleUp(
   if (nowMs - wish.sinceMs < up.stabilizationMs || steadyMs < SETTLE_MS + lagMs || !isCooledDown) {
     return { memory: { ...memory, wish }, wanted, why: summary };
   }
-  const now = markOf(pods, seen, nowMs);
+  const now = markOf(pods, seen, nowMs, assessment.isBackground === true);
   return {
     memory: {
       target: wanted,
@@ -273,11 +278,13 @@ function podsForLoad(
   input: ReplicaInput,
   seen: CallFigures,
 ): number | undefined {
-  if (limit?.okRps === undefined || limit.okRps === 0) return undefined;
+  const limitRps = limit?.backgroundRps ?? limit?.okRps ?? 0;
+  if (limit === undefined || limitRps === 0) return undefined;
   if (input.nowMs - limit.sinceMs > LIMIT_TTL_MS) return undefined;
-  const rps = Math.max(seen.okRps ?? 0, input.goals.throughputRps ?? 0);
-  const pods = Math.ceil(rps / ((limit.okRps / limit.pods) * UTILIZATION_MAX));
-  const isLull = input.nowMs - limit.sinceMs < LULL_MS && rps > (limit.okRps * UTILIZATION_MAX) / 2;
+  const goalRps = limit.backgroundRps === undefined ? input.goals.throughputRps : undefined;
+  const rps = Math.max(loadLike(limit, seen), goalRps ?? 0);
+  const pods = Math.ceil(rps / ((limitRps / limit.pods) * UTILIZATION_MAX));
+  const isLull = input.nowMs - limit.sinceMs < LULL_MS && rps > (limitRps * UTILIZATION_MAX) / 2;
   return isLull ? Math.max(pods, limit.pods + 1) : pods;
 }
 
@@ -308,7 +315,7 @@ function revertTrial(
   why: string,
 ): ReplicaDecision {
   const target = clamp(trial.pods, min, max);
-  const futile = markOf(target, seen ?? {}, nowMs);
+  const futile = markOf(target, seen ?? {}, nowMs, trial.backgroundRps !== undefined);
   return { memory: { target, changedMs: nowMs, futile }, wanted: target, why };
 }
 
@@ -318,15 +325,22 @@ function hasTrialHelped(trial: Mark, seen: CallFigures, pods: number): boolean {
     trial.latencyMs !== undefined &&
     seen.latencyMs !== undefined &&
     seen.latencyMs * gain <= trial.latencyMs;
-  return isFaster || (seen.okRps ?? 0) > (trial.okRps ?? 0) * gain;
+  return isFaster || loadLike(trial, seen) > (trial.backgroundRps ?? trial.okRps ?? 0) * gain;
 }
 
 function isFutile(futile: Mark, seen: CallFigures, nowMs: number): boolean {
   if (nowMs - futile.sinceMs > FUTILE_TTL_MS) return false;
-  return futile.okRps === undefined || (seen.okRps ?? 0) <= futile.okRps * RETRY_LOAD_FACTOR;
+  const futileRps = futile.backgroundRps ?? futile.okRps;
+  return futileRps === undefined || loadLike(futile, seen) <= futileRps * RETRY_LOAD_FACTOR;
 }
 
-function markOf(pods: number, seen: CallFigures, sinceMs: number): Mark {
+/** The current throughput of the kind of calls that the mark has measured. */
+function loadLike(mark: Mark, seen: CallFigures): number {
+  return (mark.backgroundRps === undefined ? seen.okRps : seen.backgroundRps) ?? 0;
+}
+
+function markOf(pods: number, seen: CallFigures, sinceMs: number, isBackground: boolean): Mark {
+  if (isBackground) return { pods, sinceMs, backgroundRps: seen.backgroundRps ?? 0 };
   const { okRps, latencyMs } = seen;
   return {
     pods,

@@ -1,0 +1,116 @@
+// Collects the evidence against a new version from two sources: the runs of each method (runs.ts),
+// and the calls of the whole function as gateways see them (regression.ts). The second source also
+// has the latency, and the calls that no pod answered.
+
+import type { CallBaseline, FunctionCanary } from "#api/oaas/v1alpha1/index.ts";
+import { nonEmpty, present } from "#controllers/objects/index.ts";
+
+import { sumCalls, type CallFigures, type MethodRuns } from "./figures.ts";
+import { CALLS_MIN } from "./judge.ts";
+import { decimal } from "./memory.ts";
+import type { Comparison } from "./regression.ts";
+import { baselineOf, MARGIN, marginOf, regressionOf, rpsOf, wasLate } from "./regression.ts";
+import type { Finding, Split } from "./runs.ts";
+import { compareVersions, failedShareOf, failsEverywhere, findFailing } from "./runs.ts";
+import { findNeverWorked, isEquallySlow, sumRuns, totalRuns } from "./runs.ts";
+
+/** The metrics of one function, by the names under which it is called. */
+export interface FunctionFigures {
+  /** The time of their query. */
+  readonly atMs: number;
+  readonly calls: ReadonlyMap<string, CallFigures>;
+  /** Empty if Prometheus does not scrape the pods that call the function. */
+  readonly runs: ReadonlyMap<string, MethodRuns>;
+}
+
+/** The state of a rollout whose calls are judged. */
+export interface Trial extends Omit<Comparison, "seen"> {
+  readonly figures: FunctionFigures;
+  readonly split: Split;
+  /** True while one new pod serves beside all old ones. */
+  readonly isHeld: boolean;
+  /** False if the two versions cannot serve side by side. */
+  readonly isCompatible: boolean;
+}
+
+/** The `maxItems` of a canary's lists of methods. */
+const METHODS_MAX = 256;
+/** A method that fails more often than this before an edit can exceed the margin by chance. */
+const UNRELIABLE_SHARE = 0.01;
+
+/**
+ * Describes the calls before an edit; undefined if they are too few or already fail. Background
+ * work decides only if there are too few direct calls.
+ */
+export function measureBaseline({ calls, runs }: FunctionFigures): CallBaseline | undefined {
+  const seen = sumCalls([...calls.values()]);
+  const all = sumRuns([...runs.values()].map((method) => totalRuns(method, "short")));
+  const ofRuns =
+    all.ok + all.failed < CALLS_MIN || failedShareOf(all) > MARGIN
+      ? undefined
+      : {
+          throughputRps: decimal(rpsOf(seen)),
+          failedShare: decimal(seen.failedRps ? seen.failedRps / rpsOf(seen) : 0),
+        };
+  const baseline = rpsOf(seen) * 60 < CALLS_MIN ? ofRuns : baselineOf(seen);
+  const failing = [...runs.keys()].filter(
+    (name) => failedShareOf(totalRuns(runs.get(name), "long")) > UNRELIABLE_SHARE,
+  );
+  return baseline && present({ ...baseline, failingMethods: listOf(failing) });
+}
+
+/** Returns the evidence against the new version. Findings that name a method come first. */
+export function collectFindings(canary: FunctionCanary, trial: Trial): readonly Finding[] {
+  const { figures, split, goals } = trial;
+  const { baseline, excusedMethods = [] } = canary;
+  const hasControl = hasControlGroup(trial);
+  const ofMethods = [...figures.runs].flatMap(([name, method]) => {
+    if (hasControl && trial.isHeld) return compareVersions(name, method, split, marginOf(goals));
+    if (hasControl) return findNeverWorked(name, method, split);
+    const isExempt = excusedMethods.includes(name) || baseline.failingMethods?.includes(name);
+    return isExempt || wasLate(baseline) ? [] : findFailing(name, method);
+  });
+  const calls = [...figures.calls].map(([name, seen]) => {
+    if (excusedMethods.includes(name)) return { okRps: rpsOf(seen) };
+    return hasControl ? withoutJudgedFailures(seen, figures.runs.get(name)) : seen;
+  });
+  const message = regressionOf(baseline, { ...trial, seen: sumCalls(calls) });
+  return message === undefined ? ofMethods : [...ofMethods, { kind: "Current", message }];
+}
+
+/** Adds the methods that now fail or are slow in the old pods too to the excused ones. */
+export function excuseMethods(canary: FunctionCanary, trial: Trial): FunctionCanary {
+  const { figures, split } = trial;
+  if (!trial.isHeld) return canary;
+  const hasControl = hasControlGroup(trial);
+  const shared = [...figures.runs].flatMap(([name, method]) => {
+    const { slowRps = 0, failedRps = 0, inFlight = 0 } = figures.calls.get(name) ?? {};
+    // Equal durations say nothing about failures that reached no pod.
+    const { failedRps: lostRps = 0 } = withoutJudgedFailures({ failedRps }, method);
+    const isSlow = hasControl && lostRps === 0 && slowRps + inFlight > 0;
+    return failsEverywhere(method, split) || (isSlow && isEquallySlow(method, split)) ? name : [];
+  });
+  const excusedMethods = listOf([...(canary.excusedMethods ?? []), ...shared]);
+  return present({ ...canary, excusedMethods });
+}
+
+function hasControlGroup({ figures, split, isCompatible }: Trial): boolean {
+  const isNamed = ({ long }: MethodRuns): boolean =>
+    long !== undefined && (long.has(split.old) || long.has(split.next));
+  return isCompatible && [...figures.runs.values()].some(isNamed);
+}
+
+/**
+ * Counts a method's failed calls as good ones if most of them have a revision, because the
+ * comparison of the versions judges those.
+ */
+function withoutJudgedFailures(seen: CallFigures, method: MethodRuns | undefined): CallFigures {
+  const { failedRps = 0, slowRps = 0, refusedRps = 0 } = seen;
+  const judged = totalRuns(method, "short").failed - (method?.short?.get("")?.failed ?? 0);
+  if (failedRps === 0 || judged < (failedRps * 60) / 2) return seen;
+  return { okRps: rpsOf(seen), refusedRps, slowRps: Math.max(0, slowRps - failedRps) };
+}
+
+function listOf(names: readonly string[]): readonly string[] | undefined {
+  return nonEmpty([...new Set(names)].toSorted().slice(0, METHODS_MAX));
+}
