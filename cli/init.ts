@@ -7,7 +7,7 @@ import { command } from "./command.ts";
 import { Problem } from "./problem.ts";
 import { isPackageName, packageNameOf, readManifest } from "./project.ts";
 import { addEntry, closedClass, readRules, RULES_FILE, RULES_GUIDE } from "./rules/file.ts";
-import { addToGrid, SETTINGS_FILE } from "./settings/file.ts";
+import { addClassSettings, SETTINGS_FILE } from "./settings/file.ts";
 
 const CLASS_NAME = /^[A-Za-z][A-Za-z0-9_]{0,62}$/;
 
@@ -63,13 +63,13 @@ export async function initClass(folder: string, name: string): Promise<readonly 
   const written = [file];
   const isFirst = (await findClasses(folder)).files.length === 0;
   const rules = await readRules(folder);
-  const isShared = await addToGrid({ folder, packageName }, className, isFirst);
+  const hasSettings = await addClassSettings({ folder, packageName }, className, isFirst);
   // Rules would lock the callers of an open project out.
   const isProtected = rules !== undefined || isFirst;
   const isListed = rules?.classes.some((entry) => entry.name === className) ?? false;
   if (isProtected && !isListed) await addEntry(folder, "classes", closedClass(className));
   if (isProtected) written.push(RULES_FILE);
-  if (isShared) written.push(SETTINGS_FILE);
+  if (hasSettings) written.push(SETTINGS_FILE);
   await writeFile(join(folder, file), classText(className));
   if (known === undefined) {
     const merged = { ...manifest, ...(await readManifest(folder)), name: packageName };

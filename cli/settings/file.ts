@@ -3,10 +3,11 @@
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import { isSeq, parseDocument } from "yaml";
+import { isMap, isSeq, parseDocument, type Document } from "yaml";
 
 import { errorMessage } from "#api/base/index.ts";
 import type { OPackageDeployment, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
+import { CODE_REQUESTS } from "#controllers/class-runtime/plan/goals/requests.ts";
 import { withCode } from "#controllers/opackage/plan/code.ts";
 
 import { Problem } from "../problem.ts";
@@ -19,6 +20,11 @@ export const SETTINGS_FILE = "oaas.yaml";
 
 const SIMILAR_FILE = /^oaas\.ya?ml$/i;
 const FIRST_GRID = "data";
+/**
+ * The limit ends a call that allocates without end before it harms the node. Without the request,
+ * Kubernetes would reserve the whole limit.
+ */
+const RESOURCES = { requests: { memory: CODE_REQUESTS.memory }, limits: { memory: "512Mi" } };
 
 const TEMPLATE = `\
 # Settings that "oaas deploy" adds to the OPackage of this folder. Classes with the same grid share
@@ -98,27 +104,37 @@ export async function settingsNotes(
 }
 
 /**
- * Puts a new class into the project's grid, and keeps the comments of the file. Only the first
- * class of a project starts a grid. Returns whether the file was written. Throws Problem.
+ * Puts a new class into the project's grid, gives it a memory limit, and keeps the comments of the
+ * file. Only the first class starts the file. Returns whether it was written. Throws Problem.
  */
-export async function addToGrid(
+export async function addClassSettings(
   project: Project,
   name: string,
   isFirst: boolean,
 ): Promise<boolean> {
   const settings = await readSettings(project, undefined);
-  const grid = settings === undefined && isFirst ? FIRST_GRID : gridOf(settings);
-  if (grid === undefined || isDeployed(settings, name)) return false;
+  if (settings === undefined && !isFirst) return false;
+  const grid = settings === undefined ? FIRST_GRID : gridOf(settings);
+  const joinsGrid = grid !== undefined && !isDeployed(settings, name);
+  const isListed = settings?.spec?.classes?.some((one) => one.name === name) ?? false;
+  if (!joinsGrid && isListed) return false;
   const text = (await readText(project.folder)) ?? TEMPLATE;
   const document = parseDocument(text.replaceAll("\r\n", "\n"));
-  const entries = document.getIn(["spec", "deployments"]);
-  const entry = document.createNode(deploymentOf(name, grid));
-  if (isSeq(entries)) entries.add(entry);
-  else document.setIn(["spec", "deployments"], document.createNode([entry]));
+  if (joinsGrid) append(document, "deployments", deploymentOf(name, grid));
+  const resources = document.createNode(RESOURCES, { flow: true });
+  if (!isListed) append(document, "classes", { name, code: { resources } });
   const lineEnd = text.includes("\r\n") ? "\r\n" : "\n";
   const changed = document.toString({ lineWidth: 0 }).replaceAll("\n", lineEnd);
   await writeFile(join(project.folder, SETTINGS_FILE), changed);
   return true;
+}
+
+function append(document: Document, list: keyof OPackageSpec, entry: object): void {
+  const entries = document.getIn(["spec", list]);
+  if (isSeq(entries)) entries.add(document.createNode(entry));
+  else if (isMap(document.get("spec")))
+    document.setIn(["spec", list], document.createNode([entry]));
+  else document.set("spec", document.createNode({ [list]: [entry] }));
 }
 
 function gridOf(settings: Settings | undefined): string | undefined {

@@ -101,8 +101,8 @@ it("rolls back code whose Secret lacks a key, and tries again once it is correct
   await world.kube.run("create", "secret", "generic", "pay", "--from-literal=PAY_ULR=x");
   const check = 'if (!process.env.PAY_URL) throw new Error("PAY_URL is not set");';
   await edit("export default", `${check}\nexport default`);
-  const classes = "classes: [{ name: Cart, code: { envFrom: [{ secretRef: { name: pay } }] } }]";
-  await edit("spec:\n", `spec:\n  ${classes}\n`, "oaas.yaml");
+  const envFrom = "envFrom: [{ secretRef: { name: pay } }]";
+  await edit("code:\n", `code:\n        ${envFrom}\n`, "oaas.yaml");
   await writeFile(join(folder, ".env"), "PAY_URL=placeholder\n");
   const fault = /cart\.ts:3:\d+: PAY_URL is not set/;
   expect(await oaas("deploy", "-n", NAMESPACE)).toMatch(fault);

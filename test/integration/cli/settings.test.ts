@@ -22,15 +22,25 @@ afterEach(() => rm(folder, { recursive: true }));
 const read = (...classes: readonly string[]) =>
   readSettings({ folder, packageName: "shop" }, classes);
 
-it("a further class joins the grid, and the file keeps its comments and line ends", async () => {
+it("a further class gets the grid and a memory limit, and comments and line ends stay", async () => {
   const text =
     "\uFEFF# ours\r\nspec:\r\n  deployments:\r\n    - { name: a, class: Cart, grid: main }\r\n";
   await writeFiles(folder, { [SETTINGS_FILE]: text });
   await initClass(folder, "Wish_List");
   expect(await readFile(join(folder, SETTINGS_FILE), "utf8")).toBe(
-    `${text.slice(1)}    - name: wish-list\r\n      class: Wish_List\r\n      grid: main\r\n`,
+    `${text.slice(1)}    - name: wish-list\r\n      class: Wish_List\r\n      grid: main\r\n` +
+      "  classes:\r\n    - name: Wish_List\r\n      code:\r\n" +
+      "        resources: { requests: { memory: 96Mi }, limits: { memory: 512Mi } }\r\n",
   );
 }, 60_000);
+
+it.each(["", "# ours\n", "spec: {}\n"])("a class gets its limit in the file %j", async (text) => {
+  await writeFiles(folder, { [SETTINGS_FILE]: text });
+  await initClass(folder, "Order");
+  expect((await read("Cart", "Order"))?.spec).toMatchObject({
+    classes: [{ name: "Order", code: { resources: { limits: { memory: "512Mi" } } } }],
+  });
+});
 
 it("package.json may begin with a byte order mark", async () => {
   await writeFiles(folder, { "package.json": '\uFEFF{ "name": "stall" }' });
@@ -50,7 +60,7 @@ it("a class that is added by hand gets a warning with its entry", async () => {
 }, 60_000);
 
 it("errors name file, line and field, and a misnamed file is an error", async () => {
-  await expect(read("Order")).rejects.toThrow(/^oaas\.yaml:10: spec\.deployments\[0\]\.class: /);
+  await expect(read("Order")).rejects.toThrow(/^oaas\.yaml:10: spec\.deployments\[0\]\.class: /m);
   await rename(join(folder, SETTINGS_FILE), join(folder, "oaas.yml"));
   await expect(read("Cart")).rejects.toThrow("oaas.yml: settings are read only from oaas.yaml");
 }, 60_000);
