@@ -8,6 +8,7 @@ import { FUNCTION_ENV, SERVED_MESSAGE } from "#api/workload/oaas/programs/functi
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
+import { keepSocket, type KeptSocket } from "#workloads/runner/crashes/kept-socket.ts";
 
 import { ENDING_MESSAGES, type ClassOrder, type ClassReport } from "./class/messages.ts";
 
@@ -19,6 +20,8 @@ const START_MS = 120_000;
 const LOAD_MS = 12_000;
 /** How long the calls of a replaced version may take to finish. */
 const DRAIN_MS = 5000;
+/** Keeps a method that allocates without end from filling the developer's machine. */
+const MEMORY_LIMIT_MIB = 4096;
 
 /** The options with which every class process of a project is started. */
 export interface ClassHostOptions {
@@ -36,9 +39,9 @@ export function startHost(options: ClassHostOptions): ChildProcess {
   return spawn(process.execPath, options.program, {
     stdio: ["ignore", "pipe", "pipe", "ipc"],
     env: {
+      [RUNNER_ENV.memoryLimitMib]: String(MEMORY_LIMIT_MIB),
       ...process.env,
       NODE_COMPILE_CACHE: options.compileCache,
-      [FUNCTION_ENV.host]: "127.0.0.1",
       [FUNCTION_ENV.port]: "0",
       [FUNCTION_ENV.odgmService]: options.dataService,
       [RUNNER_ENV.gateway]: options.gateway,
@@ -60,6 +63,8 @@ export interface ClassVersion {
   readonly print: (line: string) => void;
   /** Cancels the start of this version. */
   readonly signal: AbortSignal;
+  /** The socket of the ended process that this one replaces. A failed start closes it. */
+  readonly socket?: KeptSocket | undefined;
 }
 
 /** A running process that serves one version of a class. */
@@ -71,6 +76,9 @@ export interface ClassProcess {
   /** The length of its list of migrations. */
   readonly migrations: number;
   readonly url: string;
+  /** Stays open until `stop`, also if the process ends before. */
+  readonly socket: KeptSocket;
+  readonly wasCalled: () => boolean;
   /** Resolves with the exit code or signal when the process has ended. */
   readonly ended: Promise<string>;
   /** Opens the debugger on `port`, or closes it if `port` is undefined. */
@@ -87,12 +95,15 @@ export type ClassStart =
 /** Serves a version in a waiting process. Resolves once it can be called, or with the problem. */
 export async function startClass(child: ChildProcess, version: ClassVersion): Promise<ClassStart> {
   const { module, folder, file, packageName, print, signal } = version;
+  const { socket = keepSocket("127.0.0.1", 0) } = version;
+  let wasCalled = false;
   const ended = once(child, "exit").then(([code, by]) => (by === null ? `code ${code}` : `${by}`));
   const problem = Promise.withResolvers<ClassStart>();
   const report = Promise.withResolvers<Extract<ClassReport, { kind: "loaded" }>>();
   child.on("message", (message: ClassReport) => {
     if (message.kind === "loaded") report.resolve(message);
     else if (message.kind === "refused") problem.resolve(message);
+    else if (message.kind === "called") wasCalled = true;
     else watchLoading();
   });
   const port = readLines(child, print);
@@ -113,13 +124,15 @@ export async function startClass(child: ChildProcess, version: ClassVersion): Pr
     // Defer the refusal, so that the process's own last messages are handled first.
     setImmediate(giveUp(`the process of the class has ended (${by}) while it was loaded`));
   });
-  order(child, { kind: "serve", module, folder, file, packageName });
+  socket.sendTo(child, { kind: "serve", module, folder, file, packageName } satisfies ClassOrder);
   const serving = Promise.all([report.promise, port]).then(([loaded, at]): ClassStart => {
-    return { kind: "serves", process: running(child, { loaded, port: at, ended }) };
+    const about = { loaded, port: at, ended, socket, wasCalled: () => wasCalled };
+    return { kind: "serves", process: running(child, about) };
   });
   const started = await Promise.race([serving, problem.promise]);
   isLoading = false;
   clearTimeout(timer);
+  if (started.kind === "refused") socket.close();
   return started;
 }
 
@@ -130,19 +143,20 @@ function order(child: ChildProcess, what: ClassOrder): void {
 
 function running(
   child: ChildProcess,
-  about: {
+  about: Pick<ClassProcess, "ended" | "socket" | "wasCalled"> & {
     readonly loaded: Extract<ClassReport, { kind: "loaded" }>;
     readonly port: number;
-    readonly ended: Promise<string>;
   },
 ): ClassProcess {
-  const { loaded, port, ended } = about;
+  const { loaded, port, ended, socket, wasCalled } = about;
   return {
     name: loaded.name,
     methods: loaded.methods,
     indexes: loaded.indexes,
     migrations: loaded.migrations,
     url: `http://127.0.0.1:${port}`,
+    socket,
+    wasCalled,
     ended,
     inspect: (inspectPort) => {
       order(child, {
@@ -151,6 +165,7 @@ function running(
       });
     },
     stop: async () => {
+      socket.close();
       child.kill("SIGTERM");
       const timer = setTimeout(() => child.kill("SIGKILL"), DRAIN_MS);
       await ended;

@@ -5,14 +5,15 @@ import type { ChildProcess } from "node:child_process";
 import { backoffMs, errorMessage } from "#api/base/index.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
+import type { KeptSocket } from "#workloads/runner/crashes/kept-socket.ts";
 
 import { buildClass } from "../bundle/build.ts";
 import { Inputs } from "../bundle/inputs.ts";
-import { startClass, type ClassProcess } from "./class-process.ts";
+import { startClass, type ClassProcess, type ClassStart } from "./class-process.ts";
 import type { ServedClass } from "./collection.ts";
 import { withModuleFile } from "./module-file.ts";
 
-/** A process that ends sooner than this after its start is restarted after a growing pause. */
+/** A process that ends this soon, and without a call, is restarted after a growing pause. */
 const SETTLED_MS = 2000;
 const PAUSE = { baseMs: 250, maxMs: 10_000 };
 
@@ -42,6 +43,9 @@ export class ServedFile {
   readonly #inspectPort: number | undefined;
   #current: ClassProcess | undefined;
   #loading = new AbortController();
+  /** Cancels the restart of a lost process. Only `stop` does that, since a save may be broken. */
+  #reviving = new AbortController();
+  #isStopped = false;
   readonly #loads = new SerialQueue();
   /** Module of the last version that served. */
   #servedModule: string | undefined;
@@ -105,18 +109,19 @@ export class ServedFile {
       const { module } = built;
       const problem = await this.#replace(module, loading.signal);
       if (loading.signal.aborted && problem !== undefined) return;
-      const seconds = `${((performance.now() - startedAt) / 1000).toFixed(2)} s`;
-      if (problem === undefined) this.#tellServed(seconds);
+      if (problem === undefined) this.#tellServed(startedAt);
       else this.#tellRefused(problem);
       if (problem === undefined) this.#servedModule = module;
       // A version that has served may fail to load for a transient reason.
-      else if (this.#current === undefined && module === this.#servedModule) this.#restartLater();
+      else if (this.#current === undefined && module === this.#servedModule) this.#reloadLater();
     });
   }
 
   /** Stops the process that serves the file. */
   async stop(): Promise<void> {
     this.#loading.abort();
+    this.#reviving.abort();
+    this.#isStopped = true;
     await this.#loads.drained();
     clearTimeout(this.#restart);
     const last = this.#current;
@@ -136,18 +141,23 @@ export class ServedFile {
 
   /** Replaces the served version with this module. Returns the problem, or undefined on success. */
   async #replace(code: string, signal: AbortSignal): Promise<string | undefined> {
+    const started = await this.#start(code, signal);
+    if (started.kind === "refused") return started.problem;
+    return await this.#takeOver(started.process, code);
+  }
+
+  async #start(code: string, signal: AbortSignal, socket?: KeptSocket): Promise<ClassStart> {
     const [host, file] = [this.#host, this.#file];
     const { folder, packageName } = host;
     const print = (line: string): void => host.print(this.name ?? file, line);
     const started = await withModuleFile(code, folder, (module) =>
-      startClass(host.takeHost(), { module, folder, file, packageName, print, signal }),
+      startClass(host.takeHost(), { module, folder, file, packageName, print, signal, socket }),
     );
     host.prepareHost();
-    if (started.kind === "refused") return started.problem;
-    return await this.#takeOver(started.process);
+    return started;
   }
 
-  async #takeOver(next: ClassProcess): Promise<string | undefined> {
+  async #takeOver(next: ClassProcess, code: string): Promise<string | undefined> {
     const { owners, serve } = this.#host;
     const { name, url, methods, indexes } = next;
     const owner = owners.get(name) ?? this.#file;
@@ -163,12 +173,13 @@ export class ServedFile {
     }
     const last = this.#current;
     this.#current = next;
+    this.#problem = undefined;
     owners.set(name, this.#file);
     if (last !== undefined && last.name !== name) {
       owners.delete(last.name);
       await serve({ name: last.name, url: "", methods: [] });
     }
-    this.#restartAfter(next);
+    this.#restartAfter(next, code);
     this.#replaceDebugger(last, next);
     return undefined;
   }
@@ -186,30 +197,58 @@ export class ServedFile {
   /**
    * Restarts the class in a new process when its process ends, which the author's code can cause.
    */
-  #restartAfter(process: ClassProcess): void {
+  #restartAfter(process: ClassProcess, code: string): void {
     const startedAt = performance.now();
     void process.ended.then((by) => {
       if (this.#current !== process) return;
-      this.#current = undefined;
       this.#host.tell(
         `${this.#file}: the process of ${process.name} has ended (${by}); it starts again`,
       );
-      if (performance.now() - startedAt > SETTLED_MS) this.#restarts = 0;
-      this.#restartLater();
+      if (process.wasCalled() || performance.now() - startedAt > SETTLED_MS) this.#restarts = 0;
+      this.#afterPause(() => {
+        this.#loads
+          .run(() => this.#revive(process, code))
+          .catch((cause: unknown) => this.#host.tell(`${this.#file}: ${errorMessage(cause)}`));
+      });
     });
   }
 
-  #restartLater(): void {
+  /**
+   * Serves the same code on the same socket, as the supervisor of a pod does. New calls wait for
+   * it, and the call that has crashed is not mistaken for a call of new code.
+   */
+  async #revive(lost: ClassProcess, code: string): Promise<void> {
+    const { signal } = (this.#reviving = new AbortController());
+    if (this.#current !== lost || this.#isStopped) return;
+    const startedAt = performance.now();
+    const started = await this.#start(code, signal, lost.socket);
+    this.#current = started.kind === "serves" ? started.process : undefined;
+    if (signal.aborted) return;
+    if (started.kind === "refused") {
+      this.#tellRefused(started.problem);
+      this.#reloadLater();
+      return;
+    }
+    this.#restartAfter(started.process, code);
+    this.#replaceDebugger(undefined, started.process);
+    this.#tellServed(startedAt);
+  }
+
+  #reloadLater(): void {
+    this.#afterPause(() => {
+      if (this.#current === undefined) this.#host.restart(this.#file);
+    });
+  }
+
+  #afterPause(restart: () => void): void {
     clearTimeout(this.#restart);
     const pauseMs = this.#restarts === 0 ? 0 : backoffMs(PAUSE, this.#restarts - 1);
-    this.#restart = setTimeout(() => {
-      if (this.#current === undefined) this.#host.restart(this.#file);
-    }, pauseMs);
+    this.#restart = setTimeout(restart, pauseMs);
     this.#restarts += 1;
   }
 
-  #tellServed(seconds: string): void {
-    this.#problem = undefined;
+  #tellServed(startedAt: number): void {
+    const seconds = `${((performance.now() - startedAt) / 1000).toFixed(2)} s`;
     const { name = "", methods = [] } = this.#current ?? {};
     const list = methods.map((method) => method.name).join(", ");
     this.#host.tell(`${this.#file}: ${name} is live after ${seconds}: ${list}`);

@@ -1,69 +1,9 @@
-// The runner program, which runs a class from its source. `check SOURCE FOLDER` compiles it and
-// reports its methods, and with `--bundle` joins the parts of a bundle instead. `serve FOLDER`
-// serves the result.
-import { existsSync, writeFileSync } from "node:fs";
-import { readFile } from "node:fs/promises";
-import { basename, join } from "node:path";
+// The runner, which runs a class from its source. `serve FOLDER` becomes the supervisor, and starts
+// this file again as the serving process. The commands are imported lazily, so that the supervisor
+// needs little more memory than Node itself.
+import { SUPERVISED_FLAG, supervise } from "./crashes/supervisor.ts";
 
-import { Command } from "commander";
-
-import { errorMessage } from "#api/base/index.ts";
-import { encodeCodeReport, REPORT_BYTES_MAX } from "#api/workload/oaas/classes/code.ts";
-import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
-
-import { checkBundle, checkSource, SourceError, storageProblemOf } from "./check.ts";
-import { serveClass } from "./serve.ts";
-import { logUnhandledErrors } from "./unhandled.ts";
-
-/** Kubernetes shows this file's content as the container's termination message. */
-const TERMINATION_LOG = "/dev/termination-log";
-const MODULE = "class.mjs";
-const TOO_LONG = `its methods and indexes take over ${REPORT_BYTES_MAX} bytes to list: split it`;
-
-function tell(text: string): void {
-  const bytes = Buffer.from(text).subarray(0, REPORT_BYTES_MAX);
-  if (existsSync(TERMINATION_LOG)) writeFileSync(TERMINATION_LOG, bytes);
-  process.stdout.write(`${text}\n`);
-}
-
-async function check(
-  source: string,
-  folder: string,
-  { bundle, parts }: { readonly bundle?: string; readonly parts: string },
-): Promise<void> {
-  const path = join(folder, MODULE);
-  try {
-    const report =
-      bundle === undefined
-        ? await checkSource(await readFile(source, "utf8"), basename(source), path)
-        : await checkBundle({ folder: source, parts: Number(parts), sha256: bundle }, path);
-    const problem = storageProblemOf(report, process.env);
-    if (problem !== undefined) throw new SourceError(problem);
-    const text = encodeCodeReport({ ...report, callFormat: CALL_FORMAT });
-    if (text.length > REPORT_BYTES_MAX) throw new SourceError(TOO_LONG);
-    tell(text);
-    // Exit explicitly, because the module may have started timers or connections.
-    process.exit(0);
-  } catch (cause: unknown) {
-    tell(errorMessage(cause));
-    process.exit(1);
-  }
-}
-
-process.setSourceMapsEnabled(true);
-const program = new Command("runner").description("Runs a class of objects from its source.");
-program
-  .command("check <source> <folder>")
-  .description("compiles a TypeScript file into the folder and reports the methods of its class")
-  .option("--bundle <sha256>", "the source is a folder with the parts of the bundle of this digest")
-  .option("--parts <count>", "number of parts of the bundle", "1")
-  .action(check);
-program
-  .command("serve <folder>")
-  .description("serves the class that check has compiled, as functions over gRPC")
-  .action((folder: string) => serveClass(join(folder, MODULE), process.env));
-logUnhandledErrors();
-await program.parseAsync().catch((cause: unknown) => {
-  process.stderr.write(`runner: ${errorMessage(cause)}\n`);
-  process.exit(1);
-});
+const args = process.argv.slice(2);
+if (args[0] === "serve" && !args.includes(SUPERVISED_FLAG)) {
+  await supervise([...process.execArgv, import.meta.filename, ...args, SUPERVISED_FLAG]);
+} else await import("./program.ts");

@@ -11,20 +11,31 @@ import { GridWorld } from "#workloads/sdk/classes/host/grid-world.ts";
 import { classWarnings } from "#workloads/sdk/classes/host/warnings.ts";
 import { runFunctions, type Admit } from "#workloads/sdk/index.ts";
 
+import { memoryLimitOf } from "./crashes/memory-limit.ts";
+import { startWatchdog } from "./crashes/watchdog.ts";
 import { describerOf } from "./describe.ts";
 import { isIsolated } from "./isolation.ts";
 import { loadClass } from "./load.ts";
-import { classLogger, withOrigin } from "./unhandled.ts";
+import { classLogger } from "./unhandled.ts";
 
 const GATEWAY = "gateway.oaas-system.svc:8080";
 /** Names the namespace in which an address without a namespace is resolved. */
 const NAMESPACE_HEADER = "x-oprc-namespace";
 
-/** Serves the class of the module until a signal. `admit` is for a run without certificates. */
+/** What a serving process gets from the process that restarts it. */
+export interface Supervision {
+  /** The handle of the bound socket. */
+  readonly socket: object;
+  readonly onFirstCall: () => void;
+  /** Admits calls in a run without certificates. */
+  readonly admit?: Admit;
+}
+
+/** Serves the class of the module until a signal or a crash. Resolves once it listens. */
 export async function serveClass(
   path: string,
   env: Readonly<Record<string, string | undefined>>,
-  admit?: Admit,
+  { socket, onFirstCall, admit }: Supervision,
 ): Promise<void> {
   const target = await loadClass(path).catch((cause: unknown) => {
     process.stderr.write(`the class cannot be loaded: ${errorMessage(cause)}\n`);
@@ -40,6 +51,8 @@ export async function serveClass(
   const runner = {
     isIsolated: isIsolated(await readFile(path, "utf8")),
     describe: describerOf(target, log),
+    socket,
+    watcher: await startWatchdog(memoryLimitOf(env), onFirstCall),
   };
   await runFunctions("class", { env, args: [], longestCallMs, admit, runner }, ({ config }) => {
     const { odgmService, class: cls, trust } = config;
@@ -53,7 +66,7 @@ export async function serveClass(
       ...(namespace === undefined ? {} : { namespace, headers: { [NAMESPACE_HEADER]: namespace } }),
       log,
     });
-    const handlers = withOrigin(classHandlers(target, world));
+    const handlers = classHandlers(target, world);
     return trust === undefined ? handlers : withOwnAlarmsOnly(handlers, trust.namespace, cls);
   });
 }

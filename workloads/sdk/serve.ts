@@ -28,7 +28,7 @@ import {
   RUNNER_TRAILER,
 } from "#workloads/core/grid/store/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
-import type { ServerContext } from "#workloads/platform/grpc/index.ts";
+import type { GrpcServer, ServerContext } from "#workloads/platform/grpc/index.ts";
 import {
   addService,
   bytesMethod,
@@ -79,6 +79,10 @@ export interface Invocation {
   readonly remainingMs: number;
   /** Only in the runner of a class: the object, if it came with the call. @internal */
   readonly carried?: Carried | undefined;
+  /** The time limit of a class's method, for the watchdog. Each run of it sets this. @internal */
+  timeLimit?: { readonly dueAtMs: number } | undefined;
+  /** How long other code has blocked the process during this call. The watchdog adds. @internal */
+  heldUpMs?: number;
 }
 
 /** The successful answer of a function. */
@@ -120,11 +124,22 @@ export interface ServeOptions {
   readonly runner?: RunnerOptions | undefined;
 }
 
-/** The facts that oaas.Runner reports about its class. */
+/** The facts that oaas.Runner reports about its class, and the parts of its supervision. */
 export interface RunnerOptions {
   readonly isIsolated: boolean;
   /** Returns an encoded oaas.ClassDescription. */
   readonly describe?: () => Uint8Array;
+  /** The handle of a bound socket, which replaces host and port. */
+  readonly socket?: object;
+  readonly watcher?: CallWatcher;
+}
+
+/** Follows the calls of a server, so that it can answer them if the process must end. */
+export interface CallWatcher {
+  /** Called once, before the first call. */
+  serving(server: GrpcServer): void;
+  /** Must call `handle` and return its result. */
+  run<T>(call: Invocation, context: ServerContext, handle: () => Promise<T>): Promise<T>;
 }
 
 /** A running function server. */
@@ -246,6 +261,8 @@ function invocationOf(
     signal: context.signal,
     remainingMs: Number.isFinite(left) ? Math.max(1, left) : UNBOUNDED_MS,
     carried,
+    timeLimit: undefined,
+    heldUpMs: 0,
   };
 }
 
@@ -282,11 +299,12 @@ async function serveRunnerCall(
 }
 
 /** Serves these functions until closed. Throws if the port cannot be bound. */
-export function serveFunctions(
+export async function serveFunctions(
   handlers: FunctionHandlers,
   options: ServeOptions,
 ): Promise<FunctionServer> {
   const { log, runner } = options;
+  const { socket, watcher } = runner ?? {};
   const listen = {
     host: options.host ?? ANY_HOST,
     port: options.port ?? FUNCTION_PORTS.container,
@@ -298,12 +316,13 @@ export function serveFunctions(
     const object = request.$typeName === "oprc.InvocationRequest" ? undefined : request.objectId;
     const call = invocationOf(request, object, context, { caller: admitted?.caller, carried });
     const served = instead === undefined ? handlers : { "*": instead };
-    const run = (): Promise<FunctionResponse> => invoke(served, call, log);
+    const handle = (): Promise<FunctionResponse> => invoke(served, call, log);
+    const run = watcher === undefined ? handle : () => watcher.run(call, context, handle);
     return await runFor(context, isTracing() ? () => traced(call, context, run) : run, admitted);
   };
-  return startGrpcServer(
+  const started = await startGrpcServer(
     {
-      listen,
+      listen: socket === undefined ? listen : { handle: socket },
       incoming: functionLimits(),
       headers: revision === "" ? undefined : [REVISION_HEADER, revision],
       ...(options.maxMessageBytes === undefined
@@ -329,4 +348,6 @@ export function serveFunctions(
       );
     },
   );
+  watcher?.serving(started);
+  return started;
 }

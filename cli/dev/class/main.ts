@@ -35,29 +35,30 @@ const admit: Admit = (call) => {
   return { caller: parsed.principal && frozenCaller(parsed.principal) };
 };
 
-async function serve(order: Extract<ClassOrder, { kind: "serve" }>): Promise<void> {
+async function serve(order: Extract<ClassOrder, { kind: "serve" }>, socket: object): Promise<void> {
   const { module, folder, file, packageName } = order;
-  let name = "";
   await tell({ kind: "loading" });
   try {
     const target = await loadClass(module);
     const { methods, indexes = [], migrations = 0 } = reportOf(target);
     const [described] = extractPackageMetadata(target).classes;
-    name = `${packageName}.${servedName(described?.name ?? target.name, file)}`;
+    const name = `${packageName}.${servedName(described?.name ?? target.name, file)}`;
     await tell({ kind: "loaded", name, methods, indexes, migrations });
+    const env = { ...process.env, [FUNCTION_ENV.class]: name };
+    const onFirstCall = (): void => void tell({ kind: "called" });
+    await serveClass(module, env, { socket, onFirstCall, admit });
   } catch (cause: unknown) {
     await tell({ kind: "refused", problem: faultOf(cause, file, folder) });
     process.exit(1);
   }
-  await serveClass(module, { ...process.env, [FUNCTION_ENV.class]: name }, admit);
 }
 
 process.setSourceMapsEnabled(true);
 logUnhandledErrors();
 // The parent process has ended.
 process.on("disconnect", () => process.exit());
-process.on("message", (order: ClassOrder) => {
-  if (order.kind === "serve") void serve(order);
+process.on("message", (order: ClassOrder, socket: unknown) => {
+  if (order.kind === "serve") void serve(order, socket as object);
   else if (order.port === undefined) close();
   else open(order.port, "127.0.0.1");
 });

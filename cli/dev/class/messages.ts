@@ -2,7 +2,7 @@
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 
-/** A message from a class's process about its loading. `name` is the wire id "package.Class". */
+/** A message from a class's process about its progress. `name` is the wire id "package.Class". */
 export type ClassReport =
   /** The process is about to load the author's code. */
   | { readonly kind: "loading" }
@@ -13,11 +13,13 @@ export type ClassReport =
       readonly indexes: readonly IndexDefinition[];
       readonly migrations: number;
     }
+  /** The process has received its first call. */
+  | { readonly kind: "called" }
   | { readonly kind: "refused"; readonly problem: string };
 
 /** A message from `oaas dev` to the process of a class. */
 export type ClassOrder =
-  /** Sent once: serve the class in this compiled module, whose source is `file` in `folder`. */
+  /** Sent once, with the socket: serve this compiled module, whose source is `file` in `folder`. */
   | {
       readonly kind: "serve";
       readonly module: string;

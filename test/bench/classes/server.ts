@@ -1,9 +1,9 @@
 // A server of the counter class: its processes, and calls of single counters.
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
 
 import { tail } from "#hack/cluster/run.ts";
+import { childrenOf } from "#test/support/child-processes.ts";
 import { cpuSeconds } from "#test/bench/operator/proc.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
@@ -62,7 +62,7 @@ export class Server {
     this.#processes.push({ name, pid });
   }
 
-  /** All processes. Only `oaas dev` has children, and they run its classes. */
+  /** All processes. The children of `oaas dev` and of a runner run the classes. */
   processes(): readonly NamedProcess[] {
     return this.#processes.flatMap((parent) => [
       parent,
@@ -121,9 +121,4 @@ export class Server {
 
 function isRunning({ pid, exitCode, signalCode }: ChildProcess): boolean {
   return pid !== undefined && exitCode === null && signalCode === null;
-}
-
-function childrenOf(pid: number): readonly number[] {
-  const text = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8");
-  return (text.match(/\d+/g) ?? []).map(Number);
 }

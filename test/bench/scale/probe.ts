@@ -28,7 +28,13 @@ function probe(): void {
   };
   const report = (isCollected: boolean): void => {
     const heapBytes = getHeapStatistics().used_heap_size;
-    const line: ProbeReport = { pid: process.pid, turnMs, heapBytes, isCollected };
+    const line: ProbeReport = {
+      pid: process.pid,
+      parent: process.ppid,
+      turnMs,
+      heapBytes,
+      isCollected,
+    };
     socket.write(`${JSON.stringify(line)}\n`);
     turnMs = 0;
   };

@@ -13,6 +13,7 @@ export type Role = "member" | "gateway" | "runner" | "job";
 /** One line from a probe. */
 export interface ProbeReport {
   readonly pid: number;
+  readonly parent: number;
   /** The longest delay of the event loop since the previous report. */
   readonly turnMs: number;
   readonly heapBytes: number;
@@ -57,7 +58,7 @@ export class Probes {
     return { BENCH_PROBE_PORT: String((this.#server.address() as AddressInfo).port) };
   }
 
-  /** Says which role a process has. The reports of other processes count as a member's. */
+  /** Says which role a process and its children have. Other processes count as members. */
   watch(pid: number, role: Role): void {
     this.#watched.set(pid, { role });
   }
@@ -105,7 +106,8 @@ export class Probes {
     lines.on("line", (line) => {
       const report = JSON.parse(line) as ProbeReport;
       pid = report.pid;
-      const watched: Watched = this.#watched.get(pid) ?? { role: "member" };
+      const role = this.#watched.get(report.parent)?.role ?? "member";
+      const watched: Watched = this.#watched.get(pid) ?? { role };
       watched.socket = socket;
       this.#watched.set(pid, watched);
       const peaks = this.#peaksOf(watched.role);

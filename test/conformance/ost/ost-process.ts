@@ -1,10 +1,11 @@
 // The real ost program as a process, over loopback, on a folder of its own.
 import { spawn, type ChildProcess } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { ostPoolThreads } from "#api/workload/rawstor/ost.ts";
+import { childrenOf } from "#test/support/child-processes.ts";
 import { DISK_NODE_ARGS, type SimulatedDisk } from "#test/support/disk/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import type { OstClient } from "#workloads/rawstor/index.ts";
@@ -109,11 +110,6 @@ function signalProgram(child: ChildProcess, signal: NodeJS.Signals): void {
   const inner = wrapper ? childrenOf(child.pid ?? 0) : [];
   if (inner.length === 0) child.kill(signal);
   for (const pid of inner) process.kill(pid, signal);
-}
-
-function childrenOf(pid: number): readonly number[] {
-  const text = readFileSync(`/proc/${String(pid)}/task/${String(pid)}/children`, "utf8");
-  return text.trim().split(" ").filter(Boolean).map(Number);
 }
 
 /** Starts ost and resolves when it serves. Rejects with its log if it exits instead. */

@@ -5,6 +5,7 @@ import { assert } from "#api/base/index.ts";
 import { OprcFunction, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { FUNCTION_ENV, renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
+import { childrenOf } from "#test/support/child-processes.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { GrpcClient } from "#workloads/platform/index.ts";
@@ -201,9 +202,9 @@ export class CounterBed {
     await waitUntil(() => toggles() > before, { what: "the signal", ...PATIENT });
   }
 
-  /** Stops the runner's process while `meanwhile` runs. */
+  /** Stops the runner's serving process while `meanwhile` runs. */
   async whileFrozen(meanwhile: () => Promise<void>): Promise<void> {
-    const pid = this.#runner?.pid;
+    const pid = this.#runner && childrenOf(this.#runner.pid)[0];
     assert(pid !== undefined, "a runner serves");
     process.kill(pid, "SIGSTOP");
     await meanwhile().finally(() => process.kill(pid, "SIGCONT"));

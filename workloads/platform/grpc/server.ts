@@ -13,11 +13,13 @@ import { processIncoming, type Inbound, type IncomingLimits } from "../incoming/
 import type { TlsFolder } from "../tls/index.ts";
 import { Admissions, type Admit } from "./admissions.ts";
 import { GrpcServices, isGrpc, responseHeadOf, ServerCall, type CallOptions } from "./call.ts";
+import type { GrpcFailure } from "./failure.ts";
 
-/** An address, or the path of a Unix socket, which must not exist. */
+/** An address, the path of a Unix socket that must not exist, or the handle of a bound socket. */
 export type GrpcListen =
   | { readonly host: string; readonly port: number }
-  | { readonly path: string };
+  | { readonly path: string }
+  | { readonly handle: object };
 
 /** Where to listen, and which clients to admit. */
 export interface GrpcServerOptions {
@@ -45,6 +47,11 @@ export interface GrpcServer {
   readonly port: number;
   /** Closes each connection that has made a call which `admit` would refuse now. */
   readmit(): void;
+  /**
+   * For a process that is about to end: fails all open calls, and tells the clients that no later
+   * call was read. It writes at once, without the event loop.
+   */
+  abandon(failure: GrpcFailure): void;
   /** Ends long streams, gives other calls `graceMs` to finish, and then aborts them. */
   close(graceMs: number): Promise<void>;
 }
@@ -95,6 +102,10 @@ export async function startGrpcServer(
   return {
     port,
     readmit: () => admissions.review(),
+    abandon: (failure) =>
+      connections.abandon((call) => {
+        if (call instanceof ServerCall) call.fail(failure);
+      }),
     close: (graceMs) =>
       new Promise((resolve) => {
         const cut = setTimeout(() => {
@@ -193,7 +204,7 @@ function bind(server: Server, listen: GrpcServerOptions["listen"]): Promise<numb
     // The listener stays installed, so that a failed accept does not end the process.
     server.on("error", reject);
     server.listen(
-      "path" in listen ? listen : { port: listen.port, host: hostToBind(listen.host) },
+      "port" in listen ? { port: listen.port, host: hostToBind(listen.host) } : listen,
       () => {
         const address = server.address();
         resolve(typeof address === "object" && address !== null ? address.port : 0);

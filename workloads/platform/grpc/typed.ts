@@ -20,6 +20,8 @@ export interface ServerContext {
   readonly peerAddress: string;
   /** Returns the value of the metadata entry with this lower-case name. */
   readonly header: (name: string) => string | undefined;
+  /** Ends the call at once. The handler's own answer is then dropped. */
+  fail(failure: GrpcFailure): void;
 }
 
 type UnaryHandler<M extends DescMethod> = (
@@ -86,10 +88,12 @@ class Context implements ServerContext {
   readonly deadlineAtMs: number;
   readonly peerAddress: string;
   readonly header: (name: string) => string | undefined;
+  readonly #call: ServerCall;
   #abort: AbortController | undefined;
   #isGone = false;
 
   constructor(call: ServerCall) {
+    this.#call = call;
     this.deadlineAtMs = call.deadlineAtMs;
     this.peerAddress = call.peerAddress;
     this.header = (name) => call.header(name);
@@ -99,6 +103,10 @@ class Context implements ServerContext {
     this.#abort ??= new AbortController();
     if (this.#isGone) this.#abort.abort();
     return this.#abort.signal;
+  }
+
+  fail(failure: GrpcFailure): void {
+    this.#call.fail(failure);
   }
 
   abort(): void {

@@ -53,6 +53,14 @@ export class Http2Connections {
     if (this.#isClosing) transport.connection.close();
   }
 
+  /** Lets `answer` end each open stream, and then sends the answers and a GOAWAY at once. */
+  abandon(answer: (listener: StreamListener) => void): void {
+    for (const transport of this.#transports) {
+      for (const listener of transport.connection.listeners) answer(listener);
+      transport.sendGoaway();
+    }
+  }
+
   /** Makes every connection refuse new streams, and close after its last stream. */
   close(): void {
     this.#isClosing = true;

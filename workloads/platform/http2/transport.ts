@@ -149,10 +149,15 @@ export class Http2Transport {
     this.#socket.destroy();
   }
 
-  /** Cuts the connection after a GOAWAY, which tells the client the requests it may send again. */
-  dismiss(): void {
+  /** Writes the final GOAWAY at once. It tells the client the requests that it may send again. */
+  sendGoaway(): void {
     this.connection.takeNoMore();
     this.#flush();
+  }
+
+  /** Cuts the connection after a GOAWAY. */
+  dismiss(): void {
+    this.sendGoaway();
     this.destroy();
   }
 

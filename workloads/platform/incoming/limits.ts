@@ -19,7 +19,7 @@ const SHARE = 1 / 4;
 const OVER_SHARE_SWEEPS = 3;
 
 /** The container's memory limit; undefined without one. */
-function memoryLimitBytes(): number | undefined {
+export function memoryLimitBytes(): number | undefined {
   const limit = process.constrainedMemory();
   return limit > 0 && limit < totalmem() ? limit : undefined;
 }

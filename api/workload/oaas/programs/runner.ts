@@ -23,6 +23,8 @@ export const RUNNER_ENV = {
   shardType: "OAAS_SHARD_TYPE",
   /** `check` refuses code with fewer migrations. It is the count of the pods that serve. */
   migrationsMin: "OAAS_MIGRATIONS_MIN",
+  /** A memory limit in MiB that applies if the container has none, or a higher one. */
+  memoryLimitMib: "OAAS_MEMORY_LIMIT_MIB",
 } as const;
 
 /** Arguments of the two containers for a source file of this name. */

@@ -91,6 +91,11 @@ export class Connection {
     return this.#streams.count;
   }
 
+  /** The listeners of the open streams. */
+  get listeners(): readonly StreamListener[] {
+    return this.#streams.listeners;
+  }
+
   /** On a server, the count of served streams and the memory of the others. */
   get streamLoad(): Readonly<Pick<StreamLoad, "servedCount" | "unservedBytes">> {
     return this.#streams.load;

@@ -83,6 +83,11 @@ export class Streams implements StreamHost {
     return this.#open.size;
   }
 
+  /** The listeners of the open streams. */
+  get listeners(): readonly StreamListener[] {
+    return [...this.#open.values()].flatMap(({ listener }) => listener ?? []);
+  }
+
   /** Whether stream ids are left for streams that this side opens. */
   get hasIds(): boolean {
     return this.#nextOwnId < INT31_MAX;

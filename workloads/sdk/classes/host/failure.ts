@@ -37,7 +37,8 @@ export function isGivenUp(thrown: unknown): boolean {
   return causeChainOf(thrown).some((one) => one instanceof GivenUpCall);
 }
 
-function sourceOf(errors: readonly unknown[]): string | undefined {
+/** FILE:LINE of the first frame of the author's code in the stacks of these errors. */
+export function sourceOf(errors: readonly unknown[]): string | undefined {
   // Frames of the platform are skipped. Its folder is either a tree of sources or holds bundles.
   const own = framesOf(new Error("own frame"))[0]?.file ?? "";
   const platform = own.replace(/(?:sdk.classes.host.)?[^/\\]+$/, "");

@@ -4,11 +4,17 @@
 // code neither continues nor compensates for a request that may have taken effect.
 import { setMaxListeners } from "node:events";
 
-import { FunctionError, ObjectError } from "../../errors.ts";
+import { Crash_Cause } from "#api/gen/oaas-stream_pb.ts";
+
+import { FunctionError, notNow, ObjectError } from "../../errors.ts";
 import { timeoutOf } from "../api/decorators.ts";
+import { heldUpMsOf, ownNowMs, startCallTimer } from "./call-timer.ts";
 import { messageOf } from "./error-codec.ts";
 import type { MethodCall } from "./method-call.ts";
 import { Waits } from "./waits.ts";
+
+/** A call that other calls have held up for this share of its time is not at fault if it is late. */
+const HELD_UP_SHARE = 1 / 4;
 
 /** Unwinds a request whose outcome the method must not see. {@link shielded} absorbs it. */
 export class Halt extends Error {}
@@ -49,19 +55,24 @@ export class Run {
   /** Made on first use, because most methods make no request. */
   #controller: AbortController | undefined;
   #limitMs = 0;
-  /**
-   * The end of the method's time limit, on the clock of performance.now(). Each pause postpones it.
-   */
-  #dueMs = 0;
+  /** The end of the method's time limit, on the call's own clock. Each pause postpones it. */
+  #dueMs = Number.POSITIVE_INFINITY;
   /** The number of running steps, which pause the timer, and the time when the pause began. */
   #pauses = 0;
   #pausedAtMs = 0;
-  /** The timer of the time limit. It and the next field are set only during `#wait`. */
-  #timer: NodeJS.Timeout | undefined;
+  /** Stops the timer of the time limit. It and the next field are set only during `#wait`. */
+  #stopTimer: (() => void) | undefined;
   #waiter: { readonly isDraining: boolean; readonly reject: (error: Error) => void } | undefined;
 
   constructor(what: MethodCall) {
     this.#what = what;
+    what.call.timeLimit = this;
+  }
+
+  /** When the run times out, on the clock of performance.now(). */
+  get dueAtMs(): number {
+    const { endMs, call } = this.#what;
+    return this.#pauses > 0 ? endMs : Math.min(this.#dueMs + heldUpMsOf(call), endMs);
   }
 
   /**
@@ -110,7 +121,7 @@ export class Run {
     const startMs = performance.now();
     const ownMs = timeoutOf(options) ?? call.terms?.methodMs ?? Number.POSITIVE_INFINITY;
     this.#limitMs = Math.ceil(Math.min(ownMs, endMs - startMs));
-    this.#dueMs = startMs + this.#limitMs;
+    this.#dueMs = startMs - heldUpMsOf(call) + this.#limitMs;
     const result = code();
     // A method that has returned a plain value needs no timer, which costs more than most methods.
     const isPending = typeof (result as Partial<PromiseLike<unknown>> | null)?.then === "function";
@@ -124,12 +135,12 @@ export class Run {
 
   /** Stops the method's timer until the returned function is called. The call's deadline stays. */
   pause(): () => void {
-    if (this.#pauses === 0) this.#pausedAtMs = performance.now();
+    if (this.#pauses === 0) this.#pausedAtMs = ownNowMs(this.#what.call);
     this.#pauses += 1;
     this.#arm();
     return () => {
       this.#pauses -= 1;
-      if (this.#pauses === 0) this.#dueMs += performance.now() - this.#pausedAtMs;
+      if (this.#pauses === 0) this.#dueMs += ownNowMs(this.#what.call) - this.#pausedAtMs;
       this.#arm();
     };
   }
@@ -145,17 +156,26 @@ export class Run {
       });
     } finally {
       this.#waiter = undefined;
-      clearTimeout(this.#timer);
+      this.#stopTimer?.();
     }
   }
 
   #arm(): void {
     if (this.#waiter === undefined) return;
-    clearTimeout(this.#timer);
-    const { endMs } = this.#what;
-    const dueMs = this.#pauses > 0 ? endMs : Math.min(this.#dueMs, endMs);
-    const leftMs = Math.max(0, Math.ceil(dueMs - performance.now()));
-    this.#timer = setTimeout(() => this.abort(this.#timeout()), leftMs);
+    this.#stopTimer?.();
+    this.#stopTimer = startCallTimer(
+      () => this.dueAtMs,
+      () => this.abort(this.#heldUp() ?? this.#timeout()),
+    );
+  }
+
+  /** The retryable error of a call whose deadline has come because other calls held it up. */
+  #heldUp(): Error | undefined {
+    const { name, call, endMs } = this.#what;
+    if (this.dueAtMs < endMs || heldUpMsOf(call) < call.remainingMs * HELD_UP_SHARE)
+      return undefined;
+    const text = `${name} has run out of time while another call blocked its process`;
+    return notNow(text, { details: { crash: { cause: Crash_Cause.BLOCKED } } });
   }
 
   /**

@@ -5,6 +5,7 @@ import { activeTraceParent, inSpan } from "#workloads/platform/tracing/spans.ts"
 
 import { timeoutOf } from "../../api/decorators.ts";
 import type { StepContext, StepOptions } from "../../api/step.ts";
+import { heldUpMsOf, ownNowMs, startCallTimer } from "../call-timer.ts";
 import { messageOf } from "../error-codec.ts";
 import type { MethodCall } from "../method-call.ts";
 import { Halt, type Run } from "../run.ts";
@@ -35,7 +36,16 @@ export interface Scope {
   stop?: (reason: Error) => void;
 }
 
-const current = new AsyncLocalStorage<{ readonly bodies: Bodies; readonly scope: Scope }>();
+const current = new AsyncLocalStorage<{
+  readonly bodies: Bodies;
+  readonly scope: Scope;
+  readonly dueAtMs: () => number;
+}>();
+
+/** When the step of the calling code times out, as a performance.now(); infinite outside steps. */
+export function stepDueAtMs(): number {
+  return current.getStore()?.dueAtMs() ?? Number.POSITIVE_INFINITY;
+}
 
 /** The running functions of one attempt. */
 export class Bodies {
@@ -109,10 +119,13 @@ export class Bodies {
       },
     };
     const halt = (): void => scope.stop?.(new Halt("the attempt has ended"));
-    const timer = setTimeout(() => {
+    const { call } = this.#what;
+    const ownDueMs = ownNowMs(call) + timeout;
+    const dueAtMs = (): number => ownDueMs + heldUpMsOf(call);
+    const stopTimer = startCallTimer(dueAtMs, () => {
       const text = `step ${JSON.stringify(scope.name)} took longer than ${timeout} ms`;
       scope.stop?.(Object.assign(new Error(text), { name: "TimeoutError" }));
-    }, timeout);
+    });
     const resume = this.#run.pause();
     this.#running.add(controller);
     this.#run.signal.addEventListener("abort", halt);
@@ -123,7 +136,7 @@ export class Bodies {
           reject(reason);
           controller.abort(reason);
         };
-        const result = current.run({ bodies: this, scope }, traced, scope.name, () =>
+        const result = current.run({ bodies: this, scope, dueAtMs }, traced, scope.name, () =>
           body(context),
         );
         Promise.resolve(result).then(resolve, reject);
@@ -132,7 +145,7 @@ export class Bodies {
       delete scope.stop;
       this.#run.signal.removeEventListener("abort", halt);
       this.#running.delete(controller);
-      clearTimeout(timer);
+      stopTimer();
       resume();
     }
   }

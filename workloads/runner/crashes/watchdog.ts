@@ -1,0 +1,209 @@
+// Ends a process whose code blocks, exits or exhausts memory, and tells each caller whether its
+// call was the cause. JavaScript cannot stop one function safely, so the whole process is replaced.
+//
+// A sample interrupts arbitrary code, even Node's own. It therefore does no I/O, unless the
+// interrupted code will never continue. Source: docs/design/bad-calls.md.
+import { url as debuggerUrl } from "node:inspector";
+import { getCallSites } from "node:util";
+
+import { Crash_Cause } from "#api/gen/oaas-stream_pb.ts";
+import { SUSPECT_HEADER } from "#api/workload/oaas/calls/suspects.ts";
+import type { GrpcServer } from "#workloads/platform/grpc/index.ts";
+import { sourceOf } from "#workloads/sdk/classes/host/failure.ts";
+import { stepDueAtMs } from "#workloads/sdk/classes/host/steps/bodies.ts";
+import { notNow } from "#workloads/sdk/errors.ts";
+import type { CallWatcher } from "#workloads/sdk/serve.ts";
+
+import { classLogger } from "../unhandled.ts";
+import { Culprits, STRAY_MS, type Verdict } from "./culprits.ts";
+import type { MemoryLimit } from "./memory-limit.ts";
+import { fieldsOf, origins, type Origin } from "./origin.ts";
+import { CRASH_MESSAGE, newCells, startThread, type SharedCells } from "./watchdog-thread.ts";
+
+const BEAT_MS = 200;
+/** Closing a socket with unread calls resets it, so the callers first get this long to read. */
+const LINGER_MS = 100;
+/** Enough to reach the author's frame from deep inside a library. */
+const FRAMES_MAX = 100;
+/** The frames of an interrupt itself: its expression, its callback, `sample` and `isIdle`. */
+const OWN_FRAMES = 4;
+
+const CAUSES = {
+  blocked: { cause: Crash_Cause.BLOCKED, deed: "has blocked its process beyond its timeout" },
+  exited: { cause: Crash_Cause.EXITED, deed: "has called process.exit" },
+  memory: { cause: Crash_Cause.MEMORY, deed: "has exhausted the memory of its process" },
+} as const;
+
+/** Starts the watchdog of this process. Call it once. `onFirstCall` runs before that call does. */
+export async function startWatchdog(
+  limit: MemoryLimit,
+  onFirstCall: () => void,
+): Promise<CallWatcher> {
+  const cells = newCells();
+  let watchdog: Watchdog | undefined = undefined;
+  await startThread(cells, limit, () => watchdog?.sample());
+  watchdog = new Watchdog(cells, limit, onFirstCall);
+  return watchdog;
+}
+
+class Watchdog implements CallWatcher {
+  readonly #log = classLogger();
+  readonly #cells: SharedCells;
+  readonly #culprits: Culprits<Origin>;
+  /** Cleared by the first call. */
+  #onFirstCall: (() => void) | undefined;
+  /** Set by `serving`. */
+  #server: GrpcServer | undefined;
+  /** Set by `#answer`, and never reset. */
+  #isEnding = false;
+  /** The time of the last heartbeat, and the time up to which `#creditStall` has counted. */
+  #beatAtMs = Number.POSITIVE_INFINITY;
+  #creditedAtMs = 0;
+
+  constructor(cells: SharedCells, { endBytes }: MemoryLimit, onFirstCall: () => void) {
+    this.#cells = cells;
+    this.#onFirstCall = onFirstCall;
+    this.#culprits = new Culprits(this.#usedBytes, endBytes);
+  }
+
+  serving(server: GrpcServer): void {
+    this.#server = server;
+    this.#beat();
+    setInterval(() => this.#beat(), BEAT_MS).unref();
+    process.on("exit", () => {
+      const [culprit, line] = [origins.getStore(), runningLine()];
+      // Otherwise the platform itself exits, after a signal.
+      if ((culprit ?? line) !== undefined) this.#answer({ cause: "exited", culprit }, line);
+    });
+  }
+
+  readonly run: CallWatcher["run"] = (call, context, handle) => {
+    this.#onFirstCall?.();
+    this.#onFirstCall = undefined;
+    const origin: Origin = {
+      function: call.function,
+      object: call.object,
+      open: { call, context },
+      line: undefined,
+      startBytes: this.#usedBytes,
+      isSuspect: context.header(SUSPECT_HEADER) !== undefined,
+      grownBytes: 0,
+    };
+    // If the call ends the process in native code, no other line will name it.
+    if (origin.isSuspect) this.#log.warn("a suspect of an earlier crash runs", fieldsOf(origin));
+    const { patienceMs } = this.#cells;
+    const knownMs = patienceMs[0] ?? 0;
+    if (knownMs >= 0 && call.remainingMs > knownMs) patienceMs[0] = bounded(call.remainingMs);
+    this.#culprits.open.add(origin);
+    const close = (): void => {
+      origin.open = undefined;
+      this.#culprits.open.delete(origin);
+    };
+    const answer = origins.run(origin, handle);
+    answer.then(close, close);
+    return answer;
+  };
+
+  /** Runs inside an interrupt. Returns the log fields of the running call, if that is notable. */
+  sample(): object | undefined {
+    if (this.#isEnding) return undefined;
+    const running = origins.getStore();
+    this.#creditStall(running);
+    const verdict = this.#culprits.judge({
+      nowMs: performance.now(),
+      beat: Atomics.load(this.#cells.beats, 0),
+      usedBytes: this.#usedBytes,
+      running,
+      dueAtMs: running?.open && dueAtMsOf(running.open),
+    });
+    const isNotable = running !== undefined && this.#culprits.isNotable(running);
+    if (isNotable) running.line = runningLine() ?? running.line;
+    if (verdict?.cause === "blocked") {
+      if (debuggerUrl() === undefined) this.#end(verdict, running?.line ?? runningLine());
+    } else if (verdict !== undefined) {
+      // Outside a call, the interrupted code may be the server's, halfway through a frame.
+      if (running !== undefined || isIdle()) this.#end(verdict, verdict.culprit?.line);
+    }
+    return isNotable ? { ...fieldsOf(running), line: running.line } : undefined;
+  }
+
+  get #usedBytes(): number {
+    return (this.#cells.usedKib[0] ?? 0) * 1024;
+  }
+
+  /** Tells the other open calls how long the running code has kept them from running. */
+  #creditStall(running: Origin | undefined): void {
+    const nowMs = performance.now();
+    if (nowMs - this.#beatAtMs < 2 * BEAT_MS) return;
+    const stalledMs = nowMs - Math.max(this.#beatAtMs, this.#creditedAtMs);
+    this.#creditedAtMs = nowMs;
+    for (const { open } of this.#culprits.open) {
+      if (open === undefined || open === running?.open) continue;
+      open.call.heldUpMs = (open.call.heldUpMs ?? 0) + stalledMs;
+    }
+  }
+
+  #beat(): void {
+    this.#beatAtMs = performance.now();
+    let longestMs = STRAY_MS;
+    for (const { open } of this.#culprits.open) {
+      longestMs = Math.max(longestMs, open?.call.remainingMs ?? 0);
+    }
+    // A breakpoint looks like a block.
+    this.#cells.patienceMs[0] = debuggerUrl() === undefined ? bounded(longestMs) : -1;
+    Atomics.add(this.#cells.beats, 0, 1);
+  }
+
+  /** Never returns. The other thread kills the process, because an exit would run more code. */
+  #end(verdict: Verdict<Origin>, line: string | undefined): void {
+    try {
+      this.#answer(verdict, line);
+    } finally {
+      Atomics.store(this.#cells.isOver, 0, 1);
+      Atomics.wait(this.#cells.isOver, 0, 1);
+    }
+  }
+
+  #answer({ cause: name, culprit }: Verdict<Origin>, line: string | undefined): void {
+    this.#isEnding = true;
+    const { cause, deed } = CAUSES[name];
+    if (culprit?.open !== undefined) {
+      const object = culprit.object === undefined ? "" : ` of ${JSON.stringify(culprit.object)}`;
+      const text = `${culprit.function}${object} ${deed}${line === undefined ? "" : `, at ${line}`}`;
+      const crash = { cause, isCulprit: true, line: line ?? "" };
+      culprit.open.context.fail(notNow(text, { details: { crash } }));
+    }
+    // Other callers learn nothing about the culprit, which may be another customer's call.
+    const subject = culprit === undefined ? "code of this class" : "another call";
+    const text = `the call was interrupted, because ${subject} ${deed}`;
+    // With the other two causes, a caller takes its call for innocent, so they need a culprit.
+    const crash = name === "memory" || culprit?.open !== undefined ? { cause } : {};
+    this.#server?.abandon(notNow(text, { details: { crash } }));
+    this.#log.error(CRASH_MESSAGE, { cause: name, ...fieldsOf(culprit), line });
+    Atomics.wait(this.#cells.isOver, 0, 0, LINGER_MS);
+  }
+}
+
+/** The end of the time limit of the running step, or else of the method. */
+function dueAtMsOf({ call, context }: NonNullable<Origin["open"]>): number {
+  return Math.min(call.timeLimit?.dueAtMs ?? context.deadlineAtMs, stepDueAtMs());
+}
+
+/** Fits a duration into a shared cell. */
+function bounded(durationMs: number): number {
+  return Math.min(durationMs, 2 ** 31 - 1);
+}
+
+/** FILE:LINE of the innermost frame of the author's code on the current stack. */
+function runningLine(): string | undefined {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = FRAMES_MAX;
+  const site = new Error("the current stack");
+  Error.stackTraceLimit = stackTraceLimit;
+  return sourceOf([site]);
+}
+
+/** Whether the current interrupt has found the main thread waiting for events. */
+function isIdle(): boolean {
+  return getCallSites().length <= OWN_FRAMES;
+}

@@ -1,0 +1,86 @@
+// The commands of the runner. `check SOURCE FOLDER` compiles the source of a class and
+// reports its methods, and with `--bundle` joins the parts of a bundle instead. `serve FOLDER`
+// serves the result.
+import { once } from "node:events";
+import { existsSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+
+import { Command, Option } from "commander";
+
+import { errorMessage } from "#api/base/index.ts";
+import { encodeCodeReport, REPORT_BYTES_MAX } from "#api/workload/oaas/classes/code.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+
+import { checkBundle, checkSource, SourceError, storageProblemOf } from "./check.ts";
+import { SUPERVISED_FLAG, type Progress } from "./crashes/supervisor.ts";
+import { serveClass } from "./serve.ts";
+import { logUnhandledErrors } from "./unhandled.ts";
+
+/** Kubernetes shows this file's content as the container's termination message. */
+const TERMINATION_LOG = "/dev/termination-log";
+const MODULE = "class.mjs";
+const TOO_LONG = `its methods and indexes take over ${REPORT_BYTES_MAX} bytes to list: split it`;
+
+function tell(text: string): void {
+  const bytes = Buffer.from(text).subarray(0, REPORT_BYTES_MAX);
+  if (existsSync(TERMINATION_LOG)) writeFileSync(TERMINATION_LOG, bytes);
+  process.stdout.write(`${text}\n`);
+}
+
+async function check(
+  source: string,
+  folder: string,
+  { bundle, parts }: { readonly bundle?: string; readonly parts: string },
+): Promise<void> {
+  const path = join(folder, MODULE);
+  try {
+    const report =
+      bundle === undefined
+        ? await checkSource(await readFile(source, "utf8"), basename(source), path)
+        : await checkBundle({ folder: source, parts: Number(parts), sha256: bundle }, path);
+    const problem = storageProblemOf(report, process.env);
+    if (problem !== undefined) throw new SourceError(problem);
+    const text = encodeCodeReport({ ...report, callFormat: CALL_FORMAT });
+    if (text.length > REPORT_BYTES_MAX) throw new SourceError(TOO_LONG);
+    tell(text);
+    // Exit explicitly, because the module may have started timers or connections.
+    process.exit(0);
+  } catch (cause: unknown) {
+    tell(errorMessage(cause));
+    process.exit(1);
+  }
+}
+
+/** Serves on the socket that the supervisor sends. */
+async function serve(folder: string): Promise<void> {
+  // If the supervisor was killed, no other process would end this one.
+  process.on("disconnect", () => process.kill(process.pid, "SIGKILL"));
+  if (!process.connected) throw new Error("the supervisor has ended");
+  const [, socket] = (await once(process, "message")) as [unknown, object];
+  const report = (progress: Progress): void => void process.send?.(progress);
+  await serveClass(join(folder, MODULE), process.env, {
+    socket,
+    onFirstCall: () => report("called"),
+  });
+  report("serving");
+}
+
+process.setSourceMapsEnabled(true);
+const program = new Command("runner").description("Runs a class of objects from its source.");
+program
+  .command("check <source> <folder>")
+  .description("compiles a TypeScript file into the folder and reports the methods of its class")
+  .option("--bundle <sha256>", "the source is a folder with the parts of the bundle of this digest")
+  .option("--parts <count>", "number of parts of the bundle", "1")
+  .action(check);
+program
+  .command("serve <folder>")
+  .description("serves the class that check has compiled, as functions over gRPC")
+  .addOption(new Option(SUPERVISED_FLAG).hideHelp())
+  .action(serve);
+logUnhandledErrors();
+await program.parseAsync().catch((cause: unknown) => {
+  process.stderr.write(`runner: ${errorMessage(cause)}\n`);
+  process.exit(1);
+});
