@@ -21,7 +21,8 @@ import { DEV_TOKEN_PREFIX } from "./dev-token.ts";
 /** The namespace of all classes in `oaas dev`. */
 export const DEV_NAMESPACE = "default";
 
-const DEFAULT_ACCOUNT = principalOf(
+/** The caller of a request without a token. */
+export const DEFAULT_ACCOUNT = principalOf(
   BUILT_IN_ISSUERS.kubernetes,
   `system:serviceaccount:${DEV_NAMESPACE}:default`,
   { namespace: DEV_NAMESPACE },

@@ -10,6 +10,7 @@ import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
 import { command, type ProgramOf } from "../command.ts";
 import type { Project } from "../project.ts";
+import { DEFAULT_ACCOUNT } from "./callers.ts";
 import { clockStepCheck } from "./clock-steps.ts";
 import type { ProjectFiles } from "./project-files.ts";
 import { openServer } from "./project-server.ts";
@@ -41,6 +42,7 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
     inspectPort: options.inspectPort,
     classProgram: [options.programOf("cli/dev/class/main")],
     isReloading: true,
+    developerId: DEFAULT_ACCOUNT.id,
     log,
     tell,
   });

@@ -67,6 +67,7 @@ export async function startPlatform(options: {
   /** Names by which the gateway may be called, besides localhost. */
   readonly allowedHosts?: readonly string[] | undefined;
   readonly rules: DevRules;
+  readonly calls?: Pick<Embedding, "loading" | "developerId">;
   readonly log: Logger;
   readonly onStoreFailure: (cause: unknown) => void;
 }): Promise<Platform> {
@@ -101,6 +102,7 @@ export async function startPlatform(options: {
   const routes = new Routes(odgm, new RouteTable(log));
   await routes.enforce(options.rules);
   const embedding = {
+    ...options.calls,
     table: routes.table,
     callers: gatewayCallers(callers, () => routes.hasInvalidRules),
     hostProblem: hostCheck(options.allowedHosts ?? []),

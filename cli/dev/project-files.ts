@@ -7,6 +7,7 @@ import { EnvFile } from "../env-file.ts";
 import { leftBehindWarning } from "../generated-names.ts";
 import { settingsNotes, SETTINGS_FILE, writtenSpec } from "../settings/file.ts";
 import { FolderWatch } from "./folder-watch.ts";
+import type { Loading } from "./loading.ts";
 import type { FolderState } from "./package-view.ts";
 import type { Platform } from "./platform.ts";
 import type { RulesWatch } from "./rules-watch.ts";
@@ -21,6 +22,7 @@ export interface ProjectHost extends FileHost {
   /** Whether a saved file is served again. */
   readonly isReloading: boolean;
   readonly platform: Pick<Platform, "configure" | "retireUnserved">;
+  readonly loading: Loading;
 }
 
 /** The project's class files by name, with the source that was last read from each. */
@@ -73,6 +75,7 @@ export class ProjectFiles {
   look(): void {
     clearTimeout(this.#timer);
     if (this.#isStopped) return;
+    this.#host.loading.expect();
     this.#timer = setTimeout(() => {
       this.update().catch((cause: unknown) =>
         this.#host.tell(`the folder: ${errorMessage(cause)}`),
@@ -81,12 +84,16 @@ export class ProjectFiles {
   }
 
   /** Serves the files that have changed. */
-  async update(): Promise<void> {
+  update(): Promise<void> {
+    return this.#host.loading.during(() => this.#update());
+  }
+
+  async #update(): Promise<void> {
     const stale = await this.#staleFiles();
     const { files, folders, warnings } = await findClasses(this.#host.folder);
     // A file may have been written to a new folder before it was watched.
     if (this.#follow(folders)) {
-      await this.update();
+      await this.#update();
       return;
     }
     this.#warnings = this.#tellNew(warnings, this.#warnings);

@@ -9,6 +9,7 @@ import { startTracing } from "#workloads/platform/tracing/index.ts";
 
 import { renamingWarning } from "../generated-names.ts";
 import type { Project } from "../project.ts";
+import { Loading } from "./loading.ts";
 import { shownLine } from "./output.ts";
 import { startPlatform, type Platform } from "./platform.ts";
 import { ProjectFiles } from "./project-files.ts";
@@ -33,6 +34,8 @@ export interface ServerOptions {
   readonly classProgram: readonly string[];
   /** Whether a saved file is served again. */
   readonly isReloading: boolean;
+  /** The id of a caller who sees the errors of protected classes. */
+  readonly developerId?: string;
   readonly log: Logger;
   /** Prints a message for the project's author. */
   readonly tell: (line: string) => void;
@@ -52,6 +55,7 @@ export async function openServer(project: Project, options: ServerOptions): Prom
   const { state, isReloading, log, tell } = options;
   await mkdir(state, { recursive: true });
   const flush = await startTracing(process.env, "oaas-dev", log);
+  const loading = new Loading();
   const platform = await startPlatform({
     dataDir: join(state, "data"),
     filesDir: join(state, "files"),
@@ -60,6 +64,7 @@ export async function openServer(project: Project, options: ServerOptions): Prom
     filesPort: options.filesPort,
     allowedHosts: options.allowedHosts,
     rules: (await loadRules(folder)).rules,
+    calls: { loading: (cls) => loading.of(cls), developerId: options.developerId },
     log,
     onStoreFailure: (cause) => {
       log.error("the state cannot be written; oaas dev is stopping", {
@@ -78,6 +83,7 @@ export async function openServer(project: Project, options: ServerOptions): Prom
   const named = new Set<string>();
   const files: ProjectFiles = new ProjectFiles(options.inspectPort, hosts, rules, {
     platform,
+    loading,
     folder,
     packageName,
     isReloading,
@@ -91,6 +97,7 @@ export async function openServer(project: Project, options: ServerOptions): Prom
       named.add(served.name);
       await rules.noteClass(served);
       await platform.serve(served);
+      loading.note(served);
     },
     owners: new Map(),
     tell,

@@ -53,7 +53,7 @@ export interface Gateway {
 }
 
 /** The parts supplied by a program that embeds a routed gateway, as `oaas dev` does. */
-export interface Embedding {
+export interface Embedding extends Pick<DispatcherOptions, "loading" | "developerId"> {
   /** The routing table, which the embedding program fills. */
   readonly table: RouteTable;
   /** Ways to identify callers that replace the certificates and the issuers. */
@@ -257,6 +257,8 @@ export async function startGateway(
     tokens,
     log,
     ...callSettings(config, metrics, sources.table),
+    loading: embedding?.loading,
+    developerId: embedding?.developerId,
     ...(embedding?.callers ?? callersOf(folder, sources.table)),
   });
   let ending = false;

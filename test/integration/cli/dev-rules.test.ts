@@ -25,6 +25,7 @@ export default class ${name} extends OaaSObject {
   seen = "";
   @method() who() { return this.caller?.id ?? "nobody"; }
   @method({ stateless: true }) whoAlone() { return this.caller?.id ?? "nobody"; }
+  @method() fail() { throw new Error("the provider is down"); }
   @method() refund() { return this.caller?.claims; }
   @method() note() { this.seen = this.caller?.id ?? "nobody"; }
   @method() async ask() { return await this.object("bank.Ledger/0/main").invoke("who"); }
@@ -41,6 +42,7 @@ classes:
       read: caller.namespace == object.namespace
     functions:
       - { name: refund, allow: caller.claims.level >= 2 }
+      - { name: fail, allow: true }
       - { name: whoAlone, allow: true }
 `;
 
@@ -98,6 +100,14 @@ async function saveRules(text: string, printed: string): Promise<void> {
 
 const ALICE = devTokenOf("login:alice", []);
 const ANONYMOUS = devTokenOf("anonymous", []);
+
+it("shows the error of a method to the developer, and hides it from a chosen caller", async () => {
+  const errorFor = async (headers: Record<string, string>): Promise<string> =>
+    await (await request("Account/objects/anna/invokes/fail", { method: "POST", headers })).text();
+  expect(await errorFor({})).toContain("the provider is down");
+  const authorization = `Bearer ${devTokenOf("login:anna", [])}`;
+  expect(await errorFor({ authorization })).toContain("the gateway's log has the details");
+});
 
 it("a call without a token counts as the default service account", async () => {
   expect(await call("Ledger/main", "who")).toBe(ACCOUNT);

@@ -59,8 +59,10 @@ export class Audit {
   readonly #log: Logger;
   readonly #refusals: LimitedLines;
   readonly #errors: LimitedLines;
+  readonly #developerId: string | undefined;
 
-  constructor(log: Logger) {
+  constructor(log: Logger, developerId?: string) {
+    this.#developerId = developerId;
     this.#log = log;
     this.#refusals = new LimitedLines(log, "audit: call refused");
     this.#errors = new LimitedLines(log, "audit: system error hidden from the caller");
@@ -82,6 +84,11 @@ export class Audit {
       reason,
       why: cutText(message, TEXT_LENGTH_MAX),
     }));
+  }
+
+  /** Whether the caller is the developer who reads this log, so that no error need be hidden. */
+  isReadBy({ callerId }: AuditedCall): boolean {
+    return callerId === this.#developerId;
   }
 
   /** Logs the text of a system error that is hidden from the caller. */

@@ -57,6 +57,8 @@ export interface GuardOptions {
   readonly tokens?: TokenVerifier | undefined;
   /** Replaces the identification of callers. Only `oaas dev` sets it. */
   readonly authenticate?: typeof authenticate;
+  /** The id of a caller who sees the texts of system errors. Only `oaas dev` sets it. */
+  readonly developerId?: string | undefined;
   /** The trusted proxies. Without them, X-Forwarded-For is ignored. */
   readonly proxies?: TrustedProxies;
   /** Called for every refusal. */
@@ -80,7 +82,7 @@ export class Guard {
   constructor(options: GuardOptions) {
     this.#options = options;
     this.#proxies = options.proxies ?? new TrustedProxies([]);
-    this.audit = new Audit(options.log);
+    this.audit = new Audit(options.log, options.developerId);
   }
 
   /** Decides on one call. Synchronous unless a token's signature must be checked. */

@@ -52,7 +52,7 @@ export function shownMessage(fault: CallFault, call: AuditedCall, audit: Audit):
   if (SHOWN_REASONS.has(reason) || outcomeOfFault(fault) !== "system_error") return message;
   // This message names only the class and the feature that it lacks.
   if (reason === "UNSUPPORTED" && isInspection(call.method)) return message;
-  if (fault.details?.awaitedObject === call.object) return message;
+  if (fault.details?.awaitedObject === call.object || audit.isReadBy(call)) return message;
   audit.hidden(call, reason, message);
   return replacementOf(message);
 }
@@ -115,7 +115,7 @@ export class OutsideSink implements CallSink {
       InvocationResponseSchema,
       response,
     );
-    if (OWN_STATUSES.has(status)) return response;
+    if (OWN_STATUSES.has(status) || this.#audit.isReadBy(this.#call)) return response;
     const message = Buffer.from(payload ?? NOTHING).toString();
     this.#audit.hidden(this.#call, "SYSTEM_ERROR", message);
     const bare = create(InvocationResponseSchema, {

@@ -43,6 +43,10 @@ export class Dispatcher implements Caller {
   }
 
   admit(head: CallHead): Admission | Promise<Admission> {
+    return this.options.loading?.(head.cls)?.then(() => this.#admit(head)) ?? this.#admit(head);
+  }
+
+  #admit(head: CallHead): Admission | Promise<Admission> {
     const { cls, namespace, header, peerAddress } = head;
     const caller = this.#callerOf(head.credential);
     const presented = { caller, header, peerAddress };

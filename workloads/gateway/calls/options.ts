@@ -57,6 +57,8 @@ export interface DispatcherOptions extends RetryOptions, GuardOptions {
   ) => string | undefined;
   /** Counts the calls of stateless functions, which no member sees. */
   readonly runs?: Pick<FunctionRuns, "count">;
+  /** A promise that the calls of a class await while it is loading. Only `oaas dev` sets it. */
+  readonly loading?: ((cls: string) => Promise<void> | undefined) | undefined;
   /** Called at the start of every call that arrives through a protocol edge. */
   readonly onCall?: (call: CallSubject) => CallWatch;
 }

@@ -189,7 +189,7 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
   const attempt = (retries: number): void => {
     const timeoutMs = Math.max(1, endsAt - performance.now());
     const sent: FunctionCall = {
-      url: fn.url,
+      url: retries > 0 && fn.method ? currentUrlOf(member, job) : fn.url,
       protocol: fn.protocol,
       method: call.method === Method.INVOKE_OBJ ? "invokeObj" : "invokeFn",
       request,
@@ -224,6 +224,12 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
   };
   attempt(0);
   return () => cancel();
+}
+
+/** In `oaas dev`, each version of a class has its own URL, which can close while a call waits. */
+function currentUrlOf(member: Member, { fn, spec }: Job): string {
+  const served = member.collections.find(({ name }) => name === spec.collection);
+  return served?.spec.functions.find((one) => one.method && one.name === fn.name)?.url ?? fn.url;
 }
 
 /**
