@@ -195,6 +195,8 @@ export const REASON_ROWS = {
 
   // Failures of functions.
   FUNCTION_UNAVAILABLE: { code: unavailable, http: 502, later: true },
+  /** The call has ended its runner's process, or is refused because an equal call has. */
+  CALL_CRASHED: { code: internal, http: 502 },
   /** The function is at its concurrency limit, and the call's turn did not come in time. */
   FUNCTION_BUSY: { code: resourceExhausted, http: 429, later: true },
   /** The function's own gRPC status; upstream's contract treats it as an application error. */

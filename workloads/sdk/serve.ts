@@ -45,6 +45,7 @@ import type { Caller } from "./caller.ts";
 import { FunctionError, isUndecided, MethodFailure, needsRollout, StorageFull } from "./errors.ts";
 import { Carried } from "./inline-state.ts";
 import { runFor } from "./call-context.ts";
+import { Trials } from "./trials.ts";
 import { encodeResponse, type FunctionResponse } from "./wire.ts";
 
 /** One call of a function. */
@@ -311,13 +312,15 @@ export async function serveFunctions(
   };
   const revision = parseRevision(options.revision);
   const admission = options.trust && new Admission(options.trust, log);
+  const trials = new Trials(revision);
   const serve: Serve = async (request, context, { carried, instead } = {}) => {
     const admitted = admission ? { caller: admission.admit(context) } : options.admit?.(context);
     const object = request.$typeName === "oprc.InvocationRequest" ? undefined : request.objectId;
     const call = invocationOf(request, object, context, { caller: admitted?.caller, carried });
     const served = instead === undefined ? handlers : { "*": instead };
     const handle = (): Promise<FunctionResponse> => invoke(served, call, log);
-    const run = watcher === undefined ? handle : () => watcher.run(call, context, handle);
+    const watched = watcher === undefined ? handle : () => watcher.run(call, context, handle);
+    const run = (): Promise<FunctionResponse> => trials.run(context, watched);
     return await runFor(context, isTracing() ? () => traced(call, context, run) : run, admitted);
   };
   const started = await startGrpcServer(

@@ -5,7 +5,7 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage, joined } from "#api/base/index.ts";
 import { InvocationStatusSchema } from "#api/gen/oaas-invocation_pb.ts";
-import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { FailureDetailsSchema, Method } from "#api/gen/oaas-stream_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { GIVEN_UP_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { detailsOfText, quotedLimitOf } from "#api/workload/older-texts.ts";
@@ -62,6 +62,13 @@ function replacementOf(message: string): string {
   return quotedLimitOf(message) ?? HIDDEN;
 }
 
+/** A sender in another package needs this much of a crash to decide whether to retry. */
+function verdictOf({ details }: CallFault): CallFault["details"] {
+  if (details?.crash === undefined) return undefined;
+  const { count, isCulprit, isHeldBack } = details.crash;
+  return create(FailureDetailsSchema, { crash: { count, isCulprit, isHeldBack } });
+}
+
 /** Filters the answers of one call on their way to the REST or gRPC front end. */
 export class OutsideSink implements CallSink {
   readonly #sink: CallSink;
@@ -89,7 +96,7 @@ export class OutsideSink implements CallSink {
   fail(fault: CallFault): void {
     const message = this.#messageOf(fault);
     // The details may tell as much as the message, so they pass only where all of it does.
-    const details = message === fault.message ? fault.details : undefined;
+    const details = message === fault.message ? fault.details : verdictOf(fault);
     this.#sink.fail({ code: fault.code, reason: fault.reason, message, details });
   }
 

@@ -20,7 +20,7 @@ import {
   writerOf,
 } from "#workloads/core/grid/events/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
-import type { FunctionPool } from "#workloads/platform/functions/index.ts";
+import { crashVerdictOf, type FunctionPool } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure, status, type Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
@@ -66,6 +66,8 @@ const PERMANENT_STATUSES: ReadonlySet<number> = new Set([
   status.UNIMPLEMENTED,
   status.PERMISSION_DENIED,
 ]);
+/** A crash stores no result, so the event keeps its key, and its nested calls keep theirs. */
+const CRASH_VERDICTS = { spared: "busy", charged: "unreached", fatal: "refused" } as const;
 /** Most bytes of a function's error response that are quoted in logs and in the dead letter. */
 const REASON_BYTES_MAX = 200;
 
@@ -168,8 +170,9 @@ export function verdictOf(outcome: OwnOutcome): {
     const isPermanent =
       PERMANENT_STATUSES.has(failure.status) || failure.code === "CONDITION_FALSE";
     const finalVerdict = isPermanent ? "refused" : "failed";
+    const crash = crashVerdictOf(failure);
     return {
-      verdict: isTransient ? "unreached" : finalVerdict,
+      verdict: crash ? CRASH_VERDICTS[crash] : isTransient ? "unreached" : finalVerdict,
       why: `${failure.code}: ${failure.message}`,
     };
   }

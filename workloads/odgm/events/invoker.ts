@@ -12,6 +12,7 @@ import {
   ObjectInvocationRequestSchema,
 } from "#api/gen/oprc-invoke_pb.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
+import { crashVerdictOf } from "#workloads/platform/functions/index.ts";
 import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 import { callError, isTracing, startSpan } from "#workloads/platform/tracing/index.ts";
 
@@ -136,6 +137,8 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
 ]);
 
 function failed(failure: GrpcFailure): OwnOutcome {
+  const crash = crashVerdictOf(failure);
+  if (crash !== undefined) return { kind: "failed", failure, isTransient: crash !== "fatal" };
   const isTransient = isNotDone(failure.code) || TRANSIENT_CODES.has(failure.code);
   return { kind: "failed", failure, isTransient };
 }

@@ -198,6 +198,9 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
       limits: limitsOf(spec.options),
       concurrencyMax: fn.maxConcurrency,
       route: fn,
+      subject: fn.external
+        ? undefined
+        : { request, revision: fn.codeRevision, isMethod: fn.method },
     };
     cancel = send(host, job, sent, (result, mayHaveArrived, revision) => {
       const failure = result instanceof GrpcFailure ? result : undefined;
@@ -216,7 +219,8 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
         status: failure?.status ?? 0,
         milliseconds,
       });
-      const isUnknown = failure !== undefined && UNKNOWN.has(failure.status);
+      const isUnknown =
+        failure !== undefined && (UNKNOWN.has(failure.status) || failure.code === "CALL_CRASHED");
       const told = failure === undefined ? result : ofFunction(failure, maybeSent);
       const isUndone = !maybeSent || (told instanceof GrpcFailure && told.code === LOCK_CONFLICT);
       done(told, isUndone ? "undone" : isUnknown ? "unknown" : "decided");

@@ -185,7 +185,13 @@ export class RunnerCallAttempt {
   #report(refusal: string): void {
     const call = { request: this.#request, state: NOTHING, isUnsynced: false, refusal };
     const request = encodeRunnerCall(call);
-    const report: FunctionCall = { ...this.#sent, method: "runner", request, timeoutMs: REPORT_MS };
+    const report: FunctionCall = {
+      ...this.#sent,
+      method: "runner",
+      request,
+      timeoutMs: REPORT_MS,
+      subject: undefined,
+    };
     this.#host.functions.call(report, () => undefined);
   }
 

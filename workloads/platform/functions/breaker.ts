@@ -4,6 +4,7 @@ import { Circuit, type Admission, type Clock } from "#api/base/index.ts";
 
 import { systemClock } from "../clock/index.ts";
 import { GrpcFailure, status } from "../grpc/index.ts";
+import { crashVerdictOf } from "./blame.ts";
 
 /** When a circuit breaker opens, and for how long. */
 export interface BreakerSettings {
@@ -95,9 +96,9 @@ export class Breaker {
 
 /**
  * A missed deadline may be the caller's fault as much as the function's. A function that refuses
- * one object until a rollout ends still serves the others.
+ * one object until a rollout ends still serves the others, and so does a runner that reports a crash.
  */
 function isAway(cause: unknown): boolean {
   const isUnavailable = cause instanceof GrpcFailure && cause.status === status.UNAVAILABLE;
-  return isUnavailable && !cause.details.needsRollout;
+  return isUnavailable && !cause.details.needsRollout && crashVerdictOf(cause) === undefined;
 }

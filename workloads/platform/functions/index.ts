@@ -1,4 +1,6 @@
 // The public exports for calling functions.
+export { crashVerdictOf } from "./blame.ts";
+export { PING_MS } from "./liveness.ts";
 export { BREAKER_SETTINGS } from "./breaker.ts";
 export type { BreakerSettings } from "./breaker.ts";
 export { FUNCTION_POOL_LIMITS, FunctionPool } from "./pool.ts";

@@ -18,9 +18,12 @@ import { LOOKUP } from "../http2/shared-lookup.ts";
 import { Breaker, BREAKER_SETTINGS, type BreakerSettings } from "./breaker.ts";
 import { confinedLookup, confinementKey, refusalOfHost, type Confinement } from "./confinement.ts";
 import { CONNECT_TIMEOUT, connectingMsOf } from "./connect-time.ts";
+import type { CallSubject } from "./crashed-call.ts";
 import { functionFailure } from "./failure.ts";
 import { HttpCalls } from "./http-calls.ts";
 import { Line, WAITING_SHARE } from "./line.ts";
+import { Liveness, PING_MS } from "./liveness.ts";
+import { Suspects, type WatchedCall } from "./suspects.ts";
 import { FunctionUse } from "./use.ts";
 import { WaitingRoom } from "./waiting-room.ts";
 
@@ -50,12 +53,16 @@ export interface FunctionCall {
   readonly concurrencyMax?: number;
   /** With a wake timeout, the call waits for a first pod; it then runs for the route's timeout. */
   readonly route?: { readonly timeoutMs: number; readonly wakeTimeoutMs: number };
+  /** Given if the call runs a function. It is then refused while it is marked for a crash. */
+  readonly subject?: CallSubject | undefined;
 }
 
 /**
  * Called once at the end of a call, unless it was cancelled. The result is the encoded
  * oprc.InvocationResponse, the function's own status with the reason FUNCTION_STATUS, or one of
- * FUNCTION_UNAVAILABLE, FUNCTION_URL, FUNCTION_BUSY, OVERLOADED, DEADLINE_EXCEEDED and CANCELLED.
+ * FUNCTION_UNAVAILABLE, FUNCTION_URL, FUNCTION_BUSY, CALL_CRASHED, OVERLOADED, DEADLINE_EXCEEDED
+ * and CANCELLED.
+ *
  * `maybeSent` means that the function may have run. `revision` is the unchecked revision header of
  * the pod that the call went to.
  */
@@ -97,6 +104,7 @@ interface Upstream {
   /** Why its confinement allows no call, as far as that is known without a lookup. */
   readonly refusal: GrpcFailure | undefined;
   readonly breaker: Breaker;
+  readonly liveness: Liveness;
   /** The queue of calls that have their own concurrency limit. */
   readonly line: Line;
   limits: FunctionPoolLimits;
@@ -149,6 +157,7 @@ export class FunctionPool {
   /** When each function was last called. */
   readonly use = new FunctionUse();
   readonly #room = new WaitingRoom(this.use);
+  readonly #suspects = new Suspects();
   readonly #upstreams = new Map<string, Upstream>();
   readonly #limits: FunctionPoolLimits;
   readonly #breakers: BreakerSettings;
@@ -174,6 +183,11 @@ export class FunctionPool {
    */
   isRunner({ url, protocol }: Pick<FunctionCall, "url" | "protocol">): boolean {
     return this.#upstreams.get(upstreamName({ url, protocol }))?.isRunner === true;
+  }
+
+  /** Whether a runner of the function has stopped answering while it has calls of this pool. */
+  isBlocked({ url, protocol }: Pick<FunctionCall, "url" | "protocol">): boolean {
+    return this.#upstreams.get(upstreamName({ url, protocol }))?.liveness.isBlocked === true;
   }
 
   /** Starts a call and returns a function that cancels it. */
@@ -257,16 +271,23 @@ export class FunctionPool {
       done(new GrpcFailure(status.RESOURCE_EXHAUSTED, "OVERLOADED", text), false);
       return () => undefined;
     }
+    const { url, subject, route } = call;
+    const watched = subject && this.#suspects.begin(url, subject, route?.timeoutMs ?? 0);
+    if (watched?.refusal !== undefined) {
+      done(watched.refusal, false);
+      return () => undefined;
+    }
     let isCancelled = false;
     let cancel = (): void => undefined;
     let mayBeSent = false;
     let ranOn: string | undefined;
     const ended = (result: Uint8Array | GrpcFailure): void => {
-      if (!isCancelled) done(result, mayBeSent, ranOn);
+      const judged = watched?.judge(result, mayBeSent, ranOn) ?? { result, maybeSent: mayBeSent };
+      if (!isCancelled) done(judged.result, judged.maybeSent, ranOn);
     };
     const start = (): Promise<Uint8Array> =>
       new Promise((resolve, reject) => {
-        cancel = this.#send(upstream, call, (result, maybeSent, revision) => {
+        cancel = this.#send(upstream, call, watched, (result, maybeSent, revision) => {
           mayBeSent = maybeSent;
           ranOn = revision;
           if (result instanceof GrpcFailure) reject(result);
@@ -289,7 +310,12 @@ export class FunctionPool {
     for (const name of [...this.#upstreams.keys()]) this.#remove(name);
   }
 
-  #send(upstream: Upstream, call: FunctionCall, done: FunctionDone): () => void {
+  #send(
+    upstream: Upstream,
+    call: FunctionCall,
+    watched: WatchedCall | undefined,
+    done: FunctionDone,
+  ): () => void {
     upstream.inflight += 1;
     this.use.begin(call.url);
     const ended: FunctionDone = (result, maybeSent, revision) => {
@@ -302,46 +328,73 @@ export class FunctionPool {
       upstream.usedAtMs = performance.now();
       return this.#http.call({ url: call.url, request, timeoutMs, headers, confinement }, ended);
     }
-    return this.#sendGrpc(upstream, call, ended);
+    return this.#sendGrpc(upstream, call, watched, ended);
   }
 
   /**
    * Retries on another connection if one could not be established in time, because no request was
-   * sent in that case. The attempts end after {@link connectingMsOf}.
+   * sent in that case. The attempts end after {@link connectingMsOf}. The call of a method also
+   * leaves a connection that its runner does not accept.
    */
-  #sendGrpc(upstream: Upstream, call: FunctionCall, done: FunctionDone): () => void {
+  #sendGrpc(
+    upstream: Upstream,
+    call: FunctionCall,
+    watched: WatchedCall | undefined,
+    done: FunctionDone,
+  ): () => void {
     const path = PATHS[call.method];
-    const { request, headers = {} } = call;
+    const { request, subject } = call;
+    const given = call.headers ?? {};
+    const headers = watched?.headers === undefined ? given : { ...given, ...watched.headers };
+    const isMethod = subject !== undefined && (subject.isMethod || upstream.isRunner);
     const message = call.method === "invokeObj" ? invocationWithNumber(request) : request;
     const startedAtMs = performance.now();
     const endsAtMs = startedAtMs + call.timeoutMs;
     let cancel = (): void => undefined;
     let mayRetry = true;
-    const send = (): void => {
-      const connection = this.#pick(upstream);
+    const send = (connection = this.#pick(upstream), sinceMs = startedAtMs): void => {
+      if (isMethod) upstream.liveness.watch(connection);
+      let hasMoved = false;
+      const move = (): void => {
+        if (connection.isReady) clearInterval(mover);
+        const other =
+          connection.isReady || !connection.isConnected ? connection : this.#pick(upstream);
+        if (other === connection) return;
+        hasMoved = true;
+        cancel();
+        send(other, performance.now());
+      };
+      const mover = isMethod && !connection.isReady ? setInterval(move, PING_MS) : undefined;
       let timer: NodeJS.Timeout | undefined;
       if (!connection.isConnected) {
         const giveUp = (): void => {
           mayRetry = false;
           connection.stopConnecting();
         };
-        const leftMs = startedAtMs + connectingMsOf(call.timeoutMs) - performance.now();
+        const leftMs = sinceMs + connectingMsOf(call.timeoutMs) - performance.now();
         timer = setTimeout(giveUp, Math.max(1, leftMs));
       }
       const answer = new UnaryAnswer((end, response = NOTHING) => {
         clearTimeout(timer);
+        clearInterval(mover);
+        if (hasMoved) return;
+        if (isMethod && watched !== undefined) watched.end = end;
         upstream.callMs += (performance.now() - startedAtMs - upstream.callMs) * LATEST_WEIGHT;
         noteRunner(upstream, call.method, end);
         const isMissed = connection.isLate && !end.maybeSent && end.code === status.UNAVAILABLE;
         const revision = fieldOf(connection.lastHead, REVISION_HEADER);
         const refusal = this.#refused.get(connection);
         if (refusal !== undefined) done(refusal, false);
-        else if (isMissed && mayRetry && performance.now() < endsAtMs && !this.#isClosed) send();
+        else if (isMissed && mayRetry && performance.now() < endsAtMs && !this.#isClosed)
+          send(undefined, sinceMs);
         else if (end.code === status.OK) done(response, end.maybeSent, revision);
         else done(functionFailure(end, call.isGateway), end.maybeSent, revision);
       });
       const timeoutMs = Math.max(1, endsAtMs - performance.now());
-      const sent = connection.call({ path, message, headers, timeoutMs }, answer);
+      const sent = connection.call(
+        { path, message, headers, timeoutMs, awaitsServer: isMethod },
+        answer,
+      );
       cancel = () => sent.cancel();
     };
     send();
@@ -363,6 +416,7 @@ export class FunctionPool {
       lookup: confinement && confinedLookup(confinement, this.#lookup),
       refusal: confinement && refusalOfHost(hostOf(call, address), confinement),
       breaker: new Breaker(this.#breakers),
+      liveness: new Liveness(),
       line: new Line(),
       limits: { ...this.#limits, ...limits },
       places: [],
@@ -386,14 +440,16 @@ export class FunctionPool {
     upstream.usedAtMs = nowMs;
     takeTurn(upstream, nowMs);
     retire(upstream, nowMs);
+    const chosen = upstream.liveness.choose(upstream.places);
+    if (chosen instanceof ClientConnection) return chosen;
     let best: ClientConnection | undefined;
     for (const { connection } of upstream.places) {
       if (best === undefined || connection.inflight < best.inflight) best = connection;
     }
     const { places, limits, callMs } = upstream;
     const isFast = callMs < FAST_CALL_MS && places.length >= FAST_CONNECTIONS_MAX;
-    const mayGrow = places.length < limits.connectionsMax && !isFast;
-    if (best !== undefined && (best.inflight === 0 || !mayGrow)) return best;
+    const isNeeded = chosen === "new" || (best?.inflight !== 0 && !isFast);
+    if (best !== undefined && !(isNeeded && places.length < limits.connectionsMax)) return best;
     const connection = this.#connect(upstream);
     // Retirement is spread over a third of the maximum age, so that connections do not all close at
     // once.
@@ -418,6 +474,7 @@ export class FunctionPool {
   #sweep(nowMs: number): void {
     this.use.sweep(nowMs);
     this.#room.sweep(nowMs);
+    this.#suspects.sweep();
     for (const [name, upstream] of this.#upstreams) {
       retire(upstream, nowMs);
       const idle = nowMs - upstream.usedAtMs > upstream.limits.idleMaxMs;
@@ -440,7 +497,7 @@ function upstreamName(
 
 function noteRunner(upstream: Upstream, method: FunctionCall["method"], end: CallEnd): void {
   if (method === "runner" && end.code === status.UNIMPLEMENTED) upstream.isRunner = false;
-  if (method !== "invokeObj" || end.code !== status.OK) return;
+  if (method === "runner" || method === "describe" || end.code !== status.OK) return;
   upstream.isRunner = fieldOf(end.trailers ?? [], RUNNER_TRAILER) !== undefined;
 }
 

@@ -11,4 +11,6 @@ export interface CallEnd {
   readonly trailers: FieldList | undefined;
   /** False if the server has certainly not begun to serve the call. */
   readonly maybeSent: boolean;
+  /** Of a failed call: true if the server had begun its response. */
+  readonly hasHead?: boolean;
 }

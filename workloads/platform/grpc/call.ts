@@ -152,7 +152,7 @@ export class ServerCall extends Timed implements StreamListener {
     this.#stream = stream;
     this.#fields = fields;
     this.#head = options.head ?? HEAD;
-    if (options.head !== undefined && stream.id === 1) this.#sendHead();
+    if (options.head !== undefined && stream.id === 1) this.sendHead();
     this.peerAddress = stream.peerAddress;
     this.#onEnd = options.onEnd;
     this.#reader = new MessageReader(options.maxMessageBytes);
@@ -192,14 +192,14 @@ export class ServerCall extends Timed implements StreamListener {
   /** Sends a message. */
   write(message: Uint8Array): void {
     if (this.#hasEnded) return;
-    this.#sendHead();
+    this.sendHead();
     this.#stream.send(frameMessage(message));
   }
 
   /** Ends the call with status OK and these trailers. */
   finish(trailers?: FieldList): void {
     if (this.#hasEnded) return;
-    this.#sendHead();
+    this.sendHead();
     this.#note(status.OK);
     const block =
       trailers === undefined || trailers.length === 0
@@ -286,8 +286,9 @@ export class ServerCall extends Timed implements StreamListener {
     this.#abort(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text));
   }
 
-  #sendHead(): void {
-    if (!this.#hasHead) this.#stream.sendFields(this.#head.encoded, false);
+  /** Begins the response, unless it has begun. */
+  sendHead(): void {
+    if (!this.#hasHead && !this.#hasEnded) this.#stream.sendFields(this.#head.encoded, false);
     this.#hasHead = true;
   }
 

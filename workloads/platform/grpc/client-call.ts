@@ -201,7 +201,8 @@ export class ClientCall extends Timed implements StreamListener {
     systemDeadlines.delete(this);
     this.#forgetSignal?.();
     this.#host.ended?.();
-    this.#listener.ended(end);
+    const hasHead = end.code !== status.OK && this.#httpStatus === 200;
+    this.#listener.ended(hasHead ? { ...end, hasHead } : end);
   }
 }
 

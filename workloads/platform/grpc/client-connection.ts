@@ -20,6 +20,8 @@ export interface ClientRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
+  /** Keeps the request until the server has spoken. The kernel accepts for a blocked server too. */
+  readonly awaitsServer?: boolean;
 }
 
 const CONNECT_MS = 20_000;
@@ -61,6 +63,8 @@ export class ClientConnection implements CallHost {
   #isReady = false;
   #isClosed = false;
   #isLate = false;
+  /** Since when the server owes its SETTINGS or the reply to a PING. Any input resets it. */
+  #askedAtMs: number | undefined = performance.now();
   #lastHead: FieldList = [];
 
   /** Connects to the target, giving up after `connectMs`, or uses `socket` if that is given. */
@@ -75,6 +79,7 @@ export class ClientConnection implements CallHost {
         this.#isReady = true;
         this.#next();
       },
+      onHeard: () => (this.#askedAtMs = undefined),
       onClose: () => this.#next(),
     });
   }
@@ -117,6 +122,19 @@ export class ClientConnection implements CallHost {
   /** Whether connecting timed out, in which case another attempt may succeed. */
   get isLate(): boolean {
     return this.#isLate;
+  }
+
+  /** How long the connected server has owed a reply; 0 if it owes none. */
+  get silentMs(): number {
+    const sinceMs = this.#isConnected ? this.#askedAtMs : undefined;
+    return sinceMs === undefined ? 0 : performance.now() - sinceMs;
+  }
+
+  /** Sends a PING, unless the server still owes a reply. */
+  ping(): void {
+    if (this.#askedAtMs !== undefined) return;
+    this.#askedAtMs = performance.now();
+    this.#transport.connection.ping();
   }
 
   /** Starts a call. The listener may be told of its end before this returns. */
@@ -171,8 +189,11 @@ export class ClientConnection implements CallHost {
     this.#isStarting = true;
     const { connection } = this.#transport;
     while (!connection.isOpen || connection.streamCount < connection.streamsMax) {
-      const next = this.#waiting.shift();
+      const [next] = this.#waiting;
       if (next === undefined) break;
+      const isEarly = next.request.awaitsServer === true && !this.#isReady && connection.isOpen;
+      if (isEarly && !next.call.hasEnded) break;
+      this.#waiting.shift();
       if (next.call.hasEnded) continue;
       if (connection.isOpen) this.#start(next);
       else next.call.gone(undefined);
@@ -181,7 +202,11 @@ export class ClientConnection implements CallHost {
     if (this.#isClosed && this.#waiting.length === 0) connection.close();
   }
 
-  #start({ call, request, timeoutMs }: Waiting): void {
+  #start({ call, request, timeoutMs: givenMs }: Waiting): void {
+    // A runner must end a blocking call before its caller gives up, so both need the same deadline.
+    const timeoutMs = request.awaitsServer
+      ? Math.max(1, Math.ceil(call.endsAtMs - performance.now()))
+      : givenMs;
     const { connection } = this.#transport;
     const { path, headers, message } = request;
     this.#encoder.setPeerTableSize(connection.peerTableBytes);

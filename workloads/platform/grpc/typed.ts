@@ -22,6 +22,8 @@ export interface ServerContext {
   readonly header: (name: string) => string | undefined;
   /** Ends the call at once. The handler's own answer is then dropped. */
   fail(failure: GrpcFailure): void;
+  /** Sends the headers of the response before its message. */
+  sendHead(): void;
 }
 
 type UnaryHandler<M extends DescMethod> = (
@@ -107,6 +109,10 @@ class Context implements ServerContext {
 
   fail(failure: GrpcFailure): void {
     this.#call.fail(failure);
+  }
+
+  sendHead(): void {
+    this.#call.sendHead();
   }
 
   abort(): void {

@@ -13,6 +13,7 @@ import type {
 } from "#workloads/core/grid/invocations/index.ts";
 import { isFinalStatus, keyOfId, readSteps } from "#workloads/core/grid/invocations/index.ts";
 import { responseStatus } from "#workloads/core/net/rest/index.ts";
+import { crashVerdictOf } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 
@@ -178,6 +179,7 @@ export class DurableAttempt implements RunningAttempt {
       else this.#fail(response, "function");
     } else if (answer.code === "LOCK_CONFLICT" && this.#begun.run.timesGivenWay < RESTARTS_MAX)
       this.#giveWay(answer);
+    else if (crashVerdictOf(answer) === "fatal") this.#giveUp(answer, failureText(answer));
     else this.#fail(answer, fate === "undone" || isPlatformFault(answer) ? "workload" : "function");
   }
 
@@ -343,7 +345,8 @@ export class DurableAttempt implements RunningAttempt {
   }
 }
 
-/** Whether the runner has ended the attempt because of its data pods or a rollout. */
-function isPlatformFault({ details }: GrpcFailure): boolean {
-  return details.isStateAway || details.needsRollout;
+/** Whether the attempt has ended because of its data pods, a rollout or an uncharged crash. */
+function isPlatformFault(failure: GrpcFailure): boolean {
+  const { isStateAway, needsRollout } = failure.details;
+  return isStateAway || needsRollout || crashVerdictOf(failure) === "spared";
 }

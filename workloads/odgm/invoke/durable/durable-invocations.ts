@@ -1,3 +1,4 @@
+import { Crash_Cause } from "#api/gen/oaas-stream_pb.ts";
 import type { HeldToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type {
   Invocation,
@@ -5,6 +6,8 @@ import type {
   InvocationOutcome,
 } from "#workloads/core/grid/invocations/index.ts";
 import { keyOfId } from "#workloads/core/grid/invocations/index.ts";
+import { isNested } from "#workloads/core/grid/turns/index.ts";
+import { PING_MS } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure, type Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel } from "../../base/call.ts";
@@ -76,6 +79,7 @@ export class DurableInvocations {
     }
     // Leaving only removes the waiter. The function keeps running, so a retry finds its result.
     const leave = (): void => {
+      clearInterval(notice);
       detach?.();
       this.#running.get(name)?.waiters.delete(waiter);
     };
@@ -83,6 +87,7 @@ export class DurableInvocations {
       leave();
       answering(respond)(result, repeated);
     };
+    const notice = noticeOfBlock(host, call, waiter);
     const detach = needsObjectLock(call.fn)
       ? host.turns.attach(call, call.id, call.headers, waiter)
       : undefined;
@@ -234,6 +239,23 @@ export class DurableInvocations {
     this.#running.set(name, { fingerprint, fn, atMs: memberClock.nowMs(), run, waiters });
     run.start();
   }
+}
+
+/**
+ * Tells a waiting method that a runner is blocked, so that it does not take a timeout for its own
+ * fault. The method asks again under its key, and its call keeps its place meanwhile.
+ */
+function noticeOfBlock(
+  { functions }: DurableHost,
+  { fn, headers }: DurableCall,
+  waiter: RunEnd,
+): NodeJS.Timeout | undefined {
+  if (!isNested(headers)) return undefined;
+  return setInterval(() => {
+    if (!functions.isBlocked(fn)) return;
+    const details = { crash: { cause: Crash_Cause.BLOCKED } };
+    waiter(refuse("FUNCTION_UNAVAILABLE", "a process of the class is blocked", { details }));
+  }, PING_MS).unref();
 }
 
 type RunPlace = Pick<DurableCall, "collection" | "shard" | "id">;

@@ -14,6 +14,7 @@ import {
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
 import { isFromTrustedTurn } from "#workloads/core/grid/turns/index.ts";
 import { responseStatus, withPartition } from "#workloads/core/net/rest/index.ts";
+import { crashVerdictOf } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
@@ -63,8 +64,9 @@ export function runOrdinaryAttempt(begun: BegunAttempt): void {
       failAttempt(begun, effectsOutdated());
       return;
     }
+    const isFatal = begun.isFromQueue && crashVerdictOf(answer) === "fatal";
     const isFinal =
-      fate === "decided" || (fate === "unknown" && call.failsOnUnknownOutcome === true);
+      isFatal || fate === "decided" || (fate === "unknown" && call.failsOnUnknownOutcome === true);
     host.events.recordEnd(endedCallOf(call, answer), (recordFailure) => {
       if (recordFailure !== undefined) failAttempt(begun, recordFailure);
       else if (!(answer instanceof GrpcFailure))
@@ -167,7 +169,9 @@ export function finishing({ call, run }: BegunAttempt, result: Uint8Array | Grpc
 export function dropAttempt({ call, stored }: BegunAttempt, cause?: GrpcFailure): void {
   // A record of call format 1 tells a retry under format 2 which keys its nested calls have used.
   if (stored.origin === undefined && stored.work === undefined) return;
-  const failure = stored.work && cause && call.invocations.format.keep({ why: failureText(cause) });
+  const counts = crashVerdictOf(cause) !== "spared";
+  const failure =
+    stored.work && cause && call.invocations.format.keep({ why: failureText(cause), counts });
   const command = { kind: "drop" as const, id: call.id, attempt: stored.attempt, failure };
   // A failure is harmless: the record stays `running`, and a retry begins a new attempt anyway.
   propose(call, { command }, () => undefined);

@@ -108,7 +108,7 @@ function prepareOrdinary(host: AttemptHost, attempt: Attempt): DurableCall | und
     const headers = sending ? prepared.headers : asOwner(host, attempt, prepared.headers);
     const call = { ...prepared, ...at, headers, sending };
     const attemptsMax = sending || stored.origin === "send" ? SEND_ATTEMPTS_MAX : ATTEMPTS_MAX;
-    if (stored.attempt < attemptsMax) return call;
+    if (chargedAttempts(stored) < attemptsMax) return call;
     const text = `invocation "${keyOfId(at.id)}" was not answered in ${attemptsMax} calls`;
     const last = host.failures.lastOf(at) ?? stored.lastError;
     const why = last === undefined ? text : `${text}; the last error was ${last.why}`;
@@ -118,6 +118,11 @@ function prepareOrdinary(host: AttemptHost, attempt: Attempt): DurableCall | und
     host.log.warn("an invocation waits", { id: at.id, reason: toFailure(cause).code });
     return undefined;
   }
+}
+
+/** Attempts that a crash has spared count only once the call has tried for as long as a send. */
+function chargedAttempts({ attempt, lastError }: Invocation): number {
+  return attempt < SEND_ATTEMPTS_MAX ? Math.min(attempt, lastError?.count ?? attempt) : attempt;
 }
 
 /** A queued call repeats its nested calls after an outage of any length, so it owns them. */

@@ -53,6 +53,7 @@ import type { FoundPage, PageRequest } from "../../object-queries.ts";
 import { OaaSError } from "../errors.ts";
 import { RequestBatches } from "./request-batches.ts";
 import { errorOfAnswer, messageOf } from "./error-codec.ts";
+import { isHeldBack, noteDelay } from "./nested/crashes.ts";
 import { outcomeOf, sealFor } from "./nested/outcomes.ts";
 import { GridFiles } from "./grid-files.ts";
 import type { ObjectRef } from "../api/object-ref.ts";
@@ -359,6 +360,8 @@ export class GridWorld implements HostWorld {
           headers = plain;
           continue;
         }
+        if (isHeldBack(cause) && !(SEAL_HEADER in more)) throw cause;
+        if (cause.details.crash !== undefined) noteDelay(signal);
         if (cause.details.runningInvocation !== undefined) reportStored();
         const outcome = outcomeOf(cause);
         if (outcome === "refused" && mayHaveRun && sealFor(cause) === undefined) {

@@ -11,6 +11,7 @@ import { timeoutOf } from "../api/decorators.ts";
 import { heldUpMsOf, ownNowMs, startCallTimer } from "./call-timer.ts";
 import { messageOf } from "./error-codec.ts";
 import type { MethodCall } from "./method-call.ts";
+import { heldBack, isDelayed } from "./nested/crashes.ts";
 import { Waits } from "./waits.ts";
 
 /** A call that other calls have held up for this share of its time is not at fault if it is late. */
@@ -188,6 +189,7 @@ export class Run {
       this.#pauses > 0
         ? `${name} and its steps took longer than ${Math.ceil(call.remainingMs)} ms`
         : `${name} took longer than ${this.#limitMs} ms`;
+    if (isDelayed(this.signal)) return heldBack(`${text}, because a crash delayed a nested call`);
     return options.readonly === true && this.waits.hasStalled(this.#limitMs)
       ? new ObjectError("DEADLINE_EXCEEDED", `a request has stalled, and ${text}`, {})
       : new FunctionError("SYSTEM_ERROR", text);

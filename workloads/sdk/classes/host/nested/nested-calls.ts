@@ -15,6 +15,7 @@ import { decodePayload, encodeArgument } from "../../state/payloads.ts";
 import { messageOf } from "../error-codec.ts";
 import type { MethodCall } from "../method-call.ts";
 import { Halt, type Run } from "../run.ts";
+import { heldBack, isDelayed, isHeldBack } from "./crashes.ts";
 import { identityOf, keysOf, type CallKeys } from "./keys.ts";
 import { Notes } from "./notes.ts";
 import { isBarrier, outcomeOf, sealFor } from "./outcomes.ts";
@@ -229,7 +230,13 @@ export class NestedCalls {
       this.#made(call);
       return result;
     } catch (error: unknown) {
+      if (this.#run.signal.aborted && isDelayed(this.#run.signal)) this.#demandRepetition(call);
       if (this.#run.signal.aborted) throw new Halt();
+      if (error instanceof GrpcFailure && isHeldBack(error)) {
+        this.#demandRepetition();
+        const text = `the call of ${method} on ${target} is held back: ${error.message}`;
+        throw this.#run.abandon(heldBack(text, error));
+      }
       if (!(error instanceof GrpcFailure) || outcomeOf(error) === "failed") throw error;
       if (outcomeOf(error) !== "refused") {
         throw this.#run.abandon(error, error.code === "RESULT_NOT_KEPT" ? "fatal" : "failed");
@@ -246,6 +253,17 @@ export class NestedCalls {
         this.#refusals.add({ call, error, seal, within, sealing: undefined });
       throw error;
     }
+  }
+
+  /**
+   * A run that a crash holds back is retried many times. If each retry made its calls with other
+   * arguments, each would take effect. `open` is a call that may still do so.
+   */
+  #demandRepetition(open?: NestedCall): void {
+    if (open !== undefined) this.#made(open);
+    const identity = this.#what.call.durable === undefined ? identityOf(this.#what) : undefined;
+    const { summary } = this;
+    if (identity !== undefined && summary.made.size > 0) this.#what.reruns.keep(identity, summary);
   }
 
   async #withdrawOne({ target, method, payload, key, onSealed }: NestedCall): Promise<void> {

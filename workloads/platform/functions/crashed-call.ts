@@ -1,0 +1,70 @@
+// Identifies a call across its retries, and words the failure CALL_CRASHED.
+import { cutText } from "#api/base/index.ts";
+import { Crash_Cause } from "#api/gen/oaas-stream_pb.ts";
+import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
+import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
+import { scanFields } from "#workloads/core/net/protobuf/index.ts";
+
+import { GrpcFailure, status } from "../grpc/index.ts";
+import { xxh128Text } from "../hash/index.ts";
+import { CRASHES_MAX } from "./blame.ts";
+import type { CallKeys, Mark } from "./marks.ts";
+
+/**
+ * For this long, a refusal repeats the count of a crash for a sender that has missed the answer.
+ * Later calls, such as a retried dead letter, wait for another run.
+ */
+const VERDICT_MS = 60_000;
+const NAME_LENGTH_MAX = 256;
+
+const CAUSES: ReadonlyMap<Crash_Cause, string> = new Map([
+  [Crash_Cause.BLOCKED, "has blocked its process beyond its timeout"],
+  [Crash_Cause.EXITED, "has made its process exit"],
+  [Crash_Cause.MEMORY, "has exhausted the memory of its process"],
+]);
+const UNEXPLAINED = "keeps losing its process, probably for lack of memory";
+
+/** The invocation that a call of the pool carries. */
+export interface CallSubject {
+  /** An encoded oprc.InvocationRequest or oprc.ObjectInvocationRequest. */
+  readonly request: Uint8Array;
+  /** The route's version of the code; empty if it has none. Marks hold for one version. */
+  readonly revision: string;
+  /** True if the route says that a runner serves the function. */
+  readonly isMethod: boolean;
+}
+
+/** Options are left out, because they hold the trace and other values that differ per request. */
+export function keysOf(url: string, { request, revision }: CallSubject): CallKeys {
+  const { cls, fn, id = "" } = decodeInvokeRequest(request) ?? {};
+  let argument = "";
+  scanFields(request, (number, _varint, bytes) => {
+    if (number === ObjectInvocationRequestSchema.field.payload.number) argument = xxh128Text(bytes);
+  });
+  const anyObject = xxh128Text(Buffer.from(JSON.stringify([url, revision, cls, fn, argument])));
+  return { anyObject, own: anyObject + xxh128Text(Buffer.from(id)) };
+}
+
+/** The failure of the call that has just been named. */
+export function crashed(subject: CallSubject, mark: Mark): GrpcFailure {
+  const { cause, line, count } = mark;
+  const details = { crash: { cause, line, count, isCulprit: true } };
+  return new GrpcFailure(status.INTERNAL, "CALL_CRASHED", textOf(subject, mark, true), { details });
+}
+
+/** The refusal of a marked call. It never names another caller's object. */
+export function refused(subject: CallSubject, keys: CallKeys, mark: Mark, nowMs: number) {
+  const { cause, line, culprit, atMs } = mark;
+  const isOwn = culprit === keys.own;
+  const count = isOwn && mark.count >= CRASHES_MAX && nowMs < atMs + VERDICT_MS ? mark.count : 0;
+  const text = `${textOf(subject, mark, isOwn)}, so this argument is refused for a while`;
+  const details = { crash: { cause, line, count, isHeldBack: true } };
+  return new GrpcFailure(status.INTERNAL, "CALL_CRASHED", text, { details });
+}
+
+function textOf({ request }: CallSubject, { cause, line }: Mark, isOwn: boolean): string {
+  const { fn = "", id = "" } = decodeInvokeRequest(request) ?? {};
+  const own = id === "" ? "" : ` on object ${JSON.stringify(cutText(id, NAME_LENGTH_MAX))}`;
+  const call = `${cutText(fn, NAME_LENGTH_MAX)}${isOwn ? own : " on other objects"}`;
+  return `${call} ${CAUSES.get(cause) ?? UNEXPLAINED}${line === "" ? "" : ` at ${line}`}`;
+}
