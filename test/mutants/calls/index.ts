@@ -3,6 +3,7 @@
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { COMMITS_MUTANTS } from "./commits.ts";
+import { CRASHES_MUTANTS } from "./crashes.ts";
 import { HOST_MUTANTS } from "./host.ts";
 import { INDEXES_MUTANTS } from "./indexes.ts";
 import { TURNS_MUTANTS } from "./turns.ts";
@@ -15,4 +16,5 @@ export const CALLS_MUTANTS: readonly Mutant[] = [
   ...COMMITS_MUTANTS,
   ...WORKFLOWS_MUTANTS,
   ...INDEXES_MUTANTS,
+  ...CRASHES_MUTANTS,
 ];

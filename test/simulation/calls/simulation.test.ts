@@ -12,7 +12,7 @@ import { STORIES } from "./program/stories.ts";
 const WORKER = join(import.meta.dirname, "../run/worker.ts");
 const MUTANT_HOOK = join(import.meta.dirname, "../../../hack/mutants/hook.mjs");
 const SEEDS = [1, 2, 3, 4, 5, 6];
-/** The stories `workflows` and `indexes` are random, so they need more seeds. */
+/** The stories `workflows`, `indexes` and `crashes` are random, so they need more seeds. */
 const RANDOM_SEEDS = 20;
 
 let worker: ChildProcess;
@@ -43,7 +43,7 @@ it.each(Object.keys(STORIES))("the story %s keeps the contract", async (story) =
   }
 });
 
-it.each(["workflows", "indexes"])(
+it.each(["workflows", "indexes", "crashes"])(
   "the story %s keeps the contract",
   async (story) => {
     for (let seed = 1; seed <= RANDOM_SEEDS; seed += 1) {

@@ -7,6 +7,7 @@ import { violationsOf } from "./check/index.ts";
 import { flowViolationsOf } from "./check/workflows.ts";
 import { loadProduct, type Product, type Versions } from "./cluster/product.ts";
 import { replaceGlobals } from "./machine/globals.ts";
+import { crashPlan } from "./program/crash-plan.ts";
 import { describeFlows, describeIndexes, describePlan } from "./program/describe.ts";
 import { flowPlan } from "./program/flows.ts";
 import { asUpgrade, generatePlan } from "./program/generate.ts";
@@ -18,7 +19,7 @@ import { storyPlan } from "./program/stories.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 /** The remainders, modulo 20, of the seeds of each story. They spare the regressions of calls. */
-const SHARES = { workflows: [10, 15], indexes: [2] };
+const SHARES = { workflows: [10, 15], indexes: [2], crashes: [18] };
 const products = new Map<string, Product>();
 
 // The order matters: modules keep references to what these two calls replace.
@@ -28,6 +29,7 @@ const { runPlan } = await import("./cluster/scenario.ts");
 const { directYear, yearPlan } = await import("./cluster/year.ts");
 const { FlowDirector } = await import("./cluster/workflows.ts");
 const { IndexDirector } = await import("./cluster/indexes.ts");
+const { CrashDirector } = await import("./cluster/crashes.ts");
 
 async function productAt(root: string): Promise<Product> {
   const product = products.get(root) ?? (await loadProduct(root));
@@ -71,10 +73,20 @@ async function runIndexes(seed: number, traceAll: boolean): Promise<SeedReport> 
   return { seed, violations: history.problems, trace, ...summaryOf(history) };
 }
 
+async function runCrashes(versions: Versions, seed: number, traceAll: boolean): Promise<SeedReport> {
+  const plan = crashPlan(seed);
+  const history = await runPlan(versions, plan, traceAll, (_versions, _plan, fresh) =>
+    new CrashDirector(versions, plan, fresh, traceAll).direct(),
+  );
+  const trace = traceAll ? [JSON.stringify(plan), ...history.trace] : [];
+  return { seed, violations: history.problems, trace, ...summaryOf(history) };
+}
+
 /** Some seeds run a random story, unless an option asks for a program of calls. */
-function storyOf({ seed, story, steps, sources }: SeedOptions): string | undefined {
-  if (story !== undefined || steps !== undefined || sources !== undefined) return story;
-  return Object.entries(SHARES).find(([, remainders]) => remainders.includes(seed % 20))?.[0];
+function storyOf({ seed, story, steps, sources, upgrades }: SeedOptions): string | undefined {
+  if (story !== undefined || steps !== undefined || upgrades === true) return story;
+  const drawn = Object.entries(SHARES).find(([, remainders]) => remainders.includes(seed % 20))?.[0];
+  return sources === undefined || drawn === "crashes" ? drawn : undefined;
 }
 
 function summaryOf(history: History): Pick<SeedReport, "faults" | "writes" | "digest"> {
@@ -96,6 +108,7 @@ async function runSeed(options: SeedOptions): Promise<SeedReport> {
   if (story === "workflows") return runWorkflows(seed, traceAll);
   if (story === "indexes") return runIndexes(seed, traceAll);
   const versions = { own, first: sources === undefined ? own : await productAt(sources) };
+  if (story === "crashes") return runCrashes(versions, seed, traceAll);
   const generated =
     story === undefined ? generatePlan(seed, steps, options.upgrades) : storyPlan(story, seed);
   const drawn = options.upgrades === true ? asUpgrade(generated) : generated;
@@ -112,7 +125,7 @@ async function runSeed(options: SeedOptions): Promise<SeedReport> {
 /** The simulation for the runner. Loading it takes over the timers and sockets of its process. */
 export const suite: Suite = {
   faultsPerThousand: Object.fromEntries(
-    FAULT_KINDS.map((kind) => [kind, kind === "clock-restart" ? 15 : 50]),
+    [...FAULT_KINDS, "bad-call"].map((kind) => [kind, kind === "clock-restart" ? 15 : 50]),
   ),
   runSeed,
 };

@@ -1,4 +1,4 @@
-// The pods of a seed: a gateway, and for each class a runner and its members. They start through
+// The pods of a seed: a gateway, and for each class its runners and members. They start through
 // the entry points of the real programs.
 import { assert, type Logger } from "#api/base/index.ts";
 import { GATEWAY_ENV, GATEWAY_ENV_PREFIX } from "#api/workload/oaas/programs/gateway.ts";
@@ -26,7 +26,7 @@ import type { Product, Versions } from "./product.ts";
 
 /** The pods and the operator of one class. */
 export interface Deployment {
-  readonly runner: Pod;
+  readonly runners: readonly Pod[];
   readonly members: readonly Pod[];
   readonly operator: Operator;
 }
@@ -93,7 +93,7 @@ export class Cluster {
     const pods = [
       ...new Set([
         this.gateway,
-        ...this.deployments.flatMap(({ runner, members }) => [runner, ...members]),
+        ...this.deployments.flatMap(({ runners, members }) => [...runners, ...members]),
       ]),
     ];
     while (pods.length > 0) {
@@ -133,9 +133,11 @@ export class Cluster {
         [ODGM_ENV.adminListen]: endpointOf(index, "admin", ordinal),
         [ODGM_ENV.gateway]: GATEWAY,
       });
+    const ports = Array.from({ length: cls.runners ?? 1 }, (_, at) => portOf(index, "runner", at));
+    network.balance(portOf(index, "runner"), ports);
     return {
       operator: new Operator(index, cls, this.#plan, publish),
-      runner: new Pod(`runner ${index}`, () => this.#startRunner(cls, index)),
+      runners: ports.map((port, at) => new Pod(`runner ${index}.${at}`, () => this.#startRunner(cls, index, port))),
       members: standalone === undefined ? ordinalsOf(cls).map(member) : [standalone],
     };
   }
@@ -175,7 +177,7 @@ export class Cluster {
     for (const { operator } of this.deployments) await odgm.serve(operator.spec);
   }
 
-  #startRunner({ isIsolated }: ClassPlan, index: number): Promise<unknown> {
+  #startRunner({ isIsolated, revision }: ClassPlan, index: number, port: number): Promise<unknown> {
     const product = this.#product;
     const log = this.#log;
     const world = new product.GridWorld({
@@ -189,11 +191,11 @@ export class Cluster {
     const stage = this.#stage;
     const cls = stage.classOf?.(product, index) ?? interpreterOf(product, stage, index);
     const handlers = product.classHandlers(cls, world);
-    const port = portOf(index, "runner");
-    return product.serveFunctions(withAnswerTimes(handlers), {
+    return product.serveFunctions(stage.watch?.(product, handlers) ?? withAnswerTimes(handlers), {
       host: "127.0.0.1",
       port,
       log,
+      revision,
       runner: { isIsolated },
     });
   }

@@ -95,13 +95,13 @@ export class Faults {
   async #inject({ kind, lastsMs }: Fault, object: number, member: Pod): Promise<unknown> {
     const { kernel } = machine();
     const { gateway } = this.#cluster;
-    const { runner, members, operator } = this.#cluster.of(object);
-    const anyPod = [runner, gateway][Math.floor(kernel.between(0, 4))] ?? member;
+    const { runners, members, operator } = this.#cluster.of(object);
+    const anyPod = [runners[0], gateway][Math.floor(kernel.between(0, 4))] ?? member;
     switch (kind) {
       case "kill-member":
         return restart([member], () => kernel.sleep(lastsMs));
       case "kill-runner":
-        return restart([runner], () => kernel.sleep(lastsMs));
+        return restart(runners, () => kernel.sleep(lastsMs));
       case "kill-gateway":
         return restart([gateway], () => kernel.sleep(lastsMs));
       case "lose-answers":

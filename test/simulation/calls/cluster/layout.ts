@@ -102,7 +102,7 @@ export function specOf(
     functions: [
       { ...method, name: "ordinary" },
       { ...method, name: "tick" },
-      { ...method, name: "durable", durable: true },
+      { ...method, name: "durable", durable: true, attempts: cls.attempts ?? 0 },
       { ...readonly, name: "read" },
       ...(hasWorkflows === true ? ofWorkflows : []),
     ],

@@ -22,6 +22,7 @@ import type * as World from "#workloads/sdk/classes/host/grid-world.ts";
 import type * as Host from "#workloads/sdk/classes/host/host.ts";
 import type * as Classes from "#workloads/sdk/classes/index.ts";
 import type * as Expose from "#workloads/sdk/classes/testing/expose.ts";
+import type * as Errors from "#workloads/sdk/errors.ts";
 import type * as Serve from "#workloads/sdk/serve.ts";
 
 import { machine } from "../machine/globals.ts";
@@ -70,6 +71,7 @@ export async function loadProduct(root: string) {
     ...(await load<typeof DataDir>("workloads/odgm/storage/data-dir.ts")),
     ...(await load<typeof Gateway>("workloads/gateway/program.ts")),
     ...(await load<typeof Table>("workloads/gateway/routing/table.ts")),
+    ...(await load<typeof Errors>("workloads/sdk/errors.ts")),
     ...(await load<typeof Serve>("workloads/sdk/serve.ts")),
     ...(await load<typeof Classes>("workloads/sdk/classes/index.ts")),
     ...(await load<typeof Host>("workloads/sdk/classes/host/host.ts")),

@@ -200,7 +200,7 @@ export class FlowDirector {
     await this.#rest();
     this.#history.note(`a deploy renames the steps [${[...renamed].join()}]`);
     this.#renamed = renamed;
-    for (const { runner } of this.#cluster.deployments) {
+    for (const runner of this.#cluster.deployments.flatMap(({ runners }) => runners)) {
       runner.kill();
       runner.start();
     }

@@ -110,6 +110,11 @@ export interface ClassPlan {
   readonly holds: boolean;
   /** Whether the runner lets calls start before their predecessors are durable. */
   readonly isIsolated: boolean;
+  /** The limit of attempts of the method `durable`; by default none. */
+  readonly attempts?: number;
+  /** The number of runners, by default one, and the revision that they report. */
+  readonly runners?: number;
+  readonly revision?: string;
 }
 
 /** The complete plan of one seed. */
