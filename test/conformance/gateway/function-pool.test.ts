@@ -372,3 +372,22 @@ describe("FunctionPool", () => {
     );
   });
 });
+
+it("calls of a method avoid a runner that answers no PING or accepts no connection", async () => {
+  start({});
+  const method = { subject: { request, revision: "", isMethod: true } };
+  const url = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const until = (what: string, condition: () => boolean): Promise<unknown> =>
+    waitUntil(condition, { what, deadlineMs: 10_000 });
+  const first = [call(method), call(method), call(method)];
+  await until("three calls", () => gates.length === 3);
+  gates.pop()?.();
+  await Promise.race(first);
+  for (const socket of open) socket.unpipe();
+  await until("the silence", () => pool.isBlocked({ url }));
+  proxy.once("connection", (socket) => socket.cork());
+  const later = call(method);
+  await until("the call to reach a live runner", () => gates.length === 3);
+  gates.pop()?.();
+  expect(await later).toBe("done");
+});

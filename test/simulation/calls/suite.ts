@@ -73,7 +73,11 @@ async function runIndexes(seed: number, traceAll: boolean): Promise<SeedReport> 
   return { seed, violations: history.problems, trace, ...summaryOf(history) };
 }
 
-async function runCrashes(versions: Versions, seed: number, traceAll: boolean): Promise<SeedReport> {
+async function runCrashes(
+  versions: Versions,
+  seed: number,
+  traceAll: boolean,
+): Promise<SeedReport> {
   const plan = crashPlan(seed);
   const history = await runPlan(versions, plan, traceAll, (_versions, _plan, fresh) =>
     new CrashDirector(versions, plan, fresh, traceAll).direct(),
@@ -85,7 +89,9 @@ async function runCrashes(versions: Versions, seed: number, traceAll: boolean): 
 /** Some seeds run a random story, unless an option asks for a program of calls. */
 function storyOf({ seed, story, steps, sources, upgrades }: SeedOptions): string | undefined {
   if (story !== undefined || steps !== undefined || upgrades === true) return story;
-  const drawn = Object.entries(SHARES).find(([, remainders]) => remainders.includes(seed % 20))?.[0];
+  const drawn = Object.entries(SHARES).find(([, remainders]) =>
+    remainders.includes(seed % 20),
+  )?.[0];
   return sources === undefined || drawn === "crashes" ? drawn : undefined;
 }
 

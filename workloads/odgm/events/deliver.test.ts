@@ -54,3 +54,13 @@ it.each([
   const outcome = verdictOf({ kind: "failed", failure: refuse(reason, "no"), isTransient });
   expect(outcome).toEqual({ verdict: want, why: `${reason}: no` });
 });
+
+it.each([
+  [{}, "busy"],
+  [{ isCulprit: true, count: 1 }, "busy"],
+  [{ isCulprit: true, count: 2 }, "unreached"],
+  [{ isCulprit: true, count: 3 }, "refused"],
+])("an event whose call meets the crash %j is %s", (crash, want) => {
+  const failure = refuse("CALL_CRASHED", "no", { details: { crash } });
+  expect(verdictOf({ kind: "failed", failure, isTransient: true }).verdict).toBe(want);
+});

@@ -24,7 +24,11 @@ export function lossesMaxOf({ trailers, badWay, failsOver, classes }: CrashPlan)
 }
 
 /** Yields the violations, each after the name of its invariant. */
-export function* crashViolationsOf(plan: CrashPlan, history: History, seen: Seen): Generator<string> {
+export function* crashViolationsOf(
+  plan: CrashPlan,
+  history: History,
+  seen: Seen,
+): Generator<string> {
   const { listed, objects } = history;
   const { tasks, losses } = seen;
   if (losses > lossesMaxOf(plan) || losses === 0) yield `losses: ${losses} processes have ended`;
@@ -39,7 +43,8 @@ export function* crashViolationsOf(plan: CrashPlan, history: History, seen: Seen
     if (commits !== Number(task.id !== BAD)) yield `once: ${task.id} has ${commits} commits`;
     const arrived = log.filter((id) => sent.includes(id)).join();
     if (arrived !== sent.filter((id) => log.includes(id)).join()) yield `order: [${arrived}]`;
-    if (task.id === BAD && task.way !== "direct") yield* letterViolations(plan, history, task, seen);
+    if (task.id === BAD && task.way !== "direct")
+      yield* letterViolations(plan, history, task, seen);
   }
 }
 

@@ -137,7 +137,9 @@ export class Cluster {
     network.balance(portOf(index, "runner"), ports);
     return {
       operator: new Operator(index, cls, this.#plan, publish),
-      runners: ports.map((port, at) => new Pod(`runner ${index}.${at}`, () => this.#startRunner(cls, index, port))),
+      runners: ports.map(
+        (port, at) => new Pod(`runner ${index}.${at}`, () => this.#startRunner(cls, index, port)),
+      ),
       members: standalone === undefined ? ordinalsOf(cls).map(member) : [standalone],
     };
   }

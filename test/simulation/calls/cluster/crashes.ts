@@ -108,7 +108,7 @@ export class CrashDirector {
 
   /** Waits until the runners have been idle for a while, so that a skip times out no method. */
   async #rest(): Promise<void> {
-    for (let idle = 0; idle < 6 && !this.#isHopeless; ) {
+    for (let idle = 0; idle < 6 && !this.#isHopeless;) {
       await machine().kernel.sleep(100);
       idle = this.#supervisor.isIdle ? idle + 1 : 0;
     }
@@ -147,7 +147,8 @@ export class CrashDirector {
       await kernel.sleep(kernel.between(100, 400));
       const answer = await orFailure(this.#functions.invokeObj(request, options));
       if (!(answer instanceof GrpcFailure)) {
-        if (answer.status !== ResponseStatus.OKAY) this.#history.problems.push(`spared: ${id} failed`);
+        if (answer.status !== ResponseStatus.OKAY)
+          this.#history.problems.push(`spared: ${id} failed`);
         return;
       }
       this.#history.note(`client ${id}: ${answer.code} ${answer.message}`);

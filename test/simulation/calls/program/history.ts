@@ -89,7 +89,10 @@ export class History {
   /** The queries with their times and outcomes, as text. */
   readonly queries: string[] = [];
   /** Each fault names an object whose pods it has hit. */
-  readonly faults: (Span & { readonly kind: Fault["kind"] | "bad-call"; readonly object: number })[] = [];
+  readonly faults: (Span & {
+    readonly kind: Fault["kind"] | "bad-call";
+    readonly object: number;
+  })[] = [];
   /** When an object first ran on another member. Raft also hands over without a fault. */
   readonly failovers: number[] = [];
   /** The paths of the calls whose cancellation was requested. */
