@@ -3,7 +3,7 @@
 import { GrpcFailure } from "../grpc/index.ts";
 
 /** A call that was named this often is given up. */
-export const CRASHES_MAX = 3;
+const CRASHES_MAX = 3;
 
 /**
  * - spared: the call is retried, and has used no attempt.

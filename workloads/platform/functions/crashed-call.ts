@@ -7,14 +7,8 @@ import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 
 import { GrpcFailure, status } from "../grpc/index.ts";
 import { xxh128Text } from "../hash/index.ts";
-import { CRASHES_MAX } from "./blame.ts";
 import type { CallKeys, Mark } from "./marks.ts";
 
-/**
- * For this long, a refusal repeats the count of a crash for a sender that has missed the answer.
- * Later calls, such as a retried dead letter, wait for another run.
- */
-const VERDICT_MS = 60_000;
 const NAME_LENGTH_MAX = 256;
 
 const CAUSES: ReadonlyMap<Crash_Cause, string> = new Map([
@@ -52,11 +46,14 @@ export function crashed(subject: CallSubject, mark: Mark): GrpcFailure {
   return new GrpcFailure(status.INTERNAL, "CALL_CRASHED", textOf(subject, mark, true), { details });
 }
 
-/** The refusal of a marked call. It never names another caller's object. */
-export function refused(subject: CallSubject, keys: CallKeys, mark: Mark, nowMs: number) {
-  const { cause, line, culprit, atMs } = mark;
+/**
+ * The refusal of a marked call. It never names another caller's object. It repeats the call's count,
+ * because a calling method may have ended in the same crash.
+ */
+export function refused(subject: CallSubject, keys: CallKeys, mark: Mark): GrpcFailure {
+  const { cause, line, culprit } = mark;
   const isOwn = culprit === keys.own;
-  const count = isOwn && mark.count >= CRASHES_MAX && nowMs < atMs + VERDICT_MS ? mark.count : 0;
+  const count = isOwn ? mark.count : 0;
   const text = `${textOf(subject, mark, isOwn)}, so this argument is refused for a while`;
   const details = { crash: { cause, line, count, isHeldBack: true } };
   return new GrpcFailure(status.INTERNAL, "CALL_CRASHED", text, { details });

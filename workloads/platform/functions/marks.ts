@@ -20,7 +20,6 @@ export interface CallKeys {
 export interface Mark extends Pick<Crash, "cause" | "line" | "count"> {
   /** The `own` key of the latest culprit. */
   readonly culprit: string;
-  readonly atMs: number;
   /** The end of the pause in which the call is refused. */
   readonly untilMs: number;
   /** The revisions of the code that have crashed. An unknown one is empty. */
@@ -78,7 +77,7 @@ export class Marks {
       const untilMs = atMs + backoffMs(PAUSE, Math.max(0, count - firstPaused));
       const revisions = [...new Set([revision, ...(earlier?.revisions ?? [])])];
       revisions.splice(REVISIONS_MAX);
-      const mark = { cause, line, count, culprit: own, atMs, untilMs, revisions, isTried: false };
+      const mark = { cause, line, count, culprit: own, untilMs, revisions, isTried: false };
       return put(this.#marks, key, mark);
     };
     if (!this.#marks.has(own)) add(anyObject, 2);

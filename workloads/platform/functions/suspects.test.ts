@@ -53,7 +53,7 @@ it("a call is spared, charged and given up, with pauses that double up to an hou
     const { result } = call.judge(NAMED, true);
     bed.nowMs += minutes * MINUTE_MS - 1;
     bed.suspects.sweep();
-    expect(crashVerdictOf(bed.begin().refusal)).toBe("spared");
+    expect(crashVerdictOf(bed.begin().refusal)).toBe(minutes < 4 ? "spared" : "fatal");
     bed.nowMs += 1;
     return crashVerdictOf(result);
   });

@@ -88,7 +88,7 @@ export class WatchedCall {
     if (mark !== undefined && (mark.isTried || nowMs < mark.untilMs)) {
       this.#heldBy = mark;
       // A data pod is not told of a deploy, so it asks any runner that knows its revision.
-      if (mark.revisions.includes("")) this.refusal = refused(subject, this.#keys, mark, nowMs);
+      if (mark.revisions.includes("")) this.refusal = refused(subject, this.#keys, mark);
       else this.headers = { [CRASHED_ON_HEADER]: mark.revisions.join() };
     } else if (mark !== undefined || count >= LOSSES_BEFORE_TRIAL) {
       this.#tried = mark;
@@ -100,7 +100,7 @@ export class WatchedCall {
 
   /** Records the end of the call, and returns what its caller gets. */
   judge(result: Result, maybeSent: boolean, revision?: string): Judged {
-    const { subject, clock } = this.#watch;
+    const { subject } = this.#watch;
     if (this.#tried !== undefined) this.#tried.isTried = false;
     if (!(result instanceof GrpcFailure)) {
       this.#acquit();
@@ -108,7 +108,7 @@ export class WatchedCall {
     }
     const { crash } = result.details;
     if (this.headers !== undefined && result.code === "FUNCTION_BUSY" && crash?.isHeldBack) {
-      const held = this.#heldBy && refused(subject, this.#keys, this.#heldBy, clock.monotonicMs());
+      const held = this.#heldBy && refused(subject, this.#keys, this.#heldBy);
       return { result: held ?? result, maybeSent: false };
     }
     return { result: this.#judgeFailure(result, parseRevision(revision)), maybeSent };
