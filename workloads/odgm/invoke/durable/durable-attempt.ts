@@ -49,6 +49,8 @@ const RESTARTS_MAX = 100;
  * letter.
  */
 const LETTERS_FULL_MS = 300_000;
+/** The mark of a culprit sets its pauses, so a long backoff would only keep its object held. */
+const CRASH_BACKOFF_MS_MAX = 15_000;
 
 type Result = Uint8Array | GrpcFailure;
 
@@ -265,8 +267,9 @@ export class DurableAttempt implements RunningAttempt {
       ...traceFields(call.headers["traceparent"]),
       why: why.slice(0, LOGGED_MAX),
     });
+    const longestMs = crashVerdictOf(failure) === undefined ? Infinity : CRASH_BACKOFF_MS_MAX;
     const retry = {
-      dueMs: plan.dueMs,
+      dueMs: Math.min(plan.dueMs, memberClock.nowMs() + longestMs),
       isInterrupted: blame === "platform",
       failure: this.#failureOf(why, blame === "function"),
     };
