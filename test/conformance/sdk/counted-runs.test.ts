@@ -36,7 +36,7 @@ export default class Counter extends OaaSObject {
 let bed: CounterBed;
 
 beforeAll(async () => {
-  const source = { key: "count", events: ["Created"] };
+  const source = { key: "count", events: ["Updated"] };
   const triggers = [{ name: "added", source, target: { function: "addHalf", object: "$source" } }];
   bed = await CounterBed.start({}, { resolvedClassJson: JSON.stringify({ triggers }) }, ["pay"]);
   await bed.serve(SOURCE);
@@ -58,6 +58,7 @@ async function scrape(): Promise<string> {
 }
 
 it("counts one failure for a send, an alarm, a trigger and a step, despite retries", async () => {
+  await bed.call("a", "peek");
   await bed.call("a", "add");
   await bed.call("a", "refuse");
   const areRetried = () => ["trigger", "step"].every((one) => bed.logged(`ran ${one}`).length > 2);
