@@ -192,6 +192,8 @@ export const REASON_ROWS = {
    * Retry-After, because clients take both as permission to retry.
    */
   OUTCOME_UNKNOWN: { code: unknown, http: 502 },
+  /** The final result of a key whose Shared function may have written, and has left no answer. */
+  CALL_INTERRUPTED: { code: unknown, http: 502 },
 
   // Failures of functions.
   FUNCTION_UNAVAILABLE: { code: unavailable, http: 502, later: true },

@@ -18,6 +18,8 @@ import type { ObjectName } from "./object-name.ts";
 
 /** HTTP statuses of transient failures, after which a retry may succeed. */
 const PASSING: ReadonlySet<number> = new Set([502, 503, 504]);
+/** Codes with such a status that end a call for good. */
+const FINAL: ReadonlySet<string> = new Set(["CALL_CRASHED", "CALL_INTERRUPTED"]);
 const TRIES = 4;
 const PAUSE_MS = 250;
 /** A stored call outlasts a change of leader or gateway, so polls for its result get more tries. */
@@ -26,7 +28,6 @@ const POLL_MS_MAX = 2000;
 const ACCEPTED = 202;
 const UNAUTHENTICATED = 401;
 const RATE_LIMITED = 429;
-const NOT_SERVED = 501;
 const TIMED_OUT = 504;
 
 /** A request to the gateway. */
@@ -55,6 +56,8 @@ export interface GatewayAnswer {
   readonly location: string | undefined;
   /** The gateway itself, not a method, has refused the request for its credential. */
   readonly isUnauthenticated: boolean;
+  /** The text is the answer of a function, and no fault of the platform. */
+  readonly isOfFunction: boolean;
 }
 
 /** An answer with a status of 300 or more. */
@@ -65,6 +68,9 @@ export interface Refusal {
   readonly message: string;
   readonly retryAfter?: string | undefined;
   readonly namespaces?: readonly string[] | undefined;
+  readonly isOfFunction?: boolean;
+  /** The idempotency key of a call whose outcome the refusal leaves unknown. */
+  readonly key?: string;
 }
 
 /** How a client identifies its user. */
@@ -82,16 +88,19 @@ export interface Credential {
 
 /** A request that the gateway or a method has refused. Its advice is for a cluster. */
 export class Refused extends Problem {
-  readonly #refusal: Refusal;
+  readonly refusal: Refusal;
 
   constructor(refusal: Refusal) {
-    super(printableLines(refusal.message) || `status ${refusal.status}`, adviceOn(refusal, false));
-    this.#refusal = refusal;
+    const advice = adviceOn(refusal, false) + keyAdvice(refusal.key);
+    super(printableLines(refusal.message) || `status ${refusal.status}`, advice);
+    this.refusal = refusal;
   }
 
   /** The same problem with advice for `oaas dev`, which has neither pods nor kubectl. */
   underDev(): Problem {
-    return new Problem(this.message, adviceOn(this.#refusal, true), { cause: this });
+    return new Problem(this.message, adviceOn(this.refusal, true) + keyAdvice(this.refusal.key), {
+      cause: this,
+    });
   }
 }
 
@@ -108,6 +117,17 @@ export class NoClass extends Refused {
 
 /** The object has more rows in its tables than one read returns. */
 export class TooManyRows extends Refused {}
+
+/** No answer has arrived. */
+export class Unreachable extends Problem {
+  /** The idempotency key of a call that may have arrived. */
+  readonly key: string | undefined;
+
+  constructor(message: string, advice: string, options: ErrorOptions & { readonly key?: string }) {
+    super(message, advice + keyAdvice(options.key), options);
+    this.key = options.key;
+  }
+}
 
 /** A REST client for the gateway at one URL. */
 export class GatewayClient {
@@ -154,18 +174,30 @@ export class GatewayClient {
   ): Promise<string> {
     const path = `${pathOf(object)}/invokes/${encodeURIComponent(method)}`;
     const request = { method: "POST", path, body: payload, isInvocation: true } as const;
-    const headers = { [IDEMPOTENCY_HEADER]: key ?? randomUUID() };
-    const answer = await this.#send({ ...request, headers, isRepeatable: true });
-    if (answer.status === ACCEPTED && answer.location !== undefined) {
-      onWaiting?.(headers[IDEMPOTENCY_HEADER]);
-      return await this.#resultAt(answer.location);
+    return await this.write(request, key, onWaiting);
+  }
+
+  /** Sends a write under an idempotency key, or only once if its class stores no keys. */
+  async write(
+    request: Omit<GatewayRequest, "isRepeatable">,
+    givenKey?: string,
+    onWaiting?: (key: string) => void,
+  ): Promise<string> {
+    const key = givenKey ?? randomUUID();
+    const headers = { ...request.headers, [IDEMPOTENCY_HEADER]: key };
+    try {
+      const answer = await this.#send({ ...request, headers, isRepeatable: true });
+      if (answer.status === ACCEPTED && answer.location !== undefined) {
+        onWaiting?.(key);
+        return await this.#resultAt(answer.location);
+      }
+      if (answer.status < 300) return answer.text;
+      const isKeyRefused = !answer.isOfFunction && faultOf(answer.text).code === "UNSUPPORTED";
+      if (!isKeyRefused || givenKey !== undefined) throw problemOf(answer);
+    } catch (cause: unknown) {
+      throw request.isInvocation === true ? withKeyAdvice(cause, key) : cause;
     }
-    if (answer.status < 300) return answer.text;
-    // The class does not support idempotency keys, and has not run the call.
-    if (answer.status === NOT_SERVED && key === undefined) {
-      return await this.ask({ ...request, isRepeatable: false });
-    }
-    throw problemOf(answer);
+    return await this.ask({ ...request, isRepeatable: false });
   }
 
   async #resultAt(path: string): Promise<string> {
@@ -203,13 +235,15 @@ export class GatewayClient {
         // There is no time limit, because a method may run for a quarter of an hour.
         const response = await requestText(this.url + path, { method, headers, body });
         const { status, text } = response;
-        const mayHaveRun = status === TIMED_OUT || STATUS_HEADER in response.headers;
-        const isFinal = !PASSING.has(status) || (isInvocation && mayHaveRun);
+        const isOfFunction = STATUS_HEADER in response.headers;
+        const mayHaveRun = status === TIMED_OUT || isOfFunction;
+        const isFinal =
+          !PASSING.has(status) || FINAL.has(faultOf(text).code) || (isInvocation && mayHaveRun);
         const isUnauthenticated =
           status === UNAUTHENTICATED && !mayHaveRun && faultOf(text).code === "UNAUTHENTICATED";
         const { "retry-after": retryAfter, location } = response.headers;
         if (isLast || isFinal)
-          return { cls, status, text, retryAfter, location, isUnauthenticated };
+          return { cls, status, text, retryAfter, location, isUnauthenticated, isOfFunction };
       } catch (cause: unknown) {
         if (isLast) throw unreachable(this.url, cause);
       }
@@ -232,7 +266,21 @@ export function unreachable(url: string, cause: unknown): Problem {
   const advice = isUntrusted
     ? "use a host name of the certificate; for a private authority, set NODE_EXTRA_CA_CERTS=FILE"
     : `serve the classes of this folder: ${command("dev")}`;
-  return new Problem(`no answer from ${url}: ${errorMessage(reason)}`, advice, { cause });
+  return new Unreachable(`no answer from ${url}: ${errorMessage(reason)}`, advice, { cause });
+}
+
+/** Adds the key to the failure of a call that may have run, or may be stored and go on. */
+export function withKeyAdvice(cause: unknown, key: string): unknown {
+  if (cause instanceof Unreachable)
+    return new Unreachable(cause.message, cause.advice, { cause, key });
+  if (!(cause instanceof Refused)) return cause;
+  const { status, code, isOfFunction } = cause.refusal;
+  const isDecided = !PASSING.has(status) || FINAL.has(code) || isOfFunction === true;
+  return isDecided ? cause : new Refused({ ...cause.refusal, key });
+}
+
+function keyAdvice(key: string | undefined): string {
+  return key === undefined ? "" : `; to learn the call's outcome, repeat it with --key ${key}`;
 }
 
 function problemOf(answer: GatewayAnswer): Problem {
@@ -295,11 +343,14 @@ function adviceOn(
   if (code === "NOT_RETRYABLE")
     return "cancel the dead letter; repeat the call yourself only if its work is still missing";
   if (code === "CALL_CANCELLED") return "to run the method again, call it with a new key";
+  if (code === "CALL_INTERRUPTED") return "check what it has written before you call it again";
+  if (code === "KEY_REUSED") return "repeat the first request unchanged, or choose another key";
   if (code === "NOT_FOUND") return "check the gateway's address, and upgrade it if it is older";
   if (code === "SHARD_NOT_READY") return "try again, or check: kubectl get odgmcollections -A";
   if (code === "UNSUPPORTED") return "check the shard type of the class";
   if (status < 400) return "the address redirects; name the final one with --gateway";
-  if (status === 422) return "the method refused the call; nothing was changed";
+  if (status === 422)
+    return "the method refused the call; its nested calls and steps are not undone";
   if (status === TIMED_OUT)
     return "the request may still take effect; read the object before you retry";
   if (status >= 500)

@@ -77,18 +77,17 @@ export async function setFields(
       return [key, { data, type: BYTES }];
     }),
   );
-  await gateway.ask({
+  await gateway.write({
     method: "POST",
     path: `${pathOf(name)}/batch-set`,
     headers: { "content-type": "application/json" },
     body: JSON.stringify({ values }),
-    isRepeatable: true,
   });
 }
 
-/** Deletes an object with all its fields. */
+/** Deletes an object with all its fields. It has no idempotency key, which a full disk refuses. */
 export async function deleteObject(gateway: GatewayClient, name: ObjectName): Promise<void> {
-  await gateway.ask({ method: "DELETE", path: pathOf(name), isRepeatable: true });
+  await gateway.ask({ method: "DELETE", path: pathOf(name), isRepeatable: false });
 }
 
 /** The objects that a listing has: those with a prefix, or the results of a query. */

@@ -4,7 +4,7 @@ import { command } from "../command.ts";
 import { runningDev } from "../dev/state.ts";
 import { Problem } from "../problem.ts";
 import { chosenToken, type CredentialOptions } from "./credential.ts";
-import { GatewayClient, NoClass, Refused } from "./gateway.ts";
+import { GatewayClient, NoClass, Refused, Unreachable } from "./gateway.ts";
 
 const REMOTE_PLAINTEXT = /^http:\/\/(?!(localhost|127(\.\d+){3}|\[::1\])([:/]|$))/i;
 
@@ -108,7 +108,10 @@ async function inCluster(
       await runIn(undefined, owner);
     });
   } catch (cause: unknown) {
-    throw tunnel.problem() ?? cause;
+    const problem = tunnel.problem();
+    if (problem === undefined) throw cause;
+    const key = cause instanceof Unreachable ? cause.key : undefined;
+    throw key === undefined ? problem : new Unreachable(problem.message, problem.advice, { key });
   } finally {
     tunnel.close();
   }

@@ -9,7 +9,7 @@ import type { OpenLink } from "#workloads/sdk/zenoh/router.ts";
 import { ZenohTransport } from "#workloads/sdk/zenoh/transport.ts";
 
 import { Problem } from "../problem.ts";
-import { refusalOf } from "./gateway.ts";
+import { refusalOf, withKeyAdvice } from "./gateway.ts";
 import type { ObjectName } from "./object-name.ts";
 
 const LIBRARY = "@eclipse-zenoh/zenoh-ts";
@@ -71,7 +71,7 @@ async function loadLibrary(): Promise<OpenLink> {
   }
 }
 
-function problemOf({ status, code, message, idempotencyKey }: CallError, cls: string): Problem {
+function problemOf({ status, code, message, idempotencyKey }: CallError, cls: string): unknown {
   const again = idempotencyKey === undefined ? "" : `, then repeat with --key ${idempotencyKey}`;
   if (code === "NETWORK")
     return new Problem(message, `check the router and its WebSocket port, usually 10000${again}`);
@@ -79,5 +79,6 @@ function problemOf({ status, code, message, idempotencyKey }: CallError, cls: st
     return new Problem(message, `check "kubectl get opackages -A"${again}`);
   if (code === "UNAUTHENTICATED" || code === "NOT_FOUND")
     return new Problem(message, "call it without --zenoh");
-  return refusalOf({ status, code, message, cls });
+  const refusal = refusalOf({ status, code, message, cls, isOfFunction: code === "SYSTEM_ERROR" });
+  return idempotencyKey === undefined ? refusal : withKeyAdvice(refusal, idempotencyKey);
 }

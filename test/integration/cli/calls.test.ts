@@ -14,13 +14,16 @@ import { afterEach, expect, it } from "@jest/globals";
 
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { GatewayClient } from "#cli/calls/gateway.ts";
-import { getObject } from "#cli/calls/objects.ts";
+import { deleteObject, getObject, setFields } from "#cli/calls/objects.ts";
 import { printWatch } from "#cli/calls/watch.ts";
 import { makeServerCertificate } from "#test/conformance/compat/server-certificate.ts";
 
 const OAAS = join(import.meta.dirname, "../../../bin/oaas.mjs");
 const ANNA = { cls: "shop.Cart", id: "anna" };
 const EXPIRED = '{"error":{"code":"UNAUTHENTICATED","message":"expired"}}';
+const fault = (code: string): string => JSON.stringify({ error: { code, message: code } });
+/** In place of a status: the connection is lost. */
+const LOST = 0;
 
 let close = (): void => undefined;
 afterEach(() => close());
@@ -34,7 +37,8 @@ async function gateway(...answers: readonly (readonly [status: number, text: str
     keys.push(headers["idempotency-key"]);
     requests.push(`${method} ${url} ${headers.authorization ?? ""}`.trim());
     if (text.startsWith("event:")) response.setHeader("content-type", "text/event-stream");
-    response.writeHead(status, { "retry-after": "7", location: "/api/result" }).end(text);
+    if (status === LOST) response.destroy();
+    else response.writeHead(status, { "retry-after": "7", location: "/api/result" }).end(text);
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   close = () => void server.close();
@@ -127,15 +131,40 @@ it("a call that has timed out is not sent again", async () => {
   expect(keys).toHaveLength(1);
 });
 
+it.each([LOST, 504])("an unknown outcome (%i) is reported with the call's key", async (status) => {
+  const { keys, client } = await gateway(...Array.from({ length: 4 }, () => [status, ""] as const));
+  const problem = await client.invoke(ANNA, "pay", "{}").catch((cause: unknown) => cause);
+  expect(problem).toMatchObject({ advice: expect.stringContaining(`--key ${String(keys[0])}`) });
+});
+
+it.each([
+  [502, "CALL_CRASHED", /logs shop.Cart$/],
+  [502, "CALL_INTERRUPTED", /has written/],
+  [501, "UNIMPLEMENTED", /logs shop.Cart$/],
+  [422, "APP_ERROR", /nested calls and steps are not undone$/],
+])("a call that ends with %i %s is sent once", async (status, code, advice) => {
+  const { client } = await gateway([status, fault(code)], [200, "3"]);
+  await expect(client.invoke(ANNA, "pay", "{}")).rejects.toMatchObject({
+    advice: expect.stringMatching(advice),
+  });
+});
+
+it("direct writes are repeated only under their keys", async () => {
+  const { keys, client } = await gateway([LOST, ""], [200, ""], [LOST, ""], [200, ""]);
+  await setFields(client, ANNA, { count: 1 });
+  await expect(deleteObject(client, ANNA)).rejects.toThrow("no answer");
+  expect(keys).toEqual([expect.any(String), keys[0], undefined]);
+});
+
 it("a class that remembers no calls gets one without a key, once", async () => {
-  const { keys, client } = await gateway([501, ""], [503, "busy"], [200, "3"]);
+  const { keys, client } = await gateway([501, fault("UNSUPPORTED")], [503, "busy"], [200, "3"]);
   await expect(client.invoke(ANNA, "add", "{}")).rejects.toThrow("busy");
   expect(keys).toEqual([expect.any(String), undefined]);
 });
 
 it("a call under a key of its user is never sent without it", async () => {
-  const { keys, client } = await gateway([501, "no memory"]);
-  await expect(client.invoke(ANNA, "add", "{}", "order-7")).rejects.toThrow("no memory");
+  const { keys, client } = await gateway([501, fault("UNSUPPORTED")]);
+  await expect(client.invoke(ANNA, "add", "{}", "order-7")).rejects.toThrow("UNSUPPORTED");
   expect(keys).toEqual(["order-7"]);
 });
 

@@ -19,10 +19,11 @@ const BEFORE_PARTITION: ReadonlySet<string> = new Set([
 export function isVerdict({ code, reason }: CallFault): boolean {
   switch (code) {
     case GrpcCode.unavailable:
-    case GrpcCode.unknown:
     case GrpcCode.resourceExhausted:
     case GrpcCode.internal:
       return false;
+    case GrpcCode.unknown:
+      return reason === "CALL_INTERRUPTED";
     case GrpcCode.failedPrecondition:
       return reason === "KEY_REUSED";
     default:

@@ -13,6 +13,8 @@ export const KEY_HEADER = "idempotency-key";
 const UNDECIDED = /^(NETWORK|OUTCOME_UNKNOWN|TIMEOUT|HTTP_50[234])$/;
 /** Statuses that refuse one request, and say nothing about an earlier one with the same key. */
 const REFUSALS: ReadonlySet<number> = new Set([401, 403, 404, 429, 507]);
+/** Codes that prove that the method has not run. Status 429 alone can be a function's own. */
+const NOT_STARTED: ReadonlySet<string> = new Set(["RATE_LIMITED", "FUNCTION_BUSY"]);
 
 type Answer = Extract<Outcome, { kind: "answer" }>;
 
@@ -131,16 +133,18 @@ export function faultInDoubt(fault: Fault): Fault {
 }
 
 /**
- * Whether a retry is safe. A call without a key is retried only after 429, which proves that the
- * method has not run.
+ * Whether a retry is safe. Under a key, the data pod answers CALL_INTERRUPTED instead of repeating
+ * writes. A call without a key is retried only if it has not started.
  */
 function mayRetry({ method, headers }: GatewayRequest, fault: Fault): boolean {
-  if (method === "POST" && !(KEY_HEADER in headers)) return fault.status === 429;
+  if (method === "POST" && !(KEY_HEADER in headers)) return NOT_STARTED.has(fault.code);
   return isTemporary(fault);
 }
 
 /** Whether a request with an idempotency key may succeed if it is repeated. */
 export function isTemporary({ retryAfterMs, code }: Fault): boolean {
+  // Another run would end another process, together with the calls of other callers.
+  if (code === "CALL_CRASHED") return false;
   return retryAfterMs !== undefined || UNDECIDED.test(code);
 }
 

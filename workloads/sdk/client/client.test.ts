@@ -146,6 +146,29 @@ it("never retries a call that may have run if its class accepts no idempotency k
   expect(sent.map(({ headers }) => "idempotency-key" in headers)).toEqual([true, false]);
 });
 
+it.each([
+  ["RATE_LIMITED", 3],
+  ["FUNCTION_BUSY", 3],
+  ["RESOURCE_EXHAUSTED", 2],
+])("without a key, 429 %s leads to %i requests", async (code, want) => {
+  const busy = () => refusal(429, code, { "retry-after": "1" });
+  const { account, sent } = setUp([() => refusal(501, "UNSUPPORTED"), busy, () => typed("{}")]);
+  await settled(account.recent());
+  expect(sent).toHaveLength(want);
+});
+
+it.each([
+  ["CALL_CRASHED", { "retry-after": "1" }],
+  ["CALL_INTERRUPTED", {}],
+])("retries after a timeout and a lost process, but not after %s", async (code, headers) => {
+  const { account, sent } = setUp([
+    () => refusal(504, "TIMEOUT"),
+    () => refusal(502, "FUNCTION_UNAVAILABLE", { "retry-after": "1" }),
+    () => refusal(502, code, headers),
+  ]);
+  expect([await settled(account.recent()), sent.length]).toMatchObject([{ code }, 3]);
+});
+
 it("does not drop the caller's own key", async () => {
   const { account, sent } = setUp([() => refusal(501, "UNSUPPORTED")]);
   const error = await settled(account.recent(undefined, { idempotencyKey: "k" }));

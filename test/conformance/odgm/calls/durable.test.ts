@@ -7,6 +7,7 @@ import { status } from "@grpc/grpc-js";
 
 import { InvocationState } from "#api/gen/oaas-invocation_pb.ts";
 import { InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
+import { freePort } from "#test/support/free-ports.ts";
 
 import { failureOf } from "../support/data-client.ts";
 import type { Begun } from "../support/held-function.ts";
@@ -16,10 +17,12 @@ import { OneMember } from "../support/one-member.ts";
 let member: OneMember;
 
 beforeAll(async () => {
+  const closedPort = await freePort();
   member = await OneMember.start(2, (url) => ({
     functions: [
       { name: "alone", url, concurrency: "Exclusive" },
       { name: "shared", url },
+      { name: "away", url: `http://127.0.0.1:${closedPort}` },
       { name: "brief", url, resultTtlSeconds: 1 },
       { name: "inner", url, access: "Private" },
     ],
@@ -116,6 +119,26 @@ describe("an invocation with an idempotency key", () => {
     const second = call();
     (await member.held.whenBegun(2)).answer();
     await second;
+  });
+});
+
+describe("a Shared function, whose writes are not staged", () => {
+  const call = (key: string, fn = "shared") =>
+    member.invoker.invokeObj(callOf("unstaged", "p", fn), keyed(key));
+
+  it.each(["function", "member"])("does not run again after the loss of its %s", async (lost) => {
+    const first = failureOf(call(lost));
+    const begun = await member.held.whenBegun(1);
+    if (lost === "member") await member.restart();
+    else begun.fail(status.UNAVAILABLE, "gone");
+    await first;
+    expect(await failureOf(call(lost))).toMatchObject({ code: "CALL_INTERRUPTED" });
+    expect(member.held.begun).toHaveLength(1);
+  });
+
+  it("is tried again if it was not reached", async () => {
+    await failureOf(call("away", "away"));
+    expect(await failureOf(call("away", "away"))).toMatchObject({ code: "FUNCTION_UNAVAILABLE" });
   });
 });
 

@@ -1,5 +1,6 @@
 // A logged attempt of a function that is not durable. A definite result is stored with the staged
-// writes. Without one the attempt is dropped, which permits a retry.
+// writes. Without one the attempt is dropped, which permits a retry, unless a second run could
+// repeat writes (single-run.ts).
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
@@ -32,6 +33,7 @@ import { endedCallOf, jobOf, propose, superseded } from "./durable-call.ts";
 import { giveUp } from "./give-up.ts";
 import { isGivenUp } from "./letter-rules.ts";
 import { toStoredResult, withInvocationId } from "./results.ts";
+import { interrupted, runsAtMostOnce } from "./single-run.ts";
 import type { Stage } from "./stages.ts";
 
 /** An attempt whose start is committed. It must finish its run, or make the run give way. */
@@ -48,13 +50,19 @@ export interface BegunAttempt {
 /** Calls the function, records its end for triggers, and commits its result. */
 export function runOrdinaryAttempt(begun: BegunAttempt): void {
   const { host, call, stored, run } = begun;
-  if (call.refusal !== undefined) {
-    commitResult(begun, undefined, call.refusal);
+  const isSingle = runsAtMostOnce(host, call, stored);
+  const refusal = isSingle && stored.attempt > 1 ? interrupted(call) : call.refusal;
+  if (refusal !== undefined) {
+    commitResult(begun, undefined, refusal);
     return;
   }
   const stage = openStage(begun);
   const onEnd = (answer: Uint8Array | GrpcFailure, fate: CallFate): void => {
     stage?.close();
+    if (isSingle && isLockConflict(answer)) {
+      interruptAttempt(begun, answer);
+      return;
+    }
     if (isLockConflict(answer)) {
       dropAttempt(begun);
       run.giveWay(answer);
@@ -67,12 +75,13 @@ export function runOrdinaryAttempt(begun: BegunAttempt): void {
     const isFatal = begun.isFromQueue && crashVerdictOf(answer) === "fatal";
     const isFinal =
       isFatal || fate === "decided" || (fate === "unknown" && call.failsOnUnknownOutcome === true);
+    const fail = isSingle && fate !== "undone" ? interruptAttempt : failAttempt;
     host.events.recordEnd(endedCallOf(call, answer), (recordFailure) => {
-      if (recordFailure !== undefined) failAttempt(begun, recordFailure);
+      if (recordFailure !== undefined) fail(begun, recordFailure);
       else if (!(answer instanceof GrpcFailure))
         commitResult(begun, stage, withInvocationId(answer, keyOfId(call.id)));
       else if (isFinal) commitResult(begun, stage, answer);
-      else failAttempt(begun, answer);
+      else fail(begun, answer);
     });
   };
   callFunction(host, attemptJob(begun, stage), run.guard(onEnd));
@@ -166,14 +175,15 @@ export function finishing({ call, run }: BegunAttempt, result: Uint8Array | Grpc
 }
 
 /** Abandons the attempt without a result. A queued call keeps `cause` as its last error. */
-export function dropAttempt({ call, stored }: BegunAttempt, cause?: GrpcFailure): void {
+export function dropAttempt({ host, call, stored }: BegunAttempt, cause?: GrpcFailure): void {
   // A record of call format 1 tells a retry under format 2 which keys its nested calls have used.
-  if (stored.origin === undefined && stored.work === undefined) return;
+  const isKept = stored.origin === undefined && stored.work === undefined;
+  if (isKept && !runsAtMostOnce(host, call, stored)) return;
   const counts = crashVerdictOf(cause) !== "spared";
   const failure =
     stored.work && cause && call.invocations.format.keep({ why: failureText(cause), counts });
   const command = { kind: "drop" as const, id: call.id, attempt: stored.attempt, failure };
-  // A failure is harmless: the record stays `running`, and a retry begins a new attempt anyway.
+  // After a failure the record stays `running`, as if this member had crashed.
   propose(call, { command }, () => undefined);
 }
 
@@ -199,6 +209,12 @@ export function isOutrun(
 function failAttempt(begun: BegunAttempt, failure: GrpcFailure): void {
   dropAttempt(begun, failure);
   begun.run.finish(failure);
+}
+
+/** The waiting callers get the failure, and every retry gets CALL_INTERRUPTED. */
+function interruptAttempt(begun: BegunAttempt, failure: GrpcFailure): void {
+  const command = endCommand(begun, interrupted(begun.call, failure));
+  propose(begun.call, { command }, finishing(begun, failure));
 }
 
 /** Commits the result together with the staged writes, unless a later attempt has begun. */
