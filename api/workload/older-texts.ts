@@ -76,6 +76,14 @@ export function parseStoredError(why: string): StoredError {
   return { code, message: why.slice(head.length), cancelledAttempt };
 }
 
+const OVERFLOW =
+  /^OVERLOADED: the dead letters of the partition are full: retry or cancel some; the call has failed with ((?:SYSTEM_ERROR|APP_ERROR|INVALID_REQUEST|FUNCTION_STATUS): .*)/s;
+
+/** The target's own error, if the stored error says that there was no room for its dead letter. */
+export function parseOverflowError(why: string): string | undefined {
+  return OVERFLOW.exec(why)?.[1];
+}
+
 /** What the `failure` of a snapshot in a volume's map says. */
 export interface SnapshotFailure {
   /** A target has too little free space. */

@@ -12,6 +12,7 @@ import {
 } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { printable, printableLines } from "../printable.ts";
+import type { Causes } from "./bulk/selection.ts";
 
 /** The id is last, because it can be as wide as a terminal. */
 const HEADINGS = ["OBJECT", "KIND", "FUNCTION", "STATE", "ATTEMPTS", "NEXT", "LAST ERROR", "ID"];
@@ -38,6 +39,21 @@ export function renderCalls(calls: readonly CallSummary[], nowMs: number): strin
     call.id,
   ]);
   return renderTable([HEADINGS, ...rows]);
+}
+
+/** A table with one line per cause, which shows the error of one of its calls. */
+export function renderCauses(causes: Causes): string {
+  const rows = causes
+    .list()
+    .map(({ count, example }) => [
+      String(count),
+      stateText(example),
+      example.function,
+      example.last_error?.code ?? ABSENT,
+      example.last_error === undefined ? ABSENT : shortError(example.last_error),
+    ]);
+  if (causes.others > 0) rows.push([String(causes.others), ABSENT, ABSENT, ABSENT, "other causes"]);
+  return renderTable([["CALLS", "STATE", "FUNCTION", "CODE", "LAST ERROR"], ...rows]);
 }
 
 /** Formats one call with a field per line. Further lines of a value are indented. */

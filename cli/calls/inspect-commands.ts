@@ -1,12 +1,14 @@
 // The commands `calls list`, `show`, `cancel` and `retry`.
-import { InvalidArgumentError, Option, type Command } from "commander";
+import { InvalidArgumentError, type Command } from "commander";
 
-import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
+import { CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { printable } from "../printable.ts";
 import { renderCall, renderCalls } from "./call-text.ts";
-import { nameOf, OBJECT, print, reading, withTarget, writing } from "./gateway-command.ts";
-import { changeCall, getCall, listCalls, type CallFilter } from "./stored-calls.ts";
+import { addChangeCommands } from "./change-commands.ts";
+import { nameOf, OBJECT, print, reading, withTarget } from "./gateway-command.ts";
+import { selectorOf, withSelectors } from "./selector-options.ts";
+import { getCall, listCalls, type CallFilter } from "./stored-calls.ts";
 import type { TargetOptions } from "./target.ts";
 
 type ReadOptions = TargetOptions & { readonly json?: true };
@@ -17,10 +19,6 @@ const LIMIT_MAX = 100_000;
 const OWNER = `\nobject: ${OBJECT}
 For a send it is the sender. Write CLASS alone for a call without an object.`;
 const FINISHED_HINT = "; --state finished lists the durable calls that have ended";
-const ACTIONS = [
-  ["cancel", "cancelled", "ends calls without another attempt, or removes dead letters"],
-  ["retry", "retrying", "runs waiting or failing calls now, or queues dead letters again"],
-] as const;
 
 /** Adds the commands below `calls`. */
 export function addInspectCommands(calls: Command): void {
@@ -37,28 +35,12 @@ export function addInspectCommands(calls: Command): void {
       print(options.json ? JSON.stringify(call, undefined, 2) : renderCall(call, Date.now()));
     });
   });
-  for (const [action, done, description] of ACTIONS) {
-    withTarget(calls.command(`${action} <object> <ids...>`).description(description))
-      .addHelpText("after", OWNER)
-      .action(async (object: string, ids: readonly string[], options: TargetOptions) => {
-        const name = await nameOf(object);
-        await writing(options, async (gateway) => {
-          for (const id of ids) {
-            await changeCall(gateway, name, id, action);
-            print(`${done} ${id}`);
-          }
-        });
-      });
-  }
+  addChangeCommands(calls);
 }
 
 function addList(calls: Command): void {
-  const list = calls
-    .command("list <class-or-object>")
+  const list = withSelectors(calls.command("list <class-or-object>"), CALL_STATES)
     .description("prints pending calls, alarms and dead letters, or finished durable calls")
-    .addOption(listOption("--state <states>", CALL_STATES))
-    .addOption(listOption("--kind <kinds>", CALL_KINDS))
-    .option("--function <name>", "only calls of this method or function")
     .option("--limit <count>", "the most calls to print", parseLimit, LIMIT_DEFAULT)
     .option("--cursor <text>", "continue a listing that stopped at its limit")
     .option("--json", "print JSON")
@@ -66,7 +48,8 @@ function addList(calls: Command): void {
   withTarget(list).action(async (object: string, options: ReadOptions & CallFilter) => {
     const name = await nameOf(object);
     await reading(options, async (gateway) => {
-      const page = await listCalls(gateway, name, options);
+      const fn = selectorOf(options)?.function || undefined;
+      const page = await listCalls(gateway, name, { ...options, function: fn });
       if (options.json) print(JSON.stringify(page, undefined, 2));
       else if (page.calls.length > 0) print(renderCalls(page.calls, Date.now()));
       else process.stderr.write(`no calls found${options.state ? "" : FINISHED_HINT}\n`);
@@ -75,18 +58,6 @@ function addList(calls: Command): void {
       process.stderr.write(`more calls may follow: raise --limit, or add --cursor=${cursor}\n`);
     });
   });
-}
-
-/** An option that takes a comma-separated list of choices, and can be repeated. */
-function listOption(flags: string, choices: readonly string[]): Option {
-  const all = choices.join(", ");
-  return new Option(flags, `only these, separated by commas: ${all}`).argParser(
-    (text, earlier: readonly string[] | undefined) => {
-      const chosen = text.split(",");
-      if (chosen.every((one) => choices.includes(one))) return [...(earlier ?? []), ...chosen];
-      throw new InvalidArgumentError(`Choose from ${all}.`);
-    },
-  );
 }
 
 function parseLimit(text: string): number {

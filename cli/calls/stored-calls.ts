@@ -4,18 +4,16 @@ import type {
   CallPage,
   CallSummary,
 } from "#api/workload/oaas/calls/call-inspection.ts";
-import { LIST_LIMIT_MAX } from "#workloads/core/net/rest/query.ts";
 
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";
-import { pathOf, type GatewayClient } from "./gateway.ts";
+import type { CallAction, CallRoutes } from "./bulk/change.ts";
+import { PAGE_CALLS_MAX, selectPage, type CallSelector } from "./bulk/selection.ts";
+import { pathOf, Refused, Unreachable, type GatewayClient } from "./gateway.ts";
 import type { ObjectName } from "./object-name.ts";
 
 /** Which calls are listed. */
-export interface CallFilter {
-  readonly state?: readonly string[];
-  readonly kind?: readonly string[];
-  readonly function?: string;
+export interface CallFilter extends CallSelector {
   readonly limit: number;
   readonly cursor?: string;
 }
@@ -26,22 +24,38 @@ export async function listCalls(
   name: ObjectName,
   filter: CallFilter,
 ): Promise<CallPage> {
-  const query = new URLSearchParams();
-  if (filter.state !== undefined) query.set("state", filter.state.join(","));
-  if (filter.kind !== undefined) query.set("kind", filter.kind.join(","));
-  if (filter.function !== undefined) query.set("function", filter.function);
+  const { list } = routesOf(gateway, name);
   const calls: CallSummary[] = [];
   let { cursor } = filter;
+  let size = Math.min(filter.limit, PAGE_CALLS_MAX);
   do {
-    query.set("limit", String(Math.min(filter.limit - calls.length, LIST_LIMIT_MAX)));
-    if (cursor !== undefined) query.set("cursor", cursor);
-    const path = `${pathOf(name)}/calls?${query.toString()}`;
-    const text = await gateway.ask({ method: "GET", path, isRepeatable: true });
-    const page = JSON.parse(text) as CallPage;
+    let page = await selectPage(list, filter, cursor, size);
+    // A cursor cannot point into a page, so one with too many matches is read again, shorter.
+    while (calls.length + page.calls.length > filter.limit && size > 1) {
+      size = Math.ceil(size / 2);
+      page = await selectPage(list, filter, cursor, size);
+    }
+    size = Math.min(2 * size, PAGE_CALLS_MAX);
     calls.push(...page.calls);
     cursor = page.next_cursor;
   } while (cursor !== undefined && calls.length < filter.limit);
   return cursor === undefined ? { calls } : { calls, next_cursor: cursor };
+}
+
+/** The routes of the calls of a class or an object. */
+export function routesOf(gateway: GatewayClient, name: ObjectName): CallRoutes {
+  return {
+    list: async (query) => {
+      const path = `${pathOf(name)}/calls?${new URLSearchParams(query).toString()}`;
+      return JSON.parse(await gateway.ask({ method: "GET", path, isRepeatable: true })) as CallPage;
+    },
+    change: ({ object, id }, action) =>
+      changeCall(gateway, object === undefined ? name : { ...name, id: object }, id, action),
+    faultOf: (cause) => {
+      if (cause instanceof Unreachable) return { status: 0, code: "" };
+      return cause instanceof Refused ? cause.refusal : undefined;
+    },
+  };
 }
 
 /** Fetches one call with its argument and steps. */
@@ -59,7 +73,7 @@ export async function changeCall(
   gateway: GatewayClient,
   name: ObjectName,
   id: string,
-  action: "cancel" | "retry",
+  action: CallAction,
 ): Promise<void> {
   const path = `${callPath(name, id)}/${action}`;
   await gateway.ask({ method: "POST", path, isRepeatable: false });

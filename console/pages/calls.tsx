@@ -23,6 +23,7 @@ import { classHref, hrefOf, objectHref } from "../model/routes.ts";
 import { formatBytes } from "../model/values.ts";
 import { useCallActions } from "../parts/call-actions.tsx";
 import { callHref, CallList } from "../parts/call-list.tsx";
+import { FailureGroups } from "../parts/failure-groups.tsx";
 import { emptyTextOf } from "../parts/items.tsx";
 import { Facts, Note, Page, Section } from "../parts/layout.tsx";
 import { Gaps, Loaded, State, useLastError } from "../parts/status.tsx";
@@ -37,6 +38,7 @@ export function CallsPage(): ReactNode {
   const [object] = useDebouncedValue(query["object"], 250);
   const [fn] = useDebouncedValue(query["function"], 250);
   const classes = query["class"] ? [selectClass(all, query["class"])] : all;
+  const filter = { state: query["state"], kind: query["kind"], function: fn };
   const bind = (name: string): object => ({
     value: query[name] ?? "",
     onChange: ({ target }: { target: { value: string } }) => setQuery({ [name]: target.value }),
@@ -62,15 +64,11 @@ export function CallsPage(): ReactNode {
         <TextInput type="search" label="Object id" {...bind("object")} />
         <TextInput type="search" label="Function" {...bind("function")} />
       </Group>
+      <FailureGroups classes={classes} object={object || undefined} filter={filter} />
       {classes.length === 0 ? (
         <Note>{emptyTextOf(cluster, "OPackage")}</Note>
       ) : (
-        <CallList
-          title="Calls"
-          classes={classes}
-          object={object || undefined}
-          filter={{ state: query["state"], kind: query["kind"], function: fn }}
-        />
+        <CallList title="Calls" classes={classes} object={object || undefined} filter={filter} />
       )}
       {classes.length > 0 && !query["state"] && (query["kind"] || "durable") === "durable" && (
         <CallList

@@ -81,7 +81,8 @@ const FINISHED_COLUMNS: readonly Column<PlacedCall>[] = [
   ["Outcome", (placed) => errorCell(placed) ?? "Succeeded"],
 ];
 
-function errorCell({ call: { last_error: error } }: PlacedCall): ReactNode {
+/** The last error of a call. */
+export function errorCell({ call: { last_error: error } }: PlacedCall): ReactNode {
   return (
     error && (
       <div className="stored message clamped">

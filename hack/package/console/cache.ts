@@ -5,7 +5,7 @@ import { mkdir, mkdtemp, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 
 const INPUTS = [
-  "{api,console,docs/runbooks,hack/console}/**/*",
+  "{api,cli/calls/bulk,console,docs/runbooks,hack/console}/**/*",
   "cli/console/protocol.ts",
   "package-lock.json",
 ];

@@ -195,7 +195,8 @@ export function refusalOf(from: string, to: string, isTypeOnly = false): string 
   if (target.layer === "6 tools") return `${to} is for tests and tools only`;
   if (isUpward(from, to, isTypeOnly)) return `${to} is above ${from}`;
   if (isSameUnit(source, target)) return undefined;
-  if (source.layer === "5 browser" && to === "cli/console/protocol.ts") return undefined;
+  if (source.layer === "5 browser" && /^cli\/(console\/protocol\.ts$|calls\/bulk\/)/.test(to))
+    return undefined;
   if (ALLOWED[source.layer].includes(target.layer)) return undefined;
   if (source.layer === target.layer) return `${source.unit} may not import ${target.unit}`;
   return `layer ${source.layer} may not import layer ${target.layer} (${to})`;

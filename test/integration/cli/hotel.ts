@@ -15,6 +15,10 @@ export default class Booking extends OaaSObject {
   nights = 0;
   guest = "";
   @method() put(fields: object) { Object.assign(this, fields); }
+  @method() async remind(rooms: number[]) {
+    for (const room of rooms) await this.object(this.ref).send("mail", room);
+  }
+  @method() mail(room: number) { throw new Error(room ? "no mailbox in room " + room : "<b>down"); }
   @method({ readonly: true }) isPaid() { return this.state === "paid"; }
   @method({ workflow: true }) async book() {
     await until("payment", remote<Booking>(this.ref).isPaid, { after: 3 * 864e5 });
@@ -36,6 +40,8 @@ const BOOKINGS = {
 /** A running project. */
 export interface Hotel {
   readonly folder: string;
+  /** Makes a dead letter for each room. That of room 0 has another error than the rest. */
+  remind(rooms: readonly number[]): Promise<unknown>;
   stop(): Promise<void>;
 }
 
@@ -48,7 +54,7 @@ export async function startHotel(): Promise<Hotel> {
   const dev = new OaasDev(folder, port);
   await dev.prints("console: ");
   const client = connect({ url: `http://127.0.0.1:${port}` });
-  type Booking = Record<"put" | "book" | "refer", (argument?: unknown) => void>;
+  type Booking = Record<"put" | "book" | "refer" | "remind", (argument?: unknown) => void>;
   const bookingOf = (id: string) => client.object<Booking>("hotel.Booking", id);
   for (const [id, fields] of Object.entries(BOOKINGS)) await bookingOf(id).put(fields);
   for (const id of ["anna", "cleo"]) await start(bookingOf(id)).book();
@@ -57,5 +63,5 @@ export async function startHotel(): Promise<Hotel> {
     await dev.stop();
     await rm(folder, { recursive: true });
   };
-  return { folder, stop };
+  return { folder, stop, remind: (rooms) => bookingOf("anna").remind(rooms) };
 }

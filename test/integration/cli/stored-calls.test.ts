@@ -32,6 +32,22 @@ export default class Account extends OaaSObject {
   @method() ring() { this.note = "rung"; }
 }
 `;
+/** The notes are so long that about 80 dead letters fill a partition. */
+const BOOK = `import { method, OaaSObject } from "oaas";
+export default class Book extends OaaSObject {
+  isOpen = false;
+  lines: number[] = [];
+  @method() open() { this.isOpen = true; }
+  @method() async post(line: number) {
+    await this.object("bank.Book/0/b" + (line % 4)).send("add", { line, note: "x".repeat(2e5) });
+  }
+  @method() add({ line }: { line: number }) {
+    if (line === 6) throw new Error("unreadable");
+    if (!this.isOpen) throw new Error("closed for line " + line);
+    this.lines.push(line);
+  }
+}
+`;
 const cls = "bank.Account";
 const eventually = (what: string) => ({ what, deadlineMs: 50_000, intervalMs: 20 });
 
@@ -44,6 +60,7 @@ beforeAll(async () => {
   folder = await makeFolder();
   await link(folder, ".bin/oaas", join(ROOT, "bin/oaas.mjs"));
   await writeFiles(folder, { "package.json": '{"name":"bank"}', "account.ts": source("broken") });
+  await writeFiles(folder, { "book.ts": BOOK });
   port = await freePort();
   dev = new OaasDev(folder, port);
   gateway = new GatewayClient(`http://127.0.0.1:${port}`, undefined);
@@ -134,6 +151,40 @@ it("pages through alarms, cancels one and runs the other early", async () => {
   expect(await getObject(gateway, { cls, id: "<b>" })).toEqual({ note: "rung" });
 });
 
+it("delivers more dead sends than there is room for, once and in order", async () => {
+  const lines = Array.from({ length: 100 }, (_, line) => line);
+  const book = { cls: "bank.Book" };
+  const books = [0, 1, 2, 3].map((at) => ({ ...book, id: `b${at}` }));
+  const stored = async () => (await listCalls(gateway, book, { limit: 200 })).calls;
+  for (const line of lines) await gateway.invoke({ ...book, id: "clerk" }, "post", String(line));
+  const count = await waitUntil(async () => {
+    const dead = (await stored()).filter(({ state }) => state === "dead");
+    const blocked = dead.filter(({ id }) => id.startsWith("s"));
+    return blocked.length === books.length ? dead.length : undefined;
+  }, eventually("a send without a letter in every queue"));
+
+  expect((await calls("cancel Book --method add --since 1h --dry-run")).split("\n")).toEqual([
+    expect.stringMatching(/^CALLS/),
+    expect.stringMatching(`^${count - 1} +dead +add +SYSTEM_ERROR .*closed for line`),
+    expect.stringMatching(/^1 +dead +add +SYSTEM_ERROR .*unreadable/),
+    `would cancel ${count} calls`,
+    "",
+  ]);
+  const some = await listCalls(gateway, book, { error: "line 1", limit: 3 });
+  const cursor = some.next_cursor ?? "";
+  const rest = await listCalls(gateway, book, { error: "line 1", limit: 99, cursor });
+  expect([some.calls.length, rest.calls.length]).toEqual([3, 8]);
+
+  for (const one of books) await gateway.invoke(one, "open", "");
+  expect(await calls("retry Book --state dead")).toContain(`retried ${count} of ${count} calls\n`);
+  await waitUntil(async () => (await stored()).length === 1, eventually("the deliveries"));
+  expect(await Promise.all(books.map((one) => getObject(gateway, one)))).toMatchObject(
+    books.map((_, at) => ({ lines: lines.filter((line) => line % 4 === at && line !== 6) })),
+  );
+  expect(await calls("cancel Book --error unreadable")).toContain("cancelled 1 of 1 call\n");
+  expect(await stored()).toEqual([]);
+});
+
 it("runs no stored call after a restart until its class has loaded", async () => {
   const object = { cls, id: "early" };
   await gateway.invoke(object, "arm", "");
@@ -161,6 +212,9 @@ it("runs no stored call after a restart until its class has loaded", async () =>
 
 it.each([
   ["list Account --state failed", "Choose from running, waiting, failing, dead"],
+  ["cancel Account", "no calls are named"],
+  ["cancel Account --error=", "Give a text"],
+  ["cancel Account/anna c0 --dry-run", "ids cannot be combined"],
   ["show Account/anna ..", '".." is not the id of a call'],
 ])("refuses %s", async (line, text) => {
   expect(await run(line)).toEqual({ code: 1, stdout: "", stderr: expect.stringContaining(text) });

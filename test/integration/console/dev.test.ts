@@ -70,4 +70,24 @@ describeOrSkip("the console of oaas dev", CHROMIUM_SKIP_REASON, () => {
     await call.getByRole("link").first().click();
     await page.getByText(told).waitFor();
   });
+
+  it("groups failures by cause, and retries and cancels one cause", async () => {
+    const button = (name: string): Locator => page.getByRole("button", { name, exact: true });
+    await hotel.remind([0, 11, 12, 13]);
+    await link("Calls").click();
+    await row(/^3mail.*no mailbox/)
+      .getByText("Cancel all")
+      .click();
+    await button("Cancel 3 calls").click();
+    await page.getByText("cancelled 3 of 3 calls").waitFor();
+    await button("Close").click();
+    await row(/no mailbox/)
+      .first()
+      .waitFor({ state: "detached" });
+    await row(/^1mail.*<b>down/)
+      .getByText("Retry all")
+      .click();
+    await button("Retry 1 call").click();
+    await page.getByText("retried 1 of 1 call").waitFor();
+  });
 });

@@ -1,5 +1,5 @@
-// Cancels and retries one call on the leader of its partition. Each change is one command, which
-// the partition refuses if the call's slot has moved.
+// Cancels and retries one call on the leader of its partition. The partition refuses a change
+// if the call's slot has moved.
 import type { OutboxCommand, StoredEvent } from "#workloads/core/grid/events/index.ts";
 import { eventRanges, readDeadLetters } from "#workloads/core/grid/events/index.ts";
 import type {
@@ -11,9 +11,11 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { outcomeOf, refuse } from "../base/errors.ts";
 import { DEAD_LETTERS_MAX } from "../events/dispatcher.ts";
+import { noteLetterRemoved } from "../invoke/durable/letter-room.ts";
 import { isSuccessReason } from "../invoke/durable/letter-rules.ts";
 import type { InvocationProposal } from "../shards/invocations.ts";
 import { isCallSummary, placeOf, type Found } from "./call-ids.ts";
+import { overflowErrorOf, requeueCommands } from "./overflow.ts";
 import type { LedPartition } from "./partition.ts";
 
 type Action = "cancel" | "retry";
@@ -43,12 +45,18 @@ async function steerPending(at: LedPartition, found: Of<"pending">, action: Acti
   const { id } = found;
   const { attempt, atMs, durable, state } = found.call;
   const run = { collection, shard, id };
+  const overflow = overflowErrorOf(found.call);
+  if (overflow !== undefined && host.durable.runningFingerprint(run) !== undefined)
+    throw refuse("SHARD_NOT_READY", "the call may be getting its dead letter: ask again");
   if (action === "cancel") {
     const isRunning = state === "running" && host.durable.runningFingerprint(run) !== undefined;
     if (isRunning && durable === undefined) throw stillRunning();
     checkChanged(
       await host.durable.cancel({ ...run, invocations: at.invocations, call: found.call }),
     );
+  } else if (overflow !== undefined) {
+    const commands = requeueCommands(found, overflow, host.time.clock.nowMs());
+    await Promise.all(commands.map((command) => change(at, found, command)));
   } else if (atMs > host.time.clock.nowMs()) {
     await change(at, found, { kind: "hasten", id, attempt, atMs });
   }
@@ -69,6 +77,7 @@ async function steerLetter(at: LedPartition, found: Of<"letter">, action: Action
     const size = `more than ${DEAD_CALL_BYTES_MAX} bytes`;
     throw notRetryable(`its argument and steps had ${size} and were not kept`);
   }
+  noteLetterRemoved(at, dead.call);
   if (isDurable) await deleteSummary(at, id);
 }
 

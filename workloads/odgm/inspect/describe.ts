@@ -25,6 +25,7 @@ import { storedRequestOf } from "../invoke/durable/stored-request.ts";
 import type { KeptStep, ReportedFailure } from "./describe-steps.ts";
 import { errorOf, stepsOf, timedStep, valueOf } from "./describe-steps.ts";
 import { callIdOf, isCallSummary, objectOf, type Listed } from "./call-ids.ts";
+import { overflowErrorOf } from "./overflow.ts";
 import type { LedPartition } from "./partition.ts";
 
 /**
@@ -148,7 +149,10 @@ function progressOf(
 ): Progress {
   switch (found.kind) {
     case "pending": {
-      const { attempt, atMs, fn } = found.call;
+      const { attempt, atMs, fn, lastError } = found.call;
+      const why = overflowErrorOf(found.call);
+      if (why !== undefined)
+        return { state: "dead", attempts: attempt, failure: { why, atMs: lastError?.atMs ?? 0 } };
       const run = { collection, shard, id: found.id };
       // A run that waits for the object's lock has not begun its attempt.
       const isRunning =
@@ -156,12 +160,12 @@ function progressOf(
       // An alarm that is not due can have the `start` of the one that it has replaced.
       const isEarly = fn === SEND_FUNCTION && !isRunning && atMs > host.time.clock.nowMs();
       // A workflow begins an attempt whenever it resumes, so only its failures count.
-      const ofWorkflow = (found.call.lastError?.count ?? 0) + (isRunning ? 1 : 0);
+      const ofWorkflow = (lastError?.count ?? 0) + (isRunning ? 1 : 0);
       const attempts = found.call.workflow === true ? ofWorkflow : isEarly ? 0 : attempt;
       const pauseMs = host.queue.pauseMsOf(run);
       const dueAtMs = Math.max(atMs, pauseMs > 0 ? host.time.clock.nowMs() + pauseMs : 0);
       const noted = attempts > (isRunning ? 1 : 0) ? host.failures.lastOf(run) : undefined;
-      const failure = found.call.lastError ?? noted;
+      const failure = lastError ?? noted;
       const state = stateOf(isRunning, found.call.workflow === true && failure ? 1 : attempts);
       return { state, attempts, dueAtMs, failure };
     }

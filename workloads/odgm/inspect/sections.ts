@@ -69,9 +69,11 @@ export function sectionsOf(
   const has = (...some: CallKind[]): boolean => some.some((kind) => kinds.includes(kind));
   const wantsDead = states.includes("dead");
   const wantsPending = states.some((state) => state !== "dead" && state !== "finished");
+  // A dead send or alarm can be among the pending ones; see overflow.ts.
+  const wantsLater = (wantsPending || wantsDead) && has("send", "alarm");
   const isOfObject = object !== "";
   const cursorNear = isOfObject ? timeCursorNear : undefined;
-  const readsLaterByTime = !isOfObject && has("send", "alarm");
+  const readsLaterByTime = !isOfObject && wantsLater;
   const queue = kindRange(number, waiting);
   const due = { ...queue, end: recordKeyOf(number, waiting, timeText(nowMs + SKEW_MS)) };
   return [
@@ -88,7 +90,7 @@ export function sectionsOf(
     },
     {
       range: prefixRange(number, laterId(object, "")),
-      isWanted: wantsPending && isOfObject && has("send", "alarm"),
+      isWanted: isOfObject && wantsLater,
       read: ({ key }) => foundPending(reader, parseKey(key).entryKey),
     },
     {
@@ -106,7 +108,7 @@ export function sectionsOf(
     },
     {
       range: readsLaterByTime && states.includes("waiting") ? queue : due,
-      isWanted: wantsPending && (readsLaterByTime || has("queued")),
+      isWanted: readsLaterByTime || (wantsPending && has("queued")),
       cursorNear,
       read: ({ key }) => readIndexed(reader, key, readsLaterByTime),
     },

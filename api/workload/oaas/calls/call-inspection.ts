@@ -15,7 +15,7 @@ export type CallKind = (typeof CALL_KINDS)[number];
  * - `running`: an attempt is under way.
  * - `waiting`: no attempt has failed, and the call waits for its time or its turn.
  * - `failing`: the last attempt failed, and another one will follow.
- * - `dead`: the call was given up, and is kept as a dead letter.
+ * - `dead`: the call was given up, and is kept as a dead letter or waits for room among them.
  * - `finished`: a durable call has ended, and its result is still kept. Listed only on request.
  */
 export const CALL_STATES = ["running", "waiting", "failing", "dead", "finished"] as const;

@@ -100,11 +100,11 @@ class Inspector {
   }
 
   /** Queues a call of `plain` on the object, as one of its methods would. */
-  later(object: string, name: string, afterMs = 0) {
+  later(object: string, name: string, afterMs = 0, text = "hi") {
     const call = {
       ref: refOf(object),
       fn: "plain",
-      payload: Buffer.from("hi"),
+      payload: Buffer.from(text),
       key: crypto.randomUUID(),
     };
     return this.write(object, { set: { a: "1" }, later: [{ name, afterMs, call }] });
@@ -349,6 +349,29 @@ it("retries a dead send after a restore into other partitions", async () => {
     expect([attempt.payload, attempt.header(PRINCIPAL_HEADER)]).toEqual(["hi", ALICE]);
   } finally {
     for (const { shop } of [old, restored]) shop.close();
+  }
+}, 90_000);
+
+it("retries a dead send for whose letter there is no room, once and under a new key", async () => {
+  const calls = await Inspector.start({ shardType: "Raft", members: 1, partitions: 1 });
+  const { shop } = calls;
+  try {
+    shop.fn.onAttempt = (attempt) => attempt.crash();
+    let dead: StoredCall | undefined;
+    for (let at = 0; dead?.id.startsWith("s") !== true; at += 1) {
+      await calls.later(`cart-${at}`, "send 1", 0, "x".repeat(400_000));
+      dead = await calls.one(`cart-${at}`, "dead");
+    }
+    expect(dead.lastError?.code).toBe("SYSTEM_ERROR");
+    shop.fn.onAttempt = () => undefined;
+    await calls.ask("retryCall", dead);
+    const attempt = await shop.fn.attempt(dead.objectId, 2);
+    expect(await codeOf(calls.ask("retryCall", dead))).toBe("NO_CALL");
+    await calls.one(dead.objectId, "running");
+    attempt.answer();
+    await calls.none(dead.objectId);
+  } finally {
+    shop.close();
   }
 }, 90_000);
 

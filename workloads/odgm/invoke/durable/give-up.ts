@@ -175,10 +175,10 @@ function planLetter(
     const stored = findPendingCall(invocations.reader, id);
     if (stored?.attempt !== command.attempt) return undefined;
     const { object, attempt, durable } = stored;
-    const { clsId, objectId = "", fnId, payload } = storedRequestOf(stored);
+    const { fnId, payload } = storedRequestOf(stored);
     const diedAtMs = memberClock.nowMs();
     const requestSuffix = keyForRetry(stored, failure);
-    const shortRequest = encoded(ObjectInvocationRequestSchema, { clsId, objectId, fnId });
+    const shortRequest = shortRequestOf(stored);
     const letter = { why, diedAtMs, shortRequest, requestSuffix, forget };
     const steps = readSteps(invocations.reader, id).filter(({ name }) => !forget.includes(name));
     const dead = { id, call: withSuffix(stored, requestSuffix), steps, why };
@@ -206,12 +206,28 @@ function planLetter(
 
 /**
  * Gives a send a new idempotency key if its target has answered, because the target would replay
- * that error. Otherwise the key stays: an earlier attempt may have succeeded unnoticed. The new key
- * is derived from the old one, because a change of the leader can leave two letters of one send.
+ * that error. Otherwise the key stays: an earlier attempt may have succeeded unnoticed.
  */
 function keyForRetry(call: Invocation, failure: Uint8Array | GrpcFailure): Uint8Array | undefined {
-  const hasAnswered = !(failure instanceof GrpcFailure) || failure.code === "FUNCTION_STATUS";
-  if (call.fn !== SEND_FUNCTION || !hasAnswered) return undefined;
+  return call.fn === SEND_FUNCTION && isAnswer(failure) ? nextKeySuffix(call) : undefined;
+}
+
+/** Whether the failure is the target's own, which it has stored under the call's key. */
+export function isAnswer(failure: Uint8Array | GrpcFailure): boolean {
+  return !(failure instanceof GrpcFailure) || failure.code === "FUNCTION_STATUS";
+}
+
+/** The request of a dead letter that is too large to keep its argument. */
+export function shortRequestOf(call: Invocation): Uint8Array {
+  const { clsId, objectId = "", fnId } = storedRequestOf(call);
+  return encoded(ObjectInvocationRequestSchema, { clsId, objectId, fnId });
+}
+
+/**
+ * The suffix that gives the request of a send a new key. The key is derived from the old one,
+ * because a change of the leader can leave two letters of one send.
+ */
+export function nextKeySuffix(call: Invocation): Uint8Array {
   const used = storedRequestOf(call).options[KEY_OPTION] ?? randomUUID();
   const options = { [KEY_OPTION]: hash("sha256", used, "base64url") };
   return encoded(ObjectInvocationRequestSchema, { options });

@@ -44,15 +44,15 @@ interface Tally {
 }
 
 /**
- * The counts of the dead letters that are never displaced. Each pass sets them, and
- * `mustStayPending` adds to them.
+ * The counts of the dead letters that are never displaced. Each pass sets them,
+ * `mustStayPending` adds to them, and `noteLetterRemoved` subtracts.
  */
 const tallies = new WeakMap<Letters["shard"], Tally>();
 /** Cached per letter from the last pass. Decoding 16 MiB in every pass would stall the member. */
 const displaceability = new WeakMap<Letters["shard"], ReadonlyMap<string, boolean>>();
 
 /**
- * Whether the partition has no room for another dead letter. Freed room is noticed only after the
+ * Whether the partition has no room for another dead letter. An expired letter counts until the
  * next pass.
  */
 export function areLettersFull(at: Letters): boolean {
@@ -71,6 +71,14 @@ export function mustStayPending(at: Letters, call: Invocation): boolean {
   if (isRepeatable && areLettersFull(at)) return true;
   add(tallyOf(at), call.work?.request.byteLength ?? 0);
   return false;
+}
+
+/** Frees the room of a call's letter at once, because a retried call may need it again. */
+export function noteLetterRemoved(at: Letters, call: Invocation): void {
+  const tally = tallies.get(at.shard);
+  if (tally === undefined || isDisplaceable(call)) return;
+  tally.count -= 1;
+  tally.bytes -= call.work?.request.byteLength ?? 0;
 }
 
 /**

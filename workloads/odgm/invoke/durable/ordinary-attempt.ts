@@ -30,7 +30,7 @@ import { isLockConflict } from "../turns/chain.ts";
 import { failureText } from "./dead-call.ts";
 import type { DurableCall, DurableHost } from "./durable-call.ts";
 import { endedCallOf, jobOf, propose, superseded } from "./durable-call.ts";
-import { giveUp } from "./give-up.ts";
+import { giveUp, isAnswer } from "./give-up.ts";
 import { isGivenUp } from "./letter-rules.ts";
 import { toStoredResult, withInvocationId } from "./results.ts";
 import { interrupted, runsAtMostOnce } from "./single-run.ts";
@@ -232,9 +232,11 @@ function commitResult(
   if (!begun.isFromQueue || !isGivenUp(stored, result)) propose(call, proposal, onEnded);
   else if (mustStayPending(call, stored)) {
     const text = "the dead letters of the partition are full: retry or cancel some";
+    // `parseOverflowError` reads the stored text.
+    const end = isAnswer(result) ? "has failed" : "was refused";
     failAttempt(
       begun,
-      refuse("OVERLOADED", `${text}; the call has failed with ${failureText(result)}`),
+      refuse("OVERLOADED", `${text}; the call ${end} with ${failureText(result)}`),
     );
   } else giveUp(host, call, { ...proposal, failure: result }, onEnded);
 }

@@ -12,6 +12,11 @@ import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
 
 /** The name of a class's send, in every release. Its UUID is the idempotency key. */
 const SEND_NAME = /^send ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})$/;
+/**
+ * Positions keep up with the clock. Otherwise a new leader would reuse those of dead letters, and
+ * retried letters would swap. The limit leaves half of the 48 bits free, whatever the clock says.
+ */
+const FLOOR = { perMs: 16, max: 2 ** 47 };
 
 /**
  * Appends the sends of a write to their queues, by renaming them before the write is proposed.
@@ -28,6 +33,7 @@ export class SendPositions {
    */
   assign(write: ObjectWrite, reader: RecordReader, nowMs: number): ObjectWrite {
     if (write.kind !== "mutate" || write.terms?.later === undefined) return write;
+    this.#last = Math.max(this.#last, Math.min(nowMs * FLOOR.perMs, FLOOR.max));
     const later = write.terms.later.map((call): LaterCall => {
       const key = SEND_NAME.exec(call.name)?.[1];
       const target = key === undefined ? undefined : targetOf(call, key);

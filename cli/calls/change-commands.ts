@@ -1,0 +1,114 @@
+// The commands `calls cancel` and `calls retry`, for ids or for a selection.
+import { InvalidArgumentError, type Command } from "commander";
+
+import { errorMessage } from "#api/base/index.ts";
+import { CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
+
+import { printable } from "../printable.ts";
+import { Problem } from "../problem.ts";
+import type { CallAction, CallRoutes, Selection } from "./bulk/change.ts";
+import { BulkChange, callsText, RATE_DEFAULT, selectCalls } from "./bulk/change.ts";
+import { FAILED_STATES, type CallSelector } from "./bulk/selection.ts";
+import { renderCauses } from "./call-text.ts";
+import { nameOf, OBJECT, print, withTarget, writing } from "./gateway-command.ts";
+import { selectorOf, withSelectors, type SelectorOptions } from "./selector-options.ts";
+import { changeCall, routesOf } from "./stored-calls.ts";
+import type { TargetOptions } from "./target.ts";
+
+type Options = TargetOptions & SelectorOptions & { readonly dryRun?: true; readonly rate?: number };
+
+const ACTIONS = [
+  ["cancel", "cancelled", "ends calls without another attempt, or removes dead letters"],
+  ["retry", "retrying", "runs waiting or failing calls now, or queues dead letters again"],
+] as const;
+const HELP = `\nclass-or-object: CLASS, or ${OBJECT}
+For a send it is the sender. Give either ids or selectors; --state is failing,dead by default.`;
+const STATES = CALL_STATES.filter((state) => state !== "finished");
+const CONCURRENCY = 32;
+const PROGRESS_MS = 2_000;
+const REFUSALS_SHOWN_MAX = 10;
+const RATE_MIN = 0.01;
+
+/** Adds the commands below `calls`. */
+export function addChangeCommands(calls: Command): void {
+  for (const [action, done, description] of ACTIONS) {
+    const command = withSelectors(calls.command(`${action} <class-or-object> [ids...]`), STATES)
+      .description(description)
+      .option("--dry-run", "count the selected calls by cause, and change nothing")
+      .option("--rate <number>", `the most calls per second; default: ${RATE_DEFAULT}`, parseRate)
+      .addHelpText("after", HELP);
+    withTarget(command).action(async (object: string, ids: readonly string[], options: Options) => {
+      const name = await nameOf(object);
+      const selector = parseSelector(ids, options);
+      await writing(options, async (gateway) => {
+        for (const id of ids) {
+          await changeCall(gateway, name, id, action);
+          print(`${done} ${id}`);
+        }
+        if (selector === undefined) return;
+        const routes = routesOf(gateway, name);
+        const selection = await select(routes, selector);
+        if (options.dryRun) print(`would ${action} ${callsText(selection.count)}`);
+        else await change(routes, selection, action, options.rate ?? RATE_DEFAULT);
+      });
+    });
+  }
+}
+
+/** Returns undefined if the calls are named by ids. Throws Problem. */
+function parseSelector(ids: readonly string[], options: Options): CallSelector | undefined {
+  const selector = selectorOf(options);
+  if (ids.length > 0) {
+    if ((selector ?? options.dryRun ?? options.rate) === undefined) return undefined;
+    throw new Problem(
+      "ids cannot be combined with selectors, --dry-run or --rate",
+      "omit the ids or those options",
+    );
+  }
+  if (selector !== undefined) return { ...selector, state: selector.state ?? FAILED_STATES };
+  throw new Problem("no calls are named", "give their ids, or a selector such as --state dead");
+}
+
+async function select(routes: CallRoutes, selector: CallSelector): Promise<Selection> {
+  let count = 0;
+  const selecting = selectCalls(routes.list, selector, (found) => (count = found));
+  const selection = await withProgress(selecting, () => `selecting: ${callsText(count)} so far`);
+  if (selection.count > 0) print(renderCauses(selection.causes));
+  if (selection.isPartial) tell("warning: more calls may match; run the command again for them");
+  return selection;
+}
+
+async function change(
+  routes: CallRoutes,
+  selection: Selection,
+  action: CallAction,
+  ratePerSecond: number,
+): Promise<void> {
+  const bulk: BulkChange = new BulkChange(routes, selection, {
+    action,
+    ratePerSecond,
+    concurrency: CONCURRENCY,
+    onRefused: ({ object = "-", id }, cause) => {
+      if (bulk.counts.refused < REFUSALS_SHOWN_MAX)
+        tell(`refused ${object} ${id}: ${errorMessage(cause)}`);
+    },
+  });
+  await withProgress(bulk.run(), () => bulk.summary).finally(() => print(bulk.summary));
+  const { refused } = bulk.counts;
+  if (refused > 0)
+    throw new Problem(`could not ${action} ${callsText(refused)}`, "read the reasons above");
+}
+
+function withProgress<T>(work: Promise<T>, progress: () => string): Promise<T> {
+  const timer = setInterval(() => tell(progress()), PROGRESS_MS);
+  return work.finally(() => clearInterval(timer));
+}
+
+function tell(line: string): void {
+  process.stderr.write(`${printable(line)}\n`);
+}
+
+function parseRate(text: string): number {
+  if (Number(text) >= RATE_MIN) return Number(text);
+  throw new InvalidArgumentError(`A rate is a number of at least ${RATE_MIN}.`);
+}
