@@ -2349,6 +2349,13 @@ spec:
                             pattern: ^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$
                             minLength: 1
                             maxLength: 11
+                          backgroundDelayMs:
+                            description: Longest time that a due send, alarm, trigger, durable call or workflow waits for its
+                              start.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
                           latencyMs:
                             description: 95th percentile of the time of a call.
                             type: integer
@@ -2486,6 +2493,13 @@ spec:
                       pattern: ^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$
                       minLength: 1
                       maxLength: 11
+                    backgroundDelayMs:
+                      description: Longest time that a due send, alarm, trigger, durable call or workflow waits for its
+                        start.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
                     latencyMs:
                       description: 95th percentile of the time of a call.
                       type: integer
@@ -3594,6 +3608,16 @@ spec:
                                 pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
                                 minLength: 1
                                 maxLength: 25
+                              failingMethods:
+                                description: Methods of which over 1 % of the calls failed in the five minutes before the edit.
+                                type: array
+                                items:
+                                  description: Name under which a function is called.
+                                  type: string
+                                  pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                                  maxLength: 128
+                                maxItems: 256
+                                x-kubernetes-list-type: atomic
                               lateShare:
                                 description: Share of calls over the latency goal; absent without one.
                                 type: string
@@ -3609,6 +3633,17 @@ spec:
                             required:
                               - failedShare
                               - throughputRps
+                          excusedMethods:
+                            description: Methods that failed or were slow in the old pods too. They are not compared with the
+                              baseline.
+                            type: array
+                            items:
+                              description: Name under which a function is called.
+                              type: string
+                              pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                              maxLength: 128
+                            maxItems: 256
+                            x-kubernetes-list-type: atomic
                           migrations:
                             description: Number of migrations of the version before. Default 0.
                             type: integer
@@ -3633,6 +3668,12 @@ spec:
                             maxLength: 64
                           startTime:
                             description: Measurements count from this time on.
+                            type: string
+                            format: date-time
+                            maxLength: 64
+                          suspectedTime:
+                            description: Since when the calls look worse. A rollback waits to see whether the old pods suffer
+                              too.
                             type: string
                             format: date-time
                             maxLength: 64
@@ -3698,6 +3739,10 @@ spec:
                         description: It went back to its last good version; gone with the next edit.
                         type: object
                         properties:
+                          exceptions:
+                            description: The exceptions in the logs of its pods, with method and source line.
+                            type: string
+                            maxLength: 1024
                           message:
                             description: How it failed.
                             type: string
@@ -3973,6 +4018,12 @@ spec:
                             description: More pods than these did not help at this load.
                             type: object
                             properties:
+                              backgroundRps:
+                                description: Stored calls per second, if the delay of background work caused the step.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
                               latencyMs:
                                 description: 95th percentile.
                                 type: string
@@ -4004,6 +4055,12 @@ spec:
                               were.
                             type: object
                             properties:
+                              backgroundRps:
+                                description: Stored calls per second, if the delay of background work caused the step.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
                               latencyMs:
                                 description: 95th percentile.
                                 type: string
@@ -4039,6 +4096,12 @@ spec:
                             description: Pods and figures before the last step up, until it has proven useful.
                             type: object
                             properties:
+                              backgroundRps:
+                                description: Stored calls per second, if the delay of background work caused the step.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
                               latencyMs:
                                 description: 95th percentile.
                                 type: string
@@ -4069,6 +4132,12 @@ spec:
                             description: The change that is wanted, and since when.
                             type: object
                             properties:
+                              backgroundRps:
+                                description: Stored calls per second, if the delay of background work caused the step.
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
                               latencyMs:
                                 description: 95th percentile.
                                 type: string
@@ -4110,6 +4179,12 @@ spec:
                         properties:
                           availability:
                             description: Share of calls that were answered without a system error.
+                            type: string
+                            pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                            minLength: 1
+                            maxLength: 25
+                          backgroundDelayMs:
+                            description: Longest time that due background work waited for its start.
                             type: string
                             pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
                             minLength: 1
@@ -4352,6 +4427,9 @@ spec:
         - name: Data
           type: string
           jsonPath: .status.conditions[?(@.type=="DataReady")].status
+        - name: Calls
+          type: string
+          jsonPath: .status.conditions[?(@.type=="CallsFailing")].reason
         - name: Goals
           type: string
           jsonPath: .status.nfr.summary

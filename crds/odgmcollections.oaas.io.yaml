@@ -1722,6 +1722,37 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - address
+                failingFunctions:
+                  description: The functions whose calls have failed often, or have crashed, in the last five minutes.
+                  type: array
+                  items:
+                    description: A fault of one version of a function.
+                    type: object
+                    properties:
+                      message:
+                        description: The error code, or the object, cause and line of a crash.
+                        type: string
+                        maxLength: 1024
+                      name:
+                        description: The method or binding.
+                        type: string
+                        maxLength: 253
+                      reason:
+                        description: Whether calls fail often, or a call has ended its process.
+                        type: string
+                        enum:
+                          - FailureRate
+                          - Crashing
+                      revision:
+                        description: The `pod-template-hash` of the pods that ran the calls, if it is known.
+                        type: string
+                        maxLength: 63
+                    required:
+                      - message
+                      - name
+                      - reason
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
                 lagEntries:
                   description: "Raft: committed entries that the slowest replica lacks. Unset: none."
                   type: integer

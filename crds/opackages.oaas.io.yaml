@@ -1459,6 +1459,13 @@ spec:
                             pattern: ^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$
                             minLength: 1
                             maxLength: 11
+                          backgroundDelayMs:
+                            description: Longest time that a due send, alarm, trigger, durable call or workflow waits for its
+                              start.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
                           latencyMs:
                             description: 95th percentile of the time of a call.
                             type: integer
@@ -3455,6 +3462,13 @@ spec:
                             pattern: ^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$
                             minLength: 1
                             maxLength: 11
+                          backgroundDelayMs:
+                            description: Longest time that a due send, alarm, trigger, durable call or workflow waits for its
+                              start.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
                           latencyMs:
                             description: 95th percentile of the time of a call.
                             type: integer
@@ -4047,6 +4061,9 @@ spec:
         - name: Access
           type: string
           jsonPath: .status.conditions[?(@.type=="Protected")].reason
+        - name: Calls
+          type: string
+          jsonPath: .status.conditions[?(@.type=="CallsFailing")].reason
         - name: Valid
           type: string
           priority: 1
