@@ -20,7 +20,7 @@ export interface LogPort {
 export const NO_LOGS: LogPort = { call: () => Promise.resolve(), exceptions: () => undefined };
 
 const READ_MS = 5_000;
-const LOG_END = { container: FUNCTION_CONTAINER, tailLines: "2000", limitBytes: String(4 << 20) };
+const LOG_END = { container: FUNCTION_CONTAINER, tailLines: "20000", limitBytes: String(4 << 20) };
 /** A result is needed only until the next pass has written it to status. */
 const RESULTS_MAX = 256;
 

@@ -1,6 +1,7 @@
 // Code with fewer migrations than an earlier version refuses every object that that version has
-// written. It runs only if the user overrides render/migrations.ts, and its pods are then ready.
-// Status remembers the highest count that has served, because the pods of that version are gone.
+// written. render/migrations.ts keeps such pods from starting, but a user can override that, and a
+// revert during the rollout keeps old pods that still run. Status remembers the highest count that
+// has served, because the pods of that version are gone by then.
 
 import { REASONS } from "#api/meta/index.ts";
 import type { FunctionStatus, MigrationCounts } from "#api/oaas/v1alpha1/index.ts";
