@@ -86,6 +86,7 @@ spec:
   requirements:
     throughputRps: 500
     latencyMs: 50
+    backgroundDelayMs: 5000
     availability: "0.999"
     locality:
       regions: [eu-north]

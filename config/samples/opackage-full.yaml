@@ -292,6 +292,7 @@ spec:
       requirements:
         throughputRps: 50
         latencyMs: 800
+        backgroundDelayMs: 5000
         availability: "0.995"
       constraints:
         hardLatencyMs: 30000
@@ -368,6 +369,7 @@ spec:
       requirements:
         throughputRps: 200
         latencyMs: 250
+        backgroundDelayMs: 5000
         availability: "0.999"
         locality:
           regions: [eu-north]

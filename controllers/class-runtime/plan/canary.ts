@@ -56,6 +56,8 @@ export interface CanaryInput extends Versions {
   readonly calls: FunctionFigures | undefined;
   /** Time added to each wait because Prometheus scrapes rarely; see `lagOf`. */
   readonly lagMs: number;
+  /** Prometheus's scrape interval; 0 if it is unknown. */
+  readonly scrapeMs: number;
 }
 
 /**
@@ -70,11 +72,6 @@ export const WINDOW_CLEAR_MS = 75_000;
 const OBSERVATION_MS = 30_000;
 /** While the evidence is inconclusive, the hold lasts until the new pod has this age. */
 const INCONCLUSIVE_MS_MAX = 210_000;
-/**
- * How long a suspicion must last. The first failures of an outage may all hit the new pod; after
- * this time, the latest window shows what the outage does to the old pods.
- */
-const CONFIRMATION_MS = RUN_WINDOWS.latest * 1_000;
 /** How long the canary's record is kept after the end of the rollout or after a rollback. */
 const FOLLOW_UP_MS = 120_000;
 
@@ -146,7 +143,7 @@ function advanceCanary(
   const goodTemplate = templateOf(replicaSets, canary.replicaSet);
   if (deployment?.spec === undefined || goodTemplate === undefined) return undefined;
   const rolledOutMs = Date.parse(canary.rolledOutTime ?? formatTime(nowMs));
-  if (nowMs - rolledOutMs >= FOLLOW_UP_MS + lagMs && !isConfirming(canary, lagMs, nowMs))
+  if (nowMs - rolledOutMs >= FOLLOW_UP_MS + lagMs && !isConfirming(canary, input.scrapeMs, nowMs))
     return undefined;
   const { metadata, spec, status = {} } = deployment;
   const isHeld = (spec.minReadySeconds ?? 0) > 0;
@@ -184,7 +181,7 @@ function advanceCanary(
  */
 function judgeCalls(
   canary: FunctionCanary,
-  { calls: figures, goals, pods, replicaSets, lagMs }: CanaryInput,
+  { calls: figures, goals, pods, replicaSets, lagMs, scrapeMs }: CanaryInput,
   { isHeld, isCompatible }: Pick<Trial, "isHeld" | "isCompatible">,
   nowMs: number,
 ): CanaryPlan {
@@ -195,7 +192,7 @@ function judgeCalls(
   const readyMs = Math.min(...readyTimesMs);
   const isObserving = (record: FunctionCanary): boolean =>
     nowMs < Math.max(readyMs + WINDOW_CLEAR_MS + lagMs, startMs) + OBSERVATION_MS ||
-    isConfirming(record, lagMs, nowMs);
+    isConfirming(record, scrapeMs, nowMs);
   if (figures === undefined || figures.atMs < startMs)
     return { record: canary, isHeld: isHeld && isObserving(canary) };
   const readyPods = pods.filter((pod) => readySinceMs(pod) !== undefined).length;
@@ -214,7 +211,8 @@ function judgeCalls(
   const { suspectedTime = formatTime(figures.atMs), ...unsuspected } = canary;
   // Without runs, waiting would show nothing about the old pods.
   const isDue =
-    figures.runs.size === 0 || figures.atMs - Date.parse(suspectedTime) >= CONFIRMATION_MS + lagMs;
+    figures.runs.size === 0 ||
+    figures.atMs - Date.parse(suspectedTime) >= confirmationMsOf(scrapeMs);
   const excused = isDue ? excuseMethods(unsuspected, trial) : unsuspected;
   const findings = collectFindings(excused, trial);
   const isSuspected = findings.some(({ kind }) => kind !== "Weak");
@@ -227,7 +225,16 @@ function judgeCalls(
 }
 
 /** True while a suspicion waits for the measurement that confirms it. */
-function isConfirming({ suspectedTime }: FunctionCanary, lagMs: number, nowMs: number): boolean {
+function isConfirming({ suspectedTime }: FunctionCanary, scrapeMs: number, nowMs: number): boolean {
   if (suspectedTime === undefined) return false;
-  return nowMs < Date.parse(suspectedTime) + CONFIRMATION_MS + lagMs + OBSERVATION_MS;
+  return nowMs < Date.parse(suspectedTime) + confirmationMsOf(scrapeMs) + OBSERVATION_MS;
+}
+
+/**
+ * How long a suspicion must last. The first failures of an outage may all hit the new pod. After
+ * this time, the latest window of every caller shows what the outage does to the old pods, although
+ * the callers are scraped at different moments.
+ */
+function confirmationMsOf(scrapeMs: number): number {
+  return Math.max(RUN_WINDOWS.latest * 1_000, 2 * scrapeMs);
 }

@@ -33,8 +33,9 @@ export function planVersion(
   const goals = goalsOf(fn.spec, spec.requirements);
   const calls = usableCallMetrics(observed, bindings, now.getTime());
   const lagMs = lagOf(observed.measured?.figures);
+  const scrapeMs = observed.measured?.figures?.scrapeMs ?? 0;
   const canary = planCanary(
-    { ...versions, recordedCanary: before?.canary, goals, calls, lagMs },
+    { ...versions, recordedCanary: before?.canary, goals, calls, lagMs, scrapeMs },
     now.getTime(),
   );
   const regression =

@@ -196,7 +196,7 @@ spec:
             - name: registry
       scale: { min: 3, max: 7, targetCpuUtilization: "0.7" }
       timeoutMs: 60000
-      requirements: { throughputRps: 10, latencyMs: 900, availability: "0.9" }
+      requirements: { throughputRps: 10, latencyMs: 900, availability: "0.9", backgroundDelayMs: 5000 }
       constraints: { hardLatencyMs: 45000, maxConcurrency: 20 }
       state: Enabled
     - name: Basket.code
@@ -291,7 +291,7 @@ spec:
           tolerationSeconds: 30
       spreadBy: topology.kubernetes.io/zone
       spread: Soft
-  requirements: { throughputRps: 2000, latencyMs: 40, availability: "0.9995" }
+  requirements: { throughputRps: 2000, latencyMs: 40, availability: "0.9995", backgroundDelayMs: 5000 }
   constraints:
     hardLatencyMs: 50000
     maxConcurrency: 50

@@ -162,6 +162,7 @@ spec:
         throughputRps: 10
         latencyMs: 900
         availability: "0.9"
+        backgroundDelayMs: 5000
       constraints:
         hardLatencyMs: 45000
         maxConcurrency: 20
@@ -203,6 +204,7 @@ spec:
   requirements:
     throughputRps: 2000
     latencyMs: 40
+    backgroundDelayMs: 5000
     availability: "0.9"
   resolvedClass:
     ancestors:
@@ -376,6 +378,7 @@ spec:
         throughputRps: 10
         latencyMs: 900
         availability: "0.9"
+        backgroundDelayMs: 5000
       constraints:
         hardLatencyMs: 45000
         maxConcurrency: 20

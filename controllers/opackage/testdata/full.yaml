@@ -180,7 +180,7 @@ spec:
           image: registry.example.com/cart:1.4
       scale: { min: 3, max: 7, targetCpuUtilization: "0.7" }
       timeoutMs: 60000
-      requirements: { throughputRps: 10, latencyMs: 900, availability: "0.9" }
+      requirements: { throughputRps: 10, latencyMs: 900, availability: "0.9", backgroundDelayMs: 5000 }
       constraints: { hardLatencyMs: 45000, maxConcurrency: 20 }
       state: Enabled
     - name: order-all
@@ -222,6 +222,7 @@ spec:
       requirements:
         throughputRps: 2000
         latencyMs: 40
+        backgroundDelayMs: 5000
         availability: "0.9"
       constraints:
         hardLatencyMs: 50000

@@ -47,7 +47,7 @@ interface Batch extends Runs {
 }
 
 const READY_SECOND = 10;
-const END_SECOND = 900;
+const END_SECOND = 1_200;
 const REVISIONS: readonly Revision[] = ["old", "new"];
 const msOf = (second: number): number => 1_000_000_000_000 + second * 1_000;
 
@@ -59,12 +59,13 @@ export class RolloutWorld {
   readonly #batches: Batch[] = [];
   readonly #rollout: Rollout;
   readonly #dice: Dice;
-  readonly #scrapePhase: number;
+  /** Prometheus scrapes each target at its own offset. */
+  readonly #phases: { readonly gateway: number; readonly dataPod: number };
 
   constructor(rollout: Rollout, dice: Dice) {
     this.#rollout = rollout;
     this.#dice = dice;
-    this.#scrapePhase = dice.int(600, 659);
+    this.#phases = { gateway: dice.int(600, 659), dataPod: dice.int(600, 659) };
   }
 
   /** Returns the last plan: one with a regression, or undefined once the canary has ended. */
@@ -123,6 +124,7 @@ export class RolloutWorld {
       spec: { selector: {}, template: {}, minReadySeconds: before?.isHeld === true ? 240 : 0 },
       status: { replicas: pods.length, updatedReplicas: this.#podsOf("new") },
     };
+    const scrapeMs = this.#rollout.scrapeSeconds * 1_000;
     return planCanary(
       {
         wantedVersion: "new",
@@ -134,7 +136,8 @@ export class RolloutWorld {
         replicaSets,
         goals: { latencyMs: 100, throughputRps: undefined, availability: undefined },
         calls: this.#measure(),
-        lagMs: lagOf({ scrapeMs: this.#rollout.scrapeSeconds * 1_000 }),
+        lagMs: lagOf({ scrapeMs }),
+        scrapeMs,
       },
       msOf(this.second),
     );
@@ -155,23 +158,27 @@ export class RolloutWorld {
   }
 
   #calls({ name, isStored }: Method): CallFigures {
-    const batches = isStored ? [] : this.#scraped(name, 60);
+    const batches = isStored ? [] : this.#scraped(name, 60, "gateway");
     const { ok, failed } = sumRuns(batches);
     const slow = batches.reduce((sum, batch) => sum + batch.slow, 0);
     return { okRps: ok / 60, failedRps: failed / 60, slowRps: slow / 60 };
   }
 
   #runs(name: string, seconds: number): ReadonlyMap<string, Runs> {
-    const groups = Map.groupBy(this.#scraped(name, seconds), ({ revision }) => revision);
+    const scraped = this.#scraped(name, seconds, "dataPod");
+    const groups = Map.groupBy(scraped, ({ revision }) => revision);
     return new Map([...groups].map(([revision, batches]) => [revision, sumRuns(batches)]));
   }
 
-  #scraped(method: string, seconds: number): readonly Batch[] {
+  #scraped(method: string, seconds: number, target: "gateway" | "dataPod"): readonly Batch[] {
     const { scrapeSeconds } = this.#rollout;
-    const end = this.second - ((this.second + this.#scrapePhase) % scrapeSeconds);
+    const end = this.second - ((this.second + this.#phases[target]) % scrapeSeconds);
     const start = end - Math.max(seconds, scrapeSeconds);
-    return this.#batches.filter(
-      ({ name, second }) => name === method && second > start && second <= end,
-    );
+    // The first scrape of a new series shows 0.
+    const first = this.#batches.find(({ name, revision }) => name === method && revision === "new");
+    const isHidden = target === "dataPod" && end - (first?.second ?? 0) < scrapeSeconds;
+    return this.#batches
+      .filter(({ name, second }) => name === method && second > start && second <= end)
+      .filter(({ revision }) => !isHidden || revision !== "new");
   }
 }

@@ -37,6 +37,8 @@ export interface Trial extends Omit<Comparison, "seen"> {
 const METHODS_MAX = 256;
 /** A method that fails more often than this before an edit can exceed the margin by chance. */
 const UNRELIABLE_SHARE = 0.01;
+/** Runs explain a gateway's failures from this share on, because their scrape may be older. */
+const JUDGED_SHARE = 0.25;
 
 /**
  * Describes the calls before an edit; undefined if they are too few or already fail. Background
@@ -101,13 +103,13 @@ function hasControlGroup({ figures, split, isCompatible }: Trial): boolean {
 }
 
 /**
- * Counts a method's failed calls as good ones if most of them have a revision, because the
+ * Counts a method's failed calls as good ones if their runs have a revision, because the
  * comparison of the versions judges those.
  */
 function withoutJudgedFailures(seen: CallFigures, method: MethodRuns | undefined): CallFigures {
   const { failedRps = 0, slowRps = 0, refusedRps = 0 } = seen;
   const judged = totalRuns(method, "short").failed - (method?.short?.get("")?.failed ?? 0);
-  if (failedRps === 0 || judged < (failedRps * 60) / 2) return seen;
+  if (failedRps === 0 || judged < failedRps * 60 * JUDGED_SHARE) return seen;
   return { okRps: rpsOf(seen), refusedRps, slowRps: Math.max(0, slowRps - failedRps) };
 }
 
