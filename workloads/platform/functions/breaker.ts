@@ -96,7 +96,7 @@ export class Breaker {
 
 /**
  * A missed deadline may be the caller's fault as much as the function's. A function that refuses
- * one object until a rollout ends still serves the others, and so does a runner that reports a crash.
+ * one object until a rollout ends still serves the others, as does one that reports a crash.
  */
 function isAway(cause: unknown): boolean {
   const isUnavailable = cause instanceof GrpcFailure && cause.status === status.UNAVAILABLE;

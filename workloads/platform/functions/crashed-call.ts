@@ -47,7 +47,7 @@ export function crashed(subject: CallSubject, mark: Mark): GrpcFailure {
 }
 
 /**
- * The refusal of a marked call. It never names another caller's object. It repeats the call's count,
+ * The refusal of a marked call. It never names another caller's object. It repeats the count,
  * because a calling method may have ended in the same crash.
  */
 export function refused(subject: CallSubject, keys: CallKeys, mark: Mark): GrpcFailure {

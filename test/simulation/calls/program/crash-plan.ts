@@ -1,9 +1,9 @@
-// The plan of a seed in which one call blocks or kills its runner, among healthy calls of all kinds.
+// The plan of a seed in which one call blocks or kills its runner, among healthy calls.
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
 import type { ClassPlan, Plan } from "./plan.ts";
 
-/** The ways in which a task reaches its method. A `nested` one is invoked by the target of a send. */
+/** The ways in which a task reaches its method. A `nested` one is invoked by a sent call. */
 export const WAYS = ["direct", "queued", "send", "alarm", "nested", "durable", "flow"] as const;
 /** One of {@link WAYS}. */
 export type Way = (typeof WAYS)[number];

@@ -12,7 +12,7 @@ export function isHeldBack({ code, details }: GrpcFailure): boolean {
   return code === "CALL_CRASHED" || details.crash?.isHeldBack === true;
 }
 
-/** The failure of a run whose nested call is held back. A callee's last crash ends its caller too. */
+/** The failure of a run whose nested call is held back. A callee's last crash ends both. */
 export function heldBack(text: string, cause?: GrpcFailure): GrpcFailure {
   const crash = { isHeldBack: true, count: cause?.details.crash?.count ?? 0 };
   return notNow(text, { cause, details: { crash } });

@@ -330,7 +330,7 @@ export class NestedCalls {
     const { missing } = this.#log;
     if (missing === undefined) return;
     this.#forget();
-    const text = `${this.#what.name} ran again after a cycle or a crash, and did not repeat its call`;
+    const text = `${this.#what.name} ran again after a cycle or crash, and did not repeat its call`;
     const fix = "give the call the same argument in every run, or use send";
     throw this.#run.abandon(
       new Error(`${text} of ${missing}, which has taken effect: ${fix}`),
