@@ -19,7 +19,8 @@ import { present } from "#controllers/objects/index.ts";
 
 import { readySinceMs } from "../status/workload.ts";
 import type { FunctionFigures, Trial } from "./goals/evidence.ts";
-import { collectFindings, excuseMethods, measureBaseline } from "./goals/evidence.ts";
+import { clearMethods, collectFindings, excuseMethods, hasExcuseEnded } from "./goals/evidence.ts";
+import { measureBaseline } from "./goals/evidence.ts";
 import { RUN_WINDOWS } from "./goals/figures.ts";
 import type { Goals } from "./goals/judge.ts";
 import { formatTime } from "./goals/memory.ts";
@@ -208,7 +209,12 @@ function judgeCalls(
     isHeld,
     isCompatible,
   };
-  const { suspectedTime = formatTime(figures.atMs), ...unsuspected } = canary;
+  const { suspectedTime = formatTime(figures.atMs), ...unsuspected } = clearMethods(canary, trial);
+  if (hasExcuseEnded(canary, trial)) {
+    // Compare again once the excused failures have left the metrics window.
+    const startTime = formatTime(nowMs + WINDOW_CLEAR_MS + lagMs);
+    return { record: present({ ...unsuspected, excusedMethods: undefined, startTime }), isHeld };
+  }
   // Without runs, waiting would show nothing about the old pods.
   const isDue =
     figures.runs.size === 0 ||
@@ -220,7 +226,13 @@ function judgeCalls(
   const regression = isDue ? findings.find(({ kind }) => kind === "Current")?.message : undefined;
   // A regression keeps the hold, so that the bad version does not spread before the rollback.
   if (regression !== undefined) return { record, isHeld, regression };
-  const isInconclusive = findings.length > 0 && nowMs < readyMs + INCONCLUSIVE_MS_MAX;
+  // The pass that lifts the hold does not store its record, so an earlier one must have done so.
+  const isNew = (key: "clearedMethods" | "excusedMethods"): boolean =>
+    record[key]?.some((name) => canary[key]?.includes(name) !== true) === true;
+  const isOpen =
+    findings.length > 0 || record.excusedMethods !== undefined || isNew("clearedMethods");
+  const isInconclusive =
+    isNew("excusedMethods") || (isOpen && nowMs < readyMs + INCONCLUSIVE_MS_MAX + lagMs);
   return { record, isHeld: isHeld && (isObserving(record) || isInconclusive) };
 }
 

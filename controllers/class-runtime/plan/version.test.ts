@@ -216,7 +216,25 @@ describe("a new version", () => {
     ]);
     world.runs.set("f", { latest: runs, short: runs, long: runs });
     expect(world.over(30, good).images).toBe("v1 v1 v2");
-    expect([world.over(300, good).images, world.status?.rollback?.message]).toEqual([end, why]);
+    expect([world.over(420, good).images, world.status?.rollback?.message]).toEqual([end, why]);
+  });
+
+  it("is refused after the rollout if a burst of calls reached no old pod, and most failed", () => {
+    const world = edited();
+    const runs = new Map([["v2", { ok: 20, failed: 80, seconds: 0 }]]);
+    world.runs.set("f", { latest: runs, short: runs, long: runs });
+    expect(world.over(180, good).images).toBe("v1 v1 v2");
+    expect(world.over(150, good).images).toBe("v1 v1");
+  });
+
+  it("without a revision is excused only while all calls fail", () => {
+    const world = edited();
+    const imagesAfter = (ok: number): string => {
+      const runs = new Map([["", { ok, failed: 50, seconds: 0 }]]);
+      world.runs.set("f", { latest: runs, short: runs, long: runs });
+      return world.over(150, failing).images;
+    };
+    expect([0, 100].map(imagesAfter)).toEqual(["v1 v1 v2", "v1 v1"]);
   });
 
   it("is refused if calls fail just after the rollout", () => {

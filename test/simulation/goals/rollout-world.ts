@@ -74,7 +74,9 @@ export class RolloutWorld {
     for (; this.second < END_SECOND; this.second += 1) {
       this.#call();
       if (this.second < 0 || this.second % 15 !== 0) continue;
-      plan = this.#plan(plan);
+      const next = this.#plan(plan);
+      // Status is planned after the Deployment is written, and then keeps the earlier record.
+      plan = plan?.isHeld === true && next?.isHeld === false ? { ...plan, isHeld: false } : next;
       if (plan?.regression !== undefined) break;
       if (plan?.isHeld !== true) this.promotedSecond ??= this.second;
       if (plan === undefined) break;
@@ -173,7 +175,8 @@ export class RolloutWorld {
   #scraped(method: string, seconds: number, target: "gateway" | "dataPod"): readonly Batch[] {
     const { scrapeSeconds } = this.#rollout;
     const end = this.second - ((this.second + this.#phases[target]) % scrapeSeconds);
-    const start = end - Math.max(seconds, scrapeSeconds);
+    // A window ends now, not at the last scrape, and spans at least one interval.
+    const start = Math.min(this.second - seconds, end - scrapeSeconds);
     // The first scrape of a new series shows 0.
     const first = this.#batches.find(({ name, revision }) => name === method && revision === "new");
     const isHidden = target === "dataPod" && end - (first?.second ?? 0) < scrapeSeconds;

@@ -28,6 +28,11 @@ function casesOf(dice: Dice): Readonly<Record<string, Case>> {
       otherRps: 5,
       message,
     },
+    "broken sender": {
+      failedShare: ({ second, isPromoted }) => (isPromoted ? 1 : Number(second > 10) / 3),
+      rps: 5,
+      message,
+    },
     slow: { isSlow: ({ isNew }) => isNew, isStored: false, otherRps: 0, message: /took over/ },
     outage: { failedShare: ({ second }) => Number(second >= from), needsNoRevision: true },
     "short or partial outage": {

@@ -12,7 +12,8 @@ import type { Comparison } from "./regression.ts";
 import { baselineOf, MARGIN, marginOf, regressionOf, rpsOf, wasLate } from "./regression.ts";
 import type { Finding, Split } from "./runs.ts";
 import { compareVersions, failedShareOf, failsEverywhere, findFailing } from "./runs.ts";
-import { findNeverWorked, isEquallySlow, sumRuns, totalRuns } from "./runs.ts";
+import { findUnsettled, isCleared, isEquallySlow, judgeUncleared } from "./runs.ts";
+import { sumRuns, totalRuns } from "./runs.ts";
 
 /** The metrics of one function, by the names under which it is called. */
 export interface FunctionFigures {
@@ -64,13 +65,17 @@ export function measureBaseline({ calls, runs }: FunctionFigures): CallBaseline 
 /** Returns the evidence against the new version. Findings that name a method come first. */
 export function collectFindings(canary: FunctionCanary, trial: Trial): readonly Finding[] {
   const { figures, split, goals } = trial;
-  const { baseline, excusedMethods = [] } = canary;
+  const { baseline, excusedMethods = [], clearedMethods = [] } = canary;
   const hasControl = hasControlGroup(trial);
   const ofMethods = [...figures.runs].flatMap(([name, method]) => {
-    if (hasControl && trial.isHeld) return compareVersions(name, method, split, marginOf(goals));
-    if (hasControl) return findNeverWorked(name, method, split);
-    const isExempt = excusedMethods.includes(name) || baseline.failingMethods?.includes(name);
-    return isExempt || wasLate(baseline) ? [] : findFailing(name, method);
+    const wasFailing = baseline.failingMethods?.includes(name) === true;
+    if (hasControl && trial.isHeld) {
+      const unsettled = wasFailing ? [] : findUnsettled(name, method, split);
+      return [...compareVersions(name, method, split, marginOf(goals)), ...unsettled];
+    }
+    if (wasFailing || excusedMethods.includes(name) || clearedMethods.includes(name)) return [];
+    if (hasControl) return judgeUncleared(name, method, split);
+    return wasLate(baseline) ? [] : findFailing(name, method);
   });
   const calls = [...figures.calls].map(([name, seen]) => {
     if (excusedMethods.includes(name)) return { okRps: rpsOf(seen) };
@@ -86,14 +91,31 @@ export function excuseMethods(canary: FunctionCanary, trial: Trial): FunctionCan
   if (!trial.isHeld) return canary;
   const hasControl = hasControlGroup(trial);
   const shared = [...figures.runs].flatMap(([name, method]) => {
+    if (!hasControl) return failsEverywhere(method, split) ? name : [];
     const { slowRps = 0, failedRps = 0, inFlight = 0 } = figures.calls.get(name) ?? {};
     // Equal durations say nothing about failures that reached no pod.
     const { failedRps: lostRps = 0 } = withoutJudgedFailures({ failedRps }, method);
-    const isSlow = hasControl && lostRps === 0 && slowRps + inFlight > 0;
-    return failsEverywhere(method, split) || (isSlow && isEquallySlow(method, split)) ? name : [];
+    const isSlow = lostRps === 0 && slowRps + inFlight > 0;
+    return isSlow && isEquallySlow(method, split) ? name : [];
   });
   const excusedMethods = listOf([...(canary.excusedMethods ?? []), ...shared]);
   return present({ ...canary, excusedMethods });
+}
+
+/** Records which methods the comparison of both versions has cleared, for the time after it. */
+export function clearMethods(canary: FunctionCanary, trial: Trial): FunctionCanary {
+  if (!trial.isHeld || !hasControlGroup(trial)) return canary;
+  const cleared = [...trial.figures.runs].filter(([, method]) => isCleared(method, trial.split));
+  return present({ ...canary, clearedMethods: listOf(cleared.map(([name]) => name)) });
+}
+
+/**
+ * True if a method that seemed to fail in all pods has succeeded again. Either the outage is over,
+ * or a burst of calls had reached only the new pod.
+ */
+export function hasExcuseEnded({ excusedMethods = [] }: FunctionCanary, trial: Trial): boolean {
+  if (!trial.isHeld || hasControlGroup(trial)) return false;
+  return excusedMethods.some((name) => totalRuns(trial.figures.runs.get(name), "latest").ok > 0);
 }
 
 function hasControlGroup({ figures, split, isCompatible }: Trial): boolean {

@@ -19,7 +19,7 @@ export interface Split {
 /**
  * Evidence against a new version.
  * - Weak: the failures may be chance, so more calls are needed.
- * - Past: the failures are significant, but the latest calls do not show them.
+ * - Past: the failures are significant, but the latest calls do not confirm them.
  * - Current: the failures are significant and continue.
  */
 export interface Finding {
@@ -33,6 +33,8 @@ const WORSE_FACTOR = 2;
 const CHANCE_MAX = 0.001;
 /** The old version counts as equally slow from this share of the new one's mean duration. */
 const EQUALLY_SLOW = 0.75;
+/** A method has shown that it works after this many successful calls. */
+const GOOD_CALLS_MIN = 5;
 const NO_RUNS: Runs = { ok: 0, failed: 0, seconds: 0 };
 
 /** Adds up the runs of all revisions. */
@@ -80,28 +82,43 @@ export function compareVersions(
     // The window begins before the new pod did. Only the old version's calls since then are
     // comparable, and all of its failures may be among them.
     const oldCalls = Math.min(countOf(old), countOf(next) * (1 / split.podShare - 1));
-    if (!(oldCalls > 0 && isWorse(next, old.failed / oldCalls))) return [];
+    if (!isWorse(next, oldCalls > 0 ? old.failed / oldCalls : 0)) return [];
     const message = describe(name, next, old);
     const callShare = countOf(next) / (countOf(next) + oldCalls);
     if (next.failed < BAD_CALLS_MIN || chanceOf(next.failed, old.failed, callShare) > CHANCE_MAX)
       return [{ kind: "Weak", message }];
-    const kind = isWorse(latest.next, failedShareOf(latest.old)) ? "Current" : "Past";
-    return [{ kind, message }];
+    const isCurrent = latest.old.ok > 0 && isWorse(latest.next, failedShareOf(latest.old));
+    return [{ kind: isCurrent ? "Current" : "Past", message }];
   });
 }
 
 /**
- * Judges a method once the old pods are being replaced. An outage now looks like a bug, so only a
- * method that has never worked in the new version, and has not failed in the old one, counts.
+ * Reports a method that fails in part in both versions. That is the start of an outage, or the new
+ * pod sends calls that no version can serve; only time tells which.
  */
-export function findNeverWorked(
-  name: string,
-  method: MethodRuns,
-  split: Split,
-): readonly Finding[] {
-  const { old, next } = runsOfVersions(method, "long", split);
-  if (next.ok > 0 || old.failed > 0 || next.failed < BAD_CALLS_MIN) return [];
-  return [{ kind: "Current", message: describe(name, next, old) }];
+export function findUnsettled(name: string, method: MethodRuns, split: Split): readonly Finding[] {
+  const { old, next } = runsOfVersions(method, "latest", split);
+  const isPartial = old.failed > 0 && old.ok + next.ok > 0 && !isCleared(method, split);
+  return isPartial ? [{ kind: "Weak", message: describe(name, next, old) }] : [];
+}
+
+/** True if a method works in the new version, or has stopped working in the old one too. */
+export function isCleared(method: MethodRuns, split: Split): boolean {
+  const { old, next } = runsOfVersions(method, "short", split);
+  const latest = totalRuns(method, "latest");
+  if (old.failed > 0 && latest.ok === 0) return true;
+  return next.ok >= GOOD_CALLS_MIN && [next, latest].every((runs) => failedShareOf(runs) <= MARGIN);
+}
+
+/**
+ * Judges a method that the canary has not cleared, once the old pods are being replaced. If it
+ * failed in part in those too, it counts only if the rollout has made all of its calls fail.
+ */
+export function judgeUncleared(name: string, method: MethodRuns, split: Split): readonly Finding[] {
+  const { old } = runsOfVersions(method, "long", split);
+  const { ok, failed } = totalRuns(method, "latest");
+  const isTotal = ok === 0 && failed >= BAD_CALLS_MIN;
+  return old.failed === 0 || isTotal ? findFailing(name, method) : [];
 }
 
 /** Judges a method that worked before the edit by the runs of all pods together. */
