@@ -40,9 +40,8 @@ beforeAll(async () => {
   stopArgo = await startArgoCd(world.cluster, join(folder, "argocd"));
   const apply = ["apply", "--server-side", "--field-manager=oaas", "-k", HEALTH_SCRIPTS];
   await world.cluster.kubectl(apply);
-  prometheus = await startClusterPrometheus(world);
   const head = { apiVersion: "oaas.io/v1alpha1", kind: "Environment", metadata: { name: NS } };
-  await world.kube.apply(JSON.stringify({ ...head, spec: { prometheusUrl: prometheus.url } }));
+  await world.kube.apply(JSON.stringify({ ...head, spec: {} }));
 }, DEADLINE_MS);
 
 afterAll(async () => {
@@ -53,9 +52,9 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 }, 300_000);
 
-async function deploy(name: string) {
+async function deploy(name: string, environment: string) {
   const application = new Application(world.kube, name, folder);
-  await application.create(walletPackage(name, NS, SOURCE));
+  await application.create(walletPackage(name, environment, SOURCE));
   await application.shows(/Healthy/, /Available/);
   const values = { CLASS: `${name}.Wallet`, NS };
   return { application, values, customers: new Customers(world.gateway.url, NS, values.CLASS) };
@@ -72,7 +71,13 @@ async function expectExactBalances(customers: Customers): Promise<void> {
 }
 
 async function badCommits(): Promise<void> {
-  const { application, values, customers } = await deploy("commits");
+  const { application, values, customers } = await deploy("commits", NS);
+  const dataPods = await world.kube.list("pods", "statefulset.kubernetes.io/pod-name");
+  prometheus = await startClusterPrometheus(
+    world,
+    dataPods.filter(({ metadata }) => metadata.name.startsWith("commits")),
+  );
+  await world.kube.patch("environment", NS, { spec: { prometheusUrl: prometheus.url } });
   const commit = (source: string) => application.commit(walletPackage("commits", NS, source));
   await customers.during(async () => {
     // A canary needs a window of metrics in which the data was available.
@@ -115,7 +120,8 @@ async function loop(customers: Customers): Promise<void> {
 }
 
 async function badInputs(): Promise<void> {
-  const { application, values, customers } = await deploy("inputs");
+  // This environment has no Prometheus, which status must not need.
+  const { application, values, customers } = await deploy("inputs", "default");
   const looping = new RegExp(`instalments.*${lineOf("cents -= each")}`);
   await customers.during(async () => {
     await loop(customers);

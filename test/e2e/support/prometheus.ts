@@ -1,8 +1,9 @@
-// A Prometheus beside the cluster: it scrapes our programs at the addresses of their pods, and pods
+// A Prometheus beside the cluster: it scrapes the gateways at the addresses of their pods, and pods
 // reach it at this host's address in the nodes' network.
 import { createServer, connect, type AddressInfo, type Socket } from "node:net";
 
 import { startService } from "../../support/services/index.ts";
+import type { AnyObject } from "./kube.ts";
 import { hostAddress, type World } from "./world.ts";
 
 const METRICS_PORT = 9090;
@@ -15,26 +16,18 @@ export interface ClusterPrometheus {
   stop(): Promise<void>;
 }
 
-/** Starts a Prometheus that scrapes the gateways and the file's data pods every five seconds. */
-export async function startClusterPrometheus(world: World): Promise<ClusterPrometheus> {
+/** Starts a Prometheus that scrapes every gateway and these `others` every five seconds. */
+export async function startClusterPrometheus(
+  world: World,
+  others: readonly AnyObject[] = [],
+): Promise<ClusterPrometheus> {
   const gateways = await world.system.list("pods", "app.kubernetes.io/name=gateway");
-  const targets = gateways.map(({ status }) => `${String(status?.["podIP"])}:${METRICS_PORT}`);
-  const namespaces = { names: [world.kube.namespace] };
-  const portName = ["__meta_kubernetes_pod_container_port_name"];
-  const data = {
-    job_name: "data",
-    honor_labels: true,
-    kubernetes_sd_configs: [
-      { role: "pod", kubeconfig_file: world.cluster.kubeconfigPath, namespaces },
-    ],
-    relabel_configs: [
-      { source_labels: portName, regex: "health", action: "keep" },
-      { source_labels: ["__meta_kubernetes_namespace"], target_label: "namespace" },
-    ],
-  };
+  const targets = [...gateways, ...others].map(
+    ({ status }) => `${String(status?.["podIP"])}:${METRICS_PORT}`,
+  );
   const config = {
     global: { scrape_interval: "5s" },
-    scrape_configs: [{ job_name: "gateway", static_configs: [{ targets }] }, data],
+    scrape_configs: [{ job_name: "oaas", static_configs: [{ targets }] }],
   };
   const start = () => startService("prometheus", { config: JSON.stringify(config) });
   let service = await start();
