@@ -34,7 +34,7 @@ const workflowOf = (count?: number): CountedJob =>
       work: { onObject: true, request },
       workflow: true,
       durable: { acceptedAtMs: 0, depth: 0, interruptedMs: 0 },
-      lastError: count === undefined ? undefined : { why: "no", atMs: 0, count },
+      lastError: count === undefined ? undefined : { why: "no", report: undefined, atMs: 0, count },
     },
   );
 
@@ -43,6 +43,7 @@ const OK = answer(ResponseStatus.OKAY);
 const THROWN = systemError("secret");
 const PARKED = systemError("", { [REPORT_HEADER]: '{"isCodeChanged":true}' });
 const DOWN = refuse("FUNCTION_UNAVAILABLE", "no pod");
+const MARKED = refuse("CALL_CRASHED", "", { details: { crash: { isHeldBack: true } } });
 const crashed = (isCulprit: boolean): GrpcFailure => {
   const crash = create(CrashSchema, { isCulprit, cause: Crash_Cause.BLOCKED, line: "order.ts:7" });
   return refuse("FUNCTION_UNAVAILABLE", "", { details: { crash } });
@@ -61,7 +62,12 @@ beforeEach(() => {
 });
 
 function note(job: CountedJob, result: Uint8Array | GrpcFailure, revision = "v1"): void {
-  counted.note(job, { result, maybeSent: result !== DOWN, revision, milliseconds: 500 });
+  counted.note(job, {
+    result,
+    maybeSent: result !== DOWN && result !== MARKED,
+    revision,
+    milliseconds: 500,
+  });
 }
 
 const tallies = (): string[] =>
@@ -75,8 +81,8 @@ it.each([
   ["a client's bad argument", DIRECT, answer(ResponseStatus.INVALID_REQUEST), "v1 0/1"],
   ["a send's bad argument", SEND, answer(ResponseStatus.INVALID_REQUEST), "v1 1/1 INVALID_REQUEST"],
   ["parking", workflowOf(), PARKED, "v1 1/1 CODE_CHANGED"],
-  ["a failure after an uncharged one", workflowOf(0), THROWN, "v1 1/1 SYSTEM_ERROR"],
-  ["a failure that an earlier leader has counted", workflowOf(1), THROWN, "v1 0/0"],
+  ["a send that is refused after a crash", SEND, MARKED, "v1 1/1 CALL_CRASHED"],
+  ["a client that repeats a crashing call", DIRECT, MARKED, ""],
   [
     "an invented reason",
     DIRECT,
@@ -91,10 +97,26 @@ it.each([
   expect(tallies().join()).toBe(want);
 });
 
-it("does not hold an old bad call against the next version, but names its crash", () => {
+it.each([
+  ["an uncharged attempt", 0, true],
+  ["one that an earlier leader has counted", 1, false],
+])("shows a canary a failure after %s", async (_name, count, isShown) => {
+  note(workflowOf(count), THROWN);
+  expect((await scrape()).length > 0).toBe(isShown);
+});
+
+it("keeps a call that goes on failing as one recent failure", () => {
+  for (; nowMs < 900_000; nowMs += 20_000) {
+    note(SEND, THROWN);
+    expect(tallies()).toEqual(["v1 1/1 SYSTEM_ERROR"]);
+  }
+});
+
+it("does not hold an old bad call against a canary, but names its crash", async () => {
   note(SEND, THROWN);
   note(SEND, crashed(true), "v2");
-  expect(tallies()).toEqual(["v1 1/1 SYSTEM_ERROR", "v2 0/0"]);
+  expect(tallies()).toEqual(["v1 0/0", "v2 1/1 CALL_CRASHED"]);
+  expect((await scrape()).join("\n")).not.toMatch(/runs_total.*"v2"/);
   expect(runs.recent()[1]?.crash).toEqual({ object: "anna", cause: "blocked", line: "order.ts:7" });
 });
 

@@ -9,9 +9,19 @@ import { firstEventCallKey } from "#workloads/core/grid/events/index.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
 import { INVOCATION_HEADER, responseStatus } from "#workloads/core/net/rest/index.ts";
-import { lacksCapacity, runOf, type RunEnding } from "#workloads/platform/functions/index.ts";
+import {
+  lacksCapacity,
+  refusedRunOf,
+  runOf,
+  type RunEnding,
+} from "#workloads/platform/functions/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
-import type { FunctionRuns, RunSubject } from "#workloads/platform/metrics/index.ts";
+import type {
+  FunctionRun,
+  FunctionRuns,
+  RunSubject,
+  Tally,
+} from "#workloads/platform/metrics/index.ts";
 
 import type { DataCall } from "../base/call.ts";
 import type { StartDelay } from "../base/start-delay.ts";
@@ -39,15 +49,16 @@ export interface CountedJob {
 /**
  * Counts the attempts that a member makes. Background work is retried for days, so counting every
  * failure would let one old bad call condemn each later version, including its fix. Such a call
- * therefore fails only once, and a workflow once between two waits.
+ * therefore fails only once, and a workflow once between two waits. Among the recent runs, it
+ * stays one failure for as long as it keeps failing.
  */
 export class CountedRuns {
   readonly #runs: Pick<FunctionRuns, "count">;
   /** The namespace of the member's classes; empty if it is unknown. */
   readonly namespace: string;
   readonly #clock: Pick<Clock, "monotonicMs">;
-  /** The `nameOf` of the calls that were counted as failed, the least recent failure first. */
-  readonly #failed = new Set<string>();
+  /** Where the last failure of each call is counted, by `nameOf`, the least recent first. */
+  readonly #failed = new Map<string, Tally>();
   /** The functions that background work has not reached since it last did, by class and name. */
   readonly #unreached = new Map<string, RunSubject & { sinceMs: number; lastMs: number }>();
 
@@ -66,7 +77,7 @@ export class CountedRuns {
     const subject = { namespace: this.namespace, cls: job.spec.collection, fn: job.fn.name };
     const isStored = isBackground(job);
     if (isStored) this.#noteReach(subject, ending);
-    const run = runOf(ending);
+    const run = runOf(ending) ?? (isStored ? refusedRunOf(ending) : undefined);
     if (run === undefined) return;
     const crash = run.crash && { ...run.crash, object: cutText(objectOf(job), OBJECT_LENGTH_MAX) };
     if (!isStored) {
@@ -76,8 +87,9 @@ export class CountedRuns {
     const code = storedCodeOf(job, ending.result, run.code);
     const { workflow, lastError } = job.stored ?? {};
     if (code === "" && workflow === true && lastError) this.#failed.delete(nameOf(job));
-    const isRepeated = code !== "" && this.#noteFailure(job);
-    this.#runs.count(subject, { ...run, kind: "stored", code, crash, isRepeated });
+    const stored: FunctionRun = { ...run, kind: "stored", code, crash };
+    if (code === "") this.#runs.count(subject, stored);
+    else this.#countFailure(job, subject, stored);
   }
 
   /** How long background work has been waiting for each function that has no pod or no room. */
@@ -100,15 +112,18 @@ export class CountedRuns {
     }
   }
 
-  /** Returns whether the call has failed before. A new leader knows it only of durable calls. */
-  #noteFailure(job: CountedJob): boolean {
+  /** A new leader knows an earlier failure only from the record of a durable call. */
+  #countFailure(job: CountedJob, subject: RunSubject, run: FunctionRun): void {
     const name = nameOf(job);
-    if (name === "") return false;
-    const isKnown = this.#failed.delete(name);
-    const [oldest = name] = this.#failed.add(name);
-    if (this.#failed.size > FAILED_MAX) this.#failed.delete(oldest);
+    const earlier = this.#failed.get(name);
     const { durable, lastError } = job.stored ?? {};
-    return isKnown || (durable !== undefined && (lastError?.count ?? 0) > 0);
+    const isRepeated =
+      earlier !== undefined || (durable !== undefined && (lastError?.count ?? 0) > 0);
+    const tally = this.#runs.count(subject, { ...run, isRepeated, earlier });
+    if (name === "") return;
+    this.#failed.delete(name);
+    const [oldest = name] = this.#failed.set(name, tally).keys();
+    if (this.#failed.size > FAILED_MAX) this.#failed.delete(oldest);
   }
 }
 

@@ -5,5 +5,5 @@ export { BREAKER_SETTINGS } from "./breaker.ts";
 export type { BreakerSettings } from "./breaker.ts";
 export { FUNCTION_POOL_LIMITS, FunctionPool } from "./pool.ts";
 export type { FunctionCall, FunctionDone, FunctionPoolLimits } from "./pool.ts";
-export { lacksCapacity, runOf } from "./run-outcome.ts";
+export { lacksCapacity, refusedRunOf, runOf } from "./run-outcome.ts";
 export type { RunEnding } from "./run-outcome.ts";

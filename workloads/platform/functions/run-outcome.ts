@@ -36,6 +36,16 @@ export function runOf(ending: RunEnding): FunctionRun | undefined {
   return { revision, kind: "direct", code, crash: crashOf(result), milliseconds };
 }
 
+/**
+ * The failed run of a call that was refused because an equal one has crashed. Otherwise code that
+ * always crashes would have too few failures to be judged.
+ */
+export function refusedRunOf({ result, maybeSent, revision }: RunEnding): FunctionRun | undefined {
+  if (maybeSent || !(result instanceof GrpcFailure) || result.code !== "CALL_CRASHED")
+    return undefined;
+  return { revision, kind: "stored", code: "CALL_CRASHED", milliseconds: 0 };
+}
+
 /** Whether a call was not sent because its function has no pod or no room. */
 export function lacksCapacity({ result, maybeSent }: RunEnding): boolean {
   return !maybeSent && result instanceof GrpcFailure && result.details.crash === undefined;

@@ -38,12 +38,14 @@ export interface FunctionRun {
   readonly code: string;
   readonly milliseconds: number;
   readonly crash?: RunCrash | undefined;
-  /** An earlier attempt of the call was counted as failed, so only a crash counts now. */
+  /** An earlier attempt of the call was counted as failed, so the counters of runs skip it. */
   readonly isRepeated?: boolean;
+  /** What `count` returned for that attempt. Its failure moves from there to the present. */
+  readonly earlier?: Tally | undefined;
 }
 
 /** The runs of a period, with its first error code and its first crash. */
-interface Tally {
+export interface Tally {
   runs: number;
   failed: number;
   code: string;
@@ -90,9 +92,9 @@ export class FunctionRuns {
     add("oaas_function_crashes_total", "Processes that a call has ended, by cause", scrapeCrashes);
   }
 
-  /** Counts a run of a function that its class declares. */
-  count(subject: RunSubject, run: FunctionRun): void {
-    const { revision, kind, code, crash, isRepeated, milliseconds } = run;
+  /** Counts a run of a function that its class declares, and returns the minute that has it. */
+  count(subject: RunSubject, run: FunctionRun): Tally {
+    const { revision, kind, code, crash, isRepeated, earlier, milliseconds } = run;
     const nowMs = this.#clock.monotonicMs();
     const version = this.#version(subject, parseRevision(revision));
     const { kinds, crashes } = version;
@@ -102,14 +104,19 @@ export class FunctionRuns {
       minute.crash ??= crash;
       crashes.set(crash.cause, { count: (crashes.get(crash.cause)?.count ?? 0) + 1, atMs: nowMs });
     }
-    if (isRepeated === true) return;
+    if (earlier !== undefined) {
+      earlier.runs -= 1;
+      earlier.failed -= 1;
+    }
+    minute.runs += 1;
+    if (code !== "") minute.failed += 1;
+    minute.code ||= code;
+    if (isRepeated === true) return minute;
     const counts = kinds.get(kind) ?? { ok: 0, failed: 0, seconds: 0, scraped: new Set() };
     kinds.set(kind, counts);
     counts[code === "" ? "ok" : "failed"] += 1;
     counts.seconds += milliseconds / 1000;
-    minute.runs += 1;
-    if (code !== "") minute.failed += 1;
-    minute.code ||= code;
+    return minute;
   }
 
   /** The runs of the last five minutes. Their examples are the oldest, and so rarely change. */
@@ -123,7 +130,7 @@ export class FunctionRuns {
         revision,
         runs: recent.reduce((sum, { runs }) => sum + runs, 0),
         failed: recent.reduce((sum, { failed }) => sum + failed, 0),
-        code: recent.find(({ code }) => code !== "")?.code ?? "",
+        code: recent.find(({ failed }) => failed > 0)?.code ?? "",
         crash: recent.find(({ crash }) => crash !== undefined)?.crash,
       };
     });
