@@ -9,6 +9,7 @@ import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { keepSocket, type KeptSocket } from "#workloads/runner/crashes/kept-socket.ts";
+import { availableMib } from "#workloads/runner/crashes/memory-limit.ts";
 
 import { ENDING_MESSAGES, type ClassOrder, type ClassReport } from "./class/messages.ts";
 
@@ -39,7 +40,7 @@ export function startHost(options: ClassHostOptions): ChildProcess {
   return spawn(process.execPath, options.program, {
     stdio: ["ignore", "pipe", "pipe", "ipc"],
     env: {
-      [RUNNER_ENV.memoryLimitMib]: String(MEMORY_LIMIT_MIB),
+      [RUNNER_ENV.memoryLimitMib]: String(Math.min(MEMORY_LIMIT_MIB, availableMib())),
       ...process.env,
       NODE_COMPILE_CACHE: options.compileCache,
       [FUNCTION_ENV.port]: "0",

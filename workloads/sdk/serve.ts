@@ -81,7 +81,7 @@ export interface Invocation {
   /** Only in the runner of a class: the object, if it came with the call. @internal */
   readonly carried?: Carried | undefined;
   /** The time limit of a class's method, for the watchdog. Each run of it sets this. @internal */
-  timeLimit?: { readonly dueAtMs: number } | undefined;
+  timeLimit?: { readonly dueAtMs: number; readonly ownMs: number | undefined } | undefined;
   /** How long other code has blocked the process during this call. The watchdog adds. @internal */
   heldUpMs?: number;
 }

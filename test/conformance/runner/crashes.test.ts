@@ -26,15 +26,16 @@ export default class Bad extends OaaSObject {
   @method(short) loop() { console.error("looping"); for (;;); }
   @method(short) async pattern() { await pause(1); /^(a+)+$/.test("a".repeat(64) + "!"); }
   @method(long) async exit() { await pause(1); process.exit(0); }
-  @method(long) buffers() { for (const all = []; ; ) all.push(Buffer.alloc(1e5, 1)); }
+  @method(long) buffers() { for (const all = []; ; ) { all.push(Buffer.alloc(1e6, 1)); for (const end = Date.now() + 8; Date.now() < end; ); } }
   @method(long) heap() { for (const all = []; ; ) all.push({ cents: all.length }); }
   @method(long) array() { for (const all = []; ; ) all.push(0); }
   @method(long) async drip() { for (const all = []; ; await pause(5)) all.push(Buffer.alloc(1e6, 1)); }
   @method(long) giant() { Buffer.alloc(1e9, 1); }
-  @method(long) async promises() { for (;;) await null; }
+  @method({ ...long, timeout: 7000 }) async promises() { for (;;) await null; }
   @method(long) compute(ms) { for (const end = Date.now() + ms; Date.now() < end; ); }
   @method(long) async wait(ms) { console.error("waiting"); await pause(ms); }
   @method(short) async hurry() { console.error("waiting"); await pause(500); await pause(10); }
+  @method(short) overrun(ms) { this.compute(ms); }
   @method(long) pid() { return process.pid; }
 }
 if (process.env.IS_BROKEN) setTimeout(function check() {
@@ -100,22 +101,20 @@ function nextLine(text: string): Promise<string> {
 }
 
 it.each([
-  ["pattern", BLOCKED, "bad.ts:6", {}],
-  ["exit", EXITED, "bad.ts:7", {}],
-  ["buffers", MEMORY, "bad.ts:8", SUSPECT],
-  ["heap", MEMORY, "bad.ts:9", SUSPECT],
-  ["array", MEMORY, "bad.ts:10", SUSPECT],
+  ["pattern", BLOCKED, "bad.ts:6"],
+  ["exit", EXITED, "bad.ts:7"],
+  ["buffers", MEMORY, "bad.ts:8"],
 ])(
   "names %s, tells a bystander nothing about it, and heals",
-  async (name, cause, line, options) => {
+  async (name, cause, line) => {
     const bystander = call("wait", { argument: 60_000 });
     await nextLine("waiting");
     const logged = nextLine("the process ends");
     const failure = { code: "FUNCTION_UNAVAILABLE", cause };
     const text = expect.stringMatching(`^${name} of "eve" .* ${line}$`);
-    expect(await call(name, options)).toMatchObject({ ...failure, isCulprit: true, line, text });
+    expect(await call(name)).toMatchObject({ ...failure, isCulprit: true, line, text });
     const silent = expect.not.stringMatching(/eve|bad\.ts/);
-    expect(await bystander).toMatchObject({ ...failure, isCulprit: false, line: "", text: silent });
+    expect(await bystander).toMatchObject({ ...failure, isCleared: true, line: "", text: silent });
     expect(JSON.parse(await logged)).toMatchObject({ function: name, object: "eve", line });
     expect(await call("compute")).toBe("null");
   },
@@ -143,15 +142,27 @@ it(
   TEST_MS,
 );
 
+it.each(["heap", "array"])(
+  "logs the call that fills the memory with its %s",
+  async (name) => {
+    const logged = nextLine("the process ends");
+    await call(name);
+    expect(JSON.parse(await logged)).toMatchObject({
+      cause: "memory",
+      function: name,
+      object: "eve",
+    });
+  },
+  TEST_MS,
+);
+
 it(
-  "names a call that fills the memory between its awaits, beside short calls",
+  "blames no waiting call for memory that grows between awaits, and logs a suspect",
   async () => {
-    const dripping = call("drip");
-    let other: unknown;
-    do other = await call("wait", { argument: 20 });
-    while (other === "null");
-    expect(other).not.toMatchObject({ isCulprit: true });
-    expect(await dripping).toMatchObject({ cause: MEMORY, isCulprit: true });
+    const logged = nextLine("a suspect");
+    const answers = await Promise.all([call("wait", { argument: 60_000 }), call("drip", SUSPECT)]);
+    expect(answers).toMatchObject([{ isCulprit: false }, { cause: MEMORY }]);
+    expect(JSON.parse(await logged)).toMatchObject({ function: "drip", object: "eve" });
   },
   TEST_MS,
 );
@@ -168,11 +179,11 @@ it(
 );
 
 it(
-  "lets a long computation finish, and does not count it against another call",
+  "lets a computation outlast an impatient caller, and another call's timeout",
   async () => {
     const pid = await call("pid");
-    const answers = [call("hurry"), call("compute", { argument: 3_000 })];
-    expect(await Promise.all(answers)).toEqual(["null", "null"]);
+    const answers = [call("hurry"), call("compute", { argument: 3_000, timeoutMs: 500 })];
+    expect(await Promise.all(answers)).toMatchObject(["null", { code: "DEADLINE_EXCEEDED" }]);
     expect(await call("pid")).toBe(pid);
   },
   TEST_MS,
@@ -205,7 +216,7 @@ it(
   async () => {
     runner = await start({ NODE_OPTIONS: "--inspect=127.0.0.1:0" });
     const pid = await call("pid");
-    await call("compute", { argument: 3_000, timeoutMs: 500 });
+    await call("overrun", { argument: 3_000 });
     expect(await call("pid")).toBe(pid);
     const waiting = call("wait", { argument: 30_000 });
     await runner.kill();

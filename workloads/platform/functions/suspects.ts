@@ -129,6 +129,7 @@ export class WatchedCall {
     if (crash === undefined) return this.#judgeSilence(failure, revision);
     const { cause, line, isCulprit, isHeldBack } = crash;
     if (isCulprit) return this.#name(cause, line, revision);
+    if (crash.isCleared) return failure;
     // A caller that remained a suspect would keep its nested call from having a trial.
     if (isHeldBack) this.#acquit();
     if (isHeldBack || cause === Crash_Cause.BLOCKED || cause === Crash_Cause.EXITED) return failure;

@@ -8,7 +8,7 @@ type Step = (index: number, calls: readonly Call[]) => Partial<Sample<Call>>;
 const [IDLE, END] = [100, 300];
 
 function callOf(name: string, more?: Partial<Usage>): Call {
-  return { name, startBytes: IDLE, isSuspect: false, grownBytes: 0, ...more };
+  return { name, startBytes: IDLE, grownBytes: 0, ...more };
 }
 
 /** The first verdict in 600 samples, which are 100 ms apart, as "INDEX CAUSE CULPRIT". */
@@ -44,9 +44,7 @@ const young = (): Call => callOf("young", { startBytes: END - 10 });
 
 it.each<[string, readonly Call[], boolean, string]>([
   ["the running call", [callOf("a"), callOf("b")], true, "200 memory a"],
-  ["a suspect, early", [callOf("a", { isSuspect: true })], true, "101 memory a"],
-  ["the only old call", [young(), callOf("b")], false, "200 memory b"],
-  ["neither of two old calls", [callOf("a"), callOf("b")], false, "200 memory undefined"],
+  ["no call that only waits", [callOf("a")], false, "200 memory undefined"],
   ["no call after a leak", [young()], true, "200 memory undefined"],
 ])("growing memory names %s", (_name, calls, isRunning, verdict) => {
   const running = isRunning ? calls[0] : undefined;

@@ -15,8 +15,6 @@ const GAP_MS_MAX = 500;
 export interface Usage {
   /** The memory of the process when the call began. */
   readonly startBytes: number;
-  /** The call was running when an earlier process was lost. */
-  readonly isSuspect: boolean;
   /** The growth of the process while this call was running. */
   grownBytes: number;
 }
@@ -69,11 +67,9 @@ export class Culprits<Call extends Usage> {
       const grownBytes = running.grownBytes + Math.max(0, usedBytes - last.usedBytes);
       running.grownBytes = Math.min(grownBytes, Math.max(0, usedBytes - running.startBytes));
     }
-    // Memory that grows in jumps would pass both thresholds at once, so a suspect is ended early.
-    const isGreedy =
-      running?.isSuspect === true && this.#isMost(running.grownBytes, this.#endBytes);
-    if (isGreedy || usedBytes >= this.#endBytes) {
-      return { cause: "memory", culprit: this.#consumer(running, usedBytes) };
+    if (usedBytes >= this.#endBytes) {
+      const culprit = [running, ...this.open].find((one) => one && this.#hasGrownMost(one));
+      return { cause: "memory", culprit };
     }
     const isLate =
       dueAtMs === undefined
@@ -85,21 +81,11 @@ export class Culprits<Call extends Usage> {
   /** Whether the evidence against a call is worth the cost of a stack trace. */
   isNotable(call: Call): boolean {
     const isSlow = (this.#blockedMs.get(call) ?? 0) >= BLOCKED_MS_MIN / 2;
-    return isSlow || this.#isMost(call.grownBytes, this.#last.usedBytes);
+    return isSlow || this.#hasGrownMost(call);
   }
 
-  /**
-   * The call that was running during most of the growth. A call that mostly waits is rarely
-   * sampled, so it is also named if no other open call is old enough. A slow leak names no call.
-   */
-  #consumer(running: Call | undefined, usedBytes: number): Call | undefined {
-    const old = [...this.open].filter((one) => this.#isMost(usedBytes - one.startBytes, usedBytes));
-    const seen = [running, ...old].find((one) => one && this.#isMost(one.grownBytes, usedBytes));
-    return seen ?? (old.length === 1 ? old[0] : undefined);
-  }
-
-  /** Whether `bytes` are more than half of the growth from an idle process up to `levelBytes`. */
-  #isMost(bytes: number, levelBytes: number): boolean {
-    return bytes > Math.max(0, levelBytes - this.#idleBytes) / 2;
+  /** Whether a call ran during over half of the process's growth. After a slow leak, none did. */
+  #hasGrownMost({ grownBytes }: Call): boolean {
+    return grownBytes > Math.max(0, this.#last.usedBytes - this.#idleBytes) / 2;
   }
 }

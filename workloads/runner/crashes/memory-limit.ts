@@ -19,17 +19,18 @@ export interface MemoryLimit {
   readonly killBytes: number;
 }
 
-/**
- * The thresholds under the container's limit, or else under the machine's free memory. The
- * environment can lower them. Throws if its value is invalid.
- */
+/** The container's limit, or else the machine's free memory. */
+export function availableMib(): number {
+  // macOS does not count its cache as free.
+  return Math.floor((memoryLimitBytes() ?? Math.max(freemem(), totalmem() / 2)) / MIB);
+}
+
+/** The thresholds under the limit in the environment, if any. Throws if that is invalid. */
 export function memoryLimitOf(env: Readonly<Record<string, string | undefined>>): MemoryLimit {
   const text = env[RUNNER_ENV.memoryLimitMib];
   if (text !== undefined && !/^[1-9]\d*$/.test(text)) {
     throw new Error(`${RUNNER_ENV.memoryLimitMib}: "${text}" is not a number of MiB, such as 512`);
   }
-  // macOS does not count its cache as free.
-  const givenBytes = memoryLimitBytes() ?? Math.max(freemem(), totalmem() / 2);
-  const bytes = Math.min(givenBytes, Number(text ?? Infinity) * MIB) - SUPERVISOR_BYTES;
+  const bytes = Number(text ?? availableMib()) * MIB - SUPERVISOR_BYTES;
   return { endBytes: bytes * END_SHARE, killBytes: bytes * KILL_SHARE };
 }

@@ -13,7 +13,7 @@ export const CRASH_MESSAGE = "the process ends";
 export interface SharedCells {
   /** The main thread counts its heartbeats. */
   readonly beats: Int32Array;
-  /** The main thread says how long a block may last from now on; -1 under a debugger. */
+  /** The main thread says how long it may ignore an interrupt; -1 under a debugger. */
   readonly patienceMs: Int32Array;
   /** The watchdog thread stores the memory of the process at every check. */
   readonly usedKib: Uint32Array;
@@ -76,7 +76,7 @@ function watch(data: ThreadData): void {
   const BYTES_PER_MS = 3_000_000;
   const stepBytes = Math.min(endBytes / 32, 64_000_000);
   const hasStatus = existsSync(STATUS);
-  let [beat, stalledMs, sampledBytes, isSampling] = [0, 0, Infinity, false];
+  let [beat, stalledMs, unansweredMs, sampledBytes, isSampling] = [0, 0, 0, Infinity, false];
   let named: object | undefined;
 
   const usedBytes = (): number => {
@@ -110,7 +110,8 @@ function watch(data: ThreadData): void {
     if (beat !== Atomics.load(beats, 0)) named = undefined;
     beat = Atomics.load(beats, 0);
     if (Atomics.load(isOver, 0) === 1 || bytes >= killBytes) kill("memory");
-    if (isSampling && limitMs > 0 && stalledMs > limitMs) kill("blocked");
+    unansweredMs = isSampling && stalledMs > 0 ? unansweredMs + waitedMs : 0;
+    if (limitMs > 0 && unansweredMs > limitMs) kill("blocked");
     sampledBytes = Math.min(sampledBytes, bytes);
     const hasGrown = bytes >= Math.min(sampledBytes + stepBytes, endBytes);
     if (!isSampling && (hasGrown || stalledMs >= STALL_MS)) {

@@ -7,8 +7,10 @@ import { url as debuggerUrl } from "node:inspector";
 import { getCallSites } from "node:util";
 
 import { Crash_Cause } from "#api/gen/oaas-stream_pb.ts";
+import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/function-spec.funcs.ts";
 import { SUSPECT_HEADER } from "#api/workload/oaas/calls/suspects.ts";
 import type { GrpcServer } from "#workloads/platform/grpc/index.ts";
+import { heldUpMsOf } from "#workloads/sdk/classes/host/call-timer.ts";
 import { sourceOf } from "#workloads/sdk/classes/host/failure.ts";
 import { stepDueAtMs } from "#workloads/sdk/classes/host/steps/bodies.ts";
 import { notNow } from "#workloads/sdk/errors.ts";
@@ -23,6 +25,8 @@ import { CRASH_MESSAGE, newCells, startThread, type SharedCells } from "./watchd
 const BEAT_MS = 200;
 /** Closing a socket with unread calls resets it, so the callers first get this long to read. */
 const LINGER_MS = 100;
+/** A deadline ends the process only if it has left the method this share of its timeout. */
+const FAIR_SHARE = 3 / 4;
 /** Enough to reach the author's frame from deep inside a library. */
 const FRAMES_MAX = 100;
 /** The frames of an interrupt itself: its expression, its callback, `sample` and `isIdle`. */
@@ -86,11 +90,12 @@ class Watchdog implements CallWatcher {
       open: { call, context },
       line: undefined,
       startBytes: this.#usedBytes,
-      isSuspect: context.header(SUSPECT_HEADER) !== undefined,
       grownBytes: 0,
     };
-    // If the call ends the process in native code, no other line will name it.
-    if (origin.isSuspect) this.#log.warn("a suspect of an earlier crash runs", fieldsOf(origin));
+    // If no sample catches the call before the process ends, no other line will name it.
+    if (context.header(SUSPECT_HEADER) !== undefined) {
+      this.#log.warn("a suspect of an earlier crash runs", fieldsOf(origin));
+    }
     const { patienceMs } = this.#cells;
     const knownMs = patienceMs[0] ?? 0;
     if (knownMs >= 0 && call.remainingMs > knownMs) patienceMs[0] = bounded(call.remainingMs);
@@ -176,17 +181,25 @@ class Watchdog implements CallWatcher {
     // Other callers learn nothing about the culprit, which may be another customer's call.
     const subject = culprit === undefined ? "code of this class" : "another call";
     const text = `the call was interrupted, because ${subject} ${deed}`;
-    // With the other two causes, a caller takes its call for innocent, so they need a culprit.
-    const crash = name === "memory" || culprit?.open !== undefined ? { cause } : {};
+    // A caller takes the causes other than memory as proof of innocence, so they need a culprit.
+    const isCleared = culprit !== undefined;
+    const crash = isCleared || name === "memory" ? { cause, isCleared } : {};
     this.#server?.abandon(notNow(text, { details: { crash } }));
     this.#log.error(CRASH_MESSAGE, { cause: name, ...fieldsOf(culprit), line });
     Atomics.wait(this.#cells.isOver, 0, 0, LINGER_MS);
   }
 }
 
-/** The end of the time limit of the running step, or else of the method. */
+/**
+ * The end of the time limit of the running step, or else of the method. An impatient caller must
+ * not end the process, so the method then gets its whole timeout, although no answer will be read.
+ */
 function dueAtMsOf({ call, context }: NonNullable<Origin["open"]>): number {
-  return Math.min(call.timeLimit?.dueAtMs ?? context.deadlineAtMs, stepDueAtMs());
+  const { dueAtMs = context.deadlineAtMs, ownMs = DEFAULT_FUNCTION_TIMEOUT_MS } =
+    call.timeLimit ?? {};
+  const givenMs = call.remainingMs - heldUpMsOf(call);
+  const lackingMs = givenMs < ownMs * FAIR_SHARE ? ownMs - givenMs : 0;
+  return Math.min(dueAtMs + lackingMs, stepDueAtMs());
 }
 
 /** Fits a duration into a shared cell. */

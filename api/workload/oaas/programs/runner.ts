@@ -23,7 +23,7 @@ export const RUNNER_ENV = {
   shardType: "OAAS_SHARD_TYPE",
   /** `check` refuses code with fewer migrations. It is the count of the pods that serve. */
   migrationsMin: "OAAS_MIGRATIONS_MIN",
-  /** A memory limit in MiB that applies if the container has none, or a higher one. */
+  /** The memory limit in MiB that the runner keeps to, in place of the container's. */
   memoryLimitMib: "OAAS_MEMORY_LIMIT_MIB",
 } as const;
 

@@ -77,6 +77,9 @@ Server.prototype.listen = function (this: Server, ...args: unknown[]): Server {
   return listen.call(this, { host: POD_ADDRESS, port }, callback);
 };
 
+// The supervisor of a runner binds its socket without `listen`.
+process.env["HTTP_HOST"] = POD_ADDRESS;
+
 const connect = Reflect.get(Socket.prototype, "connect") as Method<Socket>;
 Socket.prototype.connect = function (this: Socket, ...args: unknown[]): Socket {
   // `net.connect` passes its arguments as one array.

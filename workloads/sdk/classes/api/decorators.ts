@@ -25,7 +25,7 @@ export interface MethodOptions {
   readonly readonly?: boolean;
   /**
    * Milliseconds that the method may run, at most 15 minutes. A call that takes longer fails with
-   * 502 and writes nothing, but its code is not interrupted. Default: about 30 seconds.
+   * 502 and writes nothing, and a loop loses its process. Default: about 30 seconds.
    */
   readonly timeout?: number;
   /**

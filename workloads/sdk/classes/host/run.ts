@@ -70,6 +70,12 @@ export class Run {
     what.call.timeLimit = this;
   }
 
+  /** The method's timeout, unless only the deadline of its call limits it. */
+  get ownMs(): number | undefined {
+    const { options, call } = this.#what;
+    return timeoutOf(options) ?? call.terms?.methodMs;
+  }
+
   /** When the run times out, on the clock of performance.now(). */
   get dueAtMs(): number {
     const { endMs, call } = this.#what;
@@ -118,9 +124,9 @@ export class Run {
 
   /** Runs the author's code with a new time limit. Rejects when the run is abandoned. */
   within(code: () => unknown): unknown {
-    const { options, call, endMs } = this.#what;
+    const { call, endMs } = this.#what;
     const startMs = performance.now();
-    const ownMs = timeoutOf(options) ?? call.terms?.methodMs ?? Number.POSITIVE_INFINITY;
+    const ownMs = this.ownMs ?? Number.POSITIVE_INFINITY;
     this.#limitMs = Math.ceil(Math.min(ownMs, endMs - startMs));
     this.#dueMs = startMs - heldUpMsOf(call) + this.#limitMs;
     const result = code();
