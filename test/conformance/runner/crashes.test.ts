@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import { afterAll, beforeAll, expect, it } from "@jest/globals";
+import { afterAll, beforeAll, beforeEach, expect, it } from "@jest/globals";
 import { stop } from "esbuild";
 
 import { Crash_Cause } from "#api/gen/oaas-stream_pb.ts";
@@ -66,6 +66,8 @@ beforeAll(async () => {
   await checkSource(SOURCE, "bad.ts", join(folder, "class.mjs"));
   runner = await start();
 }, TEST_MS);
+// Waits for the process that replaces a lost one, whose last lines have been read by then.
+beforeEach(async () => void (await call("compute")), TEST_MS);
 afterAll(async () => {
   connection?.destroy();
   await Promise.all([runner.kill(), stop(), rm(folder, { recursive: true })]);
@@ -135,7 +137,6 @@ it(
 it(
   "ends an endless chain of promises before the caller's deadline",
   async () => {
-    await call("compute");
     const answer = await call("promises", { timeoutMs: 6_000 });
     expect(answer).toMatchObject({ cause: BLOCKED, isCulprit: true });
   },
