@@ -19,6 +19,7 @@ import type { FunctionCall, FunctionPoolLimits } from "#workloads/platform/funct
 import { FUNCTION_POOL_LIMITS, FunctionPool } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
+import { notNow } from "#workloads/sdk/errors.ts";
 import { serveFunctions, type FunctionServer } from "#workloads/sdk/index.ts";
 
 let functions: FunctionServer;
@@ -37,8 +38,11 @@ beforeEach(async () => {
     new Promise((resolve) => {
       gates.push(() => resolve({}));
     });
+  const crash = (): never => {
+    throw notNow("the process ends", { details: { crash: { isCulprit: true } } });
+  };
   functions = await serveFunctions(
-    { held },
+    { crash, held },
     { host: "127.0.0.1", port: 0, log: silentLogger, revision: "v2" },
   );
   proxy = createServer((socket) => {
@@ -390,4 +394,20 @@ it("calls of a method avoid a runner that answers no PING or accepts no connecti
   await until("the call to reach a live runner", () => gates.length === 3);
   gates.pop()?.();
   expect(await later).toBe("done");
+});
+
+it("a culprit is marked although its caller has given up before the runner named it", async () => {
+  start({ turnMs: Infinity });
+  const method = (fnId: string): Partial<FunctionCall> => {
+    const bytes = toBinary(InvocationRequestSchema, create(InvocationRequestSchema, { fnId }));
+    return { request: bytes, subject: { request: bytes, revision: "", isMethod: true } };
+  };
+  await call(method("other"));
+  for (const socket of open) socket.cork();
+  const impatient = { ...method("crash"), timeoutMs: 300 };
+  expect(await call(impatient)).toBe("DEADLINE_EXCEEDED");
+  for (const socket of open) socket.uncork();
+  await call(method("other"));
+  for (const socket of open) socket.cork();
+  expect(await call(impatient)).toBe("CALL_CRASHED");
 });

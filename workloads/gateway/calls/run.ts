@@ -226,7 +226,9 @@ export class CallRun {
     const limits = { timeoutMs: this.#remainingMs(fn), concurrencyMax: fn.maxConcurrency };
     const { url, protocol, confinement } = fn;
     const sentAtMs = performance.now();
-    const subject = fn.external ? undefined : { request, revision: fn.revision, isMethod: false };
+    const subject = fn.external
+      ? undefined
+      : { request, revision: fn.revision, isMethod: false, principal: this.#call.pass?.header };
     this.#cancelAttempt = this.#host.options.functions.call(
       { url, protocol, confinement, route: fn, method, request, headers, subject, ...limits },
       (result, maybeSent, revision) => {

@@ -6,6 +6,7 @@
 import { backoffMs } from "#api/base/index.ts";
 import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
 import { readCondition, type Condition } from "#api/workload/oaas/classes/condition.ts";
 import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
@@ -186,6 +187,7 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
     });
   }
   const headers = functionHeaders(host.callers, job);
+  const principal = headers[PRINCIPAL_HEADER];
   const attempt = (retries: number): void => {
     const timeoutMs = Math.max(1, endsAt - performance.now());
     const sent: FunctionCall = {
@@ -200,7 +202,7 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
       route: fn,
       subject: fn.external
         ? undefined
-        : { request, revision: fn.codeRevision, isMethod: fn.method },
+        : { request, revision: fn.codeRevision, isMethod: fn.method, principal },
     };
     cancel = send(host, job, sent, (result, mayHaveArrived, revision) => {
       const failure = result instanceof GrpcFailure ? result : undefined;

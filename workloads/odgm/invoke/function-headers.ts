@@ -11,7 +11,11 @@ import {
   RETRIED_BY_HEADER,
 } from "#api/workload/oaas/calls/durable.ts";
 import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
-import { CRASHED_ON_HEADER, SUSPECT_HEADER } from "#api/workload/oaas/calls/suspects.ts";
+import {
+  CRASHED_ON_HEADER,
+  NOTICES_HEADER,
+  SUSPECT_HEADER,
+} from "#api/workload/oaas/calls/suspects.ts";
 import { CALLER_HEADER, SEAL_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { isFromTrustedTurn } from "#workloads/core/grid/turns/index.ts";
 
@@ -40,6 +44,7 @@ const NOT_PASSED_ON: ReadonlySet<string> = new Set([
   SEAL_HEADER,
   SUSPECT_HEADER,
   CRASHED_ON_HEADER,
+  NOTICES_HEADER,
   FORMER_KEY_HEADER,
 ]);
 

@@ -2,6 +2,7 @@
 import { cutText } from "#api/base/index.ts";
 import { Crash_Cause } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
+import { ANONYMOUS, parsePrincipal } from "#api/workload/oaas/access/principal.ts";
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
 import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 
@@ -9,6 +10,9 @@ import { GrpcFailure, status } from "../grpc/index.ts";
 import { xxh128Text } from "../hash/index.ts";
 import type { CallKeys, Mark } from "./marks.ts";
 
+/** A call without an argument probably fails on its object's state, so it needs more evidence. */
+const OBJECTS_MIN = { withArgument: 2, without: 5 };
+const NO_ARGUMENT = /^(null|\{\})?$/;
 const NAME_LENGTH_MAX = 256;
 
 const CAUSES: ReadonlyMap<Crash_Cause, string> = new Map([
@@ -26,17 +30,25 @@ export interface CallSubject {
   readonly revision: string;
   /** True if the route says that a runner serves the function. */
   readonly isMethod: boolean;
+  /** The principal header, so that the crashes of one user get no other user refused. */
+  readonly principal?: string | undefined;
 }
 
 /** Options are left out, because they hold the trace and other values that differ per request. */
-export function keysOf(url: string, { request, revision }: CallSubject): CallKeys {
+export function keysOf(url: string, subject: CallSubject): CallKeys {
+  const { request, revision, principal = ANONYMOUS } = subject;
   const { cls, fn, id = "" } = decodeInvokeRequest(request) ?? {};
-  let argument = "";
+  let payload: Uint8Array = new Uint8Array(0);
   scanFields(request, (number, _varint, bytes) => {
-    if (number === ObjectInvocationRequestSchema.field.payload.number) argument = xxh128Text(bytes);
+    if (number === ObjectInvocationRequestSchema.field.payload.number) payload = bytes;
   });
-  const anyObject = xxh128Text(Buffer.from(JSON.stringify([url, revision, cls, fn, argument])));
-  return { anyObject, own: anyObject + xxh128Text(Buffer.from(id)) };
+  const parsed = parsePrincipal(principal);
+  const caller = parsed.kind === "ok" ? parsed.principal?.id : undefined;
+  const parts = [url, revision, cls, fn, caller, xxh128Text(payload)];
+  const isBare = NO_ARGUMENT.test(Buffer.from(payload.subarray(0, 5)).toString());
+  const objectsMin = isBare ? OBJECTS_MIN.without : OBJECTS_MIN.withArgument;
+  const anyObject = xxh128Text(Buffer.from(JSON.stringify(parts)));
+  return { anyObject, objectsMin, own: anyObject + xxh128Text(Buffer.from(id)) };
 }
 
 /** The failure of the call that has just been named. */

@@ -10,16 +10,19 @@ const PAUSE = { baseMs: 60_000, maxMs: 3_600_000 };
 const KEPT_MS = 600_000;
 const REVISIONS_MAX = 4;
 
-/** Identifies a call by its method and argument, with its object and without. */
+/** Identifies a call by its caller, method and argument, with its object and without. */
 export interface CallKeys {
   readonly own: string;
   readonly anyObject: string;
+  /** On how many objects the argument must crash before it is refused on all. */
+  readonly objectsMin: number;
 }
 
 /** The crashes for which a call, or an argument on any object, was named. */
 export interface Mark extends Pick<Crash, "cause" | "line" | "count"> {
   /** The `own` key of the latest culprit. */
   readonly culprit: string;
+  readonly atMs: number;
   /** The end of the pause in which the call is refused. */
   readonly untilMs: number;
   /** The revisions of the code that have crashed. An unknown one is empty. */
@@ -47,40 +50,44 @@ export class Marks {
     return this.#marks.size + this.#losses.size === 0;
   }
 
-  /** The call's own mark, or else that of its argument if that has crashed on two objects. */
-  markOf({ own, anyObject }: CallKeys): Mark | undefined {
+  /** The call's own mark, or else that of its argument if that has crashed on enough objects. */
+  markOf({ own, anyObject, objectsMin }: CallKeys): Mark | undefined {
     const wide = this.#marks.get(anyObject);
-    return this.#marks.get(own) ?? (wide !== undefined && wide.count > 1 ? wide : undefined);
+    return (
+      this.#marks.get(own) ?? (wide !== undefined && wide.count >= objectsMin ? wide : undefined)
+    );
   }
 
   lossesOf({ own }: CallKeys): Losses | undefined {
     return this.#losses.get(own);
   }
 
-  /** Records an unexplained loss. */
+  /** Records an unexplained loss. Equal calls that ran at the same time count once. */
   addLoss({ own }: CallKeys, isTrial: boolean, ranMs: number, atMs: number): Losses {
-    const { count = 0, trials = 0 } = this.#losses.get(own) ?? {};
-    const losses = { count: count + 1, trials: trials + Number(isTrial), ranMs, atMs };
+    const { count = 0, trials = 0, atMs: lastMs = -Infinity } = this.#losses.get(own) ?? {};
+    const isNew = lastMs <= atMs - ranMs;
+    const losses = { count: count + Number(isNew), trials: trials + Number(isTrial), ranMs, atMs };
     return put(this.#losses, own, losses);
   }
 
   /** Records that the call was named, and returns its own mark. */
   addCrash(
-    { own, anyObject }: CallKeys,
+    { own, anyObject, objectsMin }: CallKeys,
     { cause, line }: Pick<Crash, "cause" | "line">,
     revision: string,
-    atMs: number,
+    { startMs, atMs }: { readonly startMs: number; readonly atMs: number },
   ): Mark {
     const add = (key: string, firstPaused: number): Mark => {
       const earlier = this.#marks.get(key);
-      const count = (earlier?.count ?? 0) + 1;
+      const hasOverlapped = key === own && earlier !== undefined && earlier.atMs > startMs;
+      const count = (earlier?.count ?? 0) + Number(!hasOverlapped);
       const untilMs = atMs + backoffMs(PAUSE, Math.max(0, count - firstPaused));
       const revisions = [...new Set([revision, ...(earlier?.revisions ?? [])])];
       revisions.splice(REVISIONS_MAX);
-      const mark = { cause, line, count, culprit: own, untilMs, revisions, isTried: false };
+      const mark = { cause, line, count, culprit: own, atMs, untilMs, revisions, isTried: false };
       return put(this.#marks, key, mark);
     };
-    if (!this.#marks.has(own)) add(anyObject, 2);
+    if (!this.#marks.has(own)) add(anyObject, objectsMin);
     return add(own, 1);
   }
 

@@ -391,10 +391,13 @@ export class FunctionPool {
         else done(functionFailure(end, call.isGateway), end.maybeSent, revision);
       });
       const timeoutMs = Math.max(1, endsAtMs - performance.now());
+      const onLate = (end: CallEnd): void =>
+        watched?.judgeLate(functionFailure(end), fieldOf(connection.lastHead, REVISION_HEADER));
       const sent = connection.call(
         { path, message, headers, timeoutMs, awaitsServer: isMethod },
         answer,
       );
+      if (isMethod) sent.onLate = onLate;
       cancel = () => sent.cancel();
     };
     send();

@@ -3,6 +3,7 @@ import { expect, it } from "@jest/globals";
 
 import { Crash_Cause } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
+import { encodePrincipal, principalOf } from "#api/workload/oaas/access/principal.ts";
 import { CRASHED_ON_HEADER, SUSPECT_HEADER } from "#api/workload/oaas/calls/suspects.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
 
@@ -22,10 +23,11 @@ class Bed {
   nowMs = 0;
   readonly suspects = new Suspects({ monotonicMs: () => this.nowMs });
 
-  begin(objectId = "a", argument = "bad", revision = "") {
+  begin(objectId = "a", argument = "bad", revision = "", user = "eve") {
+    const principal = encodePrincipal(principalOf("login", user));
     const fields = { objectId, fnId: "pay", payload: Buffer.from(argument) };
     const request = encoded(ObjectInvocationRequestSchema, fields);
-    return this.suspects.begin("url", { request, revision, isMethod: true }, TIMEOUT_MS);
+    return this.suspects.begin("url", { request, revision, isMethod: true, principal }, TIMEOUT_MS);
   }
 
   crash(object?: string, argument?: string) {
@@ -38,7 +40,7 @@ class Bed {
     this.nowMs += ms;
     call.end = { code, hasHead, message: "", trailers: undefined, maybeSent: true };
     const { result } = call.judge(new GrpcFailure(code, "LOST", ""), true);
-    expect(crashVerdictOf(result)).toBe("spared");
+    if (crashVerdictOf(result) !== "spared") return "charged";
     if (result instanceof GrpcFailure && result.code === "CALL_CRASHED") return "named";
     return call.headers?.[SUSPECT_HEADER] === undefined ? "plain" : "trial";
   }
@@ -69,6 +71,7 @@ it("a mark spares other arguments, other code and, until a second crash, other o
   }
   bed.crash("b");
   expect(bed.begin("c").refusal?.message).toMatch(/^pay on other objects has made/);
+  expect(bed.begin("c", "bad", "", "ann").refusal).toBeUndefined();
 });
 
 it("an argument that succeeds between two crashes is not refused on other objects", () => {
@@ -96,16 +99,45 @@ it("a success on another revision leaves the mark of the one that has crashed", 
   expect(bed.begin()).toMatchObject({ refusal: undefined, headers: { [CRASHED_ON_HEADER]: "v1" } });
 });
 
+it("two objects with a bad state get no call without an argument refused on others", () => {
+  const bed = new Bed();
+  for (const object of ["a", "b"]) bed.crash(object, "");
+  expect(bed.begin("c", "").refusal).toBeUndefined();
+});
+
+it("equal calls that crash at the same time count once", () => {
+  const bed = new Bed();
+  const calls = [bed.begin(), bed.begin(), bed.begin()];
+  bed.nowMs += 1;
+  for (const call of calls) expect(crashVerdictOf(call.judge(NAMED, true).result)).toBe("spared");
+});
+
+it("a marked call that kills another revision is named there too", () => {
+  const bed = new Bed();
+  bed.begin().judge(NAMED, true, "v1");
+  expect([1, 2, 3, 4].map(() => bed.lose()).join(" ")).toBe("plain plain trial charged");
+});
+
 const LATE = { code: status.DEADLINE_EXCEEDED };
 
 it.each([
   ["lost connections", {}, 100, "plain plain trial named"],
-  ["trials that never began", { hasHead: false }, 100, "plain plain trial trial"],
+  [
+    "trials that never began",
+    { hasHead: false },
+    100,
+    "plain plain trial trial trial trial charged",
+  ],
   ["timeouts", LATE, TIMEOUT_MS, "plain plain trial named"],
   ["the short deadlines of a caller", LATE, 100, "plain plain plain plain"],
 ])("the evidence of %s", (_, end, ms, want) => {
   const bed = new Bed();
-  expect([1, 2, 3, 4].map(() => bed.lose(end, ms)).join(" ")).toBe(want);
+  expect(
+    want
+      .split(" ")
+      .map(() => bed.lose(end, ms))
+      .join(" "),
+  ).toBe(want);
 });
 
 it("the table is bounded, and reads no request once it is empty again", () => {

@@ -18,6 +18,8 @@ import { Marks, type CallKeys, type Mark } from "./marks.ts";
 const LOSSES_BEFORE_TRIAL = 2;
 /** One lost trial names no call, because calls that are not yet suspects run beside it. */
 const LOST_TRIALS_MIN = 2;
+/** An older runner begins no trial. After this many losses, its calls are charged for each. */
+const UNTRIED_LOSSES_MAX = 6;
 /** A trial lasts twice as long as the call ran before its last loss, and this much longer. */
 const TRIAL_MS = 2_000;
 /** A timeout is evidence only if the call had this share of its function's time. */
@@ -90,12 +92,18 @@ export class WatchedCall {
       // A data pod is not told of a deploy, so it asks any runner that knows its revision.
       if (mark.revisions.includes("")) this.refusal = refused(subject, this.#keys, mark);
       else this.headers = { [CRASHED_ON_HEADER]: mark.revisions.join() };
-    } else if (mark !== undefined || count >= LOSSES_BEFORE_TRIAL) {
+    } else if (mark !== undefined) {
       this.#tried = mark;
-      if (mark !== undefined) mark.isTried = true;
-      this.#trialMs = Math.ceil(2 * ranMs + TRIAL_MS);
-      this.headers = { [SUSPECT_HEADER]: String(this.#trialMs) };
+      mark.isTried = true;
     }
+    if (this.#tried === undefined && count < LOSSES_BEFORE_TRIAL) return;
+    this.#trialMs = Math.ceil(2 * ranMs + TRIAL_MS);
+    this.headers = { ...this.headers, [SUSPECT_HEADER]: String(this.#trialMs) };
+  }
+
+  /** Records a failure that has arrived after the caller gave up. */
+  judgeLate({ details: { crash } }: GrpcFailure, revision?: string): void {
+    if (crash?.isCulprit === true) this.#name(crash.cause, crash.line, parseRevision(revision));
   }
 
   /** Records the end of the call, and returns what its caller gets. */
@@ -148,6 +156,8 @@ export class WatchedCall {
     const hadFullTime = timeoutMs > 0 && this.#ranMs >= timeoutMs * FULL_TIME_SHARE;
     const isEvidence = isLost || (end.maybeSent && hadFullTime);
     const named = isEvidence ? this.#addLoss(cause, revision) : undefined;
+    const losses = isEvidence ? this.#watch.marks.lossesOf(this.#keys) : undefined;
+    if (losses?.trials === 0 && losses.count > UNTRIED_LOSSES_MAX) return failure;
     const details = { crash: { cause } };
     return named ?? new GrpcFailure(failure.status, failure.code, failure.message, { details });
   }
@@ -167,6 +177,7 @@ export class WatchedCall {
   #name(cause: Crash_Cause, line: string, revision: string): GrpcFailure {
     const { marks, clock, subject } = this.#watch;
     const crash = { cause, line: cutText(line, LINE_LENGTH_MAX) };
-    return crashed(subject, marks.addCrash(this.#keys, crash, revision, clock.monotonicMs()));
+    const times = { startMs: this.#startMs, atMs: clock.monotonicMs() };
+    return crashed(subject, marks.addCrash(this.#keys, crash, revision, times));
   }
 }

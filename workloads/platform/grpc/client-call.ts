@@ -31,6 +31,8 @@ export interface CallHost {
   noteHead?(fields: FieldList): void;
   /** Called when one of the connection's calls ends, before the call's listener is. */
   ended?(): void;
+  /** Calls `run` once the server has shown that it still reads. */
+  whenHeard?(run: () => void): void;
 }
 
 /** Maximum size of an inflated message, since a few compressed bytes can expand enormously. */
@@ -43,6 +45,11 @@ const INFLATED_BYTES_MAX = 64 * 1024 * 1024;
 export class ClientCall extends Timed implements StreamListener {
   /** The call's stream; undefined until the request is sent. */
   stream: Stream | undefined;
+  /**
+   * If the caller sets this, a call that it gives up keeps its stream while the server is silent,
+   * and this gets the stream's end. A blocked runner names its culprit only then.
+   */
+  onLate: ((end: CallEnd) => void) | undefined;
   readonly endsAtMs: number;
   readonly #host: CallHost;
   readonly #listener: AnswerListener;
@@ -178,7 +185,9 @@ export class ClientCall extends Timed implements StreamListener {
 
   #giveUp(code: status, message: string): void {
     if (this.#hasEnded) return;
-    this.stream?.reset(Http2Code.cancel);
+    const reset = (): void => this.stream?.reset(Http2Code.cancel);
+    if (this.onLate && this.stream && this.#host.whenHeard) this.#host.whenHeard(reset);
+    else reset();
     this.#end({ code, message, trailers: undefined, maybeSent: this.stream !== undefined });
   }
 
@@ -196,7 +205,10 @@ export class ClientCall extends Timed implements StreamListener {
 
   /** Ends the call. Only the first end is reported. */
   #end(end: CallEnd): void {
-    if (this.#hasEnded) return;
+    if (this.#hasEnded) {
+      this.onLate?.(end);
+      return;
+    }
     this.#hasEnded = true;
     systemDeadlines.delete(this);
     this.#forgetSignal?.();

@@ -56,6 +56,8 @@ export class ClientConnection implements CallHost {
   readonly #encoder = new HpackEncoder({ volatile: VOLATILE });
   /** Calls that wait because the server's limit of concurrent streams is reached. */
   readonly #waiting: Waiting[] = [];
+  /** Callbacks that wait for the server's next input; at most one per stream. */
+  readonly #whenHeard: (() => void)[] = [];
   #inflight = 0;
   readonly #socket: Duplex;
   #isStarting = false;
@@ -79,7 +81,10 @@ export class ClientConnection implements CallHost {
         this.#isReady = true;
         this.#next();
       },
-      onHeard: () => (this.#askedAtMs = undefined),
+      onHeard: () => {
+        this.#askedAtMs = undefined;
+        for (const run of this.#whenHeard.splice(0)) setImmediate(run);
+      },
       onClose: () => this.#next(),
     });
   }
@@ -135,6 +140,12 @@ export class ClientConnection implements CallHost {
     if (this.#askedAtMs !== undefined) return;
     this.#askedAtMs = performance.now();
     this.#transport.connection.ping();
+  }
+
+  /** Pings the server, and calls `run` after its next input has been read. */
+  whenHeard(run: () => void): void {
+    this.#whenHeard.push(run);
+    this.ping();
   }
 
   /** Starts a call. The listener may be told of its end before this returns. */

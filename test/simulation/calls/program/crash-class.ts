@@ -3,7 +3,7 @@ import type { Product } from "../cluster/product.ts";
 import { machine } from "../machine/globals.ts";
 import type { Way } from "./crash-plan.ts";
 import type { History } from "./history.ts";
-import { METHOD_MS, type Self } from "./interpreter.ts";
+import { METHOD_MS, type Self, type Step } from "./interpreter.ts";
 import { addressOf } from "./plan.ts";
 
 /** The id of the task that harms its runner. */
@@ -26,10 +26,12 @@ export function crashClassOf(
   { problems }: History,
   harm: () => Promise<never>,
 ): new () => Self {
-  const work = async ({ id, ms }: Task): Promise<void> => {
+  const work = async ({ id, ms }: Task): Promise<string> => {
     await machine().kernel.sleep(ms);
-    if (id === BAD) await harm();
+    return id === BAD ? await harm() : "done";
   };
+  const step = (self: Self, ...args: Parameters<Step>): Promise<string> =>
+    (self["step"] as Step)(...args);
   const targetOf = (self: Self, { object }: Task) => {
     const { clsId, objectId } = addressOf(object);
     return self.object(product.ObjectRef.from(clsId, 0, objectId));
@@ -54,14 +56,14 @@ export function crashClassOf(
     }
 
     async durable(task: Task): Promise<void> {
-      const seen = await this.step("look", () => this.runs.length);
-      await this.step("work", () => work(task));
-      if (seen !== this.runs.length) problems.push(`holds: a call committed during ${task.id}`);
+      const seen = await step(this, "look", () => Promise.resolve(this.runs.join()));
+      await step(this, "work", () => work(task));
+      if (seen !== this.runs.join()) problems.push(`holds: a call committed during ${task.id}`);
       this.runs.push(task.id);
     }
 
     async flow(task: Task): Promise<void> {
-      await this.step("work", () => work(task));
+      await step(this, "work", () => work(task));
       await targetOf(this, task).invoke("ordinary", task);
     }
   }

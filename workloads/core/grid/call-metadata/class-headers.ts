@@ -6,6 +6,7 @@ import {
   parseDelivery,
   parseOwner,
 } from "#api/workload/oaas/calls/owners.ts";
+import { NOTICES_HEADER } from "#api/workload/oaas/calls/suspects.ts";
 
 import { isIdempotencyKey } from "./identity.ts";
 import { SEAL_HEADER, sealOf } from "./seal.ts";
@@ -13,6 +14,7 @@ import { SEAL_HEADER, sealOf } from "./seal.ts";
 const CHECKS = new Map<string, (value: string) => unknown>([
   [OWNER_HEADER, parseOwner],
   [ORIGIN_HEADER, parseDelivery],
+  [NOTICES_HEADER, () => "1"],
   [FORMER_KEY_HEADER, (value) => (isIdempotencyKey(value) ? value : undefined)],
   [SEAL_HEADER, (value) => sealOf({ [SEAL_HEADER]: value })],
 ]);

@@ -1,4 +1,5 @@
 import { Crash_Cause } from "#api/gen/oaas-stream_pb.ts";
+import { NOTICES_HEADER } from "#api/workload/oaas/calls/suspects.ts";
 import type { HeldToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type {
   Invocation,
@@ -6,7 +7,6 @@ import type {
   InvocationOutcome,
 } from "#workloads/core/grid/invocations/index.ts";
 import { keyOfId } from "#workloads/core/grid/invocations/index.ts";
-import { isNested } from "#workloads/core/grid/turns/index.ts";
 import { PING_MS } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure, type Responder } from "#workloads/platform/index.ts";
 
@@ -250,7 +250,7 @@ function noticeOfBlock(
   { fn, headers }: DurableCall,
   waiter: RunEnd,
 ): NodeJS.Timeout | undefined {
-  if (!isNested(headers)) return undefined;
+  if (!(NOTICES_HEADER in headers)) return undefined;
   return setInterval(() => {
     if (!functions.isBlocked(fn)) return;
     const details = { crash: { cause: Crash_Cause.BLOCKED } };

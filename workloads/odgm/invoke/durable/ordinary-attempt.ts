@@ -72,9 +72,12 @@ export function runOrdinaryAttempt(begun: BegunAttempt): void {
       failAttempt(begun, effectsOutdated());
       return;
     }
-    const isFatal = begun.isFromQueue && crashVerdictOf(answer) === "fatal";
+    const crash = crashVerdictOf(answer);
+    const isFatal = begun.isFromQueue && crash === "fatal";
+    // Only a method has a verdict, and it repeats its calls and sends under the same keys.
+    const isLost = fate === "unknown" && crash === undefined;
     const isFinal =
-      isFatal || fate === "decided" || (fate === "unknown" && call.failsOnUnknownOutcome === true);
+      isFatal || fate === "decided" || (isLost && call.failsOnUnknownOutcome === true);
     const fail = isSingle && fate !== "undone" ? interruptAttempt : failAttempt;
     host.events.recordEnd(endedCallOf(call, answer), (recordFailure) => {
       if (recordFailure !== undefined) fail(begun, recordFailure);

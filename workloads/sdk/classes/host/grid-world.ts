@@ -24,6 +24,7 @@ import { CANCEL_POLL_MS, type OpenStep } from "#api/workload/oaas/calls/attempts
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
+import { NOTICES_HEADER } from "#api/workload/oaas/calls/suspects.ts";
 import { GrpcCode, isNotDone } from "#api/workload/reasons.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import {
@@ -339,7 +340,11 @@ export class GridWorld implements HostWorld {
       ...argument,
     });
     const plain = { ...handedOn(), ...this.#options.headers, ...more };
-    let headers: Readonly<Record<string, string>> = { ...plain, [IDEMPOTENCY_HEADER]: key };
+    let headers: Readonly<Record<string, string>> = {
+      ...plain,
+      [IDEMPOTENCY_HEADER]: key,
+      [NOTICES_HEADER]: "1",
+    };
     if (formerKey !== key) headers = { ...headers, [FORMER_KEY_HEADER]: formerKey };
     await requestHold();
     const { callMs = Math.max(CALL_MS, timeLeftMs() ?? 0) } = this.#options;
