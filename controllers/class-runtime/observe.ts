@@ -159,6 +159,7 @@ export function observe(
     siblings: observeSiblings(runtime, reader),
     rules: runtime.spec.resolvedClass?.allow && observeRules(runtime, reader, rules),
     missingRoute: rules.missingRoute?.(namespace, runtime.spec.class),
+    gatewayFaults: rules.gatewayFaults?.(namespace, runtime.spec.class),
     restriction: observeRestriction(namespace, reader, defaults),
   };
 }

@@ -6,7 +6,7 @@ import type { EnvironmentSpec } from "#api/oaas/v1alpha1/index.ts";
 import type { ObjectKey } from "#controllers/runtime/index.ts";
 
 import type { Measured } from "./plan/goals/figures.ts";
-import type { SeenGateway } from "./plan/observed.ts";
+import type { GatewayFaults, SeenGateway } from "./plan/observed.ts";
 
 /** The class whose figures are requested. */
 export interface MeasuredClass {
@@ -34,7 +34,7 @@ export const NOTHING_MEASURED: GoalsPort = {
   start: () => () => undefined,
 };
 
-/** The port that supplies the CA and the gateways' reports of their rules and routes. */
+/** The port that supplies the CA and the gateways' reports of their rules, routes and runs. */
 export interface RulesPort {
   /** Trust domain of the certificates that sign credentials. */
   readonly clusterUid: string;
@@ -44,6 +44,8 @@ export interface RulesPort {
   gateways(): readonly SeenGateway[] | undefined;
   /** Why a gateway may not route this class yet. Absent from a port that asks no gateways. */
   missingRoute?(namespace: string, cls: string): string | undefined;
+  /** The faults of the class's stateless calls. Absent from a port that asks no gateways. */
+  gatewayFaults?(namespace: string, cls: string): GatewayFaults;
   /**
    * Starts requeueing the runtimes that a change of the CA or of the gateways concerns. Returns a
    * function that stops it.

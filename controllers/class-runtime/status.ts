@@ -18,7 +18,6 @@ import {
   atOrigins,
   counted,
   describeProblems,
-  mirrorFailingCalls,
   mirrorPodFaults,
   mirrorRetainedData,
   nonEmpty,
@@ -32,7 +31,7 @@ import type { FunctionPlan, ObservedRuntime, RuntimePlan } from "./plan.ts";
 import { workloadFields } from "./plan/knative.ts";
 import { functionChildName } from "./render/names.ts";
 import { addressOf, elsewhere } from "./status/address.ts";
-import { currentCallFaults } from "./status/calls.ts";
+import { callsStatus } from "./status/calls.ts";
 import { withConnections } from "./status/connections.ts";
 import { COLLECTION_ORIGINS } from "./status/field-origins.ts";
 import { goalsEvents, goalsStatus, type GoalsEvent } from "./status/goals.ts";
@@ -83,11 +82,7 @@ export function computeStatus(
   const functionsReady = functionsCondition(plan, functions);
   const dataReady = dataCondition(plan, observed.collection);
   const goals = goalsStatus(observed, plan);
-  const calls = mirrorFailingCalls(
-    observed.runtime,
-    [observed.collection],
-    currentCallFaults(observed),
-  );
+  const calls = callsStatus(observed);
   const retained = mirrorRetainedData(observed.runtime, [observed.collection]);
   const isHalted = outcome.kind === "refused" || plan.halt !== undefined;
   const rules = protectionStatus(observed, plan, isHalted);

@@ -90,6 +90,8 @@ export { classEgress, RELAY_EGRESS } from "./builders/egress.ts";
 export { CONNECTION_ADVICE, connectionsFailing } from "./diagnostics/failing-connections.ts";
 export { mirrorPodFaults } from "./diagnostics/pod-faults.ts";
 export { failingCallsOf, mirrorFailingCalls } from "./diagnostics/failing-calls.ts";
+export { judgeRuns } from "./diagnostics/failing-runs.ts";
+export type { CountedRuns } from "./diagnostics/failing-runs.ts";
 export { spreadOverNodes } from "./builders/spread.ts";
 export type { SpreadInput } from "./builders/spread.ts";
 export { deployment, PROGRESS_DEADLINE_SECONDS, statefulSet } from "./builders/workloads.ts";

@@ -50,6 +50,7 @@ import { CertificateKeeper } from "./certificates/keeper.ts";
 import { exposeRotation, rotationPort } from "./certificates/rotation.ts";
 import { OperatorCollectionPort } from "./collection-port.ts";
 import { askGateway, GatewayRules } from "./gateway-rules.ts";
+import { askGatewayRuns } from "./gateway-runs.ts";
 import { readLoginSecret } from "./goals/login.ts";
 import { Measurements } from "./goals/measurements.ts";
 import { serveGroups } from "./group-port.ts";
@@ -257,6 +258,7 @@ function gatewayRules(parts: Parts, { keeper }: Certificates): RulesPort {
     clusterUid,
     caBundle: () => keeper.bundle,
     ask: askGateway,
+    askRuns: askGatewayRuns,
     timers: systemTimers,
     log,
   });

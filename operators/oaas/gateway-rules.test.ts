@@ -36,6 +36,7 @@ it("asks the gateways while a class has rules, and wakes that class on news", as
       /^(serving|draining):/.test(address)
         ? Promise.resolve({ digests: ["d"] })
         : Promise.reject(new Error("refused")),
+    askRuns: () => Promise.resolve(undefined),
     timers: clock,
     log,
   });
@@ -92,6 +93,7 @@ it("makes Ready wait for every ready gateway that reports its routes", async () 
       if (address.startsWith("older")) return Promise.resolve({ digests: [] });
       return Promise.resolve({ digests: [], routes: address.startsWith("late") ? routes : [] });
     },
+    askRuns: () => Promise.resolve(undefined),
     timers: clock,
     log,
   });

@@ -2,7 +2,7 @@
 // each gateway pod on its health port, but only while some class has rules or is not Ready.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
-import { errorReasons, type Logger } from "#api/base/index.ts";
+import { errorReasons } from "#api/base/index.ts";
 import { LABELS } from "#api/meta/index.ts";
 import { requestText } from "#api/node/index.ts";
 import type { RulesReport } from "#api/workload/oaas/access/class-access.ts";
@@ -14,19 +14,21 @@ import {
 import { GATEWAY_PORTS } from "#api/workload/oaas/programs/gateway.ts";
 import { formatHostPort } from "#api/workload/host-port.ts";
 import { RUNTIMES } from "#controllers/class-runtime/observe.ts";
-import type { SeenGateway } from "#controllers/class-runtime/plan/observed.ts";
+import type { GatewayFaults, SeenGateway } from "#controllers/class-runtime/plan/observed.ts";
 import type { RulesPort } from "#controllers/class-runtime/port.ts";
 import { awaitsRoute } from "#controllers/class-runtime/status/route.ts";
 import { readySinceMs } from "#controllers/class-runtime/status/workload.ts";
-import type { CacheView, Manager, ObjectKey, Timers } from "#controllers/runtime/index.ts";
+import type { CacheView, Manager, ObjectKey } from "#controllers/runtime/index.ts";
 import { KINDS, sleep, whenAborted } from "#controllers/runtime/index.ts";
+
+import { GatewayRuns, type GatewayRunsOptions } from "./gateway-runs.ts";
 
 const POLL_MS = 1_000;
 const TIMEOUT_MS = 3_000;
 const REPORT_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Settings and ports of {@link GatewayRules}. */
-export interface GatewayRulesOptions {
+export interface GatewayRulesOptions extends GatewayRunsOptions {
   readonly manager: Manager;
   /** Namespace of the gateways. */
   readonly namespace: string;
@@ -34,8 +36,6 @@ export interface GatewayRulesOptions {
   readonly caBundle: () => string | undefined;
   /** Fetches a gateway's report; see {@link askGateway}. */
   readonly ask: (address: string) => Promise<RulesReport>;
-  readonly timers: Timers;
-  readonly log: Logger;
 }
 
 /** The report of the gateway at this host:port. Throws if it gives none. */
@@ -60,6 +60,7 @@ export class GatewayRules implements RulesPort {
   readonly clusterUid: string;
   readonly #options: GatewayRulesOptions;
   readonly #view: CacheView;
+  readonly #runs: GatewayRuns;
   /** The result of the last round; undefined while no rounds are made. */
   #gateways: readonly AskedGateway[] | undefined;
   /** The result of `missingRoute` after the last round, by UID of each runtime that awaits it. */
@@ -73,6 +74,7 @@ export class GatewayRules implements RulesPort {
       { kind: RUNTIMES },
       { kind: KINDS.Pod, namespaces: [namespace], labelSelector: `${LABELS.name}=gateway` },
     ]);
+    this.#runs = new GatewayRuns(this.#view, options);
   }
 
   caBundle(): string | undefined {
@@ -90,9 +92,14 @@ export class GatewayRules implements RulesPort {
     return behind && `gateway ${behind.name} does not route the class yet`;
   }
 
+  gatewayFaults(namespace: string, cls: string): GatewayFaults {
+    return this.#runs.faults(namespace, cls);
+  }
+
   start(wake: (key: ObjectKey) => void): () => void {
     const stop = new AbortController();
     void this.#run(wake, stop.signal);
+    void this.#runs.run(wake, stop.signal);
     return () => stop.abort();
   }
 

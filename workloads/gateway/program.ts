@@ -27,6 +27,7 @@ import { findClass } from "./routing/find-class.ts";
 import { identityFromFile, OperatorSource } from "./routing/operator-source.ts";
 import { reportRules } from "./routing/rules-report.ts";
 import { RouteTable } from "./routing/table.ts";
+import { reportRuns } from "./runs-report.ts";
 import type { Front, FrontHandlers, FrontOptions } from "./serve/shared-port.ts";
 import { startFront } from "./serve/shared-port.ts";
 import { addServices } from "./serve/grpc-services.ts";
@@ -282,6 +283,7 @@ export async function startGateway(
           ready,
           functionUse: functions.use,
           rules: () => reportRules(sources.table),
+          runs: () => reportRuns(metrics.runs),
         });
   return {
     port: front.port,

@@ -6,6 +6,7 @@ import type { Pod, PodTemplateSpec, Service } from "kubernetes-types/core/v1.js"
 import type {
   ClassRuntime,
   Environment,
+  FailingFunction,
   FunctionProtocol,
   FunctionSpec,
   FunctionWorkloadKind,
@@ -32,6 +33,9 @@ export interface SeenGateway {
   /** Digests of the rules in its last report; undefined if it has not reported. */
   readonly digests: ReadonlySet<string> | undefined;
 }
+
+/** The faults of the calls that gateways make straight to functions; unknown until they report. */
+export type GatewayFaults = readonly FailingFunction[] | "unknown";
 
 /** Another runtime or collection of the same package and namespace. Its calls skip the rules. */
 export interface Sibling {
@@ -128,6 +132,7 @@ export interface ObservedRuntime {
   readonly rules?: ObservedRules | undefined;
   /** Why a gateway may not route the class yet. */
   readonly missingRoute?: string | undefined;
+  readonly gatewayFaults?: GatewayFaults | undefined;
   readonly restriction?: ObservedRestriction | undefined;
 }
 

@@ -4,6 +4,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
+import { askGatewayRuns } from "#operators/oaas/gateway-runs.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 import { FunctionError, serveFunctions, type FunctionServer } from "#workloads/sdk/index.ts";
@@ -81,6 +82,9 @@ it("counts each call once, by how it ended", async () => {
   expect(await call("away")).toBe(502);
   expect(await figures("work")).toEqual([1, 1, 1, 0, 0]);
   expect(await figures("away")).toEqual([0, 0, 1, 0, undefined]);
+  const work = { namespace: "team-a", cls: "shop.Cart", fn: "work", revision: "" };
+  const report = await askGatewayRuns(new URL(gateway.healthUrl).host);
+  expect(report?.versions).toEqual([{ ...work, runs: 3, failed: 1, crashCause: "" }]);
   const read = await fetch(`${gateway.url}/api/class/shop.Cart/0/objects/a`);
   expect(read.status).toBeGreaterThanOrEqual(500);
   expect(await figures("")).toEqual([0, 0, 1, 0, undefined]);

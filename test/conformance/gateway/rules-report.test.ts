@@ -6,6 +6,7 @@ import { Registry } from "prom-client";
 
 import { accessOf, routeDigest, rulesDigest } from "#api/workload/oaas/access/class-access.ts";
 import { askGateway } from "#operators/oaas/gateway-rules.ts";
+import { askGatewayRuns } from "#operators/oaas/gateway-runs.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
 
@@ -42,7 +43,7 @@ it("reports the rules of each protected class, under a short or a long address",
   }
 });
 
-it("has no rules without the page, and gives no report before it has a table", async () => {
+it("has no rules or runs without their pages, and gives no report before it has a table", async () => {
   const old = await startHealthServer({ listen, registry: new Registry(), log });
   const empty = await startHealthServer({
     listen,
@@ -52,6 +53,7 @@ it("has no rules without the page, and gives no report before it has a table", a
   });
   try {
     expect(await askGateway(`127.0.0.1:${old.port}`)).toEqual({ digests: [] });
+    expect(await askGatewayRuns(`127.0.0.1:${old.port}`)).toBeUndefined();
     await expect(askGateway(`127.0.0.1:${empty.port}`)).rejects.toThrow("503");
   } finally {
     await Promise.all([old.close(), empty.close()]);

@@ -8,6 +8,7 @@ import type { Registry } from "prom-client";
 import { errorReasons, hostToBind, type Logger } from "#api/base/index.ts";
 import { RULES_PATH, type RulesReport } from "#api/workload/oaas/access/class-access.ts";
 import { USE_PATH, type UseReporter } from "#api/workload/oaas/programs/function-use.ts";
+import { RUNS_PATH, type RunsReport } from "#api/workload/oaas/programs/gateway-runs.ts";
 
 import { limitHttpServer } from "../incoming/index.ts";
 
@@ -27,6 +28,8 @@ export interface HealthServerOptions {
   readonly functionUse?: UseReporter;
   /** Set by a gateway. Returns undefined until it has a routing table. */
   readonly rules?: () => RulesReport | undefined;
+  /** Set by a gateway, to report its calls of stateless functions. */
+  readonly runs?: () => RunsReport;
 }
 
 /** A listening health server. */
@@ -106,6 +109,8 @@ export function startHealthServer(options: HealthServerOptions): Promise<HealthS
         return usePage(options.functionUse, url ?? "");
       case RULES_PATH:
         return rulesPage(options.rules);
+      case RUNS_PATH:
+        return runsPage(options.runs);
       default:
         return textPage(404, "not found\n");
     }
@@ -129,6 +134,11 @@ function rulesPage(rules: HealthServerOptions["rules"]): Page {
   const report = rules();
   if (report === undefined) return textPage(503, "no routing table was loaded yet\n");
   return { status: 200, type: "application/json", body: JSON.stringify(report) };
+}
+
+function runsPage(runs: HealthServerOptions["runs"]): Page {
+  if (runs === undefined) return textPage(404, "not found\n");
+  return { status: 200, type: "application/json", body: JSON.stringify(runs()) };
 }
 
 function checkPage(problem: string | undefined, well: string): Page {
