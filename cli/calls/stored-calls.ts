@@ -44,13 +44,15 @@ export async function listCalls(
 
 /** The routes of the calls of a class or an object. */
 export function routesOf(gateway: GatewayClient, name: ObjectName): CallRoutes {
+  const ownerOf = (id: string | undefined): ObjectName =>
+    id === undefined ? name : { ...name, id };
   return {
     list: async (query) => {
       const path = `${pathOf(name)}/calls?${new URLSearchParams(query).toString()}`;
       return JSON.parse(await gateway.ask({ method: "GET", path, isRepeatable: true })) as CallPage;
     },
-    change: ({ object, id }, action) =>
-      changeCall(gateway, object === undefined ? name : { ...name, id: object }, id, action),
+    show: ({ object, id }) => getCall(gateway, ownerOf(object), id),
+    change: ({ object, id }, action) => changeCall(gateway, ownerOf(object), id, action),
     faultOf: (cause) => {
       if (cause instanceof Unreachable) return { status: 0, code: "" };
       return cause instanceof Refused ? cause.refusal : undefined;

@@ -30,10 +30,11 @@ export interface Failures {
   readonly notes: string[];
 }
 
-/** The routes of a scope. The signal ends its listings. */
+/** The routes of a scope. The signal ends its reads. */
 export function routesOf({ cls, object }: FailureScope, signal: AbortSignal): CallRoutes {
   return {
     list: (query) => getJson<CallPage>(gatewayUrl(cls, object, ["calls"], query), signal),
+    show: (call) => getJson(gatewayUrl(cls, call.object, ["calls", call.id]), signal),
     change: (call, action) =>
       request(gatewayUrl(cls, call.object, ["calls", call.id, action]), { method: "POST" }),
     faultOf: (cause) => (cause instanceof HttpError ? cause : undefined),

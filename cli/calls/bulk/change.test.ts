@@ -46,6 +46,11 @@ class Gateway implements CallRoutes {
     );
   };
 
+  show: CallRoutes["show"] = ({ id }) => {
+    const call = this.calls.find((one) => one.id === id);
+    return call ? Promise.resolve(call) : Promise.reject(fault(404, "NO_CALL"));
+  };
+
   change: CallRoutes["change"] = ({ id }) => {
     const call = this.calls.find((one) => one.id === id);
     if (call === undefined) throw fault(404, "NO_CALL");
@@ -89,6 +94,13 @@ it.each<[CallSelector, number[]]>([
   const gateway = new Gateway(send(1, 10), send(2, 20, { function: "debit" }), hidden);
   await gateway.run(selector, { action: "cancel" });
   expect(gateway.changed).toEqual(want);
+});
+
+it("does not cancel a call that has recovered since it was selected", async () => {
+  const gateway = new Gateway(...[1, 2].map((at) => send(at, undefined, { state: "failing" })));
+  gateway.after = () => (gateway.calls[0] = send(1, undefined, { state: "waiting" }));
+  await gateway.run({ state: ["failing"] }, { action: "cancel" });
+  expect(gateway.changed).toEqual([2]);
 });
 
 it("counts errors that differ only in numbers as one cause, which selects them", async () => {

@@ -5,9 +5,10 @@
 // might never end. Therefore all calls are selected first, and then each is changed by its id. An
 // id is used up by its change, so a repeated request or a second user cannot deliver a call twice.
 import { backoffMs } from "#api/base/index.ts";
+import type { CallSummary } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { chosenCallOf, lanesOf, type ChosenCall, type Lane } from "./lanes.ts";
-import { Causes, selectPages, type CallSelector, type ListPage } from "./selection.ts";
+import { Causes, isSelected, selectPages, type CallSelector, type ListPage } from "./selection.ts";
 
 /** Calls per second. */
 export const RATE_DEFAULT = 500;
@@ -25,6 +26,7 @@ export type CallAction = "retry" | "cancel";
 /** The routes of one class or object. */
 export interface CallRoutes {
   readonly list: ListPage;
+  readonly show: (call: ChosenCall) => Promise<CallSummary>;
   readonly change: (call: ChosenCall, action: CallAction) => Promise<unknown>;
   /** Classifies an error of these requests. The status is 0 if no answer has arrived. */
   readonly faultOf: (
@@ -34,6 +36,7 @@ export interface CallRoutes {
 
 /** The calls that matched a selector when they were listed. */
 export interface Selection {
+  readonly selector: CallSelector;
   readonly count: number;
   readonly lanes: readonly Lane[];
   readonly causes: Causes;
@@ -60,7 +63,7 @@ export async function selectCalls(
     isPartial = chosen.size >= CALLS_MAX && page.next_cursor !== undefined;
     if (isPartial) break;
   }
-  return { count: chosen.size, lanes: lanesOf(chosen.values()), causes, isPartial };
+  return { selector, count: chosen.size, lanes: lanesOf(chosen.values()), causes, isPartial };
 }
 
 /** How a selection is changed. */
@@ -74,7 +77,7 @@ export interface ChangeOptions {
 
 /** One retry or cancel of a selection. */
 export class BulkChange {
-  /** The calls so far that were changed, were no longer found, or were refused. */
+  /** The calls so far that were changed, no longer matched, or were refused. */
   readonly counts = { changed: 0, gone: 0, refused: 0 };
   readonly #routes: CallRoutes;
   readonly #selection: Selection;
@@ -150,9 +153,16 @@ export class BulkChange {
   }
 
   async #change(call: ChosenCall): Promise<keyof BulkChange["counts"]> {
+    const { action } = this.#options;
+    // A pending call keeps its id when it recovers, and must then not be cancelled.
+    const mustCheck = action === "cancel" && call.state !== "dead";
     try {
-      await this.#patiently(() => this.#routes.change(call, this.#options.action));
-      return "changed";
+      return await this.#patiently(async () => {
+        if (mustCheck && !isSelected(await this.#routes.show(call), this.#selection.selector))
+          return "gone";
+        await this.#routes.change(call, action);
+        return "changed";
+      });
     } catch (cause: unknown) {
       const code = this.#routes.faultOf(cause)?.code ?? "";
       if (code === "NO_CALL") return "gone";

@@ -11,7 +11,7 @@ const TIME_DIGITS = 12;
 const ORDERED_NAME = /^send ([0-9a-f]{16}) (now|at) /;
 
 /** What is kept of a selected call. */
-export interface ChosenCall extends Pick<CallSummary, "id" | "partition"> {
+export interface ChosenCall extends Pick<CallSummary, "id" | "partition" | "state"> {
   readonly object: string | undefined;
   /** Of a send, alarm or letter: its name in its object, which outlasts its id. Otherwise empty. */
   readonly name: string;
@@ -27,7 +27,7 @@ export function chosenCallOf({ id, partition, object, state }: CallSummary): Cho
   const [, source, key = ""] = NAMED_ID.exec(id) ?? [];
   const text = atob(key.replaceAll("-", "+").replaceAll("_", "/"));
   const name = text.slice(source === "d" ? TIME_DIGITS : 0);
-  return { id, partition, object, name, awaitsLetter: source === "s" && state === "dead" };
+  return { id, partition, state, object, name, awaitsLetter: source === "s" && state === "dead" };
 }
 
 /** Makes a lane of each queue of sends, and one of the other calls of each object. */

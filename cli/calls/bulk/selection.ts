@@ -61,7 +61,8 @@ export async function* selectPages(
   } while (cursor !== undefined);
 }
 
-function isSelected(call: CallSummary, selector: CallSelector): boolean {
+/** Whether the call matches the selector. */
+export function isSelected(call: CallSummary, selector: CallSelector): boolean {
   const { state, kind, function: fn, error, since, until, cause } = selector;
   const { code, message = "", at } = call.last_error ?? {};
   // A call without a time gives NaN, which is in no range.
