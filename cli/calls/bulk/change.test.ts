@@ -118,7 +118,7 @@ it("retries sends once and in their order, although they die again", async () =>
   expect([await gateway.run(), gateway.changed]).toEqual(["retried 3 of 3 calls", [1, 2, 3]]);
 });
 
-it("follows a call that gets its letter during the run, and passes one that has ended", async () => {
+it("follows a call that gets its letter meanwhile, and passes one that has ended", async () => {
   const gateway = new Gateway(send(1, 10), send(4, 20), send(2), send(3));
   gateway.after = (position) => position === 1 && gateway.calls.splice(1, 2, send(2, 30));
   expect(await gateway.run()).toBe("retried 3 of 4 calls; 1 had already ended or changed");

@@ -80,7 +80,7 @@ describeOrSkip("the console of oaas dev", CHROMIUM_SKIP_REASON, () => {
       .click();
     await button("Cancel 3 calls").click();
     await page.getByText("cancelled 3 of 3 calls").waitFor();
-    await button("Close").click();
+    await page.getByText("Close", { exact: true }).click();
     await row(/no mailbox/)
       .first()
       .waitFor({ state: "detached" });

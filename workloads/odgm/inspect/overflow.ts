@@ -9,7 +9,7 @@ import { letterIdOf, SEND_FUNCTION } from "#workloads/core/grid/invocations/inde
 
 import { nextKeySuffix, shortRequestOf } from "../invoke/durable/give-up.ts";
 
-/** The target's error if the call is such a one. A retried call keeps its error with a count of 0. */
+/** The target's error of such a call. A retried call keeps its error with a count of 0. */
 export function overflowErrorOf({ fn, lastError }: Invocation): string | undefined {
   if (fn !== SEND_FUNCTION || lastError === undefined || lastError.count === 0) return undefined;
   return parseOverflowError(lastError.why);

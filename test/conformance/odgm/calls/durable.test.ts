@@ -22,6 +22,7 @@ beforeAll(async () => {
     functions: [
       { name: "alone", url, concurrency: "Exclusive" },
       { name: "shared", url },
+      { name: "method", url, method: true },
       { name: "away", url: `http://127.0.0.1:${closedPort}` },
       { name: "brief", url, resultTtlSeconds: 1 },
       { name: "inner", url, access: "Private" },
@@ -134,6 +135,16 @@ describe("a Shared function, whose writes are not staged", () => {
     await first;
     expect(await failureOf(call(lost))).toMatchObject({ code: "CALL_INTERRUPTED" });
     expect(member.held.begun).toHaveLength(1);
+  });
+
+  it("runs again if it is a method without an object", async () => {
+    const invoke = () => member.invoker.invokeFn(callOf("", "p", "method"), keyed("method"));
+    const first = failureOf(invoke());
+    (await member.held.whenBegun(1)).fail(status.UNAVAILABLE, "gone");
+    await first;
+    const second = invoke();
+    (await member.held.whenBegun(2)).answer("done");
+    expect(textOf((await second).payload)).toBe("done");
   });
 
   it("is tried again if it was not reached", async () => {

@@ -22,10 +22,12 @@ import type { DurableCall } from "./durable-call.ts";
  */
 export function runsAtMostOnce(
   host: CallingHost,
-  { fn, headers }: DurableCall,
+  { fn, headers, object }: DurableCall,
   { work }: Invocation,
 ): boolean {
-  if (needsObjectLock(fn) || isInner(fn) || (fn.stateless && isMethod(host, fn))) return false;
+  // The route of a stateless method with a trigger or an output class does not say `stateless`.
+  const isStateless = fn.stateless || object === undefined;
+  if (needsObjectLock(fn) || isInner(fn) || (isStateless && isMethod(host, fn))) return false;
   if (work !== undefined || ORIGIN_HEADER in headers || RETRIED_BY_HEADER in headers) return false;
   return !isNested(headers) && eventDepth(headers) === 0;
 }
