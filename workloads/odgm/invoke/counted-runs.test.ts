@@ -34,7 +34,7 @@ const workflowOf = (count?: number): CountedJob =>
       work: { onObject: true, request },
       workflow: true,
       durable: { acceptedAtMs: 0, depth: 0, interruptedMs: 0 },
-      lastError: count === undefined ? undefined : { why: "no", report: undefined, atMs: 0, count },
+      lastError: count === undefined ? undefined : { why: "no", report: "", atMs: 0, count },
     },
   );
 
