@@ -3633,17 +3633,6 @@ spec:
                             required:
                               - failedShare
                               - throughputRps
-                          clearedMethods:
-                            description: Methods that worked in the first new pod, or in no pod. Later failures count as an
-                              outage.
-                            type: array
-                            items:
-                              description: Name under which a function is called.
-                              type: string
-                              pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
-                              maxLength: 128
-                            maxItems: 256
-                            x-kubernetes-list-type: atomic
                           excusedMethods:
                             description: Methods that failed or were slow in the old pods too. They are not compared with the
                               baseline.

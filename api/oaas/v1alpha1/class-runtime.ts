@@ -345,13 +345,6 @@ export interface FunctionCanary {
    * @x-kubernetes-list-type atomic
    */
   readonly excusedMethods?: readonly BindingName[];
-  /**
-   * Methods that worked in the first new pod, or in no pod. Later failures count as an outage.
-   *
-   * @maxItems 256
-   * @x-kubernetes-list-type atomic
-   */
-  readonly clearedMethods?: readonly BindingName[];
   /** When the last old pod was replaced. */
   readonly rolledOutTime?: Time;
   /** Number of migrations of the version before. Default 0. */

@@ -19,8 +19,8 @@ import { present } from "#controllers/objects/index.ts";
 
 import { readySinceMs } from "../status/workload.ts";
 import type { FunctionFigures, Trial } from "./goals/evidence.ts";
-import { clearMethods, collectFindings, excuseMethods, hasExcuseEnded } from "./goals/evidence.ts";
-import { measureBaseline } from "./goals/evidence.ts";
+import { collectFindings, excuseMethods, hasExcuseEnded } from "./goals/evidence.ts";
+import { hasControlGroup, measureBaseline } from "./goals/evidence.ts";
 import { RUN_WINDOWS } from "./goals/figures.ts";
 import type { Goals } from "./goals/judge.ts";
 import { formatTime } from "./goals/memory.ts";
@@ -71,8 +71,11 @@ export const WINDOW_CLEAR_MS = 75_000;
  * operator queries Prometheus every 15 seconds, so this allows two measurements.
  */
 const OBSERVATION_MS = 30_000;
-/** While the evidence is inconclusive, the hold lasts until the new pod has this age. */
-const INCONCLUSIVE_MS_MAX = 210_000;
+/**
+ * While the evidence is inconclusive, the hold lasts until the new pod has this age. That leaves a
+ * minute for a confirmation before the Deployment's `minReadySeconds` are over.
+ */
+const INCONCLUSIVE_MS_MAX = 180_000;
 /** How long the canary's record is kept after the end of the rollout or after a rollback. */
 const FOLLOW_UP_MS = 120_000;
 
@@ -209,7 +212,7 @@ function judgeCalls(
     isHeld,
     isCompatible,
   };
-  const { suspectedTime = formatTime(figures.atMs), ...unsuspected } = clearMethods(canary, trial);
+  const { suspectedTime = formatTime(figures.atMs), ...unsuspected } = canary;
   if (hasExcuseEnded(canary, trial)) {
     // Compare again once the excused failures have left the metrics window.
     const startTime = formatTime(nowMs + WINDOW_CLEAR_MS + lagMs);
@@ -219,7 +222,7 @@ function judgeCalls(
   const isDue =
     figures.runs.size === 0 ||
     figures.atMs - Date.parse(suspectedTime) >= confirmationMsOf(scrapeMs);
-  const excused = isDue ? excuseMethods(unsuspected, trial) : unsuspected;
+  const excused = excuseMethods(unsuspected, trial, isDue);
   const findings = collectFindings(excused, trial);
   const isSuspected = findings.some(({ kind }) => kind !== "Weak");
   const record = isSuspected ? { ...excused, suspectedTime } : excused;
@@ -227,13 +230,11 @@ function judgeCalls(
   // A regression keeps the hold, so that the bad version does not spread before the rollback.
   if (regression !== undefined) return { record, isHeld, regression };
   // The pass that lifts the hold does not store its record, so an earlier one must have done so.
-  const isNew = (key: "clearedMethods" | "excusedMethods"): boolean =>
-    record[key]?.some((name) => canary[key]?.includes(name) !== true) === true;
-  const isOpen =
-    findings.length > 0 || record.excusedMethods !== undefined || isNew("clearedMethods");
+  const isUnstored = record.excusedMethods?.length !== canary.excusedMethods?.length;
+  const mayExcuseEnd = record.excusedMethods !== undefined && !hasControlGroup(trial);
   const isInconclusive =
-    isNew("excusedMethods") || (isOpen && nowMs < readyMs + INCONCLUSIVE_MS_MAX + lagMs);
-  return { record, isHeld: isHeld && (isObserving(record) || isInconclusive) };
+    (findings.length > 0 || mayExcuseEnd) && nowMs < readyMs + INCONCLUSIVE_MS_MAX;
+  return { record, isHeld: isHeld && (isObserving(record) || isInconclusive || isUnstored) };
 }
 
 /** True while a suspicion waits for the measurement that confirms it. */

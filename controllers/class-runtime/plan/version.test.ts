@@ -223,7 +223,7 @@ describe("a new version", () => {
     const world = edited();
     const runs = new Map([["v2", { ok: 20, failed: 80, seconds: 0 }]]);
     world.runs.set("f", { latest: runs, short: runs, long: runs });
-    expect(world.over(180, good).images).toBe("v1 v1 v2");
+    expect(world.over(150, good).images).toBe("v1 v1 v2");
     expect(world.over(150, good).images).toBe("v1 v1");
   });
 

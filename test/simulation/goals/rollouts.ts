@@ -38,7 +38,7 @@ function casesOf(dice: Dice): Readonly<Record<string, Case>> {
     "short or partial outage": {
       failedShare: ({ second }) => (second >= from && second < until ? share : 0),
     },
-    "outage after promotion": { failedShare: ({ isPromoted }) => Number(isPromoted) },
+    "broken after promotion": { failedShare: ({ isPromoted }) => Number(isPromoted), message },
     "slow provider": { isSlow: ({ second }) => second >= from },
     "bad input": { failedShare: () => 0.04, isStored: true },
     fix: { failedShare: ({ isNew }) => (isNew ? 0.1 : 1), needsNoRevision: true },

@@ -12,8 +12,8 @@ import type { Comparison } from "./regression.ts";
 import { baselineOf, MARGIN, marginOf, regressionOf, rpsOf, wasLate } from "./regression.ts";
 import type { Finding, Split } from "./runs.ts";
 import { compareVersions, failedShareOf, failsEverywhere, findFailing } from "./runs.ts";
-import { findUnsettled, isCleared, isEquallySlow, judgeUncleared } from "./runs.ts";
-import { sumRuns, totalRuns } from "./runs.ts";
+import { failsInOldPods, findUnsettled, isEquallySlow, judgeAfterHold } from "./runs.ts";
+import { sumRuns, totalRuns, UNRELIABLE_SHARE } from "./runs.ts";
 
 /** The metrics of one function, by the names under which it is called. */
 export interface FunctionFigures {
@@ -36,8 +36,6 @@ export interface Trial extends Omit<Comparison, "seen"> {
 
 /** The `maxItems` of a canary's lists of methods. */
 const METHODS_MAX = 256;
-/** A method that fails more often than this before an edit can exceed the margin by chance. */
-const UNRELIABLE_SHARE = 0.01;
 /** Runs explain a gateway's failures from this share on, because their scrape may be older. */
 const JUDGED_SHARE = 0.25;
 
@@ -65,7 +63,7 @@ export function measureBaseline({ calls, runs }: FunctionFigures): CallBaseline 
 /** Returns the evidence against the new version. Findings that name a method come first. */
 export function collectFindings(canary: FunctionCanary, trial: Trial): readonly Finding[] {
   const { figures, split, goals } = trial;
-  const { baseline, excusedMethods = [], clearedMethods = [] } = canary;
+  const { baseline, excusedMethods = [] } = canary;
   const hasControl = hasControlGroup(trial);
   const ofMethods = [...figures.runs].flatMap(([name, method]) => {
     const wasFailing = baseline.failingMethods?.includes(name) === true;
@@ -73,9 +71,9 @@ export function collectFindings(canary: FunctionCanary, trial: Trial): readonly 
       const unsettled = wasFailing ? [] : findUnsettled(name, method, split);
       return [...compareVersions(name, method, split, marginOf(goals)), ...unsettled];
     }
-    if (wasFailing || excusedMethods.includes(name) || clearedMethods.includes(name)) return [];
-    if (hasControl) return judgeUncleared(name, method, split);
-    return wasLate(baseline) ? [] : findFailing(name, method);
+    if (excusedMethods.includes(name)) return [];
+    if (hasControl) return judgeAfterHold(name, method, split, wasFailing);
+    return wasFailing || wasLate(baseline) ? [] : findFailing(name, method);
   });
   const calls = [...figures.calls].map(([name, seen]) => {
     if (excusedMethods.includes(name)) return { okRps: rpsOf(seen) };
@@ -85,12 +83,21 @@ export function collectFindings(canary: FunctionCanary, trial: Trial): readonly 
   return message === undefined ? ofMethods : [...ofMethods, { kind: "Current", message }];
 }
 
-/** Adds the methods that now fail or are slow in the old pods too to the excused ones. */
-export function excuseMethods(canary: FunctionCanary, trial: Trial): FunctionCanary {
+/**
+ * Excuses the methods that now fail or are slow in the old pods too. Indirect signs of that count
+ * only when a rollback `isDue`, because each look at them can be wrong by chance.
+ */
+export function excuseMethods(
+  canary: FunctionCanary,
+  trial: Trial,
+  isDue: boolean,
+): FunctionCanary {
   const { figures, split } = trial;
   if (!trial.isHeld) return canary;
   const hasControl = hasControlGroup(trial);
   const shared = [...figures.runs].flatMap(([name, method]) => {
+    if (hasControl && failsInOldPods(method, split)) return name;
+    if (!isDue) return [];
     if (!hasControl) return failsEverywhere(method, split) ? name : [];
     const { slowRps = 0, failedRps = 0, inFlight = 0 } = figures.calls.get(name) ?? {};
     // Equal durations say nothing about failures that reached no pod.
@@ -102,13 +109,6 @@ export function excuseMethods(canary: FunctionCanary, trial: Trial): FunctionCan
   return present({ ...canary, excusedMethods });
 }
 
-/** Records which methods the comparison of both versions has cleared, for the time after it. */
-export function clearMethods(canary: FunctionCanary, trial: Trial): FunctionCanary {
-  if (!trial.isHeld || !hasControlGroup(trial)) return canary;
-  const cleared = [...trial.figures.runs].filter(([, method]) => isCleared(method, trial.split));
-  return present({ ...canary, clearedMethods: listOf(cleared.map(([name]) => name)) });
-}
-
 /**
  * True if a method that seemed to fail in all pods has succeeded again. Either the outage is over,
  * or a burst of calls had reached only the new pod.
@@ -118,7 +118,8 @@ export function hasExcuseEnded({ excusedMethods = [] }: FunctionCanary, trial: T
   return excusedMethods.some((name) => totalRuns(trial.figures.runs.get(name), "latest").ok > 0);
 }
 
-function hasControlGroup({ figures, split, isCompatible }: Trial): boolean {
+/** True if the runs of the two versions can be told apart and compared. */
+export function hasControlGroup({ figures, split, isCompatible }: Trial): boolean {
   const isNamed = ({ long }: MethodRuns): boolean =>
     long !== undefined && (long.has(split.old) || long.has(split.next));
   return isCompatible && [...figures.runs.values()].some(isNamed);

@@ -33,8 +33,10 @@ const WORSE_FACTOR = 2;
 const CHANCE_MAX = 0.001;
 /** The old version counts as equally slow from this share of the new one's mean duration. */
 const EQUALLY_SLOW = 0.75;
-/** A method has shown that it works after this many successful calls. */
-const GOOD_CALLS_MIN = 5;
+/** Bad calls that one new pod sends cannot make this share of the old pods' calls fail. */
+const OUTAGE_SHARE = 0.75;
+/** A method that fails more often than this before an edit can exceed the margin by chance. */
+export const UNRELIABLE_SHARE = 0.01;
 const NO_RUNS: Runs = { ok: 0, failed: 0, seconds: 0 };
 
 /** Adds up the runs of all revisions. */
@@ -98,27 +100,30 @@ export function compareVersions(
  */
 export function findUnsettled(name: string, method: MethodRuns, split: Split): readonly Finding[] {
   const { old, next } = runsOfVersions(method, "latest", split);
-  const isPartial = old.failed > 0 && old.ok + next.ok > 0 && !isCleared(method, split);
+  const isPartial = failedShareOf(old) > UNRELIABLE_SHARE && !failsInOldPods(method, split);
   return isPartial ? [{ kind: "Weak", message: describe(name, next, old) }] : [];
 }
 
-/** True if a method works in the new version, or has stopped working in the old one too. */
-export function isCleared(method: MethodRuns, split: Split): boolean {
-  const { old, next } = runsOfVersions(method, "short", split);
-  const latest = totalRuns(method, "latest");
-  if (old.failed > 0 && latest.ok === 0) return true;
-  return next.ok >= GOOD_CALLS_MIN && [next, latest].every((runs) => failedShareOf(runs) <= MARGIN);
+/** True if nearly all of the old version's latest calls have failed. */
+export function failsInOldPods(method: MethodRuns, split: Split): boolean {
+  return failedShareOf(runsOfVersions(method, "latest", split).old) > OUTAGE_SHARE;
 }
 
 /**
- * Judges a method that the canary has not cleared, once the old pods are being replaced. If it
- * failed in part in those too, it counts only if the rollout has made all of its calls fail.
+ * Judges a method once the old pods are being replaced. If it failed in part in those too, it
+ * counts only if the rollout has made all of its calls fail.
  */
-export function judgeUncleared(name: string, method: MethodRuns, split: Split): readonly Finding[] {
+export function judgeAfterHold(
+  name: string,
+  method: MethodRuns,
+  split: Split,
+  wasFailing: boolean,
+): readonly Finding[] {
   const { old } = runsOfVersions(method, "long", split);
   const { ok, failed } = totalRuns(method, "latest");
-  const isTotal = ok === 0 && failed >= BAD_CALLS_MIN;
-  return old.failed === 0 || isTotal ? findFailing(name, method) : [];
+  const wasReliable = !wasFailing && failedShareOf(old) <= UNRELIABLE_SHARE;
+  const isTotal = old.ok > 0 && ok === 0 && failed >= BAD_CALLS_MIN;
+  return wasReliable || isTotal ? findFailing(name, method) : [];
 }
 
 /** Judges a method that worked before the edit by the runs of all pods together. */
