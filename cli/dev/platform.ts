@@ -51,11 +51,8 @@ export interface Platform {
   readonly shutdown: readonly ShutdownStep[];
 }
 
-/**
- * Starts the gateway and the object grid. Throws Problem if the port is taken or another process
- * uses the folder.
- */
-export async function startPlatform(options: {
+/** Where the platform listens and keeps its state. */
+export interface PlatformOptions {
   readonly dataDir: string;
   /** The folder in which the bucket of File keys is stored. */
   readonly filesDir: string;
@@ -70,7 +67,13 @@ export async function startPlatform(options: {
   readonly calls?: Pick<Embedding, "loading" | "developerId">;
   readonly log: Logger;
   readonly onStoreFailure: (cause: unknown) => void;
-}): Promise<Platform> {
+}
+
+/**
+ * Starts the gateway and the object grid. Throws Problem if the port is taken or another process
+ * uses the folder.
+ */
+export async function startPlatform(options: PlatformOptions): Promise<Platform> {
   const { dataDir, host = LOOPBACK, port, filesPort = 0, log, onStoreFailure } = options;
   const files = new DevFiles(options.filesDir, { host, port: filesPort }, log);
   const grid = parseOdgmEnv({

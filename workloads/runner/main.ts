@@ -5,5 +5,11 @@ import { SUPERVISED_FLAG, supervise } from "./crashes/supervisor.ts";
 
 const args = process.argv.slice(2);
 if (args[0] === "serve" && !args.includes(SUPERVISED_FLAG)) {
-  await supervise([...process.execArgv, import.meta.filename, ...args, SUPERVISED_FLAG]);
-} else await import("./program.ts");
+  await supervise(
+    [...process.execArgv, import.meta.filename, ...args, SUPERVISED_FLAG],
+    process.env,
+  );
+} else {
+  const { runCommand } = await import("./program.ts");
+  await runCommand(process.env);
+}

@@ -29,6 +29,7 @@ function tell(text: string): void {
 }
 
 async function check(
+  env: NodeJS.ProcessEnv,
   source: string,
   folder: string,
   { bundle, parts }: { readonly bundle?: string; readonly parts: string },
@@ -39,7 +40,7 @@ async function check(
       bundle === undefined
         ? await checkSource(await readFile(source, "utf8"), basename(source), path)
         : await checkBundle({ folder: source, parts: Number(parts), sha256: bundle }, path);
-    const problem = storageProblemOf(report, process.env);
+    const problem = storageProblemOf(report, env);
     if (problem !== undefined) throw new SourceError(problem);
     const text = encodeCodeReport({ ...report, callFormat: CALL_FORMAT });
     if (text.length > REPORT_BYTES_MAX) throw new SourceError(TOO_LONG);
@@ -53,34 +54,40 @@ async function check(
 }
 
 /** Serves on the socket that the supervisor sends. */
-async function serve(folder: string): Promise<void> {
+async function serve(env: NodeJS.ProcessEnv, folder: string): Promise<void> {
   // If the supervisor was killed, no other process would end this one.
   process.on("disconnect", () => process.kill(process.pid, "SIGKILL"));
   if (!process.connected) throw new Error("the supervisor has ended");
   const [, socket] = (await once(process, "message")) as [unknown, object];
   const report = (progress: Progress): void => void process.send?.(progress);
-  await serveClass(join(folder, MODULE), process.env, {
+  await serveClass(join(folder, MODULE), env, {
     socket,
     onFirstCall: () => report("called"),
   });
   report("serving");
 }
 
-process.setSourceMapsEnabled(true);
-const program = new Command("runner").description("Runs a class of objects from its source.");
-program
-  .command("check <source> <folder>")
-  .description("compiles a TypeScript file into the folder and reports the methods of its class")
-  .option("--bundle <sha256>", "the source is a folder with the parts of the bundle of this digest")
-  .option("--parts <count>", "number of parts of the bundle", "1")
-  .action(check);
-program
-  .command("serve <folder>")
-  .description("serves the class that check has compiled, as functions over gRPC")
-  .addOption(new Option(SUPERVISED_FLAG).hideHelp())
-  .action(serve);
-logUnhandledErrors();
-await program.parseAsync().catch((cause: unknown) => {
-  process.stderr.write(`runner: ${errorMessage(cause)}\n`);
-  process.exit(1);
-});
+/** Runs the command of the command line. */
+export async function runCommand(env: NodeJS.ProcessEnv): Promise<void> {
+  process.setSourceMapsEnabled(true);
+  const program = new Command("runner").description("Runs a class of objects from its source.");
+  program
+    .command("check <source> <folder>")
+    .description("compiles a TypeScript file into the folder and reports the methods of its class")
+    .option(
+      "--bundle <sha256>",
+      "the source is a folder with the parts of the bundle of this digest",
+    )
+    .option("--parts <count>", "number of parts of the bundle", "1")
+    .action(check.bind(undefined, env));
+  program
+    .command("serve <folder>")
+    .description("serves the class that check has compiled, as functions over gRPC")
+    .addOption(new Option(SUPERVISED_FLAG).hideHelp())
+    .action(serve.bind(undefined, env));
+  logUnhandledErrors();
+  await program.parseAsync().catch((cause: unknown) => {
+    process.stderr.write(`runner: ${errorMessage(cause)}\n`);
+    process.exit(1);
+  });
+}

@@ -17,7 +17,7 @@ function verdictOf(calls: readonly Call[], step: Step): string | undefined {
   for (const call of calls) culprits.open.add(call);
   for (let index = 0; index < 600; index += 1) {
     const usual = { nowMs: index * 100, beat: 0, usedBytes: IDLE, running: calls[0], dueAtMs: 0 };
-    const verdict = culprits.judge({ ...usual, ...step(index, calls) });
+    const verdict = culprits.judge({ ...usual, heapShare: 0, ...step(index, calls) });
     if (verdict !== undefined) return `${index} ${verdict.cause} ${verdict.culprit?.name}`;
   }
   return undefined;
@@ -28,6 +28,8 @@ it.each<[string, Step, string | undefined]>([
   ["a loop gets its timeout", () => ({ dueAtMs: 9_000 }), "90 blocked a"],
   ["code after its call gets 30 seconds", () => ({ dueAtMs: undefined }), "300 blocked a"],
   ["two loops take turns", (index, calls) => ({ running: calls[index % 2] }), "39 blocked b"],
+  ["a call fills the heap", () => ({ usedBytes: 200, heapShare: 0.9 }), "0 memory a"],
+  ["a full heap without a culprit is left to V8", (beat) => ({ beat, heapShare: 0.9 }), undefined],
   ["overload names no call", () => ({ running: callOf("next") }), undefined],
   ["short blocks do not add up", (index) => ({ beat: Math.floor(index / 15) }), undefined],
   ["rare samples of one call add up", (index) => ({ nowMs: index * 3_000 }), "1 blocked a"],

@@ -10,6 +10,8 @@ const BLOCKED_MS_MIN = 2_000;
 export const STRAY_MS = 30_000;
 /** A longer gap counts only between two samples of one call. It may be the time of other calls. */
 const GAP_MS_MAX = 500;
+/** V8 has its own limit, about half of the container's, and aborts the process close to it. */
+const HEAP_SHARE_MAX = 0.9;
 
 /** What the samples have shown of one call. Only {@link Culprits} changes it. */
 export interface Usage {
@@ -25,6 +27,8 @@ export interface Sample<Call> {
   /** The number of heartbeats. It stays the same during a block. */
   readonly beat: number;
   readonly usedBytes: number;
+  /** The used share of V8's heap limit. */
+  readonly heapShare: number;
   /** The call that has started the running code. */
   readonly running: Call | undefined;
   /** The end of that code's time limit, if its call is still open. */
@@ -55,7 +59,8 @@ export class Culprits<Call extends Usage> {
   }
 
   /** Counts a sample. Returns undefined if the process may go on. */
-  judge({ nowMs, beat, usedBytes, running, dueAtMs }: Sample<Call>): Verdict<Call> | undefined {
+  judge(sample: Sample<Call>): Verdict<Call> | undefined {
+    const { nowMs, beat, usedBytes, heapShare, running, dueAtMs } = sample;
     const last = this.#last;
     this.#last = { nowMs, beat, usedBytes, running };
     if (beat !== last.beat) this.#blockedMs.clear();
@@ -67,9 +72,10 @@ export class Culprits<Call extends Usage> {
       const grownBytes = running.grownBytes + Math.max(0, usedBytes - last.usedBytes);
       running.grownBytes = Math.min(grownBytes, Math.max(0, usedBytes - running.startBytes));
     }
-    if (usedBytes >= this.#endBytes) {
+    if (usedBytes >= this.#endBytes || heapShare >= HEAP_SHARE_MAX) {
       const culprit = [running, ...this.open].find((one) => one && this.#hasGrownMost(one));
-      return { cause: "memory", culprit };
+      // A heap that no single call has filled may be mostly garbage, which V8 will collect.
+      if (culprit !== undefined || usedBytes >= this.#endBytes) return { cause: "memory", culprit };
     }
     const isLate =
       dueAtMs === undefined

@@ -29,10 +29,10 @@ const START_MS = 120_000;
  * Runs Node with these arguments, again and again, and never returns. Exits with the child's code
  * after a signal, if the first child does not serve, or if children keep ending without a call.
  */
-export async function supervise(args: readonly string[]): Promise<never> {
+export async function supervise(args: readonly string[], env: NodeJS.ProcessEnv): Promise<never> {
   // With --inspect in NODE_OPTIONS, the debugger's port belongs to the process of the class.
   closeInspector();
-  const socket = await bind().catch((cause: unknown) => {
+  const socket = await bind(env).catch((cause: unknown) => {
     logError("the functions did not start", { error: String(cause) });
     process.exit(1);
   });
@@ -60,8 +60,8 @@ export async function supervise(args: readonly string[]): Promise<never> {
   }
 }
 
-async function bind(): Promise<KeptSocket> {
-  const parsed = parseFunctionEnv(process.env);
+async function bind(env: NodeJS.ProcessEnv): Promise<KeptSocket> {
+  const parsed = parseFunctionEnv(env);
   if (parsed.kind === "invalid") {
     for (const problem of parsed.problems) process.stderr.write(`class: ${problem}\n`);
     process.exit(2);

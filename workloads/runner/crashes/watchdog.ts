@@ -5,6 +5,7 @@
 // interrupted code will never continue. Source: docs/design/bad-calls.md.
 import { url as debuggerUrl } from "node:inspector";
 import { getCallSites } from "node:util";
+import { getHeapStatistics } from "node:v8";
 
 import { Crash_Cause } from "#api/gen/oaas-stream_pb.ts";
 import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/function-spec.funcs.ts";
@@ -114,10 +115,12 @@ class Watchdog implements CallWatcher {
     if (this.#isEnding) return undefined;
     const running = origins.getStore();
     this.#creditStall(running);
+    const heap = getHeapStatistics();
     const verdict = this.#culprits.judge({
       nowMs: performance.now(),
       beat: Atomics.load(this.#cells.beats, 0),
       usedBytes: this.#usedBytes,
+      heapShare: heap.used_heap_size / heap.heap_size_limit,
       running,
       dueAtMs: running?.open && dueAtMsOf(running.open),
     });
@@ -174,7 +177,8 @@ class Watchdog implements CallWatcher {
     const { cause, deed } = CAUSES[name];
     if (culprit?.open !== undefined) {
       const object = culprit.object === undefined ? "" : ` of ${JSON.stringify(culprit.object)}`;
-      const text = `${culprit.function}${object} ${deed}${line === undefined ? "" : `, at ${line}`}`;
+      const place = line === undefined ? "" : `, at ${line}`;
+      const text = `${culprit.function}${object} ${deed}${place}`;
       const crash = { cause, isCulprit: true, line: line ?? "" };
       culprit.open.context.fail(notNow(text, { details: { crash } }));
     }

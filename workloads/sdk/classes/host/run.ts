@@ -14,7 +14,7 @@ import type { MethodCall } from "./method-call.ts";
 import { heldBack, isDelayed } from "./nested/crashes.ts";
 import { Waits } from "./waits.ts";
 
-/** A call that other calls have held up for this share of its time is not at fault if it is late. */
+/** A late call is not at fault if other calls have held it up for this share of its time. */
 const HELD_UP_SHARE = 1 / 4;
 
 /** Unwinds a request whose outcome the method must not see. {@link shielded} absorbs it. */
