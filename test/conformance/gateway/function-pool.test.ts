@@ -28,10 +28,12 @@ let pool: FunctionPool;
 let open: Set<Socket>;
 let deafProcess: ChildProcess | undefined;
 let accepted = 0;
+let crashes = 0;
 let gates: (() => void)[] = [];
 
 beforeEach(async () => {
   accepted = 0;
+  crashes = 0;
   gates = [];
   open = new Set();
   const held = (): Promise<object> =>
@@ -39,6 +41,7 @@ beforeEach(async () => {
       gates.push(() => resolve({}));
     });
   const crash = (): never => {
+    crashes += 1;
     throw notNow("the process ends", { details: { crash: { isCulprit: true } } });
   };
   functions = await serveFunctions(
@@ -408,6 +411,6 @@ it("a culprit is marked although its caller has given up before the runner named
   expect(await call(impatient)).toBe("DEADLINE_EXCEEDED");
   for (const socket of open) socket.uncork();
   await call(method("other"));
-  for (const socket of open) socket.cork();
-  expect(await call(impatient)).toBe("CALL_CRASHED");
+  expect(await call(method("crash"))).toBe("CALL_CRASHED");
+  expect(crashes).toBe(1);
 });
