@@ -7,6 +7,7 @@ import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_p
 import { parseAttemptReport, type OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import type { CallKind, CallState } from "#api/workload/oaas/calls/call-inspection.ts";
 import { ALARM_NAME_PREFIX } from "#api/workload/oaas/calls/write-limits.ts";
+import { parseStoredError } from "#api/workload/older-texts.ts";
 import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import {
@@ -149,7 +150,8 @@ function progressOf(
 ): Progress {
   switch (found.kind) {
     case "pending": {
-      const { attempt, atMs, fn, lastError } = found.call;
+      const { atMs, fn, lastError } = found.call;
+      const attempt = attemptsOf(found.call);
       const why = overflowErrorOf(found.call);
       if (why !== undefined)
         return { state: "dead", attempts: attempt, failure: { why, atMs: lastError?.atMs ?? 0 } };
@@ -170,7 +172,8 @@ function progressOf(
       return { state, attempts, dueAtMs, failure };
     }
     case "finished": {
-      const { attempt: attempts, endedAtMs = 0 } = found.call;
+      const { endedAtMs = 0 } = found.call;
+      const attempts = attemptsOf(found.call, true);
       const { why } = outcomeOf(found.call);
       const failure = why === undefined ? undefined : finalFailure(found.call, why, endedAtMs);
       return { state: "finished", attempts, failure };
@@ -181,7 +184,7 @@ function progressOf(
         found.dead.why,
         parseLetterId(found.id).diedAtMs,
       );
-      return { state: "dead", attempts: found.dead.call.attempt, failure };
+      return { state: "dead", attempts: attemptsOf(found.dead.call, true), failure };
     }
     case "event": {
       const {
@@ -253,4 +256,14 @@ function finalFailure({ lastError }: Invocation, why: string, atMs: number): Rep
   const isSame =
     lastError !== undefined && (why.startsWith(lastError.why) || lastError.why.startsWith(why));
   return { ...lastFailureOf(why, atMs), report: isSame ? lastError.report : undefined };
+}
+
+/**
+ * The attempts to show. Each refusal of a crashed call begins one, so only its runs count: the
+ * charged ones, the first crash, and the last run of a call that stores no failure with its end.
+ */
+function attemptsOf({ attempt, durable, lastError }: Invocation, hasEnded = false): number {
+  if (lastError === undefined || parseStoredError(lastError.why).code !== "CALL_CRASHED")
+    return attempt;
+  return Math.min(attempt, lastError.count + 1 + Number(hasEnded && durable === undefined));
 }

@@ -140,6 +140,11 @@ export class WatchedCall {
     if (crash.isCleared) return failure;
     // A caller that remained a suspect would keep its nested call from having a trial.
     if (isHeldBack) this.#acquit();
+    // A client that retried a marked nested call would outlast its pause, and run it again.
+    if (isHeldBack && crash.count > 0)
+      return new GrpcFailure(status.INTERNAL, "CALL_CRASHED", failure.message, {
+        details: { crash },
+      });
     if (isHeldBack || cause === Crash_Cause.BLOCKED || cause === Crash_Cause.EXITED) return failure;
     return this.#addLoss(cause, revision) ?? failure;
   }

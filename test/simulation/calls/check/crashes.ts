@@ -7,6 +7,9 @@ import { addressOf } from "../program/plan.ts";
 /** The object that makes all sends. Its log has their order. */
 export const SENDER = 1;
 
+/** Three crashes, and two requests that a skip of time has interrupted. */
+const ATTEMPTS_SHOWN_MAX = 5;
+
 interface Seen {
   readonly tasks: readonly Task[];
   /** The number of lost processes. */
@@ -32,7 +35,10 @@ export function* crashViolationsOf(
   const { listed, objects } = history;
   const { tasks, losses } = seen;
   if (losses > lossesMaxOf(plan) || losses === 0) yield `losses: ${losses} processes have ended`;
-  for (const { path, state, error } of listed) {
+  for (const { path, state, attempts, error } of listed) {
+    // An unreachable partition or an open breaker counts as an attempt, too.
+    const isCalm = !plan.failsOver && plan.classes[0]?.members === 1 && plan.trailers === "correct";
+    if (isCalm && attempts > ATTEMPTS_SHOWN_MAX) yield `named: ${path} shows ${attempts} attempts`;
     if (state !== "dead") yield `progress: ${path} stays ${state}: ${error}`;
     else if (path !== String(BAD)) yield `spared: ${path} is a dead letter: ${error}`;
   }
@@ -57,7 +63,11 @@ function* letterViolations(
   const error = listed.find((one) => one.path === path && one.state === "dead")?.error ?? "";
   const method = way === "durable" || way === "flow" ? way : "ordinary";
   const cause = trailers === "correct" || trailers === "wrong" ? [harm, line] : [];
-  for (const part of [`${method} on object "${addressOf(object).objectId}"`, ...cause]) {
+  for (const part of [
+    "CALL_CRASHED",
+    `${method} on object "${addressOf(object).objectId}"`,
+    ...cause,
+  ]) {
     if (!error.includes(part)) yield `named: the letter lacks ${part}: ${error}`;
   }
 }

@@ -164,10 +164,18 @@ export class Client {
     return calls;
   }
 
-  async #describe(clsId: string, { id, objectId, state, lastError }: StoredCall): Promise<Listed> {
+  async #describe(
+    clsId: string,
+    { id, objectId, state, attempts, lastError }: StoredCall,
+  ): Promise<Listed> {
     const { argument } = await this.#callsOf(clsId).getCall({ clsId, objectId, callId: id }, CALL);
     const path = /"path":"(.*?)"/.exec(textOf(argument?.start))?.[1] ?? "";
-    return { path, state, error: lastError ? `${lastError.code} ${lastError.message}` : "" };
+    return {
+      path,
+      state,
+      attempts,
+      error: lastError ? `${lastError.code} ${lastError.message}` : "",
+    };
   }
 }
 

@@ -73,6 +73,7 @@ export interface Listed {
   readonly path: string;
   readonly state: string;
   readonly error: string;
+  readonly attempts: number;
 }
 
 /** The observations of one seed. */

@@ -195,7 +195,8 @@ export class Run {
       this.#pauses > 0
         ? `${name} and its steps took longer than ${Math.ceil(call.remainingMs)} ms`
         : `${name} took longer than ${this.#limitMs} ms`;
-    if (isDelayed(this.signal)) return heldBack(`${text}, because a crash delayed a nested call`);
+    if (isDelayed(this.signal))
+      return heldBack(`${text}: a nested call has caused a crash, or waited for one`);
     return options.readonly === true && this.waits.hasStalled(this.#limitMs)
       ? new ObjectError("DEADLINE_EXCEEDED", `a request has stalled, and ${text}`, {})
       : new FunctionError("SYSTEM_ERROR", text);

@@ -14,7 +14,8 @@ export function isHeldBack({ code, details }: GrpcFailure): boolean {
 
 /** The failure of a run whose nested call is held back. A callee's last crash ends both. */
 export function heldBack(text: string, cause?: GrpcFailure): GrpcFailure {
-  const crash = { isHeldBack: true, count: cause?.details.crash?.count ?? 0 };
+  const count = cause?.code === "CALL_CRASHED" ? cause.details.crash?.count || 1 : 0;
+  const crash = { isHeldBack: true, count };
   return notNow(text, { cause, details: { crash } });
 }
 
