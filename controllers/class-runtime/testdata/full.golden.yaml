@@ -532,6 +532,11 @@ spec:
               value: "true"
             - name: ODGM_SERVICE
               value: shop-cart-default-0a1b2c3d-d940184a-e90a822e.team-a.svc:8080
+            - name: OAAS_REVISION
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.labels['pod-template-hash']
             - name: MODE
               value: strict
             - name: TOKEN
@@ -551,6 +556,12 @@ spec:
                 fieldRef:
                   apiVersion: v1
                   fieldPath: metadata.name
+            - name: OAAS_MIGRATIONS_MIN
+              valueFrom:
+                configMapKeyRef:
+                  name: shop-cart-default-0a1b2c3d-migrations-960005ae
+                  key: migrations
+                  optional: true
           envFrom:
             - prefix: P_
               configMapRef:
@@ -641,6 +652,11 @@ spec:
               value: "true"
             - name: ODGM_SERVICE
               value: shop-cart-default-0a1b2c3d-d940184a-e90a822e.team-a.svc:8080
+            - name: OAAS_REVISION
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.labels['pod-template-hash']
             - name: MODE
               value: strict
             - name: TOKEN
@@ -660,6 +676,12 @@ spec:
                 fieldRef:
                   apiVersion: v1
                   fieldPath: metadata.name
+            - name: OAAS_MIGRATIONS_MIN
+              valueFrom:
+                configMapKeyRef:
+                  name: shop-cart-default-0a1b2c3d-migrations-960005ae
+                  key: migrations
+                  optional: true
           envFrom:
             - prefix: P_
               configMapRef:
@@ -1164,6 +1186,17 @@ spec:
               value: "true"
             - name: ODGM_SERVICE
               value: shop-cart-default-0a1b2c3d-d940184a-e90a822e.team-a.svc:8080
+            - name: OAAS_REVISION
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.labels['pod-template-hash']
+            - name: OAAS_MIGRATIONS_MIN
+              valueFrom:
+                configMapKeyRef:
+                  name: shop-cart-default-0a1b2c3d-migrations-960005ae
+                  key: migrations
+                  optional: true
           ports:
             - containerPort: 8080
               name: grpc
@@ -1235,6 +1268,17 @@ spec:
               value: "true"
             - name: ODGM_SERVICE
               value: shop-cart-default-0a1b2c3d-d940184a-e90a822e.team-a.svc:8080
+            - name: OAAS_REVISION
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.labels['pod-template-hash']
+            - name: OAAS_MIGRATIONS_MIN
+              valueFrom:
+                configMapKeyRef:
+                  name: shop-cart-default-0a1b2c3d-migrations-960005ae
+                  key: migrations
+                  optional: true
           resources:
             requests:
               cpu: 100m
