@@ -38,7 +38,9 @@ export function* crashViolationsOf(
   for (const { path, state, attempts, error } of listed) {
     // An unreachable partition or an open breaker counts as an attempt, too.
     const isCalm = !plan.failsOver && plan.classes[0]?.members === 1 && plan.trailers === "correct";
-    if (isCalm && attempts > ATTEMPTS_SHOWN_MAX) yield `named: ${path} shows ${attempts} attempts`;
+    // The caller of a refused nested call really runs each time.
+    if (isCalm && plan.badWay !== "nested" && attempts > ATTEMPTS_SHOWN_MAX)
+      yield `named: ${path} shows ${attempts} attempts`;
     if (state !== "dead") yield `progress: ${path} stays ${state}: ${error}`;
     else if (path !== String(BAD)) yield `spared: ${path} is a dead letter: ${error}`;
   }
