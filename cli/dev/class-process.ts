@@ -9,7 +9,7 @@ import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { keepSocket, type KeptSocket } from "#workloads/runner/crashes/kept-socket.ts";
-import { availableMib } from "#workloads/runner/crashes/memory-limit.ts";
+import { availableMib } from "#workloads/runner/crashes/process-limits.ts";
 
 import { ENDING_MESSAGES, type ClassOrder, type ClassReport } from "./class/messages.ts";
 

@@ -7,6 +7,7 @@ import { isMap, isSeq, parseDocument, type Document } from "yaml";
 
 import { errorMessage } from "#api/base/index.ts";
 import type { OPackageDeployment, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
+import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { CODE_REQUESTS } from "#controllers/class-runtime/plan/goals/requests.ts";
 import { withCode } from "#controllers/opackage/plan/code.ts";
 
@@ -25,6 +26,8 @@ const FIRST_GRID = "data";
  * Kubernetes would reserve the whole limit.
  */
 const RESOURCES = { requests: { memory: CODE_REQUESTS.memory }, limits: { memory: "512Mi" } };
+/** Without this, a loop in a step blocks the other calls for longer than their clients retry. */
+const ENV = [{ name: RUNNER_ENV.blockSecondsMax, value: "30" }];
 
 const TEMPLATE = `\
 # Settings that "oaas deploy" adds to the OPackage of this folder. Classes with the same grid share
@@ -104,7 +107,7 @@ export async function settingsNotes(
 }
 
 /**
- * Puts a new class into the project's grid, gives it a memory limit, and keeps the comments of the
+ * Puts a new class into the project's grid, gives it its limits, and keeps the comments of the
  * file. Only the first class starts the file. Returns whether it was written. Throws Problem.
  */
 export async function addClassSettings(
@@ -122,7 +125,8 @@ export async function addClassSettings(
   const document = parseDocument(text.replaceAll("\r\n", "\n"));
   if (joinsGrid) append(document, "deployments", deploymentOf(name, grid));
   const resources = document.createNode(RESOURCES, { flow: true });
-  if (!isListed) append(document, "classes", { name, code: { resources } });
+  const env = document.createNode(ENV, { flow: true });
+  if (!isListed) append(document, "classes", { name, code: { resources, env } });
   const lineEnd = text.includes("\r\n") ? "\r\n" : "\n";
   const changed = document.toString({ lineWidth: 0 }).replaceAll("\n", lineEnd);
   await writeFile(join(project.folder, SETTINGS_FILE), changed);

@@ -11,7 +11,7 @@ import { GridWorld } from "#workloads/sdk/classes/host/grid-world.ts";
 import { classWarnings } from "#workloads/sdk/classes/host/warnings.ts";
 import { runFunctions, type Admit } from "#workloads/sdk/index.ts";
 
-import { memoryLimitOf } from "./crashes/memory-limit.ts";
+import { processLimitsOf } from "./crashes/process-limits.ts";
 import { startWatchdog } from "./crashes/watchdog.ts";
 import { describerOf } from "./describe.ts";
 import { isIsolated } from "./isolation.ts";
@@ -52,7 +52,7 @@ export async function serveClass(
     isIsolated: isIsolated(await readFile(path, "utf8")),
     describe: describerOf(target, log),
     socket,
-    watcher: await startWatchdog(memoryLimitOf(env), onFirstCall),
+    watcher: await startWatchdog(processLimitsOf(env), onFirstCall),
   };
   await runFunctions("class", { env, args: [], longestCallMs, admit, runner }, ({ config }) => {
     const { odgmService, class: cls, trust } = config;

@@ -244,3 +244,18 @@ it(
   },
   TEST_MS,
 );
+
+it(
+  "ends a block at OAAS_BLOCK_SECONDS_MAX, but not a longer wait",
+  async () => {
+    connection?.destroy();
+    await runner.kill();
+    runner = await start({ [RUNNER_ENV.blockSecondsMax]: "2" });
+    expect(await call("wait", { argument: 2_500 })).toEqual(expect.any(String));
+    expect(await call("compute", { argument: 20_000 })).toMatchObject({
+      cause: BLOCKED,
+      isCulprit: true,
+    });
+  },
+  TEST_MS,
+);

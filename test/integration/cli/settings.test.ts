@@ -30,7 +30,8 @@ it("a further class gets the grid and a memory limit, and comments and line ends
   expect(await readFile(join(folder, SETTINGS_FILE), "utf8")).toBe(
     `${text.slice(1)}    - name: wish-list\r\n      class: Wish_List\r\n      grid: main\r\n` +
       "  classes:\r\n    - name: Wish_List\r\n      code:\r\n" +
-      "        resources: { requests: { memory: 96Mi }, limits: { memory: 512Mi } }\r\n",
+      "        resources: { requests: { memory: 96Mi }, limits: { memory: 512Mi } }\r\n" +
+      '        env: [ { name: OAAS_BLOCK_SECONDS_MAX, value: "30" } ]\r\n',
   );
 }, 60_000);
 

@@ -16,7 +16,7 @@ const NO_ARGUMENT = /^(null|\{\})?$/;
 const NAME_LENGTH_MAX = 256;
 
 const CAUSES: ReadonlyMap<Crash_Cause, string> = new Map([
-  [Crash_Cause.BLOCKED, "has blocked its process beyond its timeout"],
+  [Crash_Cause.BLOCKED, "has blocked its process beyond its time limit"],
   [Crash_Cause.EXITED, "has made its process exit"],
   [Crash_Cause.MEMORY, "has exhausted the memory of its process"],
 ]);

@@ -46,13 +46,15 @@ export class Culprits<Call extends Usage> {
   /** The owner adds each call at its start, and deletes it at its end. */
   readonly open = new Set<Call>();
   readonly #endBytes: number;
+  readonly #blockedMsMax: number;
   /** The memory of the process before its first call. */
   readonly #idleBytes: number;
   /** Each call's share of the current block. The first sample after a heartbeat clears it. */
   readonly #blockedMs = new Map<Call | undefined, number>();
   #last: Pick<Sample<Call>, "nowMs" | "beat" | "usedBytes" | "running">;
 
-  constructor(idleBytes: number, endBytes: number) {
+  constructor(idleBytes: number, endBytes: number, blockedMsMax = Infinity) {
+    this.#blockedMsMax = blockedMsMax;
     this.#idleBytes = idleBytes;
     this.#endBytes = endBytes;
     this.#last = { nowMs: 0, beat: -1, usedBytes: idleBytes, running: undefined };
@@ -80,7 +82,7 @@ export class Culprits<Call extends Usage> {
     const isLate =
       dueAtMs === undefined
         ? blockedMs >= STRAY_MS
-        : blockedMs >= BLOCKED_MS_MIN && nowMs >= dueAtMs;
+        : blockedMs >= BLOCKED_MS_MIN && (nowMs >= dueAtMs || blockedMs >= this.#blockedMsMax);
     return isLate ? { cause: "blocked", culprit: running } : undefined;
   }
 

@@ -4,7 +4,7 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 
-import type { MemoryLimit } from "./memory-limit.ts";
+import type { ProcessLimits } from "./process-limits.ts";
 
 /** The message of the log line that says why a process ends. */
 export const CRASH_MESSAGE = "the process ends";
@@ -21,7 +21,7 @@ export interface SharedCells {
   readonly isOver: Int32Array;
 }
 
-interface ThreadData extends SharedCells, MemoryLimit {
+interface ThreadData extends SharedCells, ProcessLimits {
   /** Takes a sample in the main thread. Its value has the log fields for a later kill. */
   readonly expression: string;
   readonly message: string;
@@ -43,7 +43,7 @@ export function newCells(): SharedCells {
 /** Starts the thread, and resolves after its first check. `sample` runs in each interrupt. */
 export async function startThread(
   cells: SharedCells,
-  limit: MemoryLimit,
+  limit: ProcessLimits,
   sample: () => object | undefined,
 ): Promise<void> {
   Object.defineProperty(globalThis, Symbol.for(SAMPLE), { value: sample });

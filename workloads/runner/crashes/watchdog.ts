@@ -19,7 +19,7 @@ import type { CallWatcher } from "#workloads/sdk/serve.ts";
 
 import { classLogger } from "../unhandled.ts";
 import { Culprits, STRAY_MS, type Verdict } from "./culprits.ts";
-import type { MemoryLimit } from "./memory-limit.ts";
+import type { ProcessLimits } from "./process-limits.ts";
 import { fieldsOf, origins, type Origin } from "./origin.ts";
 import { CRASH_MESSAGE, newCells, startThread, type SharedCells } from "./watchdog-thread.ts";
 
@@ -34,14 +34,14 @@ const FRAMES_MAX = 100;
 const OWN_FRAMES = 4;
 
 const CAUSES = {
-  blocked: { cause: Crash_Cause.BLOCKED, deed: "has blocked its process beyond its timeout" },
+  blocked: { cause: Crash_Cause.BLOCKED, deed: "has blocked its process beyond its time limit" },
   exited: { cause: Crash_Cause.EXITED, deed: "has called process.exit" },
   memory: { cause: Crash_Cause.MEMORY, deed: "has exhausted the memory of its process" },
 } as const;
 
 /** Starts the watchdog of this process. Call it once. `onFirstCall` runs before that call does. */
 export async function startWatchdog(
-  limit: MemoryLimit,
+  limit: ProcessLimits,
   onFirstCall: () => void,
 ): Promise<CallWatcher> {
   const cells = newCells();
@@ -65,10 +65,14 @@ class Watchdog implements CallWatcher {
   #beatAtMs = Number.POSITIVE_INFINITY;
   #creditedAtMs = 0;
 
-  constructor(cells: SharedCells, { endBytes }: MemoryLimit, onFirstCall: () => void) {
+  constructor(
+    cells: SharedCells,
+    { endBytes, blockedMsMax }: ProcessLimits,
+    onFirstCall: () => void,
+  ) {
     this.#cells = cells;
     this.#onFirstCall = onFirstCall;
-    this.#culprits = new Culprits(this.#usedBytes, endBytes);
+    this.#culprits = new Culprits(this.#usedBytes, endBytes, blockedMsMax);
   }
 
   serving(server: GrpcServer): void {

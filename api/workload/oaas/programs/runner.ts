@@ -25,6 +25,8 @@ export const RUNNER_ENV = {
   migrationsMin: "OAAS_MIGRATIONS_MIN",
   /** The memory limit in MiB that the runner keeps to, in place of the container's. */
   memoryLimitMib: "OAAS_MEMORY_LIMIT_MIB",
+  /** Ends code that blocks its process for this long, also if its timeout is longer. */
+  blockSecondsMax: "OAAS_BLOCK_SECONDS_MAX",
 } as const;
 
 /** Arguments of the two containers for a source file of this name. */
