@@ -76,8 +76,11 @@ export function parseStoredError(why: string): StoredError {
   return { code, message: why.slice(head.length), cancelledAttempt };
 }
 
-const OVERFLOW =
-  /^OVERLOADED: the dead letters of the partition are full: retry or cancel some; the call has failed with ((?:SYSTEM_ERROR|APP_ERROR|INVALID_REQUEST|FUNCTION_STATUS): .*)/s;
+const OVERFLOW = new RegExp(
+  "^OVERLOADED: the dead letters of the partition are full: retry or cancel some; " +
+    "the call has failed with ((?:SYSTEM_ERROR|APP_ERROR|INVALID_REQUEST|FUNCTION_STATUS): .*)",
+  "s",
+);
 
 /** The target's own error, if the stored error says that there was no room for its dead letter. */
 export function parseOverflowError(why: string): string | undefined {

@@ -4,6 +4,7 @@ import { InvalidArgumentError, Option, type Command } from "commander";
 import { CALL_KINDS } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { parseSince } from "../cluster/log-lines.ts";
+import { Problem } from "../problem.ts";
 import type { CallSelector } from "./bulk/selection.ts";
 
 /** The parsed options. */
@@ -28,6 +29,9 @@ export function withSelectors(command: Command, states: readonly string[]): Comm
 /** The selector of the options; undefined if none is given. */
 export function selectorOf(options: SelectorOptions): CallSelector | undefined {
   const { state, kind, method = options.function, error, since, until } = options;
+  if (since !== undefined && until !== undefined && since > until) {
+    throw new Problem("--since is later than --until, so no call can match", "swap their values");
+  }
   const selector = { state, kind, function: method, error, since, until };
   return Object.values(selector).some((value) => value !== undefined) ? selector : undefined;
 }
@@ -45,7 +49,8 @@ function listOption(flags: string, choices: readonly string[]): Option {
 }
 
 /** An empty text, as from an unset shell variable, must not select every call. */
-function parseText(text: string): string {
+function parseText(text: string, earlier: string | undefined): string {
+  if (earlier !== undefined) throw new InvalidArgumentError("Give this option only once.");
   if (text !== "") return text;
   throw new InvalidArgumentError("Give a text, or omit the option.");
 }

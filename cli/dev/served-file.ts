@@ -3,7 +3,11 @@
 import type { ChildProcess } from "node:child_process";
 
 import { backoffMs, errorMessage } from "#api/base/index.ts";
-import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
+import {
+  removedMigrationsText,
+  RESTORE_MIGRATIONS,
+  type CodeMethod,
+} from "#api/workload/oaas/classes/code.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 import type { KeptSocket } from "#workloads/runner/crashes/kept-socket.ts";
 
@@ -164,6 +168,12 @@ export class ServedFile {
     if (owner !== this.#file) {
       await next.stop();
       return `${this.#file}: ${owner} has a class ${name}, too: give one another name`;
+    }
+    const served = this.#current?.name === name ? this.#current.migrations : 0;
+    if (next.migrations < served) {
+      await next.stop();
+      const fault = `${name} ${removedMigrationsText(next.migrations, served)}`;
+      return `${this.#file}: ${fault}; ${RESTORE_MIGRATIONS}. After a restart it runs anyway`;
     }
     try {
       await serve({ name, url, methods, indexes });

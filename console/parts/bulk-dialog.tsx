@@ -18,7 +18,7 @@ const PROGRESS_MS = 250;
 const TEXTS = {
   retry: [
     "Retry",
-    "They run with the current code. What a failed run did outside its object can happen again.",
+    "They run with the current code. Effects outside their objects can happen again.",
   ],
   cancel: ["Cancel", "They will not run again. Steps that have already run are not undone."],
 } as const;

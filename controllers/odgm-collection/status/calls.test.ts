@@ -41,7 +41,7 @@ it("adds up the members, and prefers a failing call as the example", () => {
       status: "True",
       reason: "Retrying",
       message:
-        "shop.Order has 3 failing calls and 1 dead letter, such as pay (TIMEOUT): " +
+        "shop.Order has 1 dead letter and 3 failing calls, such as pay (TIMEOUT): " +
         'see "oaas calls list shop.Order -n team --state failing,dead"',
     },
   ]);

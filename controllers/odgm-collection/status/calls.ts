@@ -50,8 +50,9 @@ export function callsConditions(
 function countsOf(reports: readonly CallHealth[]): string {
   const failing = reports.reduce((sum, one) => sum + one.failing, 0);
   const dead = reports.reduce((sum, one) => sum + one.deadLetters, 0);
+  // The example follows, and it is a failing call if there is one.
   return [
-    ...(failing > 0 ? [counted(failing, "failing call")] : []),
     ...(dead > 0 ? [counted(dead, "dead letter")] : []),
+    ...(failing > 0 ? [counted(failing, "failing call")] : []),
   ].join(" and ");
 }

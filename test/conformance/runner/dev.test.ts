@@ -93,3 +93,15 @@ it("names a call that loops, and the next call waits for the new process", async
   expect(await call("Early/objects/a/invokes/version")).toMatch(/^200 /);
   await dev.prints("the process ends cause=blocked function=loop object=evil line=early.ts:3");
 }, 120_000);
+
+it("keeps the running version if a save removes its migration", async () => {
+  const migrated = sourceOf("Moved", 2).replace(
+    "@method",
+    "static migrations = [(old) => old];\n@method",
+  );
+  await writeFile(join(folder, "moved.ts"), migrated);
+  await dev.prints("Moved is live");
+  await writeFile(join(folder, "moved.ts"), sourceOf("Moved"));
+  await dev.prints("has 0 of the 1 migrations");
+  expect(await call("Moved/objects/a/invokes/version")).toBe("200 2");
+}, 120_000);

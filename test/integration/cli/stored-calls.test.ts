@@ -213,6 +213,8 @@ it("runs no stored call after a restart until its class has loaded", async () =>
 it.each([
   ["list Account --state failed", "Choose from running, waiting, failing, dead"],
   ["cancel Account", "no calls are named"],
+  ["cancel Account --method pay --method ring", "only once"],
+  ["retry Account --since 1h --until 2h", "--since is later than --until"],
   ["cancel Account --error=", "Give a text"],
   ["cancel Account/anna c0 --dry-run", "ids cannot be combined"],
   ["show Account/anna ..", '".." is not the id of a call'],
