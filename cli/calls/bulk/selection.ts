@@ -63,12 +63,12 @@ export async function* selectPages(
 
 /** Whether the call matches the selector. */
 export function isSelected(call: CallSummary, selector: CallSelector): boolean {
-  const { state, kind, function: fn, error, since, until, cause } = selector;
+  const { state = [], kind, function: fn, error, since, until, cause } = selector;
   const { code, message = "", at } = call.last_error ?? {};
   // A call without a time gives NaN, which is in no range.
   const atMs = Date.parse(at ?? call.ended_at ?? call.accepted_at ?? call.due_at ?? "");
   return (
-    (state === undefined || state.includes(call.state)) &&
+    (state.length === 0 || state.includes(call.state)) &&
     (kind === undefined || kind.includes(call.kind)) &&
     (fn === undefined || fn === call.function) &&
     (error === undefined || error === code || message.includes(error)) &&
