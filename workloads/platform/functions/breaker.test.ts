@@ -43,6 +43,7 @@ describe("the breaker of a function", () => {
     ["failures that left the window", ["down", "down", 10_000, "down"]],
     ["the pause", [...opened, 1_000]],
     ["a failed probe and another pause", [...opened, 1_000, "down", 1_000]],
+    ["a probe that has outlasted a pause", [...opened, 1_000, "hangs", 1_000]],
     ["a recovery and one more failure", [...opened, 1_000, "ok", "down"]],
   ])("admits a call after %s", async (_, steps) => {
     expect(await isAdmittedAfter(steps)).toBe(true);

@@ -40,6 +40,8 @@ export class Breaker {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #circuit: Circuit;
   #window: Bucket[] = [];
+  /** When `run` admitted the latest probe. */
+  #probedAtMs = 0;
 
   constructor(settings: BreakerSettings, clock: Pick<Clock, "monotonicMs"> = systemClock) {
     this.#settings = settings;
@@ -50,7 +52,10 @@ export class Breaker {
   /** Starts the call synchronously, or rejects with FUNCTION_UNAVAILABLE without starting it. */
   async run(start: () => Promise<Uint8Array>): Promise<Uint8Array> {
     const nowMs = this.#clock.monotonicMs();
+    // A probe is a user's call. It may run for minutes, or wait for a call of the same function.
+    if (nowMs - this.#probedAtMs >= this.#settings.openMs) this.#circuit.release("probe");
     const admission = this.#circuit.admit(nowMs);
+    if (admission === "probe") this.#probedAtMs = nowMs;
     if (admission === undefined) {
       const text = "the function could not be reached just now: calls of it are held back";
       throw new GrpcFailure(status.UNAVAILABLE, "FUNCTION_UNAVAILABLE", text);
