@@ -22,6 +22,8 @@ const WORKFLOWS_KIND = 24;
 const ALL_KEYS = { start: Uint8Array.of(0), end: Uint8Array.of(0xff) };
 /** A call rests only if it is not due for this long, so that no attempt meets a skip. */
 const REST_MS = 300;
+/** Within this time, a deploy wakes the waiting workflows. Those attempts must not meet a skip. */
+const RECHECK_MS = 1_500;
 /** The ids of the calls that probe an object begin here. */
 const PROBE_ID = 10_000;
 
@@ -205,6 +207,7 @@ export class FlowDirector {
       runner.start();
     }
     await Promise.all(this.#cluster.deployments.map(({ operator }) => operator.deploy()));
+    await machine().kernel.sleep(RECHECK_MS);
   }
 
   #hasLists(): boolean {
