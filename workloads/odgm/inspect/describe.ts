@@ -261,9 +261,12 @@ function finalFailure({ lastError }: Invocation, why: string, atMs: number): Rep
 /**
  * The attempts to show. Each refusal of a crashed call begins one, so only its runs count: the
  * charged ones, the first crash, and the last run of a call that stores no failure with its end.
+ * A durable call is not charged for outages either, and those attempts must show.
  */
 function attemptsOf({ attempt, durable, lastError }: Invocation, hasEnded = false): number {
-  if (lastError === undefined || parseStoredError(lastError.why).code !== "CALL_CRASHED")
-    return attempt;
-  return Math.min(attempt, lastError.count + 1 + Number(hasEnded && durable === undefined));
+  if (lastError === undefined) return attempt;
+  const runs = lastError.count + 1;
+  if (durable === undefined) return Math.min(attempt, runs + Number(hasEnded));
+  const hasCrashed = parseStoredError(lastError.why).code === "CALL_CRASHED";
+  return hasCrashed ? Math.min(attempt, runs) : attempt;
 }
