@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file oaas-calls.proto.
  */
 export const file_oaas_calls: GenFile = /*@__PURE__*/
-  fileDesc("ChBvYWFzLWNhbGxzLnByb3RvEgRvYWFzIpgBChBMaXN0Q2FsbHNSZXF1ZXN0Eg4KBmNsc19pZBgBIAEoCRIUCgxwYXJ0aXRpb25faWQYAiABKA0SEQoJb2JqZWN0X2lkGAQgASgJEg4KBnN0YXRlcxgFIAMoCRINCgVraW5kcxgGIAMoCRINCgVmbl9pZBgHIAEoCRINCgVsaW1pdBgIIAEoDRIOCgZjdXJzb3IYCSABKAkiSQoRTGlzdENhbGxzUmVzcG9uc2USHwoFY2FsbHMYASADKAsyEC5vYWFzLlN0b3JlZENhbGwSEwoLbmV4dF9jdXJzb3IYAiABKAkiVwoLQ2FsbFJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYBCABKAkSDwoHY2FsbF9pZBgFIAEoCSINCgtDYWxsQ2hhbmdlZCL6AwoKU3RvcmVkQ2FsbBIKCgJpZBgBIAEoCRIMCgRraW5kGAIgASgJEg0KBXN0YXRlGAMgASgJEhEKCXBhcnRpdGlvbhgEIAEoDRIRCglvYmplY3RfaWQYBSABKAkSDQoFZm5faWQYBiABKAkSFQoNdGFyZ2V0X2Nsc19pZBgHIAEoCRIYChB0YXJnZXRfb2JqZWN0X2lkGAggASgJEgwKBG5hbWUYCSABKAkSEAoIYXR0ZW1wdHMYCiABKA0SFgoOYWNjZXB0ZWRfYXRfbXMYCyABKAQSEQoJZHVlX2F0X21zGAwgASgEEikKCmxhc3RfZXJyb3IYDSABKAsyFS5vYWFzLlN0b3JlZENhbGxFcnJvchInCghhcmd1bWVudBgOIAEoCzIVLm9hYXMuU3RvcmVkQ2FsbFZhbHVlEiMKBXN0ZXBzGA8gAygLMhQub2Fhcy5TdG9yZWRDYWxsU3RlcBITCgtlbmRlZF9hdF9tcxgQIAEoBBINCgVob2xkcxgRIAEoCBIRCglob2xkZXJfaWQYEiABKAkSFAoMaG9sZGVyX2ZuX2lkGBMgASgJEigKCm9wZW5fc3RlcHMYFCADKAsyFC5vYWFzLlN0b3JlZENhbGxTdGVwEiIKBHdhaXQYFSABKAsyFC5vYWFzLlN0b3JlZENhbGxXYWl0IlAKDlN0b3JlZENhbGxXYWl0EgwKBGtpbmQYASABKAkSDAoEbmFtZRgCIAEoCRIQCghzaW5jZV9tcxgDIAEoBBIQCgh1bnRpbF9tcxgEIAEoBCJjCg9TdG9yZWRDYWxsRXJyb3ISDAoEY29kZRgBIAEoCRIPCgdtZXNzYWdlGAIgASgJEg0KBWF0X21zGAMgASgEEiIKBHN0ZXAYBCABKAsyFC5vYWFzLlN0b3JlZENhbGxTdGVwIi8KD1N0b3JlZENhbGxWYWx1ZRINCgVzdGFydBgBIAEoDBINCgVieXRlcxgCIAEoDSKBAQoOU3RvcmVkQ2FsbFN0ZXASDAoEbmFtZRgBIAEoCRIlCgZyZXN1bHQYAiABKAsyFS5vYWFzLlN0b3JlZENhbGxWYWx1ZRIOCgZmYWlsZWQYAyABKAgSFQoNc3RhcnRlZF9hdF9tcxgEIAEoBBITCgtlbmRlZF9hdF9tcxgFIAEoBDLiAQoLU3RvcmVkQ2FsbHMSPAoJTGlzdENhbGxzEhYub2Fhcy5MaXN0Q2FsbHNSZXF1ZXN0Ghcub2Fhcy5MaXN0Q2FsbHNSZXNwb25zZRIuCgdHZXRDYWxsEhEub2Fhcy5DYWxsUmVxdWVzdBoQLm9hYXMuU3RvcmVkQ2FsbBIyCgpDYW5jZWxDYWxsEhEub2Fhcy5DYWxsUmVxdWVzdBoRLm9hYXMuQ2FsbENoYW5nZWQSMQoJUmV0cnlDYWxsEhEub2Fhcy5DYWxsUmVxdWVzdBoRLm9hYXMuQ2FsbENoYW5nZWRiBnByb3RvMw");
+  fileDesc("ChBvYWFzLWNhbGxzLnByb3RvEgRvYWFzIqgBChBMaXN0Q2FsbHNSZXF1ZXN0Eg4KBmNsc19pZBgBIAEoCRIUCgxwYXJ0aXRpb25faWQYAiABKA0SEQoJb2JqZWN0X2lkGAQgASgJEg4KBnN0YXRlcxgFIAMoCRINCgVraW5kcxgGIAMoCRINCgVmbl9pZBgHIAEoCRINCgVsaW1pdBgIIAEoDRIOCgZjdXJzb3IYCSABKAkSDgoGc2FtcGxlGAogASgIIkkKEUxpc3RDYWxsc1Jlc3BvbnNlEh8KBWNhbGxzGAEgAygLMhAub2Fhcy5TdG9yZWRDYWxsEhMKC25leHRfY3Vyc29yGAIgASgJIoMBCgtDYWxsUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgEIAEoCRIPCgdjYWxsX2lkGAUgASgJEhQKDGFjY2VwdHNfY29kZRgGIAEoCBIUCgx3YW50c19yZXBsYXkYByABKAgiIwoLQ2FsbENoYW5nZWQSFAoMYWNjZXB0c19jb2RlGAEgASgIIrQECgpTdG9yZWRDYWxsEgoKAmlkGAEgASgJEgwKBGtpbmQYAiABKAkSDQoFc3RhdGUYAyABKAkSEQoJcGFydGl0aW9uGAQgASgNEhEKCW9iamVjdF9pZBgFIAEoCRINCgVmbl9pZBgGIAEoCRIVCg10YXJnZXRfY2xzX2lkGAcgASgJEhgKEHRhcmdldF9vYmplY3RfaWQYCCABKAkSDAoEbmFtZRgJIAEoCRIQCghhdHRlbXB0cxgKIAEoDRIWCg5hY2NlcHRlZF9hdF9tcxgLIAEoBBIRCglkdWVfYXRfbXMYDCABKAQSKQoKbGFzdF9lcnJvchgNIAEoCzIVLm9hYXMuU3RvcmVkQ2FsbEVycm9yEicKCGFyZ3VtZW50GA4gASgLMhUub2Fhcy5TdG9yZWRDYWxsVmFsdWUSIwoFc3RlcHMYDyADKAsyFC5vYWFzLlN0b3JlZENhbGxTdGVwEhMKC2VuZGVkX2F0X21zGBAgASgEEg0KBWhvbGRzGBEgASgIEhEKCWhvbGRlcl9pZBgSIAEoCRIUCgxob2xkZXJfZm5faWQYEyABKAkSKAoKb3Blbl9zdGVwcxgUIAMoCzIULm9hYXMuU3RvcmVkQ2FsbFN0ZXASIgoEd2FpdBgVIAEoCzIULm9hYXMuU3RvcmVkQ2FsbFdhaXQSJgoGcmVwbGF5GBYgASgLMhYub2Fhcy5TdG9yZWRDYWxsUmVwbGF5EhAKCGRlY2lzaW9uGBcgASgJIokBChBTdG9yZWRDYWxsUmVwbGF5Eg8KB3JlcXVlc3QYASABKAwSNAoHaGVhZGVycxgCIAMoCzIjLm9hYXMuU3RvcmVkQ2FsbFJlcGxheS5IZWFkZXJzRW50cnkaLgoMSGVhZGVyc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiUAoOU3RvcmVkQ2FsbFdhaXQSDAoEa2luZBgBIAEoCRIMCgRuYW1lGAIgASgJEhAKCHNpbmNlX21zGAMgASgEEhAKCHVudGlsX21zGAQgASgEImMKD1N0b3JlZENhbGxFcnJvchIMCgRjb2RlGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSDQoFYXRfbXMYAyABKAQSIgoEc3RlcBgEIAEoCzIULm9hYXMuU3RvcmVkQ2FsbFN0ZXAiLwoPU3RvcmVkQ2FsbFZhbHVlEg0KBXN0YXJ0GAEgASgMEg0KBWJ5dGVzGAIgASgNIoEBCg5TdG9yZWRDYWxsU3RlcBIMCgRuYW1lGAEgASgJEiUKBnJlc3VsdBgCIAEoCzIVLm9hYXMuU3RvcmVkQ2FsbFZhbHVlEg4KBmZhaWxlZBgDIAEoCBIVCg1zdGFydGVkX2F0X21zGAQgASgEEhMKC2VuZGVkX2F0X21zGAUgASgEMuIBCgtTdG9yZWRDYWxscxI8CglMaXN0Q2FsbHMSFi5vYWFzLkxpc3RDYWxsc1JlcXVlc3QaFy5vYWFzLkxpc3RDYWxsc1Jlc3BvbnNlEi4KB0dldENhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhAub2Fhcy5TdG9yZWRDYWxsEjIKCkNhbmNlbENhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhEub2Fhcy5DYWxsQ2hhbmdlZBIxCglSZXRyeUNhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhEub2Fhcy5DYWxsQ2hhbmdlZGIGcHJvdG8z");
 
 /**
  * @generated from message oaas.ListCallsRequest
@@ -69,6 +69,13 @@ export type ListCallsRequest = Message<"oaas.ListCallsRequest"> & {
    * @generated from field: string cursor = 9;
    */
   cursor: string;
+
+  /**
+   * Lists a few pending workflows of each sort. Only `limit` and `cursor` apply then.
+   *
+   * @generated from field: bool sample = 10;
+   */
+  sample: boolean;
 };
 
 /**
@@ -133,6 +140,20 @@ export type CallRequest = Message<"oaas.CallRequest"> & {
    * @generated from field: string call_id = 5;
    */
   callId: string;
+
+  /**
+   * RetryCall lets a durable call go on with the code that serves, and GetCall previews that.
+   *
+   * @generated from field: bool accepts_code = 6;
+   */
+  acceptsCode: boolean;
+
+  /**
+   * GetCall adds StoredCall.replay.
+   *
+   * @generated from field: bool wants_replay = 7;
+   */
+  wantsReplay: boolean;
 };
 
 /**
@@ -146,6 +167,12 @@ export const CallRequestSchema: GenMessage<CallRequest> = /*@__PURE__*/
  * @generated from message oaas.CallChanged
  */
 export type CallChanged = Message<"oaas.CallChanged"> & {
+  /**
+   * False from releases that ignore CallRequest.accepts_code.
+   *
+   * @generated from field: bool accepts_code = 1;
+   */
+  acceptsCode: boolean;
 };
 
 /**
@@ -287,6 +314,20 @@ export type StoredCall = Message<"oaas.StoredCall"> & {
    * @generated from field: oaas.StoredCallWait wait = 21;
    */
   wait?: StoredCallWait | undefined;
+
+  /**
+   * Only on request, which no older gateway makes.
+   *
+   * @generated from field: oaas.StoredCallReplay replay = 22;
+   */
+  replay?: StoredCallReplay | undefined;
+
+  /**
+   * The preview of CallRequest.accepts_code.
+   *
+   * @generated from field: string decision = 23;
+   */
+  decision: string;
 };
 
 /**
@@ -295,6 +336,30 @@ export type StoredCall = Message<"oaas.StoredCall"> & {
  */
 export const StoredCallSchema: GenMessage<StoredCall> = /*@__PURE__*/
   messageDesc(file_oaas_calls, 4);
+
+/**
+ * A request of oaas.Runner/Check, without a credential.
+ *
+ * @generated from message oaas.StoredCallReplay
+ */
+export type StoredCallReplay = Message<"oaas.StoredCallReplay"> & {
+  /**
+   * @generated from field: bytes request = 1;
+   */
+  request: Uint8Array;
+
+  /**
+   * @generated from field: map<string, string> headers = 2;
+   */
+  headers: { [key: string]: string };
+};
+
+/**
+ * Describes the message oaas.StoredCallReplay.
+ * Use `create(StoredCallReplaySchema)` to create a new message.
+ */
+export const StoredCallReplaySchema: GenMessage<StoredCallReplay> = /*@__PURE__*/
+  messageDesc(file_oaas_calls, 5);
 
 /**
  * @generated from message oaas.StoredCallWait
@@ -332,7 +397,7 @@ export type StoredCallWait = Message<"oaas.StoredCallWait"> & {
  * Use `create(StoredCallWaitSchema)` to create a new message.
  */
 export const StoredCallWaitSchema: GenMessage<StoredCallWait> = /*@__PURE__*/
-  messageDesc(file_oaas_calls, 5);
+  messageDesc(file_oaas_calls, 6);
 
 /**
  * @generated from message oaas.StoredCallError
@@ -368,7 +433,7 @@ export type StoredCallError = Message<"oaas.StoredCallError"> & {
  * Use `create(StoredCallErrorSchema)` to create a new message.
  */
 export const StoredCallErrorSchema: GenMessage<StoredCallError> = /*@__PURE__*/
-  messageDesc(file_oaas_calls, 6);
+  messageDesc(file_oaas_calls, 7);
 
 /**
  * A value is truncated if `start` is shorter than `bytes`.
@@ -392,7 +457,7 @@ export type StoredCallValue = Message<"oaas.StoredCallValue"> & {
  * Use `create(StoredCallValueSchema)` to create a new message.
  */
 export const StoredCallValueSchema: GenMessage<StoredCallValue> = /*@__PURE__*/
-  messageDesc(file_oaas_calls, 7);
+  messageDesc(file_oaas_calls, 8);
 
 /**
  * @generated from message oaas.StoredCallStep
@@ -435,7 +500,7 @@ export type StoredCallStep = Message<"oaas.StoredCallStep"> & {
  * Use `create(StoredCallStepSchema)` to create a new message.
  */
 export const StoredCallStepSchema: GenMessage<StoredCallStep> = /*@__PURE__*/
-  messageDesc(file_oaas_calls, 8);
+  messageDesc(file_oaas_calls, 9);
 
 /**
  * @generated from service oaas.StoredCalls

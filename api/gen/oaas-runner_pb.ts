@@ -8,13 +8,80 @@
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
+import type { Step } from "./oaas-steps_pb.ts";
+import { file_oaas_steps } from "./oaas-steps_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
 
 /**
  * Describes the file oaas-runner.proto.
  */
 export const file_oaas_runner: GenFile = /*@__PURE__*/
-  fileDesc("ChFvYWFzLXJ1bm5lci5wcm90bxIEb2FhcyIRCg9EZXNjcmliZVJlcXVlc3QiNQoQQ2xhc3NEZXNjcmlwdGlvbhIhCgZpbnB1dHMYASADKAsyES5vYWFzLk1ldGhvZElucHV0IkMKC01ldGhvZElucHV0Eg4KBm1ldGhvZBgBIAEoCRITCgtzY2hlbWFfanNvbhgCIAEoCRIPCgdwcm9ibGVtGAMgASgJIk8KClJ1bm5lckNhbGwSDwoHcmVxdWVzdBgBIAEoDBINCgVzdGF0ZRgCIAEoDBIQCgh1bnN5bmNlZBgDIAEoCBIPCgdyZWZ1c2FsGAQgASgJIlUKDFJ1bm5lckFuc3dlchIQCghyZXNwb25zZRgBIAEoDBINCgV3cml0ZRgCIAEoDBISCgpyZXBlYXRhYmxlGAMgASgIEhAKCGlzb2xhdGVkGAQgASgIIlkKC0h0dHBSZXF1ZXN0EgwKBHZlcmIYASABKAkSCwoDdXJsGAIgASgJEiEKB2hlYWRlcnMYAyADKAsyEC5vYWFzLkh0dHBIZWFkZXISDAoEYm9keRgEIAEoDCJPCgxIdHRwUmVzcG9uc2USDgoGc3RhdHVzGAEgASgNEiEKB2hlYWRlcnMYAiADKAsyEC5vYWFzLkh0dHBIZWFkZXISDAoEYm9keRgDIAEoDCIpCgpIdHRwSGVhZGVyEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAkycQoGUnVubmVyEiwKBENhbGwSEC5vYWFzLlJ1bm5lckNhbGwaEi5vYWFzLlJ1bm5lckFuc3dlchI5CghEZXNjcmliZRIVLm9hYXMuRGVzY3JpYmVSZXF1ZXN0GhYub2Fhcy5DbGFzc0Rlc2NyaXB0aW9uYgZwcm90bzM");
+  fileDesc("ChFvYWFzLXJ1bm5lci5wcm90bxIEb2FhcyI5CgtSdW5uZXJDaGVjaxIPCgdyZXF1ZXN0GAEgASgMEhkKBXN0ZXBzGAIgAygLMgoub2Fhcy5TdGVwImAKDVJ1bm5lclZlcmRpY3QSEAoIbWlzbWF0Y2gYASABKAkSEAoIZGVjaXNpb24YAiABKAkSFAoMY2FsbGVkX2NsYXNzGAMgASgJEhUKDWNhbGxlZF9tZXRob2QYBCABKAkiEQoPRGVzY3JpYmVSZXF1ZXN0IjUKEENsYXNzRGVzY3JpcHRpb24SIQoGaW5wdXRzGAEgAygLMhEub2Fhcy5NZXRob2RJbnB1dCJDCgtNZXRob2RJbnB1dBIOCgZtZXRob2QYASABKAkSEwoLc2NoZW1hX2pzb24YAiABKAkSDwoHcHJvYmxlbRgDIAEoCSJPCgpSdW5uZXJDYWxsEg8KB3JlcXVlc3QYASABKAwSDQoFc3RhdGUYAiABKAwSEAoIdW5zeW5jZWQYAyABKAgSDwoHcmVmdXNhbBgEIAEoCSJVCgxSdW5uZXJBbnN3ZXISEAoIcmVzcG9uc2UYASABKAwSDQoFd3JpdGUYAiABKAwSEgoKcmVwZWF0YWJsZRgDIAEoCBIQCghpc29sYXRlZBgEIAEoCCJZCgtIdHRwUmVxdWVzdBIMCgR2ZXJiGAEgASgJEgsKA3VybBgCIAEoCRIhCgdoZWFkZXJzGAMgAygLMhAub2Fhcy5IdHRwSGVhZGVyEgwKBGJvZHkYBCABKAwiTwoMSHR0cFJlc3BvbnNlEg4KBnN0YXR1cxgBIAEoDRIhCgdoZWFkZXJzGAIgAygLMhAub2Fhcy5IdHRwSGVhZGVyEgwKBGJvZHkYAyABKAwiKQoKSHR0cEhlYWRlchIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJMqIBCgZSdW5uZXISLAoEQ2FsbBIQLm9hYXMuUnVubmVyQ2FsbBoSLm9hYXMuUnVubmVyQW5zd2VyEjkKCERlc2NyaWJlEhUub2Fhcy5EZXNjcmliZVJlcXVlc3QaFi5vYWFzLkNsYXNzRGVzY3JpcHRpb24SLwoFQ2hlY2sSES5vYWFzLlJ1bm5lckNoZWNrGhMub2Fhcy5SdW5uZXJWZXJkaWN0YgZwcm90bzM", [file_oaas_steps]);
+
+/**
+ * @generated from message oaas.RunnerCheck
+ */
+export type RunnerCheck = Message<"oaas.RunnerCheck"> & {
+  /**
+   * An oprc.ObjectInvocationRequest.
+   *
+   * @generated from field: bytes request = 1;
+   */
+  request: Uint8Array;
+
+  /**
+   * @generated from field: repeated oaas.Step steps = 2;
+   */
+  steps: Step[];
+};
+
+/**
+ * Describes the message oaas.RunnerCheck.
+ * Use `create(RunnerCheckSchema)` to create a new message.
+ */
+export const RunnerCheckSchema: GenMessage<RunnerCheck> = /*@__PURE__*/
+  messageDesc(file_oaas_runner, 0);
+
+/**
+ * The texts name methods, steps and waits, but no argument, result or error.
+ *
+ * @generated from message oaas.RunnerVerdict
+ */
+export type RunnerVerdict = Message<"oaas.RunnerVerdict"> & {
+  /**
+   * Why the code would park the workflow, with the remedy; empty if it would not.
+   *
+   * @generated from field: string mismatch = 1;
+   */
+  mismatch: string;
+
+  /**
+   * If the terms accept the code: the first decision that this takes; empty if it needs none.
+   *
+   * @generated from field: string decision = 2;
+   */
+  decision: string;
+
+  /**
+   * If set, the replay has stopped at a new call of this method, and `mismatch` applies unless
+   * the method is readonly.
+   *
+   * @generated from field: string called_class = 3;
+   */
+  calledClass: string;
+
+  /**
+   * @generated from field: string called_method = 4;
+   */
+  calledMethod: string;
+};
+
+/**
+ * Describes the message oaas.RunnerVerdict.
+ * Use `create(RunnerVerdictSchema)` to create a new message.
+ */
+export const RunnerVerdictSchema: GenMessage<RunnerVerdict> = /*@__PURE__*/
+  messageDesc(file_oaas_runner, 1);
 
 /**
  * @generated from message oaas.DescribeRequest
@@ -27,7 +94,7 @@ export type DescribeRequest = Message<"oaas.DescribeRequest"> & {
  * Use `create(DescribeRequestSchema)` to create a new message.
  */
 export const DescribeRequestSchema: GenMessage<DescribeRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_runner, 0);
+  messageDesc(file_oaas_runner, 2);
 
 /**
  * @generated from message oaas.ClassDescription
@@ -46,7 +113,7 @@ export type ClassDescription = Message<"oaas.ClassDescription"> & {
  * Use `create(ClassDescriptionSchema)` to create a new message.
  */
 export const ClassDescriptionSchema: GenMessage<ClassDescription> = /*@__PURE__*/
-  messageDesc(file_oaas_runner, 1);
+  messageDesc(file_oaas_runner, 3);
 
 /**
  * @generated from message oaas.MethodInput
@@ -78,7 +145,7 @@ export type MethodInput = Message<"oaas.MethodInput"> & {
  * Use `create(MethodInputSchema)` to create a new message.
  */
 export const MethodInputSchema: GenMessage<MethodInput> = /*@__PURE__*/
-  messageDesc(file_oaas_runner, 2);
+  messageDesc(file_oaas_runner, 4);
 
 /**
  * @generated from message oaas.RunnerCall
@@ -118,7 +185,7 @@ export type RunnerCall = Message<"oaas.RunnerCall"> & {
  * Use `create(RunnerCallSchema)` to create a new message.
  */
 export const RunnerCallSchema: GenMessage<RunnerCall> = /*@__PURE__*/
-  messageDesc(file_oaas_runner, 3);
+  messageDesc(file_oaas_runner, 5);
 
 /**
  * @generated from message oaas.RunnerAnswer
@@ -158,7 +225,7 @@ export type RunnerAnswer = Message<"oaas.RunnerAnswer"> & {
  * Use `create(RunnerAnswerSchema)` to create a new message.
  */
 export const RunnerAnswerSchema: GenMessage<RunnerAnswer> = /*@__PURE__*/
-  messageDesc(file_oaas_runner, 4);
+  messageDesc(file_oaas_runner, 6);
 
 /**
  * The payload of a call of an `http` method; see api/workload/oaas/calls/http.ts.
@@ -192,7 +259,7 @@ export type HttpRequest = Message<"oaas.HttpRequest"> & {
  * Use `create(HttpRequestSchema)` to create a new message.
  */
 export const HttpRequestSchema: GenMessage<HttpRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_runner, 5);
+  messageDesc(file_oaas_runner, 7);
 
 /**
  * The payload of the answer of an `http` method that has returned a Response.
@@ -221,7 +288,7 @@ export type HttpResponse = Message<"oaas.HttpResponse"> & {
  * Use `create(HttpResponseSchema)` to create a new message.
  */
 export const HttpResponseSchema: GenMessage<HttpResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_runner, 6);
+  messageDesc(file_oaas_runner, 8);
 
 /**
  * @generated from message oaas.HttpHeader
@@ -245,7 +312,7 @@ export type HttpHeader = Message<"oaas.HttpHeader"> & {
  * Use `create(HttpHeaderSchema)` to create a new message.
  */
 export const HttpHeaderSchema: GenMessage<HttpHeader> = /*@__PURE__*/
-  messageDesc(file_oaas_runner, 7);
+  messageDesc(file_oaas_runner, 9);
 
 /**
  * @generated from service oaas.Runner
@@ -271,6 +338,17 @@ export const Runner: GenService<{
     methodKind: "unary";
     input: typeof DescribeRequestSchema;
     output: typeof ClassDescriptionSchema;
+  },
+  /**
+   * Replays a workflow without any effect, under the headers of an attempt. It is a method of its
+   * own, so that an older runner answers UNIMPLEMENTED instead of running the workflow.
+   *
+   * @generated from rpc oaas.Runner.Check
+   */
+  check: {
+    methodKind: "unary";
+    input: typeof RunnerCheckSchema;
+    output: typeof RunnerVerdictSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_oaas_runner, 0);

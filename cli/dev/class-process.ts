@@ -77,6 +77,7 @@ export interface ClassProcess {
   /** The length of its list of migrations. */
   readonly migrations: number;
   readonly url: string;
+  readonly revision: string;
   /** Stays open until `stop`, also if the process ends before. */
   readonly socket: KeptSocket;
   readonly wasCalled: () => boolean;
@@ -152,6 +153,7 @@ function running(
   const { loaded, port, ended, socket, wasCalled } = about;
   return {
     name: loaded.name,
+    revision: loaded.revision,
     methods: loaded.methods,
     indexes: loaded.indexes,
     migrations: loaded.migrations,

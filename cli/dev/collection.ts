@@ -18,13 +18,15 @@ export interface ServedClass {
   readonly name: string;
   /** The URL at which its methods are served, as http://host:port. */
   readonly url: string;
+  /** The revision that its process reports. */
+  readonly revision?: string;
   readonly methods: readonly CodeMethod[];
   readonly indexes?: readonly IndexDefinition[];
 }
 
 /** The collection of a class; without methods for one whose file is gone. */
 export function collectionOf(
-  { name, url, methods, indexes = [] }: ServedClass,
+  { name, url, revision, methods, indexes = [] }: ServedClass,
   objectIds: ObjectIds,
   durableCalls?: DurableCalls,
 ): CollectionSpec {
@@ -34,8 +36,7 @@ export function collectionOf(
     url,
     stateless: method.stateless,
     timeoutMs: callTimeoutOf(method.timeoutMs, DEFAULT_FUNCTION_TIMEOUT_MS),
-    // Every start of the class has an address of its own, which thus identifies its code.
-    ...methodRouteOf(method, durableCalls, url),
+    ...methodRouteOf(method, durableCalls, revision),
   }));
   return create(CollectionSpecSchema, {
     collection: name,

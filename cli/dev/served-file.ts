@@ -163,7 +163,7 @@ export class ServedFile {
 
   async #takeOver(next: ClassProcess, code: string): Promise<string | undefined> {
     const { owners, serve } = this.#host;
-    const { name, url, methods, indexes } = next;
+    const { name, url, revision, methods, indexes } = next;
     const owner = owners.get(name) ?? this.#file;
     if (owner !== this.#file) {
       await next.stop();
@@ -176,7 +176,7 @@ export class ServedFile {
       return `${this.#file}: ${fault}; ${RESTORE_MIGRATIONS}. After a restart it runs anyway`;
     }
     try {
-      await serve({ name, url, methods, indexes });
+      await serve({ name, url, revision, methods, indexes });
     } catch (cause: unknown) {
       await next.stop();
       return `${this.#file}: ${errorMessage(cause)}`;

@@ -1,6 +1,8 @@
 // The process of one version of one class. The author's code runs here and nowhere else, so that a
 // loop without end, or a process.exit, ends this version and nothing more. It is started before
 // there is a class to serve, so that a save need not wait for it.
+import { hash } from "node:crypto";
+import { readFile } from "node:fs/promises";
 import { close, open } from "node:inspector";
 
 import { FUNCTION_ENV } from "#api/workload/oaas/programs/function.ts";
@@ -15,6 +17,8 @@ import type { Admit } from "#workloads/sdk/index.ts";
 
 import { servedName } from "../../generated-names.ts";
 import type { ClassOrder, ClassReport } from "./messages.ts";
+
+const REVISION_LENGTH = 10;
 
 function tell(report: ClassReport): Promise<void> {
   return new Promise((resolve) => {
@@ -35,6 +39,12 @@ const admit: Admit = (call) => {
   return { caller: parsed.principal && frozenCaller(parsed.principal) };
 };
 
+/** Like the hash of a pod's template, a revision covers the code and its environment. */
+async function revisionOf(module: string): Promise<string> {
+  const parts = [await readFile(module, "utf8"), process.env];
+  return hash("sha256", JSON.stringify(parts)).slice(0, REVISION_LENGTH);
+}
+
 async function serve(order: Extract<ClassOrder, { kind: "serve" }>, socket: object): Promise<void> {
   const { module, folder, file, packageName } = order;
   await tell({ kind: "loading" });
@@ -43,8 +53,9 @@ async function serve(order: Extract<ClassOrder, { kind: "serve" }>, socket: obje
     const { methods, indexes = [], migrations = 0 } = reportOf(target);
     const [described] = extractPackageMetadata(target).classes;
     const name = `${packageName}.${servedName(described?.name ?? target.name, file)}`;
-    await tell({ kind: "loaded", name, methods, indexes, migrations });
-    const env = { ...process.env, [FUNCTION_ENV.class]: name };
+    const revision = await revisionOf(module);
+    await tell({ kind: "loaded", name, revision, methods, indexes, migrations });
+    const env = { ...process.env, [FUNCTION_ENV.class]: name, [FUNCTION_ENV.revision]: revision };
     const onFirstCall = (): void => void tell({ kind: "called" });
     await serveClass(module, env, { socket, onFirstCall, admit });
   } catch (cause: unknown) {

@@ -9,6 +9,7 @@ export type ClassReport =
   | {
       readonly kind: "loaded";
       readonly name: string;
+      readonly revision: string;
       readonly methods: readonly CodeMethod[];
       readonly indexes: readonly IndexDefinition[];
       readonly migrations: number;

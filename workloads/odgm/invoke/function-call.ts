@@ -10,6 +10,7 @@ import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
 import { readCondition, type Condition } from "#api/workload/oaas/classes/condition.ts";
 import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
+import { parseRevision } from "#api/workload/oaas/programs/function.ts";
 import { isNotDone, type Reason } from "#api/workload/reasons.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import {
@@ -107,6 +108,8 @@ export interface Job {
   readonly sending?: Sending | undefined;
   /** Present if the call runs on the state that earlier calls have proposed. */
   readonly pipeline?: Pipeline | undefined;
+  /** Is told the revision of the pod that has run the call, before the call ends. */
+  readonly onRevision?: (revision: string) => void;
 }
 
 /** Whether a runner serves the function, according to its route or an earlier answer. */
@@ -209,6 +212,7 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
       const maybeSent = mayHaveArrived && !isRefusedUnrun(failure);
       const milliseconds = performance.now() - startedAt;
       host.runs.note(job, { result, maybeSent, revision, milliseconds });
+      job.onRevision?.(parseRevision(revision));
       const isSafe = failure?.status === status.UNAVAILABLE && (!maybeSent || fn.immutable);
       const delayMs = backoffMs({ baseMs: BACKOFF_MS, maxMs: Infinity }, retries);
       if (isSafe && retries < RETRIES_MAX && performance.now() + delayMs < endsAt) {
@@ -300,7 +304,7 @@ const conditions = new WeakMap<CollectionFunction, Condition>();
 const defaults = new WeakMap<CollectionFunction, Uint8Array>();
 
 /** Returns the function's default arguments, which are encoded once per generation. */
-function defaultArgsOf(fn: CollectionFunction): Uint8Array {
+export function defaultArgsOf(fn: CollectionFunction): Uint8Array {
   const known = defaults.get(fn);
   if (known !== undefined) return known;
   const made = encodeDefaultArgs(fn.defaultArgs);

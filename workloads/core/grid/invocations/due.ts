@@ -3,6 +3,7 @@
 import type { Invocation } from "./invocation.ts";
 import { isSuspended } from "./keys.ts";
 import { LATER_PREFIX, SEND_FUNCTION } from "./later.ts";
+import { meetsOtherCode } from "./revisions.ts";
 import { isPromptSend } from "./send-order.ts";
 
 /**
@@ -18,7 +19,7 @@ export const AHEAD_MS_MAX = 60_000;
 export function isDue(call: Invocation, nowMs: number, revision = ""): boolean {
   const { atMs, attempt, lastError, wait } = call;
   if (atMs <= nowMs) return true;
-  if (revision !== "" && (call.revision ?? revision) !== revision) return true;
+  if (meetsOtherCode(call, revision, nowMs)) return true;
   if (isSuspended(call)) return wait?.kind === "call" && wait.sinceMs > nowMs + AHEAD_MS_MAX;
   // Only a failure proves that an alarm was due. Its attempts can include the `start` of the alarm
   // that it has replaced.

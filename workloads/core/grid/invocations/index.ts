@@ -61,6 +61,7 @@ export type {
 } from "./invocation.ts";
 export { AHEAD_MS_MAX, isDue, mayBeDueEarly } from "./due.ts";
 export { isFinalStatus, planRetry } from "./retry-plan.ts";
+export { planRevision } from "./revisions.ts";
 export { readSteps } from "./steps.ts";
 export type { RecordedStep } from "./steps.ts";
 export { RecordLayer } from "./layer.ts";

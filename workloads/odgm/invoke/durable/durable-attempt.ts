@@ -11,7 +11,12 @@ import type {
   InvocationCommand,
   InvocationOutcome,
 } from "#workloads/core/grid/invocations/index.ts";
-import { isFinalStatus, keyOfId, readSteps } from "#workloads/core/grid/invocations/index.ts";
+import {
+  isFinalStatus,
+  keyOfId,
+  planRevision,
+  readSteps,
+} from "#workloads/core/grid/invocations/index.ts";
 import { responseStatus } from "#workloads/core/net/rest/index.ts";
 import { crashVerdictOf } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
@@ -80,6 +85,8 @@ export class DurableAttempt implements RunningAttempt {
   /** The runner's report, as text and parsed. Set when the function ends. */
   #reportText: string | undefined;
   #report: AttemptReport | undefined;
+  /** The revision that the runner has reported; empty if none. Set when the function ends. */
+  #ranOn = "";
   /** True from the call of the function until it is known to have done nothing. */
   #mayHaveEffects = false;
 
@@ -151,7 +158,12 @@ export class DurableAttempt implements RunningAttempt {
     return {
       ...attemptJob(begun, this.#stage, { methodMs, workflow }),
       durable: { acceptedAtMs, attempt: this.number },
+      onRevision: (revision) => (this.#ranOn = revision),
     };
+  }
+
+  #revision(): string {
+    return planRevision(this.#begun.stored, this.#begun.call.fn.codeRevision, this.#ranOn);
   }
 
   #close(): void {
@@ -198,7 +210,7 @@ export class DurableAttempt implements RunningAttempt {
   #suspend(suspension: Suspension): void {
     const { call } = this.#begun;
     const { id, number: attempt } = this;
-    const revision = call.fn.codeRevision;
+    const revision = this.#revision();
     const command = { kind: "suspend" as const, id, attempt, suspension, revision };
     propose(call, { command }, finishing(this.#begun, stillRunning(keyOfId(id))));
   }
@@ -334,7 +346,7 @@ export class DurableAttempt implements RunningAttempt {
       id: this.id,
       attempt: this.number,
       releases,
-      revision: stored.workflow === true ? call.fn.codeRevision : undefined,
+      revision: stored.workflow === true ? this.#revision() : undefined,
     };
     propose(call, { command }, finishing(this.#begun, result));
   }
