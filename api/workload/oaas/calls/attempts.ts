@@ -43,6 +43,10 @@ export interface AttemptTerms {
   readonly methodMs?: number | undefined;
   /** Present if the member runs the call as a workflow. */
   readonly workflow?: WorkflowTerms | undefined;
+  /** An operator has accepted code that differs from the records. The runner records its choices. */
+  readonly acceptsCode?: boolean | undefined;
+  /** The attempt only replays the records, and starts no task. No header carries this. */
+  readonly isCheck?: boolean | undefined;
 }
 
 const NOTE_FLAGS = { none: "e", some: "s" } as const;
@@ -51,7 +55,8 @@ const NOTE_FLAGS = { none: "e", some: "s" } as const;
 export function renderAttemptTerms(terms: AttemptTerms): string {
   const { holds, hasScopedKeys, isNested = false, methodMs = 0, notes, workflow } = terms;
   const flags = `${holds ? "h" : ""}${hasScopedKeys ? "k" : ""}${isNested ? "n" : ""}`;
-  const text = `${flags}${notes === undefined ? "" : NOTE_FLAGS[notes]}:${Math.ceil(methodMs)}`;
+  const accepts = terms.acceptsCode === true ? "a" : "";
+  const text = `${flags}${accepts}${notes === undefined ? "" : NOTE_FLAGS[notes]}:${Math.ceil(methodMs)}`;
   return workflow === undefined ? text : `${text}:${renderWorkflowTerms(workflow)}`;
 }
 
@@ -64,6 +69,7 @@ export function parseAttemptTerms(text: string | undefined): AttemptTerms | unde
     holds: flags.includes("h"),
     hasScopedKeys: flags.includes("k"),
     isNested: flags.includes("n"),
+    acceptsCode: flags.includes("a") || undefined,
     notes: (["some", "none"] as const).find((one) => flags.includes(NOTE_FLAGS[one])),
     methodMs,
     workflow: rest === undefined ? undefined : parseWorkflowTerms(rest.split(":")),
@@ -134,6 +140,13 @@ export interface AttemptReport {
   readonly suspension?: Suspension | undefined;
   /** The workflow's code has not reached its recorded steps, and has made no effect. */
   readonly isCodeChanged?: boolean | undefined;
+  /**
+   * With `isCodeChanged`: the difference and its remedy. It names only methods, steps and waits, and
+   * no argument, object or error.
+   */
+  readonly mismatch?: string | undefined;
+  /** The first choice that `acceptsCode` has caused, with the same names. */
+  readonly decision?: string | undefined;
 }
 
 /** The value of {@link REPORT_HEADER}. */
@@ -157,6 +170,8 @@ export function parseAttemptReport(text: string | undefined): AttemptReport | un
     open: parseOpenSteps(fields),
     suspension: parseSuspension(fields["suspension"]),
     isCodeChanged: fields["isCodeChanged"] === true || undefined,
+    mismatch: textOf(fields["mismatch"]),
+    decision: textOf(fields["decision"]),
   };
 }
 

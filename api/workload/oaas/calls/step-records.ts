@@ -16,6 +16,7 @@ const KINDS = [
   "kept",
   "yielded",
   "read",
+  "started",
 ] as const;
 
 /**
@@ -25,12 +26,20 @@ const KINDS = [
  * - handled: a failure that every retry gets again, because the method has acted on it or because
  *   the step has no attempts left.
  * - tried: a failed attempt of a step that has attempts left.
- * - retried: withdraws a "handled" record of a call that does not hold its object.
+ * - retried: withdraws a "handled" record of a call that does not hold its object. With `skips`,
+ *   it withdraws a task that the code no longer has.
  * - kept: a nested call or a write has followed a "handled" nested call, which therefore stays.
  * - yielded: no step; the JSON lists what the call had done when it gave way in a cycle.
- * - read: no step; the JSON is a value that the method has read from another object.
+ * - read: no step; the JSON is a value that every attempt must see, such as one that the method
+ *   has read from another object.
+ * - started: a nested call or a wait has begun. Only a call with a seed has this kind, because
+ *   older runners refuse it.
  */
 export type StepKind = (typeof KINDS)[number];
+
+const ROLES = ["step", "sleep", "until", "readonly"] as const;
+/** See `StepFacts.role`. */
+export type TaskRole = (typeof ROLES)[number];
 
 /** The details of a step besides its result. Older records have none of them. */
 export interface StepFacts {
@@ -49,6 +58,20 @@ export interface StepFacts {
   readonly failure?: Failure | undefined;
   /** The serialized error, from which the SDK recreates it. */
   readonly error?: string | undefined;
+  /** The innermost step inside which it has run, if that is not `within`. */
+  readonly parent?: string | undefined;
+  /** The kind of task, where edits of the code depend on it. "readonly" is a nested call. */
+  readonly role?: TaskRole | undefined;
+  /** The beginning of the argument of a nested call or a send, for messages. */
+  readonly argument?: string | undefined;
+  /** The revision of the code that has written the record. */
+  readonly revision?: string | undefined;
+  /** For a start: the name that the record of its result gets. Without that, the task is open. */
+  readonly of?: string | undefined;
+  /** For the start of a nested call: its idempotency key. */
+  readonly key?: string | undefined;
+  /** The name of the record that a replay has skipped. */
+  readonly skips?: string | undefined;
 }
 
 /** The stored record of one step. */
@@ -83,6 +106,13 @@ export function parseStepRecord(bytes: Uint8Array): StepRecord | undefined {
     within: textOf(facts["within"]),
     failure: parseFailure(facts["failure"]),
     error: textOf(facts["error"]),
+    parent: textOf(facts["parent"]),
+    role: ROLES.find((one) => one === facts["role"]),
+    argument: textOf(facts["argument"]),
+    revision: textOf(facts["revision"]),
+    of: textOf(facts["of"]),
+    key: textOf(facts["key"]),
+    skips: textOf(facts["skips"]),
   };
 }
 

@@ -101,6 +101,8 @@ export interface HostWorld extends World {
    * lost. Absent where a call never sees other writes.
    */
   awaitSync?(ref: ObjectRef): Promise<void>;
+  /** Whether a method of another class is known to be readonly. Calls nothing. */
+  isReadonly?(ref: ObjectRef, method: string): Promise<boolean>;
   /** The steps that earlier attempts of a durable call have recorded, by name. */
   listSteps(ref: ObjectRef, callId: string): Promise<ReadonlyMap<string, Uint8Array>>;
   /**

@@ -155,7 +155,7 @@ export class Steps {
 
   /** Runs or replays a wait or a send of a workflow. */
   async perform(
-    given: Pick<Task, "slot" | "label" | "title" | "send" | "effect">,
+    given: Pick<Task, "slot" | "label" | "title" | "role" | "send" | "effect">,
   ): Promise<unknown> {
     const around = this.#bodies.scope;
     const task = { ...given, around, options: {}, site: new Error(given.label) };

@@ -1,11 +1,18 @@
 // A step or a nested call that a durable method asks for, and the records that it can leave.
 import { cutText } from "#api/base/index.ts";
-import type { StepFacts, StepKind, StepRecord } from "#api/workload/oaas/calls/step-records.ts";
+import type {
+  StepFacts,
+  StepKind,
+  StepRecord,
+  TaskRole,
+} from "#api/workload/oaas/calls/step-records.ts";
 
 import type { LaterCall } from "../../../object-client.ts";
 import type { StepOptions } from "../../api/step.ts";
 import { failureOf } from "../failure.ts";
+import { digestOf } from "../nested/keys.ts";
 import type { Scope } from "./bodies.ts";
+import { RESERVED_PREFIX } from "./options.ts";
 
 /**
  * The longest message of a brief record. A day of retries leaves hundreds, which must fit beside
@@ -25,6 +32,8 @@ export interface Task {
   readonly callee?: Pick<StepFacts, "target" | "method">;
   /** The name by which people see a task whose slot is a digest, unless it is a nested call. */
   readonly title?: string;
+  /** Undefined for a nested call and a send. */
+  readonly role?: TaskRole;
   /** A send of a workflow, which is stored together with the task's result. */
   readonly send?: LaterCall;
   /** An error whose stack has the source line that started the task. */
@@ -45,6 +54,11 @@ export interface TaskGate {
 
 /** The value or the error of a task. */
 export type Settled = { readonly value: unknown } | { readonly error: unknown };
+
+/** The name of the "started" record of the task whose result is recorded under `name`. */
+export function startNameOf(name: string): string {
+  return `${RESERVED_PREFIX}>${digestOf([name]).toString("base64url")}`;
+}
 
 /** A record that only counts a failure. */
 export function briefRecord(kind: StepKind, facts: StepFacts, error: unknown): StepRecord {
