@@ -18,6 +18,7 @@ const MARK = Symbol.for("oaas.index");
 const SHIFT_MS = 400 * 86_400_000 + 3_661_001;
 /** This many new objects reveal an initial value that chance picks from a few. */
 const SAMPLES = 256;
+const ORDERED = "a text, number, boolean, Date or null";
 
 /** An item of `static indexes`, which {@link index} returns. */
 export interface Index {
@@ -86,6 +87,21 @@ export function indexesOf(target: new () => object): readonly IndexDefinition[] 
   });
 }
 
+/** A warning for each indexed field of this object whose value its index cannot order. */
+export function indexWarnings(
+  indexes: readonly IndexDefinition[],
+  object: object,
+): readonly string[] {
+  return indexes.flatMap(({ name, fields }) =>
+    fields.flatMap((field) => {
+      const value = (object as Record<string, unknown>)[field];
+      if (isOrdered(value)) return [];
+      const kind = typeof value === "bigint" ? "a bigint" : "an object or array";
+      return [`field ${field} holds ${kind}, which index ${name} cannot order: store ${ORDERED}`];
+    }),
+  );
+}
+
 function isIndex(value: unknown): value is Index {
   return typeof value === "object" && value !== null && MARK in value;
 }
@@ -118,7 +134,11 @@ function initialOf(name: string, object: object, field: string): string {
   const value = (object as Record<string, unknown>)[field] ?? null;
   // JSON has no name for infinity, but reads this number as it.
   if (value === Infinity || value === -Infinity) return value < 0 ? "-1e999" : "1e999";
-  const isPlain = ["string", "number", "boolean"].includes(typeof value);
-  if (value === null || isPlain || types.isDate(value)) return JSON.stringify(value);
-  throw new Error(`index ${name} has ${field}, which is not a text, number, boolean, Date or null`);
+  if (isOrdered(value)) return JSON.stringify(value);
+  throw new Error(`index ${name} has ${field}, which is not ${ORDERED}`);
+}
+
+function isOrdered(value: unknown): boolean {
+  const isPlain = ["string", "number", "boolean", "undefined"].includes(typeof value);
+  return value === null || isPlain || types.isDate(value);
 }

@@ -35,7 +35,7 @@ export interface QueryOptions<T> {
   /** The most results, up to 1,000. Default 100. */
   readonly limit?: number;
   /** The `cursor` of the page before, whose other settings must be repeated. */
-  readonly cursor?: string | undefined;
+  readonly cursor?: string | null | undefined;
 }
 
 /** One page of the results of {@link query}. */
@@ -90,7 +90,14 @@ export async function query<T = Record<string, unknown>>(
   }
   // During a rollout, the data pods have the indexes of two versions under one name.
   const own = cls === ref.cls ? indexes.find(({ name }) => name === index) : undefined;
-  return await queryIn(world, cls, index, { ...options, shape: own && shapeOf(own) });
+  const page = await queryIn<T>(world, cls, index, { ...options, shape: own && shapeOf(own) });
+  // Only the results tell which fields another class has.
+  for (const field of page.items.length === 0 ? [] : (options.select ?? [])) {
+    if (page.items.some(({ fields }) => Object.hasOwn(fields, field))) continue;
+    const subject = `select names ${JSON.stringify(field)}`;
+    world.warn(`${subject}, which no result of ${cls} has stored: check its spelling`, ref);
+  }
+  return page;
 }
 
 /** Validates a query, and runs it in a world. */
@@ -103,11 +110,14 @@ export async function queryIn<T>(
   if (!Number.isInteger(limit) || limit < 1 || limit > QUERY_LIMIT_MAX) {
     throw new OaaSError(`limit must be a whole number from 1 to ${QUERY_LIMIT_MAX}`);
   }
+  if (typeof (cursor ?? "") !== "string") {
+    throw new OaaSError("cursor must be a text: give the cursor of the page before, or none");
+  }
   assertComparable(options.where ?? {}, "where");
   const json = JSON.stringify({ ...options, index });
   const parsed = parseQuery(json);
   if (typeof parsed === "string") throw new OaaSError(parsed);
-  const after = cursor === undefined ? undefined : Buffer.from(cursor, "base64url");
+  const after = typeof cursor === "string" ? Buffer.from(cursor, "base64url") : undefined;
   const found = await world.find({ class: cls, query: json, limit, cursor: after });
   const items = found.items.map(({ id, version, fields }) => {
     const decoded = fields.map(({ key, data, note }) => [

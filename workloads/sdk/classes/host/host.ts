@@ -30,7 +30,7 @@ import { parseInput } from "./input.ts";
 import { methodWorld, type Own } from "./method-world.ts";
 import { assertKnownMigrations, migrationsOf } from "../state/migrations.ts";
 import { bind, runBound, type Condition } from "../api/binding.ts";
-import { indexesOf } from "../api/indexes.ts";
+import { indexesOf, indexWarnings } from "../api/indexes.ts";
 import { ObjectRef } from "../api/object-ref.ts";
 import { decodeArgument, decodePayload, encodeArgument, encodeResult } from "../state/payloads.ts";
 import { isRowKey } from "../state/row-keys.ts";
@@ -292,6 +292,7 @@ async function callOnObject(
       // count.
       close();
       const changes = own.later.isDestroyed ? undefined : state.changes();
+      for (const message of indexWarnings(what.indexes, object)) warn(message);
       // A result that cannot be sent fails the call before anything is written.
       return { changes, answer: answerOf(what, result) };
     })

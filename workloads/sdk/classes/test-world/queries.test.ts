@@ -44,12 +44,45 @@ describe("a query", () => {
     });
   });
 
+  it("takes a null cursor for none", async () => {
+    const { items } = await (await open()).query("t.Order", "byDue", { cursor: null });
+    expect(items).toHaveLength(3);
+  });
+
+  it("warns of a value that its index cannot order, and of a misspelt field", async () => {
+    class Bill extends OaaSObject {
+      static indexes = { byCents: index("cents") };
+      cents: unknown = null;
+      put(cents: unknown): void {
+        this.cents = cents;
+      }
+      async find(select: string[]): Promise<void> {
+        await query("t.Bill", "byCents", { select });
+      }
+    }
+    expose(Bill, { put: {}, find: { stateless: true } });
+    const world = new TestWorld({ "t.Bill": Bill });
+    const bill = world.object("t.Bill", "b");
+    await bill.invoke("find", ["cents"]);
+    await bill.invoke("put", 9);
+    await bill.invoke("find", ["cents"]);
+    expect(world.lines).toEqual([]);
+    for (const cents of [9n, [9]]) await bill.invoke("put", cents);
+    await bill.invoke("find", ["cents", "cnets"]);
+    expect(world.lines.map(({ message }) => message)).toEqual([
+      expect.stringContaining("cents holds a bigint, which index byCents cannot order"),
+      expect.stringContaining("cents holds an object or array"),
+      expect.stringContaining('select names "cnets", which no result of t.Bill has stored'),
+    ]);
+  });
+
   it.each([
     [{ where: { state: undefined } }, "where.state is undefined"],
     [{ where: { state: "", due: { lt: Number.NaN } } }, "where.due.lt is NaN"],
     [{ where: { state: ["a"] } }, "where.state must be a text"],
     [{ where: { state: { gt: "a", lt: 1 } } }, "must all be texts"],
     [{ where: { due: 1 } }, "where must also name state"],
+    [{ cursor: 7 }, "cursor must be a text"],
     [{ limit: 1_001 }, "from 1 to 1000"],
     [{ order: "desc" }, "no option order"],
   ])("refuses %j", async (options, message) => {
