@@ -3,9 +3,11 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
+import { setTimeout as delay } from "node:timers/promises";
 
 import { FUNCTION_ENV, SERVED_MESSAGE } from "#api/workload/oaas/programs/function.ts";
 import type { IndexDefinition } from "#api/oaas/v1alpha1/index.ts";
+import { ATTEMPT_MS_MAX } from "#api/workload/oaas/calls/attempts.ts";
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { keepSocket, type KeptSocket } from "#workloads/runner/crashes/kept-socket.ts";
@@ -19,7 +21,7 @@ const START_MS = 120_000;
  * The timeout for loading the module. It exceeds the runner's, so only an endless loop reaches it.
  */
 const LOAD_MS = 12_000;
-/** How long the calls of a replaced version may take to finish. */
+/** How long a process may take to end, or a replaced one to show that it is not blocked. */
 const DRAIN_MS = 5000;
 /** Keeps a method that allocates without end from filling the developer's machine. */
 const MEMORY_LIMIT_MIB = 4096;
@@ -44,6 +46,7 @@ export function startHost(options: ClassHostOptions): ChildProcess {
       ...process.env,
       NODE_COMPILE_CACHE: options.compileCache,
       [FUNCTION_ENV.port]: "0",
+      [FUNCTION_ENV.callTimeoutMs]: String(ATTEMPT_MS_MAX),
       [FUNCTION_ENV.odgmService]: options.dataService,
       [RUNNER_ENV.gateway]: options.gateway,
     },
@@ -87,6 +90,8 @@ export interface ClassProcess {
   inspect(port: number | undefined): void;
   /** Gives running calls some time to finish, then ends the process. */
   stop(): Promise<void>;
+  /** Like `stop`, but a process that is not blocked goes on until its calls have finished. */
+  retire(): Promise<void>;
 }
 
 /** The result of starting a version. */
@@ -108,7 +113,8 @@ export async function startClass(child: ChildProcess, version: ClassVersion): Pr
     else if (message.kind === "called") wasCalled = true;
     else watchLoading();
   });
-  const port = readLines(child, print);
+  let isDraining = false;
+  const port = readLines(child, print, () => (isDraining = true));
   let isLoading = true;
   const giveUp = (text: string) => (): void => {
     if (!isLoading) return;
@@ -129,7 +135,7 @@ export async function startClass(child: ChildProcess, version: ClassVersion): Pr
   socket.sendTo(child, { kind: "serve", module, folder, file, packageName } satisfies ClassOrder);
   const serving = Promise.all([report.promise, port]).then(([loaded, at]): ClassStart => {
     const about = { loaded, port: at, ended, socket, wasCalled: () => wasCalled };
-    return { kind: "serves", process: running(child, about) };
+    return { kind: "serves", process: running(child, about, () => isDraining) };
   });
   const started = await Promise.race([serving, problem.promise]);
   isLoading = false;
@@ -149,8 +155,19 @@ function running(
     readonly loaded: Extract<ClassReport, { kind: "loaded" }>;
     readonly port: number;
   },
+  isDraining: () => boolean,
 ): ClassProcess {
   const { loaded, port, ended, socket, wasCalled } = about;
+  const end = async (mayGoOn: () => boolean): Promise<void> => {
+    if (!child.killed) {
+      socket.close();
+      child.kill("SIGTERM");
+    }
+    await Promise.race([ended, delay(DRAIN_MS, undefined, { ref: false })]);
+    if (mayGoOn()) return;
+    child.kill("SIGKILL");
+    await ended;
+  };
   return {
     name: loaded.name,
     revision: loaded.revision,
@@ -167,25 +184,25 @@ function running(
         ...(inspectPort === undefined ? {} : { port: inspectPort }),
       });
     },
-    stop: async () => {
-      socket.close();
-      child.kill("SIGTERM");
-      const timer = setTimeout(() => child.kill("SIGKILL"), DRAIN_MS);
-      await ended;
-      clearTimeout(timer);
-    },
+    stop: () => end(() => false),
+    retire: () => end(isDraining),
   };
 }
 
 /** Passes on the lines that the process prints. Resolves with its port once it serves. */
-function readLines(child: ChildProcess, print: (line: string) => void): Promise<number> {
+function readLines(
+  child: ChildProcess,
+  print: (line: string) => void,
+  onEnding: () => void,
+): Promise<number> {
   return new Promise((resolve) => {
     for (const input of [child.stdout, child.stderr]) {
       if (input === null) continue;
       createInterface({ input }).on("line", (line) => {
         const port = servedPort(line);
         if (port !== undefined) resolve(port);
-        else if (!isEnding(line)) print(line);
+        else if (isEnding(line)) onEnding();
+        else print(line);
       });
     }
   });

@@ -46,6 +46,8 @@ export class ServedFile {
   readonly #file: string;
   readonly #inspectPort: number | undefined;
   #current: ClassProcess | undefined;
+  /** The replaced versions whose calls have not finished. */
+  readonly #retired = new Set<ClassProcess>();
   #loading = new AbortController();
   /** Cancels the restart of a lost process. Only `stop` does that, since a save may be broken. */
   #reviving = new AbortController();
@@ -130,7 +132,7 @@ export class ServedFile {
     clearTimeout(this.#restart);
     const last = this.#current;
     this.#current = undefined;
-    await last?.stop();
+    await Promise.all([last, ...this.#retired].map(async (one) => await one?.stop()));
   }
 
   /** Stops serving the class, because its file was deleted. */
@@ -199,9 +201,16 @@ export class ServedFile {
    */
   #replaceDebugger(last: ClassProcess | undefined, next: ClassProcess): void {
     last?.inspect(undefined);
-    const ended = last?.stop() ?? Promise.resolve();
+    const released = last === undefined ? Promise.resolve() : this.#retire(last);
     if (this.#inspectPort === undefined) return;
-    void ended.then(() => next.inspect(this.#inspectPort));
+    void released.then(() => next.inspect(this.#inspectPort));
+  }
+
+  /** A step that was cut off would run again, so the calls of a replaced version may finish. */
+  #retire(process: ClassProcess): Promise<void> {
+    this.#retired.add(process);
+    void process.ended.then(() => this.#retired.delete(process));
+    return process.retire();
   }
 
   /**
