@@ -4,7 +4,7 @@ import { create } from "@bufbuild/protobuf";
 
 import { errorMessage, type Logger } from "#api/base/index.ts";
 import { CollectionSpecSchema, type CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { DurableCalls, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassSpec, DurableCalls, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 import {
   GATEWAY_ENV,
   GATEWAY_ENV_PREFIX,
@@ -43,7 +43,7 @@ export interface Platform {
   isStored(name: string): boolean;
   /** Applies these rules to all classes from now on. */
   enforce(rules: DevRules): Promise<void>;
-  /** Applies the File keys and `durableCalls` of these settings from now on. */
+  /** Applies the File keys, timers and `durableCalls` of these settings from now on. */
   configure(settings: OPackageSpec): Promise<void>;
   /** Disables the stored classes that no file serves, and returns those that have data. */
   retireUnserved(): Promise<readonly string[]>;
@@ -124,7 +124,7 @@ export async function startPlatform(options: PlatformOptions): Promise<Platform>
     isStored: (name) => odgm.objectIdsOf(name) !== undefined,
     enforce: (rules) => routes.enforce(rules),
     configure: async ({ classes = [], durableCalls }) => {
-      await routes.declareFiles(() => files.declare(classes));
+      await routes.declare(classes, () => files.declare(classes));
       await routes.setDurableCalls(durableCalls);
     },
     retireUnserved: () => routes.retireUnserved(),
@@ -165,6 +165,8 @@ class Routes {
   #rules: DevRules = "invalid";
   /** The file settings of each class, by class name without the package. */
   #files: ReadonlyMap<string, ClassFiles> = new Map();
+  /** The settings of the classes that have timers. */
+  #timed: readonly ClassSpec[] = [];
   #durableCalls: DurableCalls | undefined;
   /** The last version of each class that this process has served. */
   readonly #served = new Map<string, ServedClass>();
@@ -210,11 +212,15 @@ class Routes {
     });
   }
 
-  declareFiles(declare: () => Promise<ReadonlyMap<string, ClassFiles>>): Promise<void> {
+  declare(
+    classes: readonly ClassSpec[],
+    declareFiles: () => Promise<ReadonlyMap<string, ClassFiles>>,
+  ): Promise<void> {
     return this.#changes.run(async () => {
-      const had = this.#files.size;
-      this.#files = await declare();
-      if (had + this.#files.size > 0) await this.#applyChanged();
+      const had = this.#files.size + this.#timed.length;
+      this.#files = await declareFiles();
+      this.#timed = classes.filter(({ timers }) => timers !== undefined);
+      if (had + this.#files.size + this.#timed.length > 0) await this.#applyChanged();
     });
   }
 
@@ -233,12 +239,14 @@ class Routes {
     this.#publish();
   }
 
-  /** The grid needs to know only whether a class has rules, its File keys and its indexes. */
+  /** The grid needs to know only whether a class has rules, and its File keys, timers and indexes. */
   #classJsonOf({ collection, resolvedClassJson }: CollectionSpec): string {
-    const files = this.#files.get(collection.slice(collection.lastIndexOf(".") + 1));
+    const name = collection.slice(collection.lastIndexOf(".") + 1);
+    const files = this.#files.get(name);
+    const { timers, events } = this.#timed.find((cls) => cls.name === name) ?? {};
     const { indexes } = parseClassSettings(resolvedClassJson) ?? {};
     const allow = this.#rules === "open" ? undefined : {};
-    const json = JSON.stringify({ allow, ...files, indexes });
+    const json = JSON.stringify({ allow, ...files, indexes, timers, events });
     return json === "{}" ? "" : json;
   }
 

@@ -94,9 +94,11 @@ export async function settingsNotes(
     if (settings === undefined) return [];
     const warnings = gridWarnings(settings, classes ?? []).map((text) => `warning: ${text}`);
     const keys = settings.spec?.classes?.flatMap((cls) => cls.keys ?? []) ?? [];
+    const timers = settings.spec?.classes?.flatMap((cls) => cls.timers ?? []) ?? [];
     const local = [
       ...(keys.some(({ type }) => type === "File") ? ["its File keys"] : []),
       ...(settings.spec?.durableCalls === undefined ? [] : ["durableCalls"]),
+      ...(timers.length === 0 ? [] : ["its timers"]),
     ];
     const but = local.length === 0 ? "" : `, except for ${local.join(" and ")}`;
     return [`${SETTINGS_FILE}: valid; its settings apply only in a cluster${but}`, ...warnings];

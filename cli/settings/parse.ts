@@ -3,6 +3,7 @@
 import { nearestName } from "#api/base/index.ts";
 import { parseSource, type Source } from "#api/convert/source.ts";
 import type { OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
+import { timerProblems } from "#controllers/objects/index.ts";
 
 import { plainTextOf } from "../plain-text.ts";
 import { RULES_FILE } from "../rules/file.ts";
@@ -109,6 +110,7 @@ function refuseConflicts(
     const fromFile = `conflicts with the file of class ${cls.name}, which "oaas deploy" sends`;
     refuseSet(cls.code ?? {}, `${path}.code`, ["source", "bundle", "configMapKeyRef"], fromFile);
     refuseSet(cls, path, ["allow"], IN_RULES);
+    for (const problem of timerProblems(cls.timers, path)) refuse(problem.path, problem.message);
     for (const [at, binding] of (cls.functions ?? []).entries()) {
       refuseSet(binding, `${path}.functions[${at}]`, ["allow"], IN_RULES);
     }

@@ -114,3 +114,31 @@ it("checks oaas.yaml when it is saved", async () => {
   await writeFiles(folder, { "oaas.yaml": "spec:\n  classes: []" });
   await dev.prints("oaas.yaml: valid; its settings apply only in a cluster");
 });
+
+it("fires timers, and lets a long step finish on its old code", async () => {
+  const source = (version: string) => `import { method, OaaSObject } from "oaas";
+export default class Order extends OaaSObject {
+  @method({ stateless: true }) tick({ event_info }) { console.log(event_info.context.timer, "fired"); }
+  @method({ durable: true }) go() {
+    return this.step("slow", async () => {
+      console.log("the step runs");
+      await new Promise((resolve) => process.once("SIGTERM", () => setTimeout(resolve, 6000)));
+      return "${version}";
+    });
+  }
+}`;
+  await writeFiles(folder, { "order.ts": source("old") });
+  await dev.prints(LIVE);
+  const answer = go();
+  await dev.prints("the step runs");
+  await writeFiles(folder, {
+    "order.ts": source("new"),
+    "oaas.yaml": `spec:
+  classes:
+    - name: Order
+      functions: [{ name: tick }]
+      timers: [{ name: often, intervalSeconds: 1, target: { class: Order, function: tick } }]`,
+  });
+  await dev.prints("often fired");
+  expect(await answer).toBe('"old"');
+});

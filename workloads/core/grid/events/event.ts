@@ -248,3 +248,13 @@ export function readTarget(reader: ByteReader): EventTarget {
   const fn = reader.text(reader.remaining);
   return { cls, partition, object, fn, options: readTexts(reader) };
 }
+
+/** The event of a timer that fires at `atMs`. */
+export function timerEvent(
+  timer: { readonly name: string; readonly dueMs: number; readonly target: EventTarget },
+  atMs: number,
+): GridEvent {
+  const context = { timer: timer.name, due: String(timer.dueMs) };
+  const nothing = { object: undefined, key: undefined, payload: undefined, fn: undefined };
+  return { ...nothing, kind: "Timer", depth: 1, atMs, context, target: timer.target };
+}

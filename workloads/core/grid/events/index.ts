@@ -31,6 +31,7 @@ export {
   isOutboxItem,
   isWaitingEvent,
   slotOfEvent,
+  timerEvent,
 } from "./event.ts";
 export type { EventId, EventKind, EventTarget, GridEvent, StoredEvent } from "./event.ts";
 export {

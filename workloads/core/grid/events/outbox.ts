@@ -19,6 +19,7 @@ import {
   eventIdOf,
   eventRecord,
   eventRecordKey,
+  timerEvent,
 } from "./event.ts";
 import { objectRules, parseRules, type EventRules } from "./rules.ts";
 
@@ -293,10 +294,7 @@ export class Outbox {
     due.varint(dueMs);
     writer.set(key, due.finish());
     if (target === undefined || this.rules === undefined) return false;
-    const context = { timer: name, due: String(dueMs) };
-    const nothing = { object: undefined, key: undefined, payload: undefined };
-    const event = { ...nothing, kind: "Timer", depth: 1, atMs: at.timeMs, fn: undefined } as const;
-    return this.append([{ ...event, context, target }], at, writer);
+    return this.append([timerEvent({ name, dueMs, target }, at.timeMs)], at, writer);
   }
 }
 

@@ -84,10 +84,13 @@ export class MemoryMethods {
     return found;
   }
 
-  /** Why this method takes no send or alarm; undefined if it does. */
-  refusalOf(cls: string, method: string): string | undefined {
-    const isHttp = this.#classes.get(cls)?.methods.get(method)?.http !== undefined;
-    return isHttp ? refusalOfHttp(method) : this.missing(cls, method);
+  /** Why this method takes no send, alarm or timer; undefined if it does. */
+  refusalOf(cls: string, method: string, hasObject = true): string | undefined {
+    const options = this.#classes.get(cls)?.methods.get(method);
+    if (options === undefined) return this.missing(cls, method);
+    if (options.http !== undefined) return refusalOfHttp(method);
+    if (hasObject || options.stateless === true) return undefined;
+    return `${method} is not stateless: name its object in the target`;
   }
 
   /** Why this method cannot be called; undefined if it can. */

@@ -1,5 +1,6 @@
 // Objects in memory, so that a class is tested without a server. It runs the same host and codec as
 // the runner, and applies the id rules and write limits of odgm.
+import type { Timer } from "#api/oaas/v1alpha1/class-spec.ts";
 import type { DurableCalls } from "#api/oaas/v1alpha1/durable-calls.ts";
 import { parseId, type ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
@@ -33,6 +34,7 @@ import { MemoryObjects } from "./memory-objects.ts";
 import { findInMemory } from "./memory-queries.ts";
 import { MemorySends } from "./memory-sends.ts";
 import { MemoryStreams } from "./memory-streams.ts";
+import { startTimers, type TimersHost } from "./memory-timers.ts";
 import { actAs, callerFor, classCaller, parseTestCaller, type TestCaller } from "./test-callers.ts";
 
 export type { TestCaller };
@@ -52,6 +54,8 @@ export interface TestWorldOptions {
   readonly namespace?: string;
   /** "Hold" if a durable call keeps its object between attempts. Default "Interleave". */
   readonly durableCalls?: DurableCalls;
+  /** The `timers` of each "package.Class", as oaas.yaml has them. They fire as the time passes. */
+  readonly timers?: Readonly<Record<string, readonly Timer[]>>;
 }
 
 /**
@@ -99,7 +103,7 @@ export class TestWorld implements HostWorld {
 
   /**
    * Creates a world without objects. `classes` maps "package.Class" to the class, and must name
-   * every class that a method calls. Throws if `durableCalls` is neither "Hold" nor "Interleave".
+   * every class that a method calls. Throws for an invalid `durableCalls` or timer.
    */
   constructor(classes: Readonly<Record<string, ObjectClass>>, options: TestWorldOptions = {}) {
     const { durableCalls = "Interleave" } = options;
@@ -111,6 +115,14 @@ export class TestWorld implements HostWorld {
     this.#objectIds = options.objectIds ?? "Exact";
     this.namespace = options.namespace ?? "default";
     this.#methods = new MemoryMethods(classes, { world: this, clock: this.#clock, durableCalls });
+    const host: TimersHost = {
+      namespace: this.namespace,
+      clock: this.#clock,
+      refusalOf: (...target) => this.#methods.refusalOf(...target),
+      deliver: (queue, call) =>
+        this.#sends.add(queue, () => this.#methods.requestOf(call, this.#keyOf(call.ref))),
+    };
+    startTimers(host, options.timers ?? {});
   }
 
   /**
