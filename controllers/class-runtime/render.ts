@@ -16,7 +16,7 @@ import { callTimeoutOf } from "#api/workload/oaas/classes/code.ts";
 import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
 import { dataServiceAddress } from "#api/workload/oaas/programs/odgm-names.ts";
 import { OTEL_ENV, renderTracingEnv } from "#api/workload/tracing.ts";
-import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+import { FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import type { Rendered, RenderedHalt, RenderResult } from "#controllers/objects/index.ts";
 import {
   haltAt,
@@ -37,7 +37,7 @@ import type {
   RuntimePlan,
 } from "./plan.ts";
 import { drainTimeoutOf, methodRouteOf, routeTimeouts } from "./plan/methods.ts";
-import { hasOlderRunner } from "./plan/reports.ts";
+import { runnersFormatOf } from "./plan/reports.ts";
 import { sourceOf } from "./plan/source.ts";
 import { codeParts, runnerEnv } from "./render/code.ts";
 import { functionPort } from "./render/container.ts";
@@ -272,7 +272,8 @@ function renderCollection(
     }),
     spec: present({
       ...shapeOf(runtime, plan, data),
-      callFormat: deferNewFormats || hasOlderRunner(pods) ? FIRST_CALL_FORMAT : CALL_FORMAT,
+      // Data never returns to a lower format, so asking for the first keeps the one that it has.
+      callFormat: deferNewFormats ? FIRST_CALL_FORMAT : runnersFormatOf(pods),
       collection: spec.class,
       defaultObjectIds: hasCode ? ("Exact" as const) : undefined,
       deletionPolicy: effectiveClassRuntime(spec).deletionPolicy,

@@ -4,11 +4,7 @@ import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import { effectiveOdgmCollection, type OdgmCollectionStatus } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 import { SITE_ORDINALS } from "#api/workload/oaas/programs/odgm-sites.ts";
-import {
-  CALL_FORMAT,
-  FIRST_CALL_FORMAT,
-  hasCallFormat,
-} from "#api/workload/oaas/calls/call-format.ts";
+import { callFormatOf } from "#api/workload/oaas/calls/call-format.ts";
 import type { FieldRefusal } from "#controllers/objects/index.ts";
 import {
   nonEmpty,
@@ -241,7 +237,7 @@ function drafts(
     rebalancing(plan, summary),
     ...conversionConditions(observed, plan),
     ...protectionConditions(observed, plan),
-    ...collectionWarning(observed, callFormatOf(observed, plan)),
+    ...collectionWarning(observed, storedFormatOf(observed, plan)),
     ...callsConditions(observed, summary.serving === summary.total),
     ...connectionConditions(observed),
     ...clockConditions(observed),
@@ -291,10 +287,13 @@ function newestGeneration({ collection }: Observed, plan: CollectionPlan): numbe
  * Returns the call format. It is undefined before the first generation, and for a grid, whose
  * classes each have their own.
  */
-function callFormatOf({ collection }: Observed, { committed }: CollectionPlan): number | undefined {
+function storedFormatOf(
+  { collection }: Observed,
+  { committed }: CollectionPlan,
+): number | undefined {
   if (collection.spec.gridOf !== undefined) return undefined;
   if (committed === undefined) return collection.status?.callFormat;
-  return hasCallFormat(committed) ? CALL_FORMAT : FIRST_CALL_FORMAT;
+  return callFormatOf(committed);
 }
 
 /** True if the image cannot be pulled or is unsupported, or pods were refused past the deadline. */
@@ -334,7 +333,7 @@ export function computeStatus(
       ...present({ problems: statusProblems(refusedFields(outcome?.refusal)) }),
       nodeCount: observed.pods.length,
       ...recorded(plan),
-      ...present({ callFormat: callFormatOf(observed, plan) }),
+      ...present({ callFormat: storedFormatOf(observed, plan) }),
       ...present({ failingConnections: nonEmpty(failingConnections(observed)) }),
       ...present({ failingFunctions: nonEmpty(failingFunctions(observed)) }),
       ...present({ shardType: committedShardType(plan.committed, observed.collection.status) }),

@@ -170,11 +170,12 @@ export interface OdgmCollectionSpec extends CollectionShape {
   readonly defaultObjectIds?: ObjectIds;
   /**
    * The format of stored calls that the data takes once all data pods support it. Format 2 adds
-   * holds and ordered sends; releases without this field cannot read it. Data never returns to a
-   * lower format. Default: new data takes format 2, and existing data keeps its format.
+   * holds and ordered sends, and format 3 concurrent waits and keys that survive a restore. Release
+   * 0.2.0 reads up to format 2. Data never returns to a lower format. Default: new data takes the
+   * newest format that its pods support, and existing data keeps its format.
    *
    * @minimum 1
-   * @maximum 2
+   * @maximum 3
    */
   readonly callFormat?: Int32;
   /**

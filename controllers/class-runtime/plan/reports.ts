@@ -2,7 +2,7 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { parseCodeReport, type CodeReport } from "#api/workload/oaas/classes/code.ts";
-import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
+import { CALL_FORMAT, callFormatOf } from "#api/workload/oaas/calls/call-format.ts";
 
 /** Name of the init container that reports the class's methods. */
 export const CHECK_CONTAINER = "check";
@@ -20,8 +20,8 @@ export function migrationsOf(pods: readonly Pod[]): number {
   return Math.max(0, ...reportsOf(pods).map(({ migrations = 0 }) => migrations));
 }
 
-/** Whether a pod that may still get calls has a runner without the newest call format. */
-export function hasOlderRunner(pods: readonly Pod[]): boolean {
+/** The newest call format that the runners of all pods that may still get calls support. */
+export function runnersFormatOf(pods: readonly Pod[]): number {
   const alive = pods.filter(({ status }) => !["Failed", "Succeeded"].includes(status?.phase ?? ""));
-  return !reportsOf(alive).every(hasCallFormat);
+  return Math.min(CALL_FORMAT, ...reportsOf(alive).map(callFormatOf));
 }

@@ -1,10 +1,10 @@
-// Decides when a collection switches to the newest format of stored calls. The switch rules out a
+// Decides when a collection switches to a newer format of stored calls. The switch rules out a
 // rollback, so existing data switches only if its spec asks for it and every member supports it.
 import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import {
   CALL_FORMAT,
+  callFormatOf,
   FIRST_CALL_FORMAT,
-  hasCallFormat,
 } from "#api/workload/oaas/calls/call-format.ts";
 
 import type { MemberSeen, Observed } from "./observed.ts";
@@ -23,17 +23,16 @@ export function planCallFormat(
   asked: readonly (number | undefined)[],
   members: ReadonlyMap<number, MemberSeen>,
 ): number {
-  if (current !== undefined && hasCallFormat(current)) return current.callFormat;
-  const isAsked = asked.every((callFormat) =>
-    callFormat === undefined ? current === undefined : hasCallFormat({ callFormat }),
-  );
+  const kept = current?.callFormat ?? 0;
+  const unasked = current === undefined ? CALL_FORMAT : kept;
   const isHeard = (current?.members ?? []).every(
     ({ ordinal }) => members.get(ordinal)?.kind === "known",
   );
-  const isSupported = [...members.values()].every(
-    (seen) => seen.kind !== "known" || hasCallFormat(seen.status),
+  const supported = [...members.values()].flatMap((seen) =>
+    seen.kind === "known" ? [callFormatOf(seen.status)] : [],
   );
-  return isAsked && isHeard && isSupported ? CALL_FORMAT : 0;
+  const format = Math.min(CALL_FORMAT, ...asked.map((one) => one ?? unasked), ...supported);
+  return isHeard && format > Math.max(kept, FIRST_CALL_FORMAT) ? format : kept;
 }
 
 /**
@@ -41,7 +40,7 @@ export function planCallFormat(
  * proposal that differs only in those fields equal to its current generation, and never commit it.
  */
 export function withinCallFormat(spec: CollectionSpec): CollectionSpec {
-  if (hasCallFormat(spec)) return spec;
+  if (callFormatOf(spec) > FIRST_CALL_FORMAT) return spec;
   const plain = (fn: CollectionFunction): CollectionFunction => ({
     ...fn,
     method: false,

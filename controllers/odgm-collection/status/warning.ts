@@ -1,7 +1,7 @@
 // The condition SpecWarning of a collection.
 import { REASONS, type ConditionDraft, type FieldProblem } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+import { FIRST_CALL_FORMAT, SECOND_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { optionWarnings, specWarning } from "#controllers/objects/index.ts";
 
 import type { Observed } from "../plan/observed.ts";
@@ -27,7 +27,7 @@ function idleDurableOptions({ collection }: Observed): readonly FieldProblem[] {
   );
   const options = routes[at]?.workflow === true ? "workflows" : "hold and attempts";
   const message =
-    `${options} have no effect until spec.callFormat is ${CALL_FORMAT} ` +
+    `${options} have no effect until spec.callFormat is at least ${SECOND_CALL_FORMAT} ` +
     "and all data pods are upgraded";
   return at < 0 ? [] : [{ reason: REASONS.NoEffect, path: `spec.routes[${at}]`, message }];
 }

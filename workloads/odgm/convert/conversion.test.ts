@@ -239,7 +239,7 @@ it.each([
   { keys: 3, isAllowed: true, storesKeys: false },
 ])("founds a group with %j", async ({ keys, isAllowed, storesKeys }) => {
   const { store, shard, host } = await filled(memoryBackend(), keys);
-  shard.callFormat.isAllowed = isAllowed;
+  shard.callFormat.allow(isAllowed ? 2 : 1);
   await new Conversion({ ...host, keysMax: isAllowed ? 2 : KEYS }, shard).run(() => shard);
   const record = decodeStateRecord(store.get(shardKey(NUMBER))?.value ?? new Uint8Array());
   const level = GroupLog.find(store, NUMBER as GroupId)?.log.base().level;
@@ -264,7 +264,7 @@ it("leaves a partition with a damaged record in service", async () => {
 
 it("founds the group at the level of the calls that the partition stores", async () => {
   const { store, shard, host } = await openPartition(memoryBackend());
-  shard.callFormat.isAllowed = true;
+  shard.callFormat.allow(2);
   const head = { id: "a", fingerprint: "f", slot: 1, fn: "pay", object: "o", ttlMs: 1 };
   const work = { onObject: true, request: Uint8Array.of(1) };
   const command = { kind: "accept" as const, ...head, work, depth: 0, begins: true, hold: true };

@@ -129,7 +129,7 @@ export class Conversion {
     if (this.#isRestoring) return RESTORING;
     this.#report(ConversionState.CHECKING);
     // Only a group that holds its keys in memory has a limit.
-    const keys = this.shard.callFormat.isNewest ? 0 : await countKeys(this.#records);
+    const keys = this.shard.callFormat.has("storedKeys") ? 0 : await countKeys(this.#records);
     const { keysMax = DEFAULT_SESSION_SETTINGS.keysMax } = this.#host;
     if (keys > keysMax) {
       const has = `it has ${keys} idempotency keys of the last day`;
@@ -160,7 +160,7 @@ export class Conversion {
     const state = await digest.finish();
     const { nowMs, newestTokens: tokens } = shard;
     const founder = incarnation as MemberId;
-    const mayStoreKeys = shard.callFormat.isNewest;
+    const mayStoreKeys = shard.callFormat.has("storedKeys");
     await foundGroup(this.#records, { founder, state, nowMs, tokens, mayStoreKeys });
     return undefined;
   }

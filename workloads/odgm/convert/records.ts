@@ -22,7 +22,7 @@ import {
   IDEMPOTENCY_TTL_MS,
 } from "../shards/basic/idempotency-records.ts";
 import {
-  CALL_FORMAT_LEVEL,
+  levelOfFormat,
   decodeOutcome,
   encodeOutcome,
   PURGE_LEVEL,
@@ -155,8 +155,8 @@ export async function foundGroup(records: PartitionRecords, founding: Founding):
   const { bytes, digest } = state;
   const value = encodeStateRecord({ applied: index, bytes, digest, sealed });
   const hasFloor = readVersionFloor({ number, get: (key) => store.get(key) }) > 0;
-  const callLevel = counters.usesCallFormat ? CALL_FORMAT_LEVEL : CONVERTED_LEVEL;
-  const level = hasFloor || storesKeys ? PURGE_LEVEL : callLevel;
+  const least = hasFloor || storesKeys ? PURGE_LEVEL : CONVERTED_LEVEL;
+  const level = Math.max(least, levelOfFormat(counters.callFormat));
   const base = { ...foundingBase(makeConfiguration([founding.founder]), level), index };
   const log = GroupLog.begin(store, number as GroupId, base);
   await store.commit([...tokens, { key: shardKey(number), value, index }, ...log.writes]);

@@ -7,7 +7,6 @@ import type {
   CollectionSpec,
 } from "#api/gen/oaas-admin_pb.ts";
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
-import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 import { historyAt } from "#api/workload/oaas/programs/grid.ts";
 import { objectIdsOf, type ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
@@ -69,7 +68,7 @@ export interface CollectionHost {
   /** See {@link DataDir.allowExtendedFormat}. */
   readonly allowExtendedFormat: () => Promise<void>;
   /** See {@link DataDir.allowCallFormat}. */
-  readonly allowCallFormat?: () => Promise<void>;
+  readonly allowCallFormat?: (format: number) => Promise<void>;
   /** Called when a shard's leader or standing changes. */
   readonly onChange: () => void;
 }
@@ -475,7 +474,7 @@ export class ServedCollection {
     const shard = this.#shards.get(partition) ?? new BasicShard({ ...parts, allowCallFormat });
     if (shard instanceof BasicShard) {
       shard.isPersistent = this.#spec.persistent;
-      shard.callFormat.isAllowed ||= hasCallFormat(this.#spec);
+      shard.callFormat.allow(this.#spec.callFormat);
     }
     this.#shards.set(partition, shard);
     return shard;

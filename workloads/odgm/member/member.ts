@@ -1,6 +1,6 @@
 import { assert, errorReasons } from "#api/base/index.ts";
 import type { CollectionSpec, Grid, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
-import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
+import { FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { hasFunctions } from "#api/workload/oaas/programs/odgm-sites.ts";
 import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import {
@@ -310,7 +310,9 @@ export class Member {
       if (spec.sites.length > 0) await this.#options.dataDir.allowSites();
       // An older release would accept the records that a move brings, so it must refuse the store.
       const storesCalls = spec.shardType !== "Mst" && hasFunctions(spec);
-      if (storesCalls && hasCallFormat(spec)) await host.allowCallFormat?.();
+      if (storesCalls && spec.callFormat > FIRST_CALL_FORMAT) {
+        await host.allowCallFormat?.(spec.callFormat);
+      }
       const key = systemKey(`applied/${spec.collection}`);
       await host.store.commit([
         { key, value: encodeSpec(spec), index: 0 },
@@ -494,7 +496,7 @@ export class Member {
       events,
       feedBytes,
       allowExtendedFormat: () => dataDir.allowExtendedFormat(),
-      allowCallFormat: () => dataDir.allowCallFormat(),
+      allowCallFormat: (format) => dataDir.allowCallFormat(format),
       onChange: () => this.#changed(),
     };
     const guard = new StorageGuard({

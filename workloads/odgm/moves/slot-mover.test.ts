@@ -166,7 +166,7 @@ class Town {
     );
     for (const shard of shards) {
       this.listener.follow(shard, host.world);
-      if (this.hasCallFormat) shard.configure({ wanted, leaseReads: false, hasCallFormat: true });
+      if (this.hasCallFormat) shard.configure({ wanted, leaseReads: false, callFormat: 2 });
       const run = shard.slots.run.bind(shard.slots);
       shard.slots.run = (command, done) => {
         if (this.lets(command)) run(command, done);
@@ -721,7 +721,7 @@ it("holders and receipts move with their objects, and none that has ended during
   assert(source !== undefined && target !== undefined, "two leaders");
   const wanted = { generation: 1n, members: ABC };
   for (const shard of [source, target])
-    shard.configure({ wanted, leaseReads: false, hasCallFormat: true });
+    shard.configure({ wanted, leaseReads: false, callFormat: 2 });
   const run = async (place: string, command: InvocationCommand): Promise<unknown> => {
     let outcome: unknown;
     source.invocations.run({ command, place }, (told) => (outcome = told));

@@ -5,7 +5,7 @@ import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { ODGM_ENV, type OdgmConfig, type OdgmRole } from "#api/workload/oaas/programs/odgm.ts";
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
-import { CALL_FORMAT, hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
+import { CALL_FORMAT, callFormatOf } from "#api/workload/oaas/calls/call-format.ts";
 import { FunctionPool } from "#workloads/platform/functions/index.ts";
 import type { ShutdownStep } from "#workloads/platform/index.ts";
 import { exposeExpiry } from "#workloads/platform/tls/index.ts";
@@ -260,9 +260,8 @@ async function prepareStandalone(
     return;
   }
   for (const { spec } of member.collections) {
-    const isAsked = wanted.some((one) => one.collection === spec.collection && hasCallFormat(one));
-    if (isAsked && !hasCallFormat(spec))
-      await serveAnew(member, { ...spec, callFormat: CALL_FORMAT });
+    const callFormat = wanted.find((one) => one.collection === spec.collection)?.callFormat ?? 0;
+    if (callFormat > callFormatOf(spec)) await serveAnew(member, { ...spec, callFormat });
   }
   const digestOf = (spec: CollectionSpec): string => contentDigest({ ...spec, callFormat: 0 });
   const kept = member.collections.map(({ spec }) => digestOf(spec)).join();

@@ -279,8 +279,9 @@ function asProtocol(value: unknown, path: string): string {
 
 /** Parses a call format. 0 means that none is given. */
 function asCallFormat(value: unknown, path: string): number {
-  if (value === 0 || value === FIRST_CALL_FORMAT || value === CALL_FORMAT) return value;
-  throw new CollectionsError(`${path}: must be ${FIRST_CALL_FORMAT} or ${CALL_FORMAT}`);
+  const isWhole = typeof value === "number" && Number.isInteger(value);
+  if (isWhole && value >= 0 && value <= CALL_FORMAT) return value;
+  throw new CollectionsError(`${path}: must be from ${FIRST_CALL_FORMAT} to ${CALL_FORMAT}`);
 }
 
 function asFlag(value: unknown, path: string): boolean {

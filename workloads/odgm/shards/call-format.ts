@@ -2,10 +2,10 @@
 //
 // A release that meets a record of a newer format refuses the whole store. If new code simply wrote
 // new records, then the first call after an upgrade would end the way back, and would stop the
-// replicas that are not upgraded yet. So a partition keeps the first format until its generation
-// allows the next one, and this file alone knows what that means for calls. Other code asks for the
+// replicas that are not upgraded yet. So a partition keeps its format until its generation
+// allows a newer one, and this file alone knows what that means for calls. Other code asks for the
 // feature that it needs, and never for a format.
-import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+import { FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { storedIdOf, type CallKey } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
@@ -30,9 +30,18 @@ const SINCE = {
   purge: 2,
   /** Indexes are not built, and queries are refused. */
   indexes: 2,
+  /** Raft keeps the idempotency keys of writes in memory, and never sets its time back. */
+  storedKeys: 2,
+  /** A new call gets no seed: its keys hash raw JSON, the namespace and its time of acceptance. */
+  seeds: 3,
 } as const;
 
 type Feature = keyof typeof SINCE;
+
+/** The first format that has the feature. */
+export function formatWith(feature: Feature): number {
+  return SINCE[feature];
+}
 
 /** Whether a generation allows the feature. A partition may have it from an earlier generation. */
 export function allows(generation: { readonly callFormat: number }, feature: Feature): boolean {
@@ -41,23 +50,28 @@ export function allows(generation: { readonly callFormat: number }, feature: Fea
 
 /** The format of one partition, which never falls. Each kind of shard records it in its own way. */
 export abstract class CallFormat {
-  /** Set by the shard once its generation allows the newest format, and never reset. */
-  isAllowed = false;
   protected readonly partition: number;
+  /** Raised by `allow`, and never lowered. */
+  #allowed = FIRST_CALL_FORMAT;
 
   constructor(partition: number) {
     this.partition = partition;
   }
 
-  /** Whether the partition has recorded that it uses the newest format. */
-  abstract readonly isUsed: boolean;
+  /** The newest format whose use the partition has recorded. */
+  abstract readonly used: number;
 
-  /** Calls `write` as soon as records of the newest format may be written, or else `fail`. */
-  abstract pass(write: () => void, fail: (failure: GrpcFailure) => void): void;
+  /** Calls `write` as soon as records of this format may be written, or else `fail`. */
+  abstract pass(format: number, write: () => void, fail: (failure: GrpcFailure) => void): void;
+
+  /** Notes the format that the partition's generation allows. */
+  allow(format: number): void {
+    this.#allowed = Math.max(this.#allowed, format);
+  }
 
   /** Whether the partition has the feature. Once true, this stays true. */
   has(feature: Feature): boolean {
-    return (this.isNewest ? CALL_FORMAT : FIRST_CALL_FORMAT) >= SINCE[feature];
+    return this.current >= SINCE[feature];
   }
 
   /** Returns a detail of a call's record, or undefined if the partition cannot store it. */
@@ -70,18 +84,18 @@ export abstract class CallFormat {
     return this.has("scopedKeys") ? storedIdOf(reader, call, nowMs) : call.key;
   }
 
-  /** Why records of the newest format cannot be written now; undefined if they can. */
-  refusal(): GrpcFailure | undefined {
-    if (this.isNewest) return undefined;
-    const text = `partition ${this.partition} does not store call format ${CALL_FORMAT} yet`;
+  /** Why records of this format cannot be written now; undefined if they can. */
+  refusal(format: number): GrpcFailure | undefined {
+    if (this.current >= format) return undefined;
+    const text = `partition ${this.partition} does not store call format ${format} yet`;
     return refuse(
       "SHARD_NOT_READY",
       `${text}: finish the upgrade of its class, and do not defer the format`,
     );
   }
 
-  /** Whether the partition has the newest format, or takes it with its next write. */
-  get isNewest(): boolean {
-    return this.isAllowed || this.isUsed;
+  /** The format that the partition has, or takes with its next write. */
+  get current(): number {
+    return Math.max(this.#allowed, this.used);
   }
 }

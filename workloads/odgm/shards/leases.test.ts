@@ -106,7 +106,7 @@ async function basic(isAllowed = true) {
   const open = () =>
     new BasicShard({ partition: 0, number: 0, incarnation: "i", store, committer });
   const shard = open();
-  shard.callFormat.isAllowed = isAllowed;
+  shard.callFormat.allow(isAllowed ? 2 : 1);
   return { bed: await new Bed(shard, () => committer.drain()).warm(), open };
 }
 
@@ -120,7 +120,11 @@ async function raft(hasCallFormat = true, replicas = 3) {
       number: 1,
       self,
       history: "h",
-      settings: { wanted: { generation: 1n, members: ABC }, leaseReads: false, hasCallFormat },
+      settings: {
+        wanted: { generation: 1n, members: ABC },
+        leaseReads: false,
+        callFormat: hasCallFormat ? 2 : 1,
+      },
       timers: host.world.timers,
       open: (parts) => host.open({ ...parts, group: 1 as GroupId, name: "p0", founders: ABC }),
       onChange: () => undefined,

@@ -115,12 +115,12 @@ class Bed {
 }
 
 async function basic(isAllowed = true): Promise<Bed> {
-  const { shard, settle } = await basicShard(isAllowed);
+  const { shard, settle } = await basicShard(isAllowed ? 2 : 1);
   return new Bed(shard, settle);
 }
 
 async function raft(hasCallFormat = true): Promise<Bed> {
-  const { shard, settle } = await raftShard(hasCallFormat);
+  const { shard, settle } = await raftShard(hasCallFormat ? 2 : 1);
   return new Bed(shard, settle);
 }
 

@@ -123,7 +123,7 @@ describe("a batch of pipelined calls", () => {
   it("waits for a method that has begun under a lease, until that asks for the sync", async () => {
     const { store, shard } = makeDelaying();
     const { invocations } = shard;
-    shard.callFormat.isAllowed = true;
+    shard.callFormat.allow(2);
     const withLease = (run: (lease: ObjectLease) => void): void =>
       invocations.lease("a", (lease) => {
         if (!("token" in lease)) throw lease;

@@ -13,6 +13,7 @@ import { readFile, statfs } from "node:fs/promises";
 import { join } from "node:path";
 
 import { assert, errorMessage, errorReasons, PlatformError, type Logger } from "#api/base/index.ts";
+import { SECOND_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import type { KvEngine, StoreValue } from "#workloads/core/grid/store/index.ts";
 import { RESERVED_KEYS_START, StoreError, systemKey } from "#workloads/core/grid/store/index.ts";
 import {
@@ -49,6 +50,8 @@ const FORMAT_VERSION_EXTENDED = 4;
 const FORMAT_VERSION_SITES = 5;
 /** The same layout with records of call format 2, such as holders and receipts. */
 const FORMAT_VERSION_CALLS = 6;
+/** The same layout with records of call format 3, such as seeds and notices. */
+const FORMAT_VERSION_SEEDS = 7;
 /** The layout without a log; such a store is upgraded to version 2 when it is opened. */
 const FORMAT_VERSION_LMDB = 1;
 
@@ -204,9 +207,9 @@ export class DataDir {
     return this.#raiseTo(FORMAT_VERSION_SITES);
   }
 
-  /** Durably marks a formatted store as one that may hold records of call format 2. */
-  allowCallFormat(): Promise<void> {
-    return this.#raiseTo(FORMAT_VERSION_CALLS);
+  /** Durably marks a formatted store as one that may hold records of this call format, from 2 on. */
+  allowCallFormat(format: number): Promise<void> {
+    return this.#raiseTo(format > SECOND_CALL_FORMAT ? FORMAT_VERSION_SEEDS : FORMAT_VERSION_CALLS);
   }
 
   /** Why offline tools cannot work on the folder; undefined if they can. */
@@ -245,9 +248,9 @@ export class DataDir {
     if (!existsSync(this.#file(FORMAT_FILE))) return this.#openWithoutFormat();
     const text = await readFile(this.#file(FORMAT_FILE), "utf8");
     const version = readVersion(text);
-    const isInRange = version >= FORMAT_VERSION_LMDB && version <= FORMAT_VERSION_CALLS;
+    const isInRange = version >= FORMAT_VERSION_LMDB && version <= FORMAT_VERSION_SEEDS;
     if (!Number.isInteger(version) || !isInRange) {
-      const known = `this program knows up to ${FORMAT_VERSION_CALLS}`;
+      const known = `this program knows up to ${FORMAT_VERSION_SEEDS}`;
       return refused(`format version ${version}; ${known}`);
     }
     const format = JSON.parse(text) as FormatRecord;

@@ -35,6 +35,13 @@ export interface AttemptTerms {
    * an older runner has begun.
    */
   readonly hasScopedKeys: boolean;
+  /** Those keys may ignore the order of an argument's fields; see derived-keys.ts. */
+  readonly hasCanonicalKeys?: boolean | undefined;
+  /**
+   * Determines the keys of the call's steps, nested calls, sends and alarms. Present in every
+   * attempt of a call that was stored under call format 3, and in no other.
+   */
+  readonly seed?: string | undefined;
   /** A method that no access rule restricts waits for the call, so its error may carry causes. */
   readonly isNested?: boolean | undefined;
   /** Whether earlier runs of an ordinary call have left notes; absent if the member keeps none. */
@@ -56,18 +63,24 @@ export function renderAttemptTerms(terms: AttemptTerms): string {
   const { holds, hasScopedKeys, isNested = false, methodMs = 0, notes, workflow } = terms;
   const flags = `${holds ? "h" : ""}${hasScopedKeys ? "k" : ""}${isNested ? "n" : ""}`;
   const accepts = terms.acceptsCode === true ? "a" : "";
-  const text = `${flags}${accepts}${notes === undefined ? "" : NOTE_FLAGS[notes]}:${Math.ceil(methodMs)}`;
-  return workflow === undefined ? text : `${text}:${renderWorkflowTerms(workflow)}`;
+  const canonical = terms.hasCanonicalKeys === true ? "c" : "";
+  const noted = notes === undefined ? "" : NOTE_FLAGS[notes];
+  const text = `${flags}${accepts}${canonical}${noted}:${Math.ceil(methodMs)}`;
+  const whole = workflow === undefined ? text : `${text}:${renderWorkflowTerms(workflow)}`;
+  return terms.seed === undefined ? whole : `${whole} ${terms.seed}`;
 }
 
 /** Reads {@link TERMS_HEADER}; undefined if absent or malformed. Ignores unknown flags. */
 export function parseAttemptTerms(text: string | undefined): AttemptTerms | undefined {
-  const [, flags, ms, rest] = /^([a-z]*):(\d{1,10})\b(?::(\S+))?/.exec(text ?? "") ?? [];
+  const [, flags, ms, rest, seed] =
+    /^([a-z]*):(\d{1,10})\b(?::(\S+))?(?: (\S+))?/.exec(text ?? "") ?? [];
   if (flags === undefined) return undefined;
   const methodMs = Number(ms) === 0 ? undefined : Number(ms);
   return {
     holds: flags.includes("h"),
     hasScopedKeys: flags.includes("k"),
+    hasCanonicalKeys: flags.includes("c") || undefined,
+    seed,
     isNested: flags.includes("n"),
     acceptsCode: flags.includes("a") || undefined,
     notes: (["some", "none"] as const).find((one) => flags.includes(NOTE_FLAGS[one])),

@@ -1,9 +1,13 @@
 // The format of stored calls. Format 2 adds holders of objects, ordered sends and receipts with
-// owners. Ordinary traffic writes them, and a release that knows only format 1 then refuses the
-// data. So members write format 2 only if their generation allows it.
+// owners. Format 3 adds seeds, canonical keys and the notices of workflows. Ordinary traffic writes
+// these records, and a release that does not know their format then refuses the data. So members
+// write a format only if their generation allows it.
 
 /** The newest format, which this release's members and runners support. */
-export const CALL_FORMAT = 2;
+export const CALL_FORMAT = 3;
+
+/** The newest format that release 0.2.0 reads. */
+export const SECOND_CALL_FORMAT = 2;
 
 /** The format that every release reads. Generations and reports state it as 0, or not at all. */
 export const FIRST_CALL_FORMAT = 1;
@@ -14,7 +18,7 @@ export const FIRST_CALL_FORMAT = 1;
  */
 export const FORMER_KEY_HEADER = "x-oprc-former-key";
 
-/** Whether a generation allows {@link CALL_FORMAT}, or a member or runner supports it. */
-export function hasCallFormat(of: { readonly callFormat?: number | undefined }): boolean {
-  return (of.callFormat ?? 0) >= CALL_FORMAT;
+/** The format that a generation allows, a member or runner supports, or a backup's file has. */
+export function callFormatOf(of: { readonly callFormat?: number | undefined }): number {
+  return Math.max(FIRST_CALL_FORMAT, of.callFormat ?? 0);
 }

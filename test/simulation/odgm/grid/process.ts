@@ -1,4 +1,5 @@
 import { assert, errorMessage, type LogFields, type Logger, type Rng } from "#api/base/index.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { MemberClock } from "#workloads/odgm/base/member-clock.ts";
 import { wantedGroupOf } from "#workloads/odgm/meta/replicas.ts";
 import { Committer } from "#workloads/odgm/storage/committer.ts";
@@ -215,7 +216,7 @@ export class Process {
     const isHere = members.includes(member);
     const sites = { length: this.plan.sites?.count ?? 0 };
     const wanted = wantedGroupOf({ generation: BigInt(generation), sites }, members);
-    const settings = { wanted, leaseReads: tuning.leaseReads, hasCallFormat: true };
+    const settings = { wanted, leaseReads: tuning.leaseReads, callFormat: CALL_FORMAT };
     const known = this.shards.get(number);
     if (known !== undefined) {
       known.configure(settings);

@@ -16,6 +16,7 @@ export {
   encodeManifest,
   formatOf,
   hasDurableCalls,
+  newestCallFormatOf,
   idOf,
   MANIFEST_NAME,
   outdatedBackups,

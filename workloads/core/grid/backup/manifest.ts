@@ -1,14 +1,18 @@
 // The manifest of a backup: its content, and the checksums of its files.
 import { isRecord } from "#api/base/index.ts";
 import type { BackupOwner } from "#api/workload/oaas/programs/backup.ts";
-import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
+import {
+  callFormatOf,
+  FIRST_CALL_FORMAT,
+  SECOND_CALL_FORMAT,
+} from "#api/workload/oaas/calls/call-format.ts";
 
 /**
  * The newest version of the backup layout and its files. A newer version is refused, and an older
  * one is read. Records of calls, Mst partitions and Exact ids need format 2, pending durable calls
- * format 3, and records of call format 2 need format 4; see {@link formatOf}.
+ * format 3, and records of call formats 2 and 3 need formats 4 and 5; see {@link formatOf}.
  */
-export const BACKUP_FORMAT = 4;
+export const BACKUP_FORMAT = 5;
 
 /** Name of the manifest in the folder of a backup. */
 export const MANIFEST_NAME = "manifest.json";
@@ -86,13 +90,20 @@ export type ManifestResult =
 
 /** The oldest format whose readers restore everything that these collections hold. */
 export function formatOf(collections: readonly BackupCollection[]): number {
-  if (collections.some(({ files }) => files.some(hasCallFormat))) return 4;
+  const callFormat = Math.max(...collections.map(newestCallFormatOf));
+  if (callFormat > SECOND_CALL_FORMAT) return 5;
+  if (callFormat > FIRST_CALL_FORMAT) return 4;
   if (collections.some(hasDurableCalls)) return 3;
   const needsSecond = ({ shardType, objectIds, files }: BackupCollection): boolean =>
     objectIds === "Exact" ||
     shardType === "Mst" ||
     files.some(({ callRecords = 0 }) => callRecords > 0);
   return collections.some(needsSecond) ? 2 : 1;
+}
+
+/** The newest call format among the records of this collection's backup. */
+export function newestCallFormatOf({ files }: BackupCollection): number {
+  return files.reduce((newest, file) => Math.max(newest, callFormatOf(file)), FIRST_CALL_FORMAT);
 }
 
 /** Whether the backup of this collection holds durable calls that have not ended. */

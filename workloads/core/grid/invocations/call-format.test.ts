@@ -14,8 +14,8 @@ import {
   hasExpired,
   hasLetter,
   holderOf,
-  isCallFormatCommand,
-  isCallFormatRecord,
+  formatOfCommand,
+  formatOfRecord,
   keyOfId,
   letterIdOf,
   readSteps,
@@ -226,7 +226,7 @@ it("a dead letter is stored exactly if its call ends, and its retry holds anew",
   const letterId = letterIdOf(id, "cart", 5);
   expect(deadCallOf(partition.find(letterId))?.call.work?.request).toEqual(Uint8Array.of(1, 2));
   const calls = partition.kept.filter(({ key }) => key[5] === 16);
-  expect(calls.map(({ key, value }) => isCallFormatRecord(key, value))).toEqual([true, true]);
+  expect(calls.map(({ key, value }) => formatOfRecord(key, value))).toEqual([2, 2]);
 
   expect(partition.run({ kind: "revive", id: letterId, isDurable: true }, start(id))).toBe(
     "done begun",
@@ -268,8 +268,8 @@ it("commands of format 1 leave only records of format 1", () => {
   ];
   for (const command of commands) {
     partition.run(command);
-    expect(isCallFormatCommand(command)).toBe(false);
-    expect(partition.kept.some(({ key, value }) => isCallFormatRecord(key, value))).toBe(false);
+    expect(formatOfCommand(command)).toBe(1);
+    expect(partition.kept.some(({ key, value }) => formatOfRecord(key, value) > 1)).toBe(false);
   }
-  expect([accept("a"), finish("a"), start("k\ncart")].every(isCallFormatCommand)).toBe(true);
+  expect([accept("a"), finish("a"), start("k\ncart")].map(formatOfCommand)).toEqual([2, 2, 2]);
 });

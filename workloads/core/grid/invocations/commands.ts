@@ -1,13 +1,18 @@
 // The commands that change invocation records, their outcomes, and the encodings of both. One
 // release may apply a command that another wrote to the log, so a released kind keeps its number.
 import { assert, assertNever } from "#api/base/index.ts";
+import {
+  CALL_FORMAT,
+  FIRST_CALL_FORMAT,
+  SECOND_CALL_FORMAT,
+} from "#api/workload/oaas/calls/call-format.ts";
 import type { Suspension } from "#api/workload/oaas/calls/workflows.ts";
 import { ByteWriter, decodeKind, type ByteReader } from "#workloads/core/grid/raft/index.ts";
 import type { LaterCall } from "#workloads/core/grid/store/index.ts";
 
 import { isScopedId } from "./call-ids.ts";
 import type { AttemptFailure, LetterTerms, StoredRefusal } from "./details.ts";
-import { detailBitsOf, readDetails, writeDetails } from "./details.ts";
+import { detailBitsOf, formatOfDetails, readDetails, writeDetails } from "./details.ts";
 import type { InvocationHead, InvocationResult, InvocationWork } from "./invocation.ts";
 import { readHead, readResult, readWork, writeHead, writeResult, writeWork } from "./invocation.ts";
 import type { ReceiptChange } from "./receipts.ts";
@@ -33,6 +38,7 @@ export type InvocationCommand =
       readonly kind: "open";
       readonly id: string;
       readonly work: InvocationWork | undefined;
+      readonly seed?: string | undefined;
     } & InvocationHead)
   /** Begins an attempt of a queued invocation. `atMs` is its time in the waiting index. */
   | {
@@ -71,6 +77,7 @@ export type InvocationCommand =
       readonly kind: "accept";
       readonly id: string;
       readonly work: InvocationWork;
+      readonly seed?: string | undefined;
       readonly depth: number;
       readonly begins: boolean;
       readonly hold?: boolean | undefined;
@@ -207,10 +214,14 @@ export function isSteeringCommand({ kind }: InvocationCommand): boolean {
   return STEERING_COMMANDS.some((steering) => steering === kind);
 }
 
-/** Whether only releases that know call format 2 can apply this command. */
-export function isCallFormatCommand(command: InvocationCommand): boolean {
-  if (CALL_FORMAT_COMMANDS.some((kind) => kind === command.kind)) return true;
-  return detailBitsOf(command) !== 0 || ("id" in command && isScopedId(command.id));
+/** The oldest call format whose releases can apply this command. */
+export function formatOfCommand(command: InvocationCommand): number {
+  const number = COMMANDS.indexOf(command.kind);
+  if (number > COMMANDS.indexOf("suspend")) return CALL_FORMAT;
+  const isSecond =
+    number >= COMMANDS.indexOf("finish") || ("id" in command && isScopedId(command.id));
+  const least = isSecond ? SECOND_CALL_FORMAT : FIRST_CALL_FORMAT;
+  return Math.max(least, formatOfDetails(detailBitsOf(command)));
 }
 
 /** Encodes an invocation command for the log: one byte for its kind, then its fields. */

@@ -8,13 +8,14 @@
 //   fingerprint  one character per byte of:
 //                call id | error | is whole u8 | invocation | count | (step name | result)*
 import { assert } from "#api/base/index.ts";
+import { SECOND_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { escapeId } from "#api/workload/oaas/classes/object-ids.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import { byteText, textBytes } from "#workloads/core/grid/store/index.ts";
 
 import { isScopedId, keyOfId } from "./call-ids.ts";
 import type { InvocationCommand } from "./commands.ts";
-import { detailBitsOf } from "./details.ts";
+import { detailBitsOf, formatOfDetails } from "./details.ts";
 import type { Invocation } from "./invocation.ts";
 import { decodeInvocation, encodeInvocation, functionOfInvocation } from "./invocation.ts";
 import type { RecordedStep } from "./steps.ts";
@@ -83,8 +84,9 @@ export function letterCommand(
     const steps = dead.steps.map(({ name }) => ({ name, result: NO_BYTES }));
     bytes = encodeDeadCall({ ...dead, call, steps, isWhole: false });
   }
-  // The letter of a call of format 2 has an origin, which marks its own record as format 2.
-  const isMarked = detailBitsOf(dead.call) !== 0 || isScopedId(dead.id);
+  // The letter's own record shows the format of its call: 2 by an origin, and 3 by an empty seed.
+  const bits = detailBitsOf(dead.call);
+  const isMarked = bits !== 0 || isScopedId(dead.id);
   return {
     kind: "open",
     id: letterIdOf(dead.id, object, nowMs),
@@ -95,6 +97,7 @@ export function letterCommand(
     ttlMs: DEAD_CALL_TTL_MS,
     work: undefined,
     origin: isMarked ? (dead.call.origin ?? "client") : undefined,
+    seed: formatOfDetails(bits) > SECOND_CALL_FORMAT ? "" : undefined,
   };
 }
 

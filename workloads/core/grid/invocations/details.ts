@@ -1,6 +1,11 @@
-// The optional fields that call format 2 adds to records and commands. They follow all other
+// The optional fields that call formats 2 and 3 add to records and commands. They follow all other
 // fields, as a varint with one bit for each and then the values of those that are present. Without
 // any, nothing is written, so the bytes are those of format 1.
+import {
+  CALL_FORMAT,
+  FIRST_CALL_FORMAT,
+  SECOND_CALL_FORMAT,
+} from "#api/workload/oaas/calls/call-format.ts";
 import type { BegunWait, Suspension, WaitName } from "#api/workload/oaas/calls/workflows.ts";
 import { WAIT_KINDS } from "#api/workload/oaas/calls/workflows.ts";
 import type { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
@@ -87,6 +92,7 @@ interface Values {
   revision: string;
   suspension: Suspension;
   send: LaterCall;
+  seed: string;
 }
 
 /** The detail fields that any record or command may have. */
@@ -220,8 +226,17 @@ const CODECS: { readonly [Name in keyof Values]: Codec<Values[Name]> } = {
       request: reader.bytes(reader.remaining),
     }),
   },
+  // The fields from here on need call format 3.
+  seed: TEXT,
 };
 const NAMES = Object.keys(CODECS) as readonly (keyof Values)[];
+const SEED_BIT = 1 << NAMES.indexOf("seed");
+
+/** The oldest call format that has the fields with these bits. */
+export function formatOfDetails(bits: number): number {
+  if (bits === 0) return FIRST_CALL_FORMAT;
+  return bits < SEED_BIT ? SECOND_CALL_FORMAT : CALL_FORMAT;
+}
 
 /** The bits of the fields that are present; 0 if format 1 can express the record or command. */
 export function detailBitsOf(of: object): number {

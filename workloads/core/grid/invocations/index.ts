@@ -26,12 +26,12 @@ export {
 } from "./listings.ts";
 export type { ListedDurableCall } from "./listings.ts";
 export {
-  bringsCallFormat,
+  formatOfMove,
   bringsDurableCalls,
   deleteMovedInvocation,
   discardLeftBehind,
   EARLY_CALL_KINDS,
-  isCallFormatRecord,
+  formatOfRecord,
   isDurableRecord,
   isInvocationRecord,
   leftBehindFrom,
@@ -45,7 +45,7 @@ export {
   decodeInvocationOutcome,
   encodeInvocationCommand,
   encodeInvocationOutcome,
-  isCallFormatCommand,
+  formatOfCommand,
   isDurableCommand,
   isSteeringCommand,
 } from "./commands.ts";

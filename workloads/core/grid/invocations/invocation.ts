@@ -5,12 +5,18 @@
 //   result { form u8 | ... } | acceptedAtMs varint? | depth varint? | interruptedMs varint?
 //
 // The last three fields belong to a pending call of a durable function. Its state has DURABLE_FLAG,
-// which older releases reject. The fields of details.ts can follow, and add DETAILS_FLAG.
+// which older releases reject. The fields of details.ts can follow, and add DETAILS_FLAG. Those of
+// call format 3 also add THIRD_FORMAT_FLAG, so that moves and backups need not decode the record.
 import { assert } from "#api/base/index.ts";
+import {
+  CALL_FORMAT,
+  FIRST_CALL_FORMAT,
+  SECOND_CALL_FORMAT,
+} from "#api/workload/oaas/calls/call-format.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 
 import type { CallOrigin, StoredError, StoredWait } from "./details.ts";
-import { detailBitsOf, readDetails, writeDetails } from "./details.ts";
+import { detailBitsOf, formatOfDetails, readDetails, writeDetails } from "./details.ts";
 
 /** The state of a durable invocation. A synchronous invocation starts in `running`. */
 export type InvocationState =
@@ -91,6 +97,8 @@ export interface Invocation extends InvocationHead {
   readonly result: InvocationResult | undefined;
   /** Present for a call of a durable function, until it ends. */
   readonly durable?: DurableOrigin | undefined;
+  /** Marks a call that was stored under call format 3, for its life; see `AttemptTerms.seed`. */
+  readonly seed?: string | undefined;
   /** True for a durable call that keeps its object between attempts. */
   readonly hold?: boolean | undefined;
   /** The attempt that made the call a holder. Present until it ends or releases the object. */
@@ -119,6 +127,7 @@ export const RESULT_BYTES_MAX = 512 * 1024;
 const STATES = ["queued", "running", "ended"] as const satisfies readonly InvocationState[];
 const DURABLE_FLAG = 0x80;
 const DETAILS_FLAG = 0x40;
+const THIRD_FORMAT_FLAG = 0x20;
 const RESULTS = ["none", "answered", "too-large", "failed"] as const;
 
 /** Encodes an invocation record for the store. */
@@ -127,7 +136,8 @@ export function encodeInvocation(invocation: Invocation): Uint8Array {
   const { durable } = invocation;
   const details = detailBitsOf(invocation);
   const flags = (durable === undefined ? 0 : DURABLE_FLAG) | (details === 0 ? 0 : DETAILS_FLAG);
-  writer.byte(STATES.indexOf(invocation.state) | flags);
+  const third = formatOfDetails(details) > SECOND_CALL_FORMAT ? THIRD_FORMAT_FLAG : 0;
+  writer.byte(STATES.indexOf(invocation.state) | flags | third);
   writer.varint(invocation.slot);
   writeHead(writer, invocation);
   writer.varint(invocation.atMs);
@@ -147,7 +157,7 @@ export function encodeInvocation(invocation: Invocation): Uint8Array {
 /** Decodes a stored invocation record and asserts that it is well-formed. Copies byte fields. */
 export function decodeInvocation(bytes: Uint8Array): Invocation {
   const reader = new ByteReader(bytes);
-  const state = STATES[reader.byte() & ~(DURABLE_FLAG | DETAILS_FLAG)];
+  const state = STATES[reader.byte() & ~(DURABLE_FLAG | DETAILS_FLAG | THIRD_FORMAT_FLAG)];
   assert(state !== undefined, "an invocation in a state that this release knows");
   const slot = reader.varint();
   const head = readHead(reader);
@@ -165,8 +175,13 @@ export function decodeInvocation(bytes: Uint8Array): Invocation {
   return { ...head, state, slot, atMs, attempt, expiresAtMs, work, result, durable, ...details };
 }
 
-/** Whether an encoded invocation has fields of call format 2. */
-export function hasDetails(bytes: Uint8Array): boolean {
+/** The oldest call format that has the fields of an encoded invocation. */
+export function formatOfInvocation(bytes: Uint8Array): number {
+  if (((bytes[0] ?? 0) & THIRD_FORMAT_FLAG) !== 0) return CALL_FORMAT;
+  return hasDetails(bytes) ? SECOND_CALL_FORMAT : FIRST_CALL_FORMAT;
+}
+
+function hasDetails(bytes: Uint8Array): boolean {
   return ((bytes[0] ?? 0) & DETAILS_FLAG) !== 0;
 }
 

@@ -1,4 +1,9 @@
 // How the records of invocations take part in moves and backups, and which releases can read them.
+import {
+  CALL_FORMAT,
+  FIRST_CALL_FORMAT,
+  SECOND_CALL_FORMAT,
+} from "#api/workload/oaas/calls/call-format.ts";
 import type {
   MoveCommand,
   RecordReader,
@@ -12,7 +17,7 @@ import { parseKey } from "#workloads/core/grid/store/index.ts";
 import { isScopedId } from "./call-ids.ts";
 import type { InvocationCommand } from "./commands.ts";
 import { DEAD_PREFIX } from "./dead-calls.ts";
-import { hasDetails, isDurableInvocation, slotOfInvocation } from "./invocation.ts";
+import { formatOfInvocation, isDurableInvocation, slotOfInvocation } from "./invocation.ts";
 import { indexKey, INVOCATION_KINDS, isDurableQueueKey, KIND } from "./keys.ts";
 import { deleteQueued } from "./records.ts";
 
@@ -57,30 +62,36 @@ export function isDurableRecord(key: Uint8Array, value: Uint8Array): boolean {
   return isDurableQueueKey(key) || key[5] === KIND.step;
 }
 
-/** Whether only releases that know call format 2 can read a record. */
-export function isCallFormatRecord(key: Uint8Array, value: Uint8Array): boolean {
-  if (!isInvocationRecord(key)) return false;
-  if (key[5] !== KIND.invocation) return (key[5] ?? 0) > KIND.step;
-  return hasDetails(value) || isScopedId(parseKey(key).entryKey);
+/** The oldest call format whose releases can read a record. */
+export function formatOfRecord(key: Uint8Array, value: Uint8Array): number {
+  if (!isInvocationRecord(key)) return FIRST_CALL_FORMAT;
+  const kind = key[5] ?? 0;
+  if (kind > KIND.suspended) return CALL_FORMAT;
+  if (kind !== KIND.invocation) return kind > KIND.step ? SECOND_CALL_FORMAT : FIRST_CALL_FORMAT;
+  const least = isScopedId(parseKey(key).entryKey) ? SECOND_CALL_FORMAT : FIRST_CALL_FORMAT;
+  return Math.max(least, formatOfInvocation(value));
 }
 
 /** Whether a command of a slot move or a restore brings records of pending durable calls. */
 export function bringsDurableCalls(command: MoveCommand): boolean {
-  return brings(command, isDurableRecord);
+  return broughtBy(command).some(({ key, value }) => isDurableRecord(key, value));
 }
 
-/** Whether a command of a slot move or a restore brings records of call format 2. */
-export function bringsCallFormat(command: MoveCommand): boolean {
-  return brings(command, isCallFormatRecord);
+/** The newest call format among the records that a command of a slot move or a restore brings. */
+export function formatOfMove(command: MoveCommand): number {
+  return broughtBy(command).reduce(
+    (newest, { key, value }) => Math.max(newest, formatOfRecord(key, value)),
+    FIRST_CALL_FORMAT,
+  );
 }
 
-function brings(command: MoveCommand, isWanted: typeof isDurableRecord): boolean {
-  if (command.kind !== "take") return false;
-  return command.changes.some((change) => {
-    if (change.kind !== "put" || change.key[0] !== 0) return false;
+function broughtBy(command: MoveCommand): readonly { key: Uint8Array; value: Uint8Array }[] {
+  if (command.kind !== "take") return [];
+  return command.changes.flatMap((change) => {
+    if (change.kind !== "put" || change.key[0] !== 0) return [];
     const key = new Uint8Array(4 + change.key.byteLength);
     key.set(change.key, 4);
-    return isWanted(key, change.value);
+    return [{ key, value: change.value }];
   });
 }
 

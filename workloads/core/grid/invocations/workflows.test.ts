@@ -10,7 +10,7 @@ import {
   encodeInvocationCommand,
   encodeInvocationOutcome,
   findPendingCall,
-  isCallFormatCommand,
+  formatOfCommand,
   isDue,
   letterIdOf,
   RecordLayer,
@@ -239,7 +239,7 @@ it("an object has a limited number of workflows, and none leaves a record behind
 
 it("only a release that knows call format 2 gets the commands of workflows", () => {
   const { origin: _, ...plain } = accept;
-  expect(isCallFormatCommand({ ...plain, id: "a", workflow: false })).toBe(false);
-  expect(isCallFormatCommand({ ...plain, id: "a", workflow: true })).toBe(true);
-  expect(isCallFormatCommand({ kind: "suspend", id: "a", attempt: 1, suspension: eve })).toBe(true);
+  expect(formatOfCommand({ ...plain, id: "a", workflow: false })).toBe(1);
+  expect(formatOfCommand({ ...plain, id: "a", workflow: true })).toBe(2);
+  expect(formatOfCommand({ kind: "suspend", id: "a", attempt: 1, suspension: eve })).toBe(2);
 });

@@ -121,7 +121,7 @@ export interface Snapshot {
  * moves that mirror calls, setting the time of a partition back, purging tombstones and tokens, and
  * idempotency keys that are read from the store.
  */
-export const FEATURE_LEVEL = 12;
+export const FEATURE_LEVEL = 13;
 /** Level that every group starts with. */
 export const FEATURE_LEVEL_FIRST = 1;
 /** The level from which an entry of this kind may be proposed. */

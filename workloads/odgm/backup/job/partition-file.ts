@@ -8,9 +8,8 @@ import { createGunzip, createGzip } from "node:zlib";
 import { sizeDelimitedDecodeStream, sizeDelimitedEncode } from "@bufbuild/protobuf/wire";
 
 import { ExportPartSchema, type ExportEnd, type ExportPart } from "#api/gen/oaas-backup_pb.ts";
-import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { storeKeyOf, type BackupFile } from "#workloads/core/grid/backup/index.ts";
-import { isCallFormatRecord, isDurableQueueKey } from "#workloads/core/grid/invocations/index.ts";
+import { formatOfRecord, isDurableQueueKey } from "#workloads/core/grid/invocations/index.ts";
 
 import type { BackupStore } from "./store.ts";
 
@@ -40,8 +39,8 @@ export async function writePartition(
       end = part.end;
       const calls = part.records.filter(({ key }) => key[0] === 0);
       durableCalls += calls.filter(({ key }) => isDurableQueueKey(storeKeyOf(key))).length;
-      if (calls.some(({ key, value }) => isCallFormatRecord(storeKeyOf(key), value))) {
-        callFormat = CALL_FORMAT;
+      for (const { key, value } of calls) {
+        callFormat = Math.max(callFormat, formatOfRecord(storeKeyOf(key), value));
       }
       yield sizeDelimitedEncode(ExportPartSchema, part);
     }

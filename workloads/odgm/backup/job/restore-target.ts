@@ -3,6 +3,7 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { BackupRecord } from "#api/gen/oaas-backup_pb.ts";
 import { utf8Decode } from "#api/base/index.ts";
+import { FIRST_CALL_FORMAT, SECOND_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { slotOfCall, storeKeyOf } from "#workloads/core/grid/backup/index.ts";
 import { makeSlotTable, slotOf, type SlotTable } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
@@ -44,7 +45,7 @@ export interface RestoreTargetOptions {
   readonly replace: boolean;
   readonly withCalls: boolean;
   readonly withDurableCalls: boolean;
-  readonly withCallFormat: boolean;
+  readonly callFormat: number;
   readonly versionFloor: number;
 }
 
@@ -69,7 +70,7 @@ export class RestoreTarget {
 
   /** Throws if {@link begin} would be refused, without changing anything. */
   async check(): Promise<void> {
-    const { members, spec, replace, withCalls, withDurableCalls, withCallFormat } = this.#options;
+    const { members, spec, replace, withCalls, withDurableCalls, callFormat } = this.#options;
     const outdated = `collection ${members.name}: upgrade its data pods first`;
     for (const partition of this.#partitions) {
       const request = {
@@ -77,14 +78,16 @@ export class RestoreTarget {
         replace,
         withCalls,
         withDurableCalls,
-        withCallFormat,
+        withCallFormat: callFormat > FIRST_CALL_FORMAT,
+        callFormat,
       };
       try {
         const answer = await members.lead(spec, partition.number, (client) =>
           client.checkImport(request, CALL),
         );
         if (withDurableCalls && !answer.knowsDurableCalls) throw new Error(outdated);
-        if (withCallFormat && !answer.knowsCallFormat) throw new Error(outdated);
+        const known = answer.knowsCallFormat ? SECOND_CALL_FORMAT : FIRST_CALL_FORMAT;
+        if (callFormat > Math.max(known, answer.callFormat)) throw new Error(outdated);
       } catch (cause: unknown) {
         if (!(cause instanceof GrpcFailure) || cause.status !== status.UNIMPLEMENTED) throw cause;
         // A member of an older release can only restore objects, without calls, into an empty

@@ -6,11 +6,11 @@ import { createHash } from "node:crypto";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { JobReport } from "#api/workload/oaas/programs/backup.ts";
 import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
-import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 import type { BackupCollection, BackupManifest } from "#workloads/core/grid/backup/index.ts";
 import {
   describeHistories,
   hasDurableCalls,
+  newestCallFormatOf,
   MANIFEST_NAME,
 } from "#workloads/core/grid/backup/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
@@ -121,7 +121,7 @@ async function targetOf(
     attempt,
     withCalls,
     withDurableCalls: hasDurableCalls(found),
-    withCallFormat: found.files.some(hasCallFormat),
+    callFormat: newestCallFormatOf(found),
     // A restored partition can receive slots from any file, so the floor covers all files.
     versionFloor: found.files.reduce((most, file) => Math.max(most, file.versionFloor ?? 0), 0),
   };

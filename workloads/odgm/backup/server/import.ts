@@ -12,6 +12,7 @@ import type {
   ImportRequest,
 } from "#api/gen/oaas-backup_pb.ts";
 import { BeginImportResponseSchema } from "#api/gen/oaas-backup_pb.ts";
+import { SECOND_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 import { storeKeyOf } from "#workloads/core/grid/backup/index.ts";
 import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
@@ -151,7 +152,8 @@ class Target {
       ledger.outgoing.some(({ state }) => state !== "cleaned");
     if (isMoving) throw refuseAt(this.#place, "SLOT_MOVING", "its slots are moving");
     if (!replace) requireEmpty(this.#place, this.#shard.objects);
-    const refusal = withCallFormat ? this.#shard.invocations?.format.refusal() : undefined;
+    const format = Math.max(SECOND_CALL_FORMAT, request.callFormat);
+    const refusal = withCallFormat ? this.#shard.invocations?.format.refusal(format) : undefined;
     if (refusal !== undefined) throw refusal;
     const mayHaveCalls = new CallRemovals().next(this.#slots.reader)?.length !== 0;
     if (replace || withCalls || mayHaveCalls) this.#requireLevel();

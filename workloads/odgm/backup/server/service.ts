@@ -7,6 +7,7 @@ import {
   GetCollectionResponseSchema,
   ImportResponseSchema,
 } from "#api/gen/oaas-backup_pb.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
 import { addService, type GrpcServices } from "#workloads/platform/index.ts";
 
@@ -35,6 +36,7 @@ export function addBackup(services: GrpcServices, member: Member): void {
         return create(CheckImportResponseSchema, {
           knowsDurableCalls: true,
           knowsCallFormat: true,
+          callFormat: CALL_FORMAT,
         });
       }),
     beginImport: (request) => answer(() => imports.begin(request)),

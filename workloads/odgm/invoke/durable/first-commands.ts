@@ -1,4 +1,6 @@
 // The commands that create the record of a call.
+import { randomBytes } from "node:crypto";
+
 import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { eventDepth, isEventPayload } from "#workloads/core/grid/events/index.ts";
 import type { InvocationHead } from "#workloads/core/grid/invocations/index.ts";
@@ -41,6 +43,7 @@ export function queueCommand(call: NewDurableCall) {
   return {
     ...headOf(call),
     kind: "open" as const,
+    seed: call.invocations.format.has("seeds") ? randomBytes(16).toString("base64url") : undefined,
     ttlMs: principal === undefined ? ttlMs : withPrincipalMark(ttlMs),
     work: { onObject: object !== undefined, request },
   };

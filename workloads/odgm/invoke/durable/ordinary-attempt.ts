@@ -126,6 +126,7 @@ export function attemptJob(
         holds: hold === true || workflow !== undefined,
         workflow,
         hasScopedKeys: origin !== undefined,
+        seed: stored.seed,
         methodMs,
         isNested,
         notes: stage?.notes?.term,

@@ -8,6 +8,7 @@ import { isDamage, type StoreValue, type StoreWrite } from "#workloads/core/grid
 
 import type { Committer } from "../../storage/committer.ts";
 import type { DamageGuard } from "../../storage/damage-guard.ts";
+import { formatWith } from "../call-format.ts";
 import { scanSource } from "../indexes.ts";
 import type { ObjectSource } from "../objects.ts";
 import type { ObjectPage, ShardIndexes } from "../shard.ts";
@@ -56,10 +57,10 @@ export class BasicIndexes implements ShardIndexes {
     const { callFormat, gate, slots, objects } = this.#host;
     const change = (): void => {
       if (gate.isClosed) return;
-      callFormat.isUsed = true;
+      callFormat.use(formatWith("indexes"));
       this.#write((records) => guard.run(() => this.#indexes.step(wanted, { records, objects })));
     };
-    callFormat.pass(() => slots.serialize(change, done), done);
+    callFormat.pass(formatWith("indexes"), () => slots.serialize(change, done), done);
   }
 
   scan(scan: IndexScan, page: IndexPage): ObjectPage | string {

@@ -1,9 +1,10 @@
+import { FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type { InvocationOutcome, VersionOf } from "#workloads/core/grid/invocations/index.ts";
 import {
   deleteMovedInvocation,
-  isCallFormatCommand,
+  formatOfCommand,
   isQueueKey,
   queueLater,
   RecordLayer,
@@ -26,6 +27,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { memberClock } from "../../base/member-clock.ts";
 import type { Committer } from "../../storage/committer.ts";
+import { formatWith } from "../call-format.ts";
 import type { InvocationProposal, ObjectLease, ShardInvocations } from "../invocations.ts";
 import { effectsOutdated, runAcrossSlots, tokenStale } from "../invocations.ts";
 import { stillMoving, type SlotWatcher } from "../slots.ts";
@@ -111,12 +113,12 @@ export class BasicInvocations implements ShardInvocations {
   run(ask: InvocationProposal, done: (outcome: InvocationOutcome | GrpcFailure) => void): void {
     const { command } = ask;
     const isDurable = command.kind === "accept" || (command.kind === "revive" && command.isDurable);
-    const isNewFormat = isCallFormatCommand(command);
+    const format = formatOfCommand(command);
     const commit = (): void => {
-      this.format.isUsed ||= isNewFormat;
+      this.format.use(format);
       this.#commit(ask, done);
     };
-    if (isNewFormat) this.format.pass(commit, done);
+    if (format > FIRST_CALL_FORMAT) this.format.pass(format, commit, done);
     else this.#host.format.pass(isDurable, commit, done);
   }
 
@@ -125,7 +127,11 @@ export class BasicInvocations implements ShardInvocations {
     const { isHeld, end } = newHold();
     const onToken = (token: ExclusiveToken | GrpcFailure): void =>
       done("code" in token ? token : this.#newLease(object, token, end));
-    this.format.pass(() => this.#host.leaseToken(object, isHeld, onToken), done);
+    this.format.pass(
+      formatWith("leases"),
+      () => this.#host.leaseToken(object, isHeld, onToken),
+      done,
+    );
   }
 
   /** Tells the queue of its new entries among these durable records. */

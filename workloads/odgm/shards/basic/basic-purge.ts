@@ -2,6 +2,7 @@
 // removes only tombstones.
 import { purgeTombstones, type StoreWrite } from "#workloads/core/grid/store/index.ts";
 
+import { formatWith } from "../call-format.ts";
 import { isMoving, Purge, tombstoneBatches } from "../purge.ts";
 import type { BasicSlots } from "./basic-slots.ts";
 import type { BasicFormat } from "./format-gate.ts";
@@ -29,7 +30,11 @@ export function basicPurge(host: BasicPurgeHost): Purge {
     pass: () => tombstoneBatches(slots.reader),
     run: ({ tombstones }, done) => {
       // A move also raises the floor, so serialize with moves to read the floor that they stored.
-      callFormat.pass(() => slots.serialize(() => commit(host, tombstones), done), done);
+      callFormat.pass(
+        formatWith("purge"),
+        () => slots.serialize(() => commit(host, tombstones), done),
+        done,
+      );
     },
   });
 }
@@ -47,6 +52,6 @@ function commit(host: BasicPurgeHost, tombstones: readonly string[]): void {
     },
   );
   if (writes.length === 0) return;
-  host.callFormat.isUsed = true;
+  host.callFormat.use(formatWith("purge"));
   host.add(writes);
 }

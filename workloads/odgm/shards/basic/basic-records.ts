@@ -1,5 +1,6 @@
 // A Basic shard's state other than its objects: its stored counters, and its pending writes in
 // memory.
+import { FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { scanFields, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import {
   dueKey,
@@ -92,15 +93,15 @@ export interface Counters {
   readonly index: number;
   readonly objects: number;
   readonly term: number;
-  /** Whether the shard may have records of call format 2. */
-  readonly usesCallFormat: boolean;
+  /** The newest call format that the shard's records may have. */
+  readonly callFormat: number;
 }
 
 /** Encodes the counters as the shard's record. */
-export function encodeCounters({ index, objects, term, usesCallFormat }: Counters): Uint8Array {
+export function encodeCounters({ index, objects, term, callFormat }: Counters): Uint8Array {
   const writer = new WireWriter().varint(1, index).varint(2, objects);
   if (term > 0) writer.varint(3, term);
-  if (usesCallFormat) writer.varint(4, 1);
+  if (callFormat > FIRST_CALL_FORMAT) writer.varint(4, callFormat - FIRST_CALL_FORMAT);
   return writer.finish();
 }
 
@@ -109,17 +110,17 @@ export function readCounters(store: Store, shard: number): Counters {
   let index = 0;
   let objects = 0;
   let term = 0;
-  let usesCallFormat = false;
+  let callFormat = FIRST_CALL_FORMAT;
   const stored = store.get(shardKey(shard));
   if (stored !== undefined) {
     scanFields(stored.value, (number, varint) => {
       if (number === 1) index = varint;
       else if (number === 2) objects = varint;
       else if (number === 3) term = varint;
-      else if (number === 4) usesCallFormat = varint === 1;
+      else if (number === 4) callFormat = FIRST_CALL_FORMAT + varint;
     });
   }
-  return { index, objects, term, usesCallFormat };
+  return { index, objects, term, callFormat };
 }
 
 /** The write that stores a change. */

@@ -139,7 +139,7 @@ export class BasicShard implements Shard, CommitMember {
     /** See `DataDir.allowExtendedFormat`. Absent for a store without a data folder. */
     readonly allowExtendedFormat?: () => Promise<void>;
     /** See `DataDir.allowCallFormat`. */
-    readonly allowCallFormat?: (() => Promise<void>) | undefined;
+    readonly allowCallFormat?: ((format: number) => Promise<void>) | undefined;
   }) {
     this.partition = options.partition;
     this.gate = new WriteGate(options.partition);
@@ -167,7 +167,7 @@ export class BasicShard implements Shard, CommitMember {
     });
     const format = new FormatGate(options.allowExtendedFormat);
     const { partition, allowCallFormat } = options;
-    this.callFormat = new BasicFormat(partition, counters.usesCallFormat, allowCallFormat);
+    this.callFormat = new BasicFormat(partition, counters.callFormat, allowCallFormat);
     this.slots = this.#makeSlots(format);
     this.invocations = this.#makeInvocations(format);
     this.purge = this.#makePurge();
@@ -395,7 +395,7 @@ export class BasicShard implements Shard, CommitMember {
       index: this.#index,
       objects: this.#objects,
       term: this.#term,
-      usesCallFormat: this.callFormat.isUsed,
+      callFormat: this.callFormat.used,
     });
     return [{ key: shardKey(this.number), value, index: this.#index }];
   }

@@ -1,6 +1,7 @@
+import { FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { isWaitingEvent, slotOfEvent } from "#workloads/core/grid/events/index.ts";
 import {
-  bringsCallFormat,
+  formatOfMove,
   bringsDurableCalls,
   isInvocationRecord,
   slotOfInvocationRecord,
@@ -22,6 +23,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { memberClock } from "../../base/member-clock.ts";
+import { formatWith } from "../call-format.ts";
 import type { LocalEvents } from "../local-events.ts";
 import type { ShardSlots, SlotWatcher } from "../slots.ts";
 import { bringsVersionFloor, DERIVED_KINDS, SWEPT_CALLS } from "../slots.ts";
@@ -98,7 +100,7 @@ export class BasicSlots implements ShardSlots {
   }
 
   mirroring(): "on" | "deferred" {
-    return this.#host.callFormat.isUsed ? "on" : "deferred";
+    return this.#host.callFormat.used >= formatWith("mirroring") ? "on" : "deferred";
   }
 
   markOf(id: string): SlotMark {
@@ -122,12 +124,16 @@ export class BasicSlots implements ShardSlots {
     const { format, callFormat } = this.#host;
     // An older release must not continue a move that has mirrored calls.
     const startsMirroring = command.kind === "begin" && callFormat.has("mirroring");
-    const isNewFormat = startsMirroring || bringsCallFormat(command) || bringsVersionFloor(command);
+    const needed = Math.max(
+      formatOfMove(command),
+      startsMirroring ? formatWith("mirroring") : FIRST_CALL_FORMAT,
+      bringsVersionFloor(command) ? formatWith("purge") : FIRST_CALL_FORMAT,
+    );
     const enqueue = (): void => {
-      callFormat.isUsed ||= isNewFormat;
+      callFormat.use(needed);
       this.serialize(() => this.#host.gate.refusal ?? this.#run(command), done);
     };
-    if (isNewFormat) callFormat.pass(enqueue, done);
+    if (needed > FIRST_CALL_FORMAT) callFormat.pass(needed, enqueue, done);
     else format.pass(bringsDurableCalls(command), enqueue, done);
   }
 

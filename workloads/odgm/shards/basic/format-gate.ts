@@ -35,19 +35,33 @@ export class FormatGate {
 
 /** The call format of a Basic partition, which its counters and its store record. */
 export class BasicFormat extends CallFormat {
-  /** Set before the shard's first write in the format, stored with its counters, never reset. */
-  isUsed: boolean;
-  readonly #gate: FormatGate;
+  /** Raised by `use`, stored with the shard's counters, and never lowered. */
+  used: number;
+  readonly #raise: ((format: number) => Promise<void>) | undefined;
+  readonly #gates = new Map<number, FormatGate>();
 
-  constructor(partition: number, isUsed: boolean, raise: (() => Promise<void>) | undefined) {
+  constructor(partition: number, used: number, raise?: (format: number) => Promise<void>) {
     super(partition);
-    this.isUsed = isUsed;
-    this.#gate = new FormatGate(raise);
+    this.used = used;
+    this.#raise = raise;
   }
 
-  pass(write: () => void, fail: (failure: GrpcFailure) => void): void {
-    const refusal = this.refusal();
-    if (refusal === undefined) this.#gate.pass(true, write, fail);
+  /** The shard calls this before a write in the format. */
+  use(format: number): void {
+    this.used = Math.max(this.used, format);
+  }
+
+  pass(format: number, write: () => void, fail: (failure: GrpcFailure) => void): void {
+    const refusal = this.refusal(format);
+    // All formats share the gate of the current one, so that no write overtakes another.
+    if (refusal === undefined) this.#gateOf(this.current).pass(true, write, fail);
     else fail(refusal);
+  }
+
+  #gateOf(format: number): FormatGate {
+    const raise = this.#raise;
+    const gate = this.#gates.get(format) ?? new FormatGate(raise && (() => raise(format)));
+    this.#gates.set(format, gate);
+    return gate;
   }
 }

@@ -15,7 +15,7 @@ const PUT: ObjectWrite = { kind: "mutate", id: "o", sets, deletes: [], create: f
 
 /** The feed has room for two batches. */
 async function start() {
-  const { shard, replicas, settle } = await raftShard(true, 2.5 * VALUE_BYTES);
+  const { shard, replicas, settle } = await raftShard(undefined, 2.5 * VALUE_BYTES);
   const [, follower] = replicas;
   assert(follower instanceof RaftShard, "the group has a follower");
   const [{ feed }, { reader }] = [follower, follower.slots];

@@ -1,5 +1,5 @@
 // The feature levels that the commands of a slot move or restore need.
-import { bringsCallFormat, bringsDurableCalls } from "#workloads/core/grid/invocations/index.ts";
+import { bringsDurableCalls, formatOfMove } from "#workloads/core/grid/invocations/index.ts";
 import { replacesObject, type MoveCommand } from "#workloads/core/grid/moves/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -21,7 +21,7 @@ export interface MoveLevelHost {
 export function refusalOfMove(command: MoveCommand, host: MoveLevelHost): GrpcFailure | undefined {
   const { group, invocations, partition, slots } = host;
   if (group.level < COMMAND_LEVELS.move) return notUpgraded(partition, "slots move");
-  const refusal = bringsCallFormat(command) ? invocations.format.refusal() : undefined;
+  const refusal = invocations.format.refusal(formatOfMove(command));
   if (refusal !== undefined) return refusal;
   if (bringsVersionFloor(command) && !invocations.format.reaches(PURGE_LEVEL)) {
     return notUpgraded(partition, "slots with purged objects are rejected");

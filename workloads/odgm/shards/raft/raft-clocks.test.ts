@@ -37,7 +37,11 @@ class Partition {
       number: 1,
       self: id,
       history: "h",
-      settings: { wanted: { generation: 1n, members }, leaseReads: false, hasCallFormat },
+      settings: {
+        wanted: { generation: 1n, members },
+        leaseReads: false,
+        callFormat: hasCallFormat ? 2 : 1,
+      },
       timers: host.world.timers,
       open: (parts) => host.open({ ...parts, group: 1 as GroupId, name: "p0", founders: members }),
       onChange: () => undefined,

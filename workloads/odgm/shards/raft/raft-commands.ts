@@ -4,6 +4,11 @@
 //   command  | kind u8 | ... |
 //   outcome  | kind u8 | ... |    also what a session or key remembers
 import { assert, assertNever, type Rope } from "#api/base/index.ts";
+import {
+  CALL_FORMAT,
+  FIRST_CALL_FORMAT,
+  SECOND_CALL_FORMAT,
+} from "#api/workload/oaas/calls/call-format.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import { decodeOutboxCommand, encodeOutboxCommand } from "#workloads/core/grid/events/index.ts";
@@ -13,7 +18,7 @@ import {
   decodeInvocationOutcome,
   encodeInvocationCommand,
   encodeInvocationOutcome,
-  isCallFormatCommand,
+  formatOfCommand,
   isDurableCommand,
   isSteeringCommand,
 } from "#workloads/core/grid/invocations/index.ts";
@@ -149,9 +154,25 @@ export const CALL_FORMAT_LEVEL = 11;
 /** The feature level required for moves that mirror calls, with their `sweep` and `reopen`. */
 export const MIRROR_LEVEL = 12;
 
+/** The feature level required for the commands and records of call format 3. */
+const THIRD_FORMAT_LEVEL = 13;
+
+/** The feature level with which a group records that it uses this call format. */
+export function levelOfFormat(format: number): number {
+  if (format > SECOND_CALL_FORMAT) return THIRD_FORMAT_LEVEL;
+  return format > FIRST_CALL_FORMAT ? CALL_FORMAT_LEVEL : 0;
+}
+
+/** The call format to which a feature level belongs. */
+export function formatOfLevel(level: number): number {
+  if (level >= THIRD_FORMAT_LEVEL) return CALL_FORMAT;
+  return level >= CALL_FORMAT_LEVEL ? SECOND_CALL_FORMAT : FIRST_CALL_FORMAT;
+}
+
 /** The feature level that this proposal and its effects need; see {@link COMMAND_LEVELS}. */
 export function levelOfProposal({ command, effects, outbox = [] }: InvocationProposal): number {
-  if (isCallFormatCommand(command)) return CALL_FORMAT_LEVEL;
+  const format = formatOfCommand(command);
+  if (format > FIRST_CALL_FORMAT) return levelOfFormat(format);
   if (isSteeringCommand(command)) return STEERING_LEVEL;
   if (isDurableCommand(command) || outbox.length > 0) return DURABLE_LEVEL;
   return Math.max(COMMAND_LEVELS.invocation, ...(effects?.writes ?? []).map(levelOf));

@@ -5,6 +5,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { toFailure } from "../../base/errors.ts";
 import type { CommandOutcome, Group } from "../../raft/group.ts";
+import { formatWith } from "../call-format.ts";
 import type {
   CallEffects,
   InvocationProposal,
@@ -19,6 +20,7 @@ import {
   CALL_FORMAT_LEVEL,
   DURABLE_LEVEL,
   encodeCommand,
+  formatOfLevel,
   levelOfProposal,
   STEERING_LEVEL,
 } from "./raft-commands.ts";
@@ -67,13 +69,14 @@ export class RaftInvocations implements ShardInvocations {
   }
 
   lease(object: string, done: (lease: ObjectLease | GrpcFailure) => void): void {
-    this.format.pass(() => this.leases.take(object, done), done);
+    this.format.pass(formatWith("leases"), () => this.leases.take(object, done), done);
   }
 
   run(ask: InvocationProposal, done: Done): void {
     const { group, partition } = this.#host;
     const level = levelOfProposal(ask);
-    if (level === CALL_FORMAT_LEVEL) this.format.pass(() => this.#admit(ask, done), done);
+    if (level >= CALL_FORMAT_LEVEL)
+      this.format.pass(formatOfLevel(level), () => this.#admit(ask, done), done);
     else if (group.reaches(level)) this.#admit(ask, done);
     else done(notUpgraded(partition, "such calls are rejected"));
   }

@@ -1,7 +1,6 @@
 // Derives the settings of Raft shards from a generation, and opens their groups in the host.
 import { assert, type Hasher } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 import { historyAt } from "#api/workload/oaas/programs/grid.ts";
 import { hasFunctions } from "#api/workload/oaas/programs/odgm-sites.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
@@ -52,7 +51,7 @@ export function raftSettings(
     wanted: lacking.length === 0 ? wanted : { ...wanted, lastResort: lacking as MemberId[] },
     founders: founders as MemberId[],
     leaseReads: spec.options[RAFT_OPTIONS.leaseReads] === "true",
-    hasCallFormat: hasCallFormat(spec),
+    callFormat: spec.callFormat,
     hasFunctions: hasFunctions(spec),
     logEntriesMax: entries > 0 ? entries : DEFAULT_GROUP_SETTINGS.logEntriesMax,
     logBytesMax: bytes > 0 ? bytes : DEFAULT_GROUP_SETTINGS.logBytesMax,

@@ -54,11 +54,11 @@ import { damageReportingReader, reportingDamage } from "./damage-reports.ts";
 import { refusalOfMove } from "./move-levels.ts";
 import type { PartitionOutcome } from "./raft-commands.ts";
 import {
-  CALL_FORMAT_LEVEL,
   COMMAND_LEVELS,
   decodeOutcome,
   encodeCommand,
   levelOf,
+  levelOfFormat,
   MIRROR_LEVEL,
   REPLACE_LEVEL,
 } from "./raft-commands.ts";
@@ -78,8 +78,8 @@ export interface RaftShardSettings {
   readonly wanted: WantedGroup;
   /** If true, the leader serves reads within its lease and so relies on its clock. */
   readonly leaseReads: boolean;
-  /** Whether the generation allows call format 2. */
-  readonly hasCallFormat?: boolean;
+  /** The call format that the generation allows. */
+  readonly callFormat?: number;
   readonly hasFunctions?: boolean;
 }
 
@@ -176,10 +176,9 @@ export class RaftShard implements Shard {
   }
 
   /** A class with functions raises its level at once, so that its first call does not wait. */
-  private allowCallFormat({ hasCallFormat, hasFunctions }: RaftShardSettings): void {
-    if (hasCallFormat !== true) return;
-    this.invocations.format.isAllowed = true;
-    if (hasFunctions === true) this.invocations.format.reaches(CALL_FORMAT_LEVEL);
+  private allowCallFormat({ callFormat = 0, hasFunctions }: RaftShardSettings): void {
+    this.invocations.format.allow(callFormat);
+    if (hasFunctions === true) this.invocations.format.reaches(levelOfFormat(callFormat));
   }
 
   private invocationOutcome(logged: CommandOutcome): InvocationOutcome | GrpcFailure {
@@ -391,7 +390,7 @@ export class RaftShard implements Shard {
 
   private caughtUp(index: LogIndex): void {
     this.events.releaseHeldWrites();
-    if (this.invocations.format.isUsed) this.invocations.format.endWaits();
+    this.invocations.format.resume();
     for (const behind of this.behind) {
       if (behind.index > index) continue;
       this.behind.delete(behind);

@@ -26,7 +26,11 @@ async function led(hasCallFormat: boolean) {
       number: 1,
       self,
       history: "h",
-      settings: { wanted: { generation: 1n, members: ABC }, leaseReads: false, hasCallFormat },
+      settings: {
+        wanted: { generation: 1n, members: ABC },
+        leaseReads: false,
+        callFormat: hasCallFormat ? 2 : 1,
+      },
       timers: host.world.timers,
       open: (parts) => host.open({ ...parts, group: 1 as GroupId, name: "p0", founders: ABC }),
       onChange: () => undefined,

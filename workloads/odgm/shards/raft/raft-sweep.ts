@@ -57,7 +57,7 @@ export class RaftSweep {
    */
   #mayPropose(kind: PartitionCommand["kind"]): boolean {
     const { group, invocations } = this.#host;
-    return invocations.format.isAllowed && group.reaches(COMMAND_LEVELS[kind]);
+    return invocations.format.has("storedKeys") && group.reaches(COMMAND_LEVELS[kind]);
   }
 
   #propose(command: PartitionCommand): void {

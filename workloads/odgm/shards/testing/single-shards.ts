@@ -1,6 +1,7 @@
 // A shard that decides writes: Basic, or the leader of three Raft replicas in virtual time.
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import { TestGrid } from "../../raft/testing/grid.ts";
@@ -20,15 +21,18 @@ export interface SingleShard {
 }
 
 /** A Basic shard on an empty store. */
-export async function basicShard(hasCallFormat = true): Promise<SingleShard> {
+export async function basicShard(callFormat = CALL_FORMAT): Promise<SingleShard> {
   const { store, committer } = await countedStore();
   const shard = new BasicShard({ partition: 0, number: 0, incarnation: "i", store, committer });
-  shard.callFormat.isAllowed = hasCallFormat;
+  shard.callFormat.allow(callFormat);
   return { shard, replicas: [shard], settle: () => committer.drain() };
 }
 
 /** The leader of a new Raft group. */
-export async function raftShard(hasCallFormat = true, feedBytes?: number): Promise<SingleShard> {
+export async function raftShard(
+  callFormat = CALL_FORMAT,
+  feedBytes?: number,
+): Promise<SingleShard> {
   const grid = new TestGrid(seededRng(1));
   const replicas = ABC.map((self) => {
     const { host } = grid.start(self);
@@ -38,7 +42,7 @@ export async function raftShard(hasCallFormat = true, feedBytes?: number): Promi
       self,
       history: "h",
       feed: feedBytes === undefined ? undefined : new ChangeFeed(feedBytes, host.world.hasher),
-      settings: { wanted: { generation: 1n, members: ABC }, leaseReads: false, hasCallFormat },
+      settings: { wanted: { generation: 1n, members: ABC }, leaseReads: false, callFormat },
       timers: host.world.timers,
       open: (parts) => host.open({ ...parts, group: 1 as GroupId, name: "p0", founders: ABC }),
       onChange: () => undefined,
