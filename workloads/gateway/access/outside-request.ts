@@ -5,6 +5,7 @@ import { hash } from "node:crypto";
 
 import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { parseKeyAliases, renderKeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
 import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import { HTTP_MARK } from "#api/workload/oaas/calls/http.ts";
@@ -53,10 +54,23 @@ function confinedHeaders(headers: CallHeaders, outside: OutsideCall): CallHeader
   return {
     ...headers,
     idempotencyKey: key && scopedKey(outside, key),
-    ofClass: former ? { ...ofClass, [FORMER_KEY_HEADER]: scopedKey(outside, former) } : ofClass,
+    ofClass: ofClass && { ...ofClass, ...scopedAliases(ofClass, outside) },
     token: undefined,
     trace: kept === "" ? parent : { ...parent, tracestate: kept },
   };
+}
+
+/** A derived key is hashed with its mark, as by released gateways, so both name one record. */
+function scopedAliases(
+  ofClass: Readonly<Record<string, string>>,
+  outside: OutsideCall,
+): Record<string, string> {
+  const { first, derived } = parseKeyAliases(ofClass);
+  const marked = ofClass[FORMER_KEY_HEADER] ?? "";
+  return renderKeyAliases({
+    first: first && scopedKey(outside, first),
+    derived: derived && { ...derived, key: derived.key && scopedKey(outside, marked) },
+  });
 }
 
 /**

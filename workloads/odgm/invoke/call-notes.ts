@@ -93,8 +93,15 @@ export class CallNotes {
       : undefined;
   }
 
-  /** The id of the next note. Its space keeps it apart from callers' keys, which have none. */
-  #nextId({ id, fingerprint }: Head): string {
-    return `note.${this.#notes.length}.${fingerprint} ${id}`;
+  #nextId(head: Head): string {
+    return noteIdOf(head, this.#notes.length);
   }
+}
+
+/** The id of a call's note. Its space keeps it apart from callers' keys, which have none. */
+export function noteIdOf(
+  { id, fingerprint }: Pick<Head, "id" | "fingerprint">,
+  number: number,
+): string {
+  return `note.${number}.${fingerprint} ${id}`;
 }

@@ -4,6 +4,7 @@ import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.
 import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
 import { renderAttemptTerms, TERMS_HEADER } from "#api/workload/oaas/calls/attempts.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
+import { FIRST_KEY_HEADER, parseKeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
 import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
 import {
   DURABLE_HEADER,
@@ -46,6 +47,7 @@ const NOT_PASSED_ON: ReadonlySet<string> = new Set([
   CRASHED_ON_HEADER,
   NOTICES_HEADER,
   FORMER_KEY_HEADER,
+  FIRST_KEY_HEADER,
 ]);
 
 /** A copy of the caller's headers without those that no function may get, in any spelling. */
@@ -91,7 +93,7 @@ export function functionHeaders(
   }
   if (fn.protocol !== "Http" && !fn.external) {
     headers[TERMS_HEADER] = renderAttemptTerms(terms ?? termsOf(spec, call.headers));
-    const formerKey = call.headers[FORMER_KEY_HEADER];
+    const formerKey = parseKeyAliases(call.headers).first;
     if (formerKey !== undefined) headers[FORMER_KEY_HEADER] = formerKey;
   }
   if (fn.external) {

@@ -263,7 +263,7 @@ export class Invocations {
     const turn = needsTurn ? inheritedTurn(host.turns, call, at) : undefined;
     // A call that has committed in an earlier run of its caller gets its stored result instead of
     // CALL_CYCLE.
-    if (turn !== undefined && !hasResult(given, at))
+    if (turn !== undefined && !hasResult(given, at, this.durable))
       return runReentrant(host, given, turn, answering(respond));
     // The destination of a slot move cannot detect by itself that it lacks the object, its holder
     // and its receipts.
@@ -306,7 +306,7 @@ export class Invocations {
         `class ${collection.name} is ${collection.spec.shardType}: ${text}`,
       );
     }
-    const durable = newDurableCall(job, { ...at, invocations });
+    const durable = newDurableCall(job, { ...at, invocations }, this.durable);
     const isFull = collection.spec.shardType === "Basic" && !this.#host.member.mayGrow;
     // A caller may compensate after this refusal, so a call that has already begun must not get it.
     if (isFull && (findStored(durable) ?? this.durable.runningFingerprint(durable)) === undefined)
@@ -353,10 +353,14 @@ export class Invocations {
   }
 }
 
-function hasResult(job: Job & { readonly call: DataCall }, at: LedPlace): boolean {
+function hasResult(
+  job: Job & { readonly call: DataCall },
+  at: LedPlace,
+  runs: DurableInvocations,
+): boolean {
   const { invocations } = at.shard;
   if (invocations === undefined || at.key === "") return false;
-  return findStored(newDurableCall(job, { ...at, invocations }))?.result !== undefined;
+  return findStored(newDurableCall(job, { ...at, invocations }, runs))?.result !== undefined;
 }
 
 /** Where a call runs on its leader, and its key. */

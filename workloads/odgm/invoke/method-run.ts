@@ -8,6 +8,7 @@ import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import { effectsOutdated, storageFull, type ObjectLease } from "../shards/invocations.ts";
 import { CallNotes } from "./call-notes.ts";
+import { keyTermsOf } from "./durable/call-keys.ts";
 import type { DurableHost, LedCall } from "./durable/durable-call.ts";
 import { endCommands, findStored, jobOf, keyReused, superseded } from "./durable/durable-call.ts";
 import { isFault, isOutrun } from "./durable/ordinary-attempt.ts";
@@ -116,7 +117,9 @@ export class MethodRun extends Run<LedCall> {
   /** Ends the call if its key has a record, which a new leader may have applied meanwhile. */
   #replay(): boolean {
     const head = this.#head;
-    const stored = head && findStored({ invocations: this.call.invocations, id: head.id });
+    const { invocations, otherId } = this.call;
+    const find = (id?: string) => (id === undefined ? undefined : findStored({ invocations, id }));
+    const stored = find(head?.id) ?? find(otherId);
     if (head === undefined || stored === undefined) return false;
     if (stored.fingerprint !== head.fingerprint) this.finish(keyReused(head.id));
     else if (stored.result === undefined) this.finish(superseded(head.id));
@@ -129,7 +132,10 @@ export class MethodRun extends Run<LedCall> {
     const { call } = this;
     const pipeline = new Pipeline(lease, call.fn);
     const notes = this.#notes;
-    const terms = termsOf(call.collection.spec, call.headers, notes.term);
+    const terms = {
+      ...termsOf(call.collection.spec, call.headers, notes.term),
+      ...keyTermsOf(call),
+    };
     const stage = host.stages.open(call, {
       token: lease.token,
       reader: lease.reader,

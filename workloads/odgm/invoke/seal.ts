@@ -60,6 +60,7 @@ export function answerSeal(
   const sealed = newDurableCall(
     { call: { ...call, request: withFunction(call.request, name) }, fn, timeLimitMs: 0 },
     { collection, shard, invocations, object, key },
+    durable,
   );
   return durable.seal(sealed, refuse(seal.reason, seal.message), respond);
 }

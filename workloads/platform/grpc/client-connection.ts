@@ -1,6 +1,7 @@
 import type { Duplex } from "node:stream";
 
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
+import { FIRST_KEY_HEADER } from "#api/workload/oaas/calls/derived-keys.ts";
 import { EXCLUSIVE_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { HpackEncoder, type FieldList } from "#workloads/core/net/http2/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
@@ -36,6 +37,7 @@ const VOLATILE: ReadonlySet<string> = new Set([
   IDEMPOTENCY_HEADER,
   INVOCATION_HEADER,
   FORMER_KEY_HEADER,
+  FIRST_KEY_HEADER,
 ]);
 
 interface Waiting {

@@ -39,9 +39,12 @@ export interface AttemptTerms {
   readonly hasCanonicalKeys?: boolean | undefined;
   /**
    * Determines the keys of the call's steps, nested calls, sends and alarms. Present in every
-   * attempt of a call that was stored under call format 3, and in no other.
+   * attempt of a call that was stored under call format 3, and in none of one stored earlier. An
+   * ordinary call has a seed under format 3 if its own key stems from one.
    */
   readonly seed?: string | undefined;
+  /** The id that an ordinary call has under call format 2, if it runs under its derived key. */
+  readonly rawId?: string | undefined;
   /** A method that no access rule restricts waits for the call, so its error may carry causes. */
   readonly isNested?: boolean | undefined;
   /** Whether earlier runs of an ordinary call have left notes; absent if the member keeps none. */
@@ -67,13 +70,13 @@ export function renderAttemptTerms(terms: AttemptTerms): string {
   const noted = notes === undefined ? "" : NOTE_FLAGS[notes];
   const text = `${flags}${accepts}${canonical}${noted}:${Math.ceil(methodMs)}`;
   const whole = workflow === undefined ? text : `${text}:${renderWorkflowTerms(workflow)}`;
-  return terms.seed === undefined ? whole : `${whole} ${terms.seed}`;
+  return `${whole} ${terms.seed ?? ""} ${terms.rawId ?? ""}`.trimEnd();
 }
 
 /** Reads {@link TERMS_HEADER}; undefined if absent or malformed. Ignores unknown flags. */
 export function parseAttemptTerms(text: string | undefined): AttemptTerms | undefined {
-  const [, flags, ms, rest, seed] =
-    /^([a-z]*):(\d{1,10})\b(?::(\S+))?(?: (\S+))?/.exec(text ?? "") ?? [];
+  const [, flags, ms, rest, seed, rawId] =
+    /^([a-z]*):(\d{1,10})\b(?::(\S+))?(?: (\S+)?(?: (\S+))?)?/.exec(text ?? "") ?? [];
   if (flags === undefined) return undefined;
   const methodMs = Number(ms) === 0 ? undefined : Number(ms);
   return {
@@ -81,6 +84,7 @@ export function parseAttemptTerms(text: string | undefined): AttemptTerms | unde
     hasScopedKeys: flags.includes("k"),
     hasCanonicalKeys: flags.includes("c") || undefined,
     seed,
+    rawId,
     isNested: flags.includes("n"),
     acceptsCode: flags.includes("a") || undefined,
     notes: (["some", "none"] as const).find((one) => flags.includes(NOTE_FLAGS[one])),

@@ -15,6 +15,7 @@ export const FIRST_CALL_FORMAT = 1;
 /**
  * The key that a nested call has under format 1. Its caller may have run under that format without
  * leaving a record, so the target continues a call that it knows by this key. Only classes set it.
+ * Under format 3 the header carries another key; see derived-keys.ts.
  */
 export const FORMER_KEY_HEADER = "x-oprc-former-key";
 

@@ -1,5 +1,6 @@
 // Headers that only a class may set, because they make members store or keep records.
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
+import { FIRST_KEY_HEADER } from "#api/workload/oaas/calls/derived-keys.ts";
 import {
   ORIGIN_HEADER,
   OWNER_HEADER,
@@ -16,6 +17,7 @@ const CHECKS = new Map<string, (value: string) => unknown>([
   [ORIGIN_HEADER, parseDelivery],
   [NOTICES_HEADER, () => "1"],
   [FORMER_KEY_HEADER, (value) => (isIdempotencyKey(value) ? value : undefined)],
+  [FIRST_KEY_HEADER, (value) => (isIdempotencyKey(value) ? value : undefined)],
   [SEAL_HEADER, (value) => sealOf({ [SEAL_HEADER]: value })],
 ]);
 

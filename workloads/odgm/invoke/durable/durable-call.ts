@@ -1,7 +1,6 @@
 // A call on the leader of its partition, and the code that all ways of running it share.
 import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import { WORKFLOWS_MAX } from "#api/workload/oaas/calls/workflows.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type { Invocation, InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
@@ -18,13 +17,13 @@ import type { InvocationProposal, ShardInvocations } from "../../shards/invocati
 import type { CallingHost, Job } from "../function-call.ts";
 import type { RunEnd, TurnCall } from "../run.ts";
 import type { Turns } from "../turns/turns.ts";
+import { callKeysOf, type CallKeys } from "./call-keys.ts";
 import type { FailedAttempts } from "./failed-attempts.ts";
 import { resultTtlMsOf } from "./result-ttl.ts";
-import { invocationFingerprint } from "./results.ts";
 import type { Stages } from "./stages.ts";
 
 /** A call on the leader of a partition that records calls. */
-export interface LedCall extends TurnCall {
+export interface LedCall extends TurnCall, Pick<CallKeys, "keyTerms" | "otherId"> {
   readonly collection: ServedCollection;
   readonly invocations: ShardInvocations;
   readonly request: Uint8Array;
@@ -53,6 +52,7 @@ export interface DurableCall extends LedCall {
 /** A recorded call as received from a caller. `ttlMs` is how long its result will be kept. */
 export interface NewDurableCall extends DurableCall {
   readonly method: Method;
+  readonly fingerprint: string;
   readonly ttlMs: number;
   readonly waitMs: number;
 }
@@ -74,32 +74,24 @@ export interface DurableHost extends CallingHost {
 export function newDurableCall(
   { call, fn, timeLimitMs }: Pick<Job, "call" | "fn" | "timeLimitMs">,
   at: Pick<LedCall, "collection" | "shard" | "invocations" | "object"> & { readonly key: string },
+  runs: {
+    runningFingerprint(call: Pick<DurableCall, "collection" | "shard" | "id">): string | undefined;
+  },
 ): NewDurableCall {
   const { key, ...place } = at;
   const { method, request, headers, timeoutMs: waitMs } = call;
-  const id = recordIdOf(call, at.invocations, { object: at.object ?? "", key });
+  const { collection, shard, invocations, object = "" } = at;
+  const running = (id: string) => runs.runningFingerprint({ collection, shard, id });
+  const keys = callKeysOf(call, {
+    cls: collection.name,
+    fn: fn.name,
+    object,
+    key,
+    invocations,
+    running,
+  });
   const ttlMs = resultTtlMsOf(fn, headers);
-  return { ...place, fn, id, request, headers, timeLimitMs, waitMs, method, ttlMs };
-}
-
-/**
- * Returns the id of the call's record. If the call has no record but its former key has one, the
- * call continues the same request under that key.
- */
-function recordIdOf(
-  { method, request, headers }: Job["call"],
-  invocations: ShardInvocations,
-  { object, key }: { readonly object: string; readonly key: string },
-): string {
-  const idOf = (key: string): string =>
-    invocations.format.idOf(invocations.reader, { object, key }, memberClock.nowMs());
-  const id = idOf(key);
-  const formerKey = headers[FORMER_KEY_HEADER];
-  if (formerKey === undefined) return id;
-  const formerId = idOf(formerKey);
-  const former = findStored({ invocations, id: formerId });
-  if (former === undefined || findStored({ invocations, id }) !== undefined) return id;
-  return former.fingerprint === invocationFingerprint(method, request) ? formerId : id;
+  return { ...place, ...keys, fn, request, headers, timeLimitMs, waitMs, method, ttlMs };
 }
 
 /** The committed record of a call. */

@@ -1,5 +1,5 @@
 // The commands that create the record of a call.
-import { randomBytes } from "node:crypto";
+import { randomUUID } from "node:crypto";
 
 import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { eventDepth, isEventPayload } from "#workloads/core/grid/events/index.ts";
@@ -12,19 +12,19 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { principalIn } from "../../meta/principals.ts";
 import { withStoredTrace } from "../../meta/stored-trace.ts";
 import { originOf, ownerOf } from "../sends/call-origin.ts";
+import { seedOf } from "./call-keys.ts";
 import type { NewDurableCall } from "./durable-call.ts";
-import { invocationFingerprint } from "./results.ts";
 import { decodedRequestOf } from "./stored-request.ts";
 
 /**
  * The fixed fields of the record. A synchronous call stores no principal: a retry brings its own.
  */
 export function headOf(call: NewDurableCall): InvocationHead & { readonly id: string } {
-  const { id, object, fn, request, ttlMs, method, headers } = call;
+  const { id, object, fn, fingerprint, ttlMs, headers } = call;
   const { format } = call.invocations;
   return {
     id,
-    fingerprint: invocationFingerprint(method, request),
+    fingerprint,
     slot: slotOf(xxh3, object ?? id),
     fn: fn.name,
     object: object ?? "",
@@ -32,6 +32,12 @@ export function headOf(call: NewDurableCall): InvocationHead & { readonly id: st
     origin: format.keep(originOf(headers)),
     owner: format.keep(ownerOf(headers)),
   };
+}
+
+/** A client may use its key again once the result has expired, so its call gets a random seed. */
+function storedSeedOf({ invocations, keyTerms }: NewDurableCall): string | undefined {
+  if (!invocations.format.has("seeds")) return undefined;
+  return keyTerms?.seed ?? seedOf([randomUUID()]);
 }
 
 /** The command that queues an ordinary call with its trace and its principal. */
@@ -43,7 +49,7 @@ export function queueCommand(call: NewDurableCall) {
   return {
     ...headOf(call),
     kind: "open" as const,
-    seed: call.invocations.format.has("seeds") ? randomBytes(16).toString("base64url") : undefined,
+    seed: storedSeedOf(call),
     ttlMs: principal === undefined ? ttlMs : withPrincipalMark(ttlMs),
     work: { onObject: object !== undefined, request },
   };

@@ -2,6 +2,7 @@
 // always reports a failure, and the member that received the call translates it for its caller. So
 // a member that does not know durable functions cannot pass an unfinished call off as a success.
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
+import { FIRST_KEY_HEADER } from "#api/workload/oaas/calls/derived-keys.ts";
 import { RETRIED_BY_HEADER, stillRunningMessage } from "#api/workload/oaas/calls/durable.ts";
 import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
@@ -21,6 +22,7 @@ export const METHOD_HEADERS: ReadonlySet<string> = new Set([
   RETRIED_BY_HEADER,
   OWNER_HEADER,
   FORMER_KEY_HEADER,
+  FIRST_KEY_HEADER,
   ORIGIN_HEADER,
 ]);
 

@@ -20,6 +20,7 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";
+import { keyTermsOf } from "./call-keys.ts";
 import { mustStayPending } from "./letter-room.ts";
 import { withPrincipal } from "../../meta/principals.ts";
 import { effectsOutdated, type CallEffects } from "../../shards/invocations.ts";
@@ -117,6 +118,7 @@ export function attemptJob(
   const own = queued === undefined ? call.headers : withPrincipal(call.headers, queued.principal);
   const headers = turn && stage ? turn.headers(own, stage.tokenText) : own;
   const isNested = call.hasNestedCaller === true || isFromTrustedTurn(call.headers);
+  const keys = stored.work === undefined ? keyTermsOf(call) : { seed: stored.seed };
   return jobOf(
     { ...call, request: withPresentPartition(call, queued?.request ?? call.request) },
     headers,
@@ -126,7 +128,7 @@ export function attemptJob(
         holds: hold === true || workflow !== undefined,
         workflow,
         hasScopedKeys: origin !== undefined,
-        seed: stored.seed,
+        ...keys,
         methodMs,
         isNested,
         notes: stage?.notes?.term,

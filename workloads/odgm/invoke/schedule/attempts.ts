@@ -161,9 +161,9 @@ function adoptCommand(
   { id, fn: { hold, workflow } }: DurableCall,
   invocation: Invocation,
 ): InvocationCommand | undefined {
-  const { fingerprint, slot, fn, object, ttlMs, work, origin, owner } = invocation;
+  const { fingerprint, slot, fn, object, ttlMs, work, origin, owner, seed } = invocation;
   if (work?.onObject !== true) return undefined;
-  const head = { fingerprint, slot, fn, object, ttlMs, origin, owner };
+  const head = { fingerprint, slot, fn, object, ttlMs, origin, owner, seed };
   const holding = hold && !workflow && origin !== undefined ? { hold } : {};
   return { kind: "accept", id, ...head, ...holding, workflow, work, depth: 0, begins: false };
 }

@@ -69,7 +69,9 @@ export class RaftInvocations implements ShardInvocations {
   }
 
   lease(object: string, done: (lease: ObjectLease | GrpcFailure) => void): void {
-    this.format.pass(formatWith("leases"), () => this.leases.take(object, done), done);
+    // A method derives its keys by the current format, so every later leader must know that format.
+    const format = Math.max(formatWith("leases"), this.format.current);
+    this.format.pass(format, () => this.leases.take(object, done), done);
   }
 
   run(ask: InvocationProposal, done: Done): void {

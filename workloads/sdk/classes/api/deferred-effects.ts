@@ -36,6 +36,9 @@ export interface Sender {
   ): Promise<void> | void;
 }
 
+/** Returns the key of the next send or alarm that these parts and this argument identify. */
+export type LaterKeys = (parts: readonly string[], json: string) => string;
+
 /** A method that a send or an alarm names. */
 export interface Target {
   readonly action: "send" | "setAlarm" | "cancelAlarm";
@@ -51,8 +54,10 @@ export class Later implements Sender {
   readonly #world: Pick<World, "warn">;
   readonly #calls = new Map<string, LaterCall>();
   readonly #alarms: Map<string, unknown>;
+  readonly #before: Alarms;
   readonly #targets: Target[] = [];
   readonly #check: ((action: string) => void) | undefined;
+  readonly #keys: LaterKeys;
   #isDestroyed = false;
   #isClosed = false;
   /**
@@ -71,10 +76,13 @@ export class Later implements Sender {
     world: Pick<World, "warn">,
     alarms: Alarms = new Map(),
     check?: (action: string) => void,
+    keys: LaterKeys = () => crypto.randomUUID(),
   ) {
+    this.#keys = keys;
     this.#check = check;
     this.#ref = ref;
     this.#world = world;
+    this.#before = alarms;
     this.#alarms = new Map(alarms);
   }
 
@@ -103,7 +111,7 @@ export class Later implements Sender {
 
   send(ref: ObjectRef, method: string, payload: unknown, when: When | undefined): void {
     this.#assertOpen(`send of ${method} to ${ref}`);
-    const call = this.#callOf(ref, method, payload);
+    const call = this.#callOf("send", ref, method, payload);
     this.#put(`send ${call.key}`, when, call);
     this.#targets.push({ action: "send", ref, method });
   }
@@ -112,8 +120,10 @@ export class Later implements Sender {
   setAlarm(method: string, payload: unknown, when: When): void {
     this.#assertOpen(`setAlarm of ${method}`);
     if (this.#isDestroyed) throw new Error(`setAlarm of ${method}: the object is being destroyed`);
-    const call = this.#callOf(this.#ref, method, payload);
-    const id = crypto.randomUUID();
+    // A call that is repeated after a restore must not replace a live alarm with one that has run.
+    const kind = `alarm after ${JSON.stringify(this.#before.get(method) ?? null)}`;
+    const call = this.#callOf(kind, this.#ref, method, payload);
+    const id = call.key;
     this.#put(`alarm ${method}`, when, {
       ...call,
       options: { ...call.options, [ALARM_OPTION]: id },
@@ -157,10 +167,11 @@ export class Later implements Sender {
     this.#check?.(action);
   }
 
-  #callOf(ref: ObjectRef, fn: string, argument: unknown): TargetCall {
+  #callOf(kind: string, ref: ObjectRef, fn: string, argument: unknown): TargetCall {
     const target = { class: ref.cls, partition: ref.partition, object: ref.id };
     const encoded = encodeArgument(argument, fn, (text) => this.#world.warn(text, this.#ref));
-    return { ref: target, fn, ...encoded, key: crypto.randomUUID() };
+    const key = this.#keys([kind, ref.cls, ref.id, fn], encoded.payload.toString());
+    return { ref: target, fn, ...encoded, key };
   }
 
   #put(name: string, when: When | undefined, call: LaterCall["call"]): void {

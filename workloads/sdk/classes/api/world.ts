@@ -1,6 +1,7 @@
 // The interface through which a method reaches other objects and the log. GridWorld implements it
 // in the cluster, and TestWorld in tests.
 import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
+import type { KeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import type { ChunkBatch } from "#workloads/core/grid/streams/index.ts";
 
@@ -29,9 +30,9 @@ export interface ReadOptions {
 
 /** How a call is queued at its target. */
 export interface Queueing {
-  /** The idempotency key, and the key under call format 1. */
+  /** The idempotency key, and the keys under other call formats. */
   readonly key?: string | undefined;
-  readonly formerKey?: string | undefined;
+  readonly aliases?: KeyAliases | undefined;
   /** The author has chosen the key, so the target remembers it for eight days. */
   readonly isAuthorsKey?: boolean | undefined;
   /** Ends the retries. */
@@ -59,7 +60,7 @@ export interface World {
   /**
    * Calls a method and resolves to its result. Throws OaaSError if the method did, FailedCall for
    * its other failures, and GrpcFailure if there is no answer of the method. The host gives the
-   * idempotency key, a signal that ends the retries, and the key under call format 1.
+   * idempotency key, a signal that ends the retries, and the keys under other call formats.
    */
   invoke(
     ref: ObjectRef,
@@ -67,7 +68,7 @@ export interface World {
     payload: unknown,
     key?: string,
     signal?: AbortSignal,
-    formerKey?: string,
+    aliases?: KeyAliases,
   ): Promise<unknown>;
   /** Queues a call of a method, and does not wait for its result. */
   send(ref: ObjectRef, method: string, payload: unknown, queueing?: Queueing): Promise<void>;
@@ -134,7 +135,7 @@ export interface HostWorld extends World {
     key: string,
     seal: Seal,
     signal?: AbortSignal,
-    formerKey?: string,
+    aliases?: KeyAliases,
   ): Promise<Sealed>;
 }
 

@@ -192,9 +192,9 @@ export class Attempt {
     const callee = this.#nested.calleeOf(target, method, payload);
     const steps = this.#steps;
     if (steps !== undefined) return this.#request(() => steps.invoke(callee));
-    const { key, formerKey } = this.#nested.nextKeys(callee);
+    const { key, aliases } = this.#nested.nextKeys(callee);
     return shielded(
-      this.#effect(key, () => this.#nested.call({ ...callee, key, formerKey, name: key })),
+      this.#effect(key, () => this.#nested.call({ ...callee, key, aliases, name: key })),
     );
   }
 

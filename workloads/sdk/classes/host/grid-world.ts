@@ -21,7 +21,7 @@ import {
 } from "#api/gen/oprc-invoke_pb.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
 import { CANCEL_POLL_MS, type OpenStep } from "#api/workload/oaas/calls/attempts.ts";
-import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
+import { renderKeyAliases, type KeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
 import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { NOTICES_HEADER } from "#api/workload/oaas/calls/suspects.ts";
@@ -83,7 +83,7 @@ const NEWEST = { [CONSISTENCY_HEADER]: "Strong" };
 
 interface Sending {
   readonly key: string | undefined;
-  readonly formerKey: string | undefined;
+  readonly aliases: KeyAliases | undefined;
   readonly signal: AbortSignal | undefined;
   readonly headers?: Readonly<Record<string, string>>;
 }
@@ -266,9 +266,9 @@ export class GridWorld implements HostWorld {
     payload: unknown,
     key?: string,
     signal?: AbortSignal,
-    formerKey?: string,
+    aliases?: KeyAliases,
   ): Promise<unknown> {
-    const response = await this.#call(ref, method, payload, { key, formerKey, signal });
+    const response = await this.#call(ref, method, payload, { key, aliases, signal });
     try {
       return answerOf(response);
     } catch (cause: unknown) {
@@ -283,11 +283,11 @@ export class GridWorld implements HostWorld {
     ref: ObjectRef,
     method: string,
     payload: unknown,
-    { key, formerKey, isAuthorsKey, signal }: Queueing = {},
+    { key, aliases, isAuthorsKey, signal }: Queueing = {},
   ): Promise<void> {
     const retrier = isAuthorsKey === true ? { [RETRIED_BY_HEADER]: "outside" } : {};
     const headers = { [PREFER_HEADER]: "respond-async", [ORIGIN_HEADER]: "queued", ...retrier };
-    await this.#call(ref, method, payload, { key, formerKey, signal, headers }).catch(
+    await this.#call(ref, method, payload, { key, aliases, signal, headers }).catch(
       (cause: unknown) => {
         // A provider may change the body of an event that it delivers again.
         const isReused = cause instanceof GrpcFailure && cause.code === "KEY_REUSED";
@@ -303,11 +303,11 @@ export class GridWorld implements HostWorld {
     key: string,
     seal: Seal,
     signal?: AbortSignal,
-    formerKey?: string,
+    aliases?: KeyAliases,
   ): Promise<Sealed> {
     try {
       const headers = { [SEAL_HEADER]: renderSeal(seal) };
-      await this.#call(ref, method, payload, { key, formerKey, signal, headers });
+      await this.#call(ref, method, payload, { key, aliases, signal, headers });
       return "taken";
     } catch (cause: unknown) {
       if (!(cause instanceof GrpcFailure)) throw cause;
@@ -329,7 +329,7 @@ export class GridWorld implements HostWorld {
     ref: ObjectRef,
     method: string,
     payload: unknown,
-    { key = randomUUID(), formerKey = key, signal, headers: more = {} }: Sending,
+    { key = randomUUID(), aliases = {}, signal, headers: more = {} }: Sending,
   ): Promise<InvocationResponse> {
     const argument = encodeArgument(payload, method, (message) => this.warn(message, ref));
     const request = create(ObjectInvocationRequestSchema, {
@@ -344,8 +344,8 @@ export class GridWorld implements HostWorld {
       ...plain,
       [IDEMPOTENCY_HEADER]: key,
       [NOTICES_HEADER]: "1",
+      ...renderKeyAliases(aliases),
     };
-    if (formerKey !== key) headers = { ...headers, [FORMER_KEY_HEADER]: formerKey };
     await requestHold();
     const { callMs = Math.max(CALL_MS, timeLeftMs() ?? 0) } = this.#options;
     const endMs = performance.now() + callMs;
@@ -369,6 +369,8 @@ export class GridWorld implements HostWorld {
         if (cause.details.crash !== undefined) noteDelay(signal);
         if (cause.details.runningInvocation !== undefined) reportStored();
         const outcome = outcomeOf(cause);
+        // A released member refuses the retry of a call whose argument has another order.
+        mayHaveRun ||= cause.code === "KEY_REUSED" && aliases.derived !== undefined;
         if (outcome === "refused" && mayHaveRun && sealFor(cause) === undefined) {
           const text = `${method} on ${ref} may have run before it was refused: ${cause.message}`;
           throw new GrpcFailure(GrpcCode.unknown, "OUTCOME_UNKNOWN", text, { cause });

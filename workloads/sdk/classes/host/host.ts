@@ -35,6 +35,7 @@ import { ObjectRef } from "../api/object-ref.ts";
 import { decodeArgument, decodePayload, encodeArgument, encodeResult } from "../state/payloads.ts";
 import { isRowKey } from "../state/row-keys.ts";
 import { copyInitialValues, largeFields } from "../state/state.ts";
+import { laterKeysOf } from "./nested/keys.ts";
 import { Reruns } from "./nested/reruns.ts";
 import type { Run } from "./run.ts";
 import { commitOutcome, entrySourceOf, loadObject, planDeletion, type Commit } from "./storage.ts";
@@ -274,7 +275,8 @@ async function callOnObject(
   assertKnownMigrations(system, migrations.length);
   const alarms = new Map(system.alarms);
   if (isAlarm && !isCancelled) alarms.delete(name);
-  const later = new Later(ref, world, alarms, (action) => attempt.checkOutsideStep(action));
+  const check = (action: string): void => attempt.checkOutsideStep(action);
+  const later = new Later(ref, world, alarms, check, laterKeysOf(what));
   const own: Own = { stored, later, isWritten: false };
   bindOwn(what, object, attempt, own);
   const warn = (message: string): void => world.warn(message, ref);

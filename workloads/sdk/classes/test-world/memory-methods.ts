@@ -17,6 +17,7 @@ import type { ObjectRef } from "../api/object-ref.ts";
 import type { HostWorld } from "../api/world.ts";
 import { errorOfAnswer } from "../host/error-codec.ts";
 import { classHandlers, type ObjectClass } from "../host/host.ts";
+import { uuidOf } from "../host/nested/keys.ts";
 import { classWarnings } from "../host/warnings.ts";
 import { unshiftedNowMs, withShiftedDate } from "../shifted-date.ts";
 import { refusalOfHttp } from "../host/method-call.ts";
@@ -153,7 +154,7 @@ export class MemoryMethods {
       terms: {
         holds,
         hasScopedKeys: true,
-        seed: durable && String(durable.acceptedAtMs),
+        seed: uuidOf([ref.cls, ref.id, method, id]),
         isNested,
         methodMs: durable && callMs,
         workflow,

@@ -2,6 +2,7 @@
 // the runner, and applies the id rules and write limits of odgm.
 import type { Timer } from "#api/oaas/v1alpha1/class-spec.ts";
 import type { DurableCalls } from "#api/oaas/v1alpha1/durable-calls.ts";
+import type { KeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
 import { parseId, type ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import type { ChunkBatch } from "#workloads/core/grid/streams/index.ts";
@@ -24,6 +25,7 @@ import type { Upload, UploadWish } from "../api/upload.ts";
 import type { HostWorld, LogLevel, Queueing, ReadOptions, Sealed, World } from "../api/world.ts";
 import type { ObjectClass } from "../host/host.ts";
 import { decodeResponse, encodeRequest, HttpAnswer } from "../host/http.ts";
+import { newestKeyOf } from "../host/nested/keys.ts";
 import { Warnings } from "../host/warnings.ts";
 import { ALARM_OPTION } from "../state/alarms.ts";
 import { decodePayload, encodeArgument } from "../state/payloads.ts";
@@ -245,8 +247,10 @@ export class TestWorld implements HostWorld {
     _payload: unknown,
     key: string,
     seal: Seal,
+    _signal?: AbortSignal,
+    aliases?: KeyAliases,
   ): Promise<Sealed> {
-    return Promise.resolve(this.#calls.seal(this.#keyOf(ref), key, seal));
+    return Promise.resolve(this.#calls.seal(this.#keyOf(ref), newestKeyOf({ key, aliases }), seal));
   }
 
   /** @internal */
@@ -265,7 +269,7 @@ export class TestWorld implements HostWorld {
     if (refusal !== undefined) throw new Error(refusal);
     const later = new Later(ref, this);
     later.send(ref, method, payload, undefined);
-    const key = how?.key ?? crypto.randomUUID();
+    const key = newestKeyOf({ ...how, key: how?.key ?? crypto.randomUUID() });
     this.#queue(
       undefined,
       later.calls.map((one) => ({ ...one, call: one.call && { ...one.call, key } })),
@@ -295,13 +299,20 @@ export class TestWorld implements HostWorld {
    *
    * @internal
    */
-  async invoke(ref: ObjectRef, method: string, payload: unknown, key?: string): Promise<unknown> {
+  async invoke(
+    ref: ObjectRef,
+    method: string,
+    payload: unknown,
+    key?: string,
+    _signal?: AbortSignal,
+    aliases?: KeyAliases,
+  ): Promise<unknown> {
     const isNested = this.#calls.isInMethod;
     const argument =
       payload instanceof Request && !isNested
         ? await encodeRequest(payload)
         : encodeArgument(payload, method, (message) => this.warn(message, ref));
-    const id = key ?? crypto.randomUUID();
+    const id = newestKeyOf({ key: key ?? crypto.randomUUID(), aliases });
     const caller = callerFor(this.namespace, ref.cls);
     const call = { ...argument, ref, method, id, caller, isNested };
     const outcome = await this.#calls.call(this.#methods.requestOf(call, this.#keyOf(ref)));

@@ -1,8 +1,12 @@
-// Idempotency keys for the nested calls of an ordinary method. A rerun that makes the same calls
-// gets the same keys.
+// The formulas of idempotency keys. A rerun that makes the same calls gets the same keys. Stored
+// results and records depend on these formulas, so a change needs a new call format.
 import { createHash, randomUUID } from "node:crypto";
 
+import { isRecord } from "#api/base/index.ts";
+import type { KeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
+
 import { heldId, shortDigest } from "../../../call-context.ts";
+import type { LaterKeys } from "../../api/deferred-effects.ts";
 import type { ObjectRef } from "../../api/object-ref.ts";
 import type { MethodCall } from "../method-call.ts";
 
@@ -13,12 +17,41 @@ export function digestOf(parts: readonly (string | number)[]): Buffer {
   return createHash("sha256").update(JSON.stringify(parts)).digest().subarray(0, 16);
 }
 
+/** The UUID (version 8) that identifies these parts, a form of key that providers accept. */
+export function uuidOf(parts: readonly (string | number)[]): string {
+  const bytes = digestOf(parts);
+  bytes.writeUInt8((bytes.readUInt8(6) & 0x0f) | 0x80, 6);
+  bytes.writeUInt8((bytes.readUInt8(8) & 0x3f) | 0x80, 8);
+  return bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+}
+
+/** The text that identifies an argument in the slots of a stored call. */
+export function argumentOf({ call }: MethodCall, json: string): string {
+  return call.terms?.seed === undefined ? json : canonicalJson(json);
+}
+
+/** The aliases of a durable call's nested calls, whose keys are derived if the call has a seed. */
+export function storedAliasesOf({ call }: MethodCall): KeyAliases | undefined {
+  return call.terms?.seed === undefined ? undefined : { derived: { key: "", isSeeded: true } };
+}
+
+/** The keys of the sends and alarms of one run; undefined if its call has no seed. */
+export function laterKeysOf({ call }: MethodCall): LaterKeys | undefined {
+  const seed = call.terms?.seed;
+  if (seed === undefined) return undefined;
+  const count = counter();
+  return (parts, json) => {
+    const equal = uuidOf([...parts, canonicalJson(json)]);
+    return uuidOf([seed, "later", equal, count(equal)]);
+  };
+}
+
 /**
  * An id of a call that is the same in all its runs; undefined if it cannot run again. The partition
  * is left out here and in keys, because that of a Hashed object changes when its slot moves.
  */
 export function identityOf({ world, ref, name, call }: MethodCall): string | undefined {
-  const id = call.id ?? heldId();
+  const id = call.terms?.rawId ?? call.id ?? heldId();
   if (id === undefined) return undefined;
   return digestOf([world.namespace, ref.cls, ref.id, name, id]).toString("base64url");
 }
@@ -26,32 +59,69 @@ export function identityOf({ world, ref, name, call }: MethodCall): string | und
 /** The keys of one nested call. */
 export interface CallKeys {
   readonly key: string;
-  /** See `FORMER_KEY_HEADER`. */
-  readonly formerKey?: string | undefined;
+  readonly aliases?: KeyAliases | undefined;
 }
 
-/** Returns a function that gives each nested call of one run its keys. */
+/** The key under which a target of the newest format records a new call. */
+export function newestKeyOf({ key, aliases }: CallKeys): string {
+  const derived = aliases?.derived?.key ?? "";
+  return derived === "" ? key : derived;
+}
+
+/** Returns a function that gives each nested call of an ordinary run its keys. */
 export function keysOf(
   what: MethodCall,
 ): (target: ObjectRef, method: string, json: string) => CallKeys {
   const id = what.call.id ?? heldId();
   if (id === undefined) return () => ({ key: randomUUID() });
+  const count = counter();
+  const { terms } = what.call;
+  const { formerId = terms?.rawId ?? what.call.id } = what.call;
+  const identity = identityOf(what);
+  const source = sourceOf(what);
+  return (target, method, json) => {
+    const tail = `${count("")}.${shortDigest(`${target} ${method} ${json}`)}`;
+    const first = formerId && unscopedKey(formerId, tail);
+    // An older runner may rerun the same call, so use the keys that it would compute.
+    if (terms?.hasScopedKeys !== true) {
+      const key = unscopedKey(id, tail);
+      return { key, aliases: { first: first === key ? undefined : first } };
+    }
+    const call = digestOf([target.cls, target.id, method, json]).toString("base64url");
+    const key = `${identity}.${call}.${count(call)}`;
+    if (source === undefined) return { key, aliases: { first } };
+    const equal = uuidOf([...source, target.cls, target.id, method, canonicalJson(json)]);
+    const derived = { key: `${equal}-${count(equal)}`, isSeeded: terms.seed !== undefined };
+    return { key, aliases: { first, derived } };
+  };
+}
+
+/** The parts from which an ordinary call derives keys; undefined if it has only raw keys. */
+function sourceOf({ world, ref, name, call }: MethodCall): readonly string[] | undefined {
+  if (call.terms?.seed !== undefined) return [call.terms.seed];
+  if (call.terms?.hasCanonicalKeys !== true || call.id === undefined) return undefined;
+  // Clients of two namespaces may choose one key, and their calls may reach one target.
+  return [world.namespace, ref.cls, ref.id, name, call.id];
+}
+
+/** Returns a function that numbers the uses of each name, from 1. */
+function counter(): (name: string) => number {
   const counts = new Map<string, number>();
-  const count = (name: string): number => {
+  return (name) => {
     const next = (counts.get(name) ?? 0) + 1;
     counts.set(name, next);
     return next;
   };
-  const { formerId = what.call.id, terms } = what.call;
-  const identity = identityOf(what);
-  return (target, method, json) => {
-    const tail = `${count("")}.${shortDigest(`${target} ${method} ${json}`)}`;
-    const formerKey = formerId && unscopedKey(formerId, tail);
-    // An older runner may rerun the same call, so use the keys that it would compute.
-    if (terms?.hasScopedKeys !== true) return { key: unscopedKey(id, tail), formerKey };
-    const call = digestOf([target.cls, target.id, method, json]).toString("base64url");
-    return { key: `${identity}.${call}.${count(call)}`, formerKey };
-  };
+}
+
+/** The same JSON, with the fields of every object in one order. */
+function canonicalJson(json: string): string {
+  if (!json.includes("{")) return json;
+  return JSON.stringify(JSON.parse(json), (_name, value: unknown) =>
+    isRecord(value)
+      ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+      : value,
+  );
 }
 
 /** The key of a send that its author has named. All calls of the sending class share it. */

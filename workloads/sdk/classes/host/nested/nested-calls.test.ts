@@ -311,7 +311,7 @@ describe("the keys of an ordinary method's calls", () => {
       const job = new ScriptedCall({}, ({ call }) => call("p", 1));
       const invoke = jest.spyOn(job.world, "invoke");
       await job.attempt(more);
-      expect(invoke.mock.lastCall?.at(-1)).toBe("call.1.aDanxSEjTFQKwFwKeLetr6");
+      expect(invoke.mock.lastCall?.at(5)).toEqual({ first: "call.1.aDanxSEjTFQKwFwKeLetr6" });
     },
   );
 

@@ -16,7 +16,7 @@ import { messageOf } from "../error-codec.ts";
 import type { MethodCall } from "../method-call.ts";
 import { Halt, type Run } from "../run.ts";
 import { heldBack, isDelayed, isHeldBack } from "./crashes.ts";
-import { identityOf, keysOf, type CallKeys } from "./keys.ts";
+import { identityOf, keysOf, newestKeyOf, type CallKeys } from "./keys.ts";
 import { Notes } from "./notes.ts";
 import { isBarrier, outcomeOf, sealFor } from "./outcomes.ts";
 import { RunLog, type EarlierRun } from "./reruns.ts";
@@ -213,7 +213,7 @@ export class NestedCalls {
 
   async #call(call: NestedCall): Promise<unknown> {
     const { target, method, payload, key, within } = call;
-    const noted = this.notes?.refusalOf(key);
+    const noted = this.notes?.refusalOf(newestKeyOf(call)) ?? this.notes?.refusalOf(key);
     if (noted !== undefined) {
       this.#effects -= 1;
       throw noted;
@@ -225,7 +225,7 @@ export class NestedCalls {
         payload,
         key,
         this.#run.signal,
-        call.formerKey,
+        call.aliases,
       );
       this.#made(call);
       return result;
@@ -266,11 +266,26 @@ export class NestedCalls {
     if (identity !== undefined && summary.made.size > 0) this.#what.reruns.keep(identity, summary);
   }
 
-  async #withdrawOne({ target, method, payload, key, onSealed }: NestedCall): Promise<void> {
+  async #withdrawOne({
+    target,
+    method,
+    payload,
+    key,
+    aliases,
+    onSealed,
+  }: NestedCall): Promise<void> {
     const { world, ref } = this.#what;
     const { reason, message } = WITHDRAWAL;
     try {
-      const sealed = await world.seal(target, method, payload, key, WITHDRAWAL, this.#run.signal);
+      const sealed = await world.seal(
+        target,
+        method,
+        payload,
+        key,
+        WITHDRAWAL,
+        this.#run.signal,
+        aliases,
+      );
       // `onSealed` records the failure, so that a manual retry uses a new key.
       if (sealed === "sealed") await onSealed?.(new GrpcFailure(GrpcCode.aborted, reason, message));
     } catch (cause: unknown) {
@@ -311,7 +326,7 @@ export class NestedCalls {
       seal === undefined
         ? "unsupported"
         : await this.#what.world
-            .seal(target, method, payload, key, seal, run.signal, call.formerKey)
+            .seal(target, method, payload, key, seal, run.signal, call.aliases)
             .catch((cause: unknown) => Promise.reject(run.abandon(cause)));
     if (sealed === "taken") this.#made(call);
     if (isConflict && sealed !== "sealed") throw run.abandon(error);
@@ -322,7 +337,7 @@ export class NestedCalls {
     if (sealed === "sealed") await call.onSealed?.(error);
     // After the end of the method no note is needed: only the commit follows, and no rerun follows
     // that.
-    else if (!run.hasEnded) await this.notes?.addRefusal(key, error);
+    else if (!run.hasEnded) await this.notes?.addRefusal(newestKeyOf(call), error);
     this.#refusals.delete(refusal);
   }
 

@@ -11,7 +11,7 @@ import { encodeValue } from "../../state/values.ts";
 import { encodeError, ERROR_HEADER, errorOfAnswer, messageOf } from "../error-codec.ts";
 import { failureOf } from "../failure.ts";
 import type { MethodCall } from "../method-call.ts";
-import { digestOf } from "../nested/keys.ts";
+import { argumentOf, digestOf, storedAliasesOf, uuidOf } from "../nested/keys.ts";
 import type { Callee, NestedCalls } from "../nested/nested-calls.ts";
 import { Halt, type Run } from "../run.ts";
 import { Bodies, type Scope, type StepBody } from "./bodies.ts";
@@ -39,13 +39,14 @@ export class Steps {
   gate: TaskGate | undefined;
   /** Called when the function of a step has failed. Set before the method starts. */
   onStepFailed: ((name: string) => void) | undefined;
+  readonly #what: MethodCall;
   readonly #run: Run;
   readonly #nested: NestedCalls;
   readonly #bodies: Bodies;
   readonly #delivery: Delivery;
   /**
-   * The inputs of the keys of steps. They include the time of acceptance, because callers may reuse
-   * an id once its result has expired.
+   * The inputs of the keys of steps. Without a seed they include the time of acceptance, because
+   * callers may reuse an id once its result has expired.
    */
   readonly #identity: readonly (string | number)[];
   readonly #warn: (message: string) => void;
@@ -67,6 +68,7 @@ export class Steps {
   private constructor(what: MethodCall, run: Run, nested: NestedCalls, stored: StoredCall) {
     const { world, ref } = what;
     const { id, acceptedAtMs, records } = stored;
+    this.#what = what;
     this.#run = run;
     this.#nested = nested;
     this.#holds = what.call.terms?.holds === true;
@@ -74,7 +76,9 @@ export class Steps {
     this.#delivery = new Delivery((number) =>
       !run.waits.isEmpty && this.journal.hasUnreachedBefore(number) ? run.waits.ended() : undefined,
     );
-    this.#identity = [world.namespace, ref.cls, ref.id, id, acceptedAtMs];
+    const seed = what.call.terms?.seed;
+    this.#identity =
+      seed !== undefined ? [seed] : [world.namespace, ref.cls, ref.id, id, acceptedAtMs];
     this.#warn = (message) => world.warn(message, ref);
     this.#bodies = new Bodies(what, run, id, () => nested.withdraw());
     this.openTasks = new OpenTasks(what, id);
@@ -136,7 +140,7 @@ export class Steps {
     const { target, method, json } = call;
     const around = this.#bodies.scope;
     // The partition is left out: that of a Hashed object changes when its slot moves.
-    const slot = this.nextSlot([target.cls, target.id, method, json]);
+    const slot = this.nextSlot([target.cls, target.id, method, argumentOf(this.#what, json)]);
     const label = `the call of ${method} on ${target}`;
     const callee = { target: target.toString(), method };
     const isNew = around === undefined ? this.#isAhead : this.#newSteps.has(around.root);
@@ -144,6 +148,7 @@ export class Steps {
       this.#nested.call({
         ...call,
         key: this.#keyOf(name),
+        aliases: storedAliasesOf(this.#what),
         name: slot,
         within: around?.root,
         mayHaveRun: !isNew,
@@ -388,12 +393,8 @@ export class Steps {
     return `${slot}.${tries}`;
   }
 
-  /** A key in the form of a UUID (version 8), which providers accept. */
   #keyOf(name: string): string {
-    const bytes = digestOf([...this.#identity, name]);
-    bytes.writeUInt8((bytes.readUInt8(6) & 0x0f) | 0x80, 6);
-    bytes.writeUInt8((bytes.readUInt8(8) & 0x3f) | 0x80, 8);
-    return bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+    return uuidOf([...this.#identity, name]);
   }
 }
 

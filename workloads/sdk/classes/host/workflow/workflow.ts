@@ -16,6 +16,7 @@ import { isOaaSError, OaaSError } from "../../errors.ts";
 import { batchBytes } from "../../state/write-size.ts";
 import { messageOf } from "../error-codec.ts";
 import { refusalOfTarget, type MethodCall } from "../method-call.ts";
+import { argumentOf, uuidOf } from "../nested/keys.ts";
 import { shielded, type Run } from "../run.ts";
 import { assertStep } from "../steps/options.ts";
 import type { Steps } from "../steps/steps.ts";
@@ -94,7 +95,13 @@ export class Workflow implements WorkflowBinding, TaskGate {
     const { run, steps } = this.#parts;
     const { world, ref: own } = this.#what;
     if (this.#waiting !== undefined) this.#refuseOverlap(this.#waiting);
-    const later = new Later(own, world);
+    const slotOf = (json: string): string =>
+      steps.nextSlot(["send", ref.cls, ref.id, method, argumentOf(this.#what, json)]);
+    // The slot numbers equal sends also across the steps that a replay skips.
+    const seed = this.#what.call.terms?.seed ?? crypto.randomUUID();
+    const later = new Later(own, world, undefined, undefined, (_parts, json) =>
+      uuidOf([seed, slotOf(json)]),
+    );
     later.send(ref, method, payload, when);
     const [send] = later.calls;
     if (send?.call === undefined || batchBytes({ later: [send] }) > EFFECT_BYTES_MAX) {
@@ -110,7 +117,7 @@ export class Workflow implements WorkflowBinding, TaskGate {
       return null;
     };
     const title = `send of ${method} to ${ref}`;
-    const slot = steps.nextSlot(["send", ref.cls, ref.id, method, String(send.call.payload)]);
+    const slot = slotOf(String(send.call.payload));
     const sent = steps.perform({ slot, label: `the ${title}`, title, send, effect });
     this.#lastSend = Promise.allSettled([previous, sent]);
     return shielded(sent.then(() => undefined));
