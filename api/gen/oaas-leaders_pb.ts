@@ -37,7 +37,8 @@ export type LeaderQuestion = Message<"oaas.LeaderQuestion"> & {
   objectId: string;
 
   /**
-   * "waiters" (WaitersRequest), "victims" (VictimsRequest) or "owners".
+   * "waiters" (WaitersRequest), "victims" (VictimsRequest), "owners", or "notice"
+   * (workloads/odgm/invoke/durable/notices.ts).
    *
    * @generated from field: string topic = 5;
    */

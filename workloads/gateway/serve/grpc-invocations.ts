@@ -4,7 +4,11 @@ import { create, fromBinary } from "@bufbuild/protobuf";
 
 import { FailureDetailsSchema } from "#api/gen/oaas-stream_pb.ts";
 import { InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
-import { STILL_RUNNING_HEADER, stillRunningMessage } from "#api/workload/oaas/calls/durable.ts";
+import {
+  ANNOUNCES_END,
+  STILL_RUNNING_HEADER,
+  stillRunningMessage,
+} from "#api/workload/oaas/calls/durable.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 
 import type { CallSink } from "../calls/call.ts";
@@ -20,27 +24,29 @@ const HEADER_BYTES = Buffer.from(STILL_RUNNING_HEADER);
 export function invocationSink(sink: CallSink): CallSink {
   return {
     reply: (response, more, about) => {
-      const id = stillRunningId(response);
-      if (id === undefined) {
+      const running = stillRunningOf(response);
+      if (running === undefined) {
         sink.reply(response, more, about);
         return;
       }
-      const message = stillRunningMessage(id);
-      const details = create(FailureDetailsSchema, { runningInvocation: id });
+      const message = stillRunningMessage(running.runningInvocation);
+      const details = create(FailureDetailsSchema, running);
       sink.fail({ code: GrpcCode.deadlineExceeded, reason: "DEADLINE_EXCEEDED", message, details });
     },
     fail: (fault) => sink.fail(fault),
   };
 }
 
-/** The id of the invocation that is still running; undefined for any other response. */
-function stillRunningId(response: Uint8Array): string | undefined {
+/** The details of the invocation that is still running; undefined for any other response. */
+function stillRunningOf(response: Uint8Array) {
   const { buffer, byteOffset, byteLength } = response;
   if (byteLength > RESPONSE_BYTES_MAX) return undefined;
   if (!Buffer.from(buffer, byteOffset, byteLength).includes(HEADER_BYTES)) return undefined;
   try {
     const { headers, invocationId } = fromBinary(InvocationResponseSchema, response);
-    return STILL_RUNNING_HEADER in headers ? invocationId : undefined;
+    const state = headers[STILL_RUNNING_HEADER];
+    if (state === undefined) return undefined;
+    return { runningInvocation: invocationId, announcesEnd: state === ANNOUNCES_END };
   } catch {
     // A function's malformed response is passed on, and its caller reports it.
     return undefined;

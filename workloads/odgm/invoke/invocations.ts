@@ -38,6 +38,7 @@ import { answering, findStored, newDurableCall } from "./durable/durable-call.ts
 import { DurableInvocations } from "./durable/durable-invocations.ts";
 import { DurableMethods } from "./durable/durable-methods.ts";
 import { METHOD_HEADERS, methodResponder } from "./durable/method-answers.ts";
+import { serveNotices } from "./durable/notices.ts";
 import { InvocationQueue, type QueueHost } from "./durable/queue.ts";
 import { Stages } from "./durable/stages.ts";
 import { checkWorkflowCaller } from "./durable/workflow-rules.ts";
@@ -103,6 +104,7 @@ export class Invocations {
     this.durable = new DurableInvocations(host);
     this.#methods = new DurableMethods({ ...host, durable: this.durable });
     this.queue = new InvocationQueue({ ...host, durable: this.durable, methods: this.#methods });
+    serveNotices(host.leaders, host.stages);
     const { invokeTimeoutMs } = settings;
     this.#migrations = new IndexMigrations(host, { led: () => this.queue.led(), invokeTimeoutMs });
   }

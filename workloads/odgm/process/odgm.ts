@@ -115,6 +115,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
     collection: (cls) => member.collection(cls),
     specOf: (cls) => member.collections.find(({ name }) => name === cls)?.spec,
     call: (...one) => context.calls.handle(...one),
+    leaders: () => context.calls.leaders,
   });
   const issuer = tls?.peers.identity ?? "";
   const failures = new FailedAttempts((cls) => metrics.storedCalls.attemptFailed(cls));

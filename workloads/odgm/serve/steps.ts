@@ -36,7 +36,6 @@ import { GrpcFailure, type Responder } from "#workloads/platform/index.ts";
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import { checkedId, decodeRequestAs, type NameSettings } from "../base/request-checks.ts";
-import { nodeTimers } from "../base/timers.ts";
 import type { RunningAttempt, Stage } from "../invoke/durable/stages.ts";
 import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";
 import type { InvocationQueue } from "../invoke/durable/queue.ts";
@@ -47,10 +46,10 @@ import type { Member } from "../member/member.ts";
 import { withQueuingPrincipal } from "../meta/principals.ts";
 import { withWriteTrace } from "../meta/stored-trace.ts";
 import type { CallStreams } from "../watch/call-streams.ts";
+import { awaitChange, awaitNews } from "./attempt-polls.ts";
 import { checkedLater } from "./decode.ts";
 import { stagingToken } from "./staged-data.ts";
 
-const POLLS_MAX = 64;
 /** A poll is answered after this fraction of its timeout at the latest. */
 const POLL_SHARE = 0.9;
 
@@ -166,7 +165,13 @@ function answerAttempt(
   const { invocations } = shard;
   if (invocations === undefined) throw staleAttempt(request.invocationId);
   if (request.$typeName === "oaas.ListStepsRequest") {
-    if (request.awaitCancel) return awaitCancel(running, call.timeoutMs, respond);
+    const pollMs = Math.min(CANCEL_POLL_MS, call.timeoutMs * POLL_SHARE);
+    if (request.awaitCancel) {
+      return awaitChange(running, pollMs, () => respond.ok([listResponse(running, [])]));
+    }
+    if (request.awaitNews !== "") {
+      return awaitNews({ running, invocations, object, pollMs }, request.awaitNews, respond);
+    }
     const isReport = request.progress !== "";
     if (isReport) running.open = parseOpenSteps(parseFields(request.progress));
     respond.ok([
@@ -227,27 +232,6 @@ function queuedSend(
   const ordered = queue.ordered(withQueuingPrincipal(write, collection.spec, call.headers), shard);
   const traced = withWriteTrace(ordered, call.headers);
   return traced.kind === "mutate" ? traced.terms?.later?.[0] : undefined;
-}
-
-/** Answers when the call is cancelled, when its function ends, or shortly before the deadline. */
-function awaitCancel(running: RunningAttempt, timeoutMs: number, respond: Responder): Cancel {
-  if (running.polls.size >= POLLS_MAX)
-    throw refuse(
-      "OVERLOADED",
-      `at most ${POLLS_MAX} requests of an attempt await its cancellation`,
-    );
-  const leave = (): void => {
-    stopTimer();
-    running.polls.delete(answer);
-  };
-  const answer = (): void => {
-    leave();
-    respond.ok([listResponse(running, [])]);
-  };
-  const stopTimer = nodeTimers.schedule(Math.min(CANCEL_POLL_MS, timeoutMs * POLL_SHARE), answer);
-  if (running.isCancelled) answer();
-  else running.polls.add(answer);
-  return leave;
 }
 
 function listResponse(

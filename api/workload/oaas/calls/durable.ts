@@ -11,6 +11,8 @@ export const DURABLE_HEADER = "x-oprc-durable";
  * caller's deadline. Otherwise the response is that to an asynchronous call.
  */
 export const STILL_RUNNING_HEADER = "x-oprc-still-running";
+/** The value of that header if the call will announce its end to the calling workflow. */
+export const ANNOUNCES_END = "announces";
 
 /** The message of the DEADLINE_EXCEEDED that a gRPC caller gets in that case. */
 export function stillRunningMessage(id: string): string {

@@ -6,7 +6,7 @@ import {
   FIRST_CALL_FORMAT,
   SECOND_CALL_FORMAT,
 } from "#api/workload/oaas/calls/call-format.ts";
-import type { Suspension } from "#api/workload/oaas/calls/workflows.ts";
+import type { OpenWaits, Suspension } from "#api/workload/oaas/calls/workflows.ts";
 import { ByteWriter, decodeKind, type ByteReader } from "#workloads/core/grid/raft/index.ts";
 import type { LaterCall } from "#workloads/core/grid/store/index.ts";
 
@@ -103,7 +103,8 @@ export type InvocationCommand =
       readonly kind: "suspend";
       readonly id: string;
       readonly attempt: number;
-      readonly suspension: Suspension;
+      readonly suspension: Omit<Suspension, "open">;
+      readonly open?: OpenWaits | undefined;
       /** See `Invocation.revision`. */
       readonly revision?: string | undefined;
     }
@@ -117,6 +118,28 @@ export type InvocationCommand =
       readonly attempt: number;
       readonly send?: LaterCall | undefined;
     } & RecordedStep)
+  /** Marks the starts of waits for an attempt that goes on running. */
+  | {
+      readonly kind: "mark";
+      readonly id: string;
+      readonly attempt: number;
+      readonly open?: OpenWaits | undefined;
+    }
+  /** Has the end of a pending durable call queue `send`, if the call has this owner. */
+  | {
+      readonly kind: "subscribe";
+      readonly id: string;
+      readonly owner?: string | undefined;
+      readonly send?: LaterCall | undefined;
+    }
+  /** Stores the notice `name` of an event at `atMs`, for the workflow that was accepted then. */
+  | {
+      readonly kind: "notice";
+      readonly id: string;
+      readonly acceptedAtMs: number;
+      readonly name: string;
+      readonly atMs: number;
+    }
   /** Deletes a durable call whose slot another partition serves; otherwise does nothing. */
   | { readonly kind: "forget"; readonly id: string }
   /**
@@ -191,6 +214,9 @@ const COMMANDS = [
   ...DURABLE_COMMANDS,
   ...STEERING_COMMANDS,
   ...CALL_FORMAT_COMMANDS,
+  "mark",
+  "subscribe",
+  "notice",
 ] as const;
 const OUTCOMES = [
   "begun",
@@ -255,6 +281,12 @@ function writeFields(writer: ByteWriter, command: InvocationCommand): void {
       writer.varint(command.attempt);
       writeResult(writer, command.result);
       break;
+    case "notice":
+      writer.varint(command.acceptedAtMs);
+      writer.varint(command.atMs);
+      writer.text(command.name);
+      break;
+    case "mark":
     case "drop":
     case "suspend":
       writer.varint(command.attempt);
@@ -290,6 +322,7 @@ function writeFields(writer: ByteWriter, command: InvocationCommand): void {
     case "discard":
       writeBatch(writer, command);
       break;
+    case "subscribe":
     case "forget":
     case "sweep":
       break;
@@ -355,9 +388,9 @@ function readCommand(reader: ByteReader, kind: InvocationCommand["kind"]): Invoc
   if (kind === "sweep") return { kind };
   if (kind === "suspend") {
     const [id, attempt] = [reader.text(reader.remaining), reader.varint()];
-    const { suspension, revision } = readDetails(reader);
+    const { suspension, open, revision } = readDetails(reader);
     assert(suspension !== undefined, "a suspension with its wait");
-    return { kind, id, attempt, suspension, revision };
+    return { kind, id, attempt, suspension, open, revision };
   }
   if (kind !== "finish") return Object.assign(readFields(reader, kind), readDetails(reader));
   const keyed = reader.bool() ? readKeyed(reader) : undefined;
@@ -373,7 +406,11 @@ function readFields(
   if (kind === "seal") return { kind, ...readKeyed(reader) };
   const id = reader.text(reader.remaining);
   if (kind === "start") return { kind, id, atMs: reader.varint() };
-  if (kind === "forget") return { kind, id };
+  if (kind === "forget" || kind === "subscribe") return { kind, id };
+  if (kind === "notice") {
+    const [acceptedAtMs, atMs] = [reader.varint(), reader.varint()];
+    return { kind, id, acceptedAtMs, atMs, name: reader.text(reader.remaining) };
+  }
   if (kind === "revive") return { kind, id, isDurable: reader.bool() };
   if (kind === "open" || kind === "accept") {
     const head = { id, slot: reader.varint(), ...readHead(reader) };
@@ -383,7 +420,7 @@ function readFields(
     return { kind, ...head, work, depth: reader.varint(), begins: reader.bool() };
   }
   const attempt = reader.varint();
-  if (kind === "drop") return { kind, id, attempt };
+  if (kind === "drop" || kind === "mark") return { kind, id, attempt };
   if (kind === "cancel" || kind === "hasten") return { kind, id, attempt, atMs: reader.varint() };
   if (kind === "retry") {
     return { kind, id, attempt, dueMs: reader.varint(), isInterrupted: reader.bool() };

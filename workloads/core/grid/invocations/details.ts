@@ -6,7 +6,12 @@ import {
   FIRST_CALL_FORMAT,
   SECOND_CALL_FORMAT,
 } from "#api/workload/oaas/calls/call-format.ts";
-import type { BegunWait, Suspension, WaitName } from "#api/workload/oaas/calls/workflows.ts";
+import type {
+  BegunWait,
+  OpenWaits,
+  Suspension,
+  WaitName,
+} from "#api/workload/oaas/calls/workflows.ts";
 import { WAIT_KINDS } from "#api/workload/oaas/calls/workflows.ts";
 import type { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import type { LaterCall } from "#workloads/core/grid/store/index.ts";
@@ -74,6 +79,16 @@ export interface StoredWait extends BegunWait {
   readonly isOrphaned: boolean;
 }
 
+/** What a workflow of call format 3 has been told; see notices.ts. */
+export interface Inbox {
+  /** The number of notices that it has got, including repeated ones. */
+  readonly notices: number;
+  /** The number of its marks. */
+  readonly marks: number;
+  /** When it must ask its children for their results; 0 if the next attempt must. */
+  readonly askAtMs: number;
+}
+
 interface Values {
   origin: CallOrigin;
   owner: string;
@@ -93,6 +108,8 @@ interface Values {
   suspension: Suspension;
   send: LaterCall;
   seed: string;
+  inbox: Inbox;
+  open: OpenWaits;
 }
 
 /** The detail fields that any record or command may have. */
@@ -228,6 +245,39 @@ const CODECS: { readonly [Name in keyof Values]: Codec<Values[Name]> } = {
   },
   // The fields from here on need call format 3.
   seed: TEXT,
+  inbox: {
+    write: (writer, value) => {
+      for (const number of [value.notices, value.marks, value.askAtMs]) writer.varint(number);
+    },
+    read: (reader) => ({
+      notices: reader.varint(),
+      marks: reader.varint(),
+      askAtMs: reader.varint(),
+    }),
+  },
+  open: {
+    write: (writer, value) => {
+      writer.varint(value.notices);
+      for (const flag of [value.hasChildren, value.hasAsked]) writer.byte(flag ? 1 : 0);
+      writer.varint(value.starts.length);
+      for (const start of value.starts) {
+        WAIT_NAME.write(writer, start);
+        for (const number of [start.atMs, start.afterMs]) writer.varint(number);
+        writer.byte(start.isPolled ? 1 : 0);
+      }
+    },
+    read: (reader) => ({
+      notices: reader.varint(),
+      hasChildren: reader.bool(),
+      hasAsked: reader.bool(),
+      starts: Array.from({ length: reader.varint() }, () => ({
+        ...WAIT_NAME.read(reader),
+        atMs: reader.varint(),
+        afterMs: reader.varint(),
+        isPolled: reader.bool(),
+      })),
+    }),
+  },
 };
 const NAMES = Object.keys(CODECS) as readonly (keyof Values)[];
 const SEED_BIT = 1 << NAMES.indexOf("seed");

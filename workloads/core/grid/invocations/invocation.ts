@@ -14,8 +14,9 @@ import {
   SECOND_CALL_FORMAT,
 } from "#api/workload/oaas/calls/call-format.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
+import type { LaterCall } from "#workloads/core/grid/store/index.ts";
 
-import type { CallOrigin, StoredError, StoredWait } from "./details.ts";
+import type { CallOrigin, Inbox, StoredError, StoredWait } from "./details.ts";
 import { detailBitsOf, formatOfDetails, readDetails, writeDetails } from "./details.ts";
 
 /** The state of a durable invocation. A synchronous invocation starts in `running`. */
@@ -109,6 +110,9 @@ export interface Invocation extends InvocationHead {
   /** True for a durable call that takes no turn and can suspend; see workflows.ts. */
   readonly workflow?: boolean | undefined;
   readonly wait?: StoredWait | undefined;
+  readonly inbox?: Inbox | undefined;
+  /** The notice for a waiting parent, which the end of this call queues. */
+  readonly send?: LaterCall | undefined;
   /** When the workflow last resumed, which began a new day of retries. Epoch milliseconds. */
   readonly resumedAtMs?: number | undefined;
   /** The code that the workflow has last run, if other code should run it before it is due. */

@@ -115,6 +115,8 @@ export function storeResult(
     durable: undefined,
     heldSince: undefined,
     wait: undefined,
+    inbox: undefined,
+    send: undefined,
     resumedAtMs: undefined,
     revision: undefined,
     endedAtMs: durable === undefined || origin === undefined ? undefined : nowMs,

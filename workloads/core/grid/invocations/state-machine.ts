@@ -8,6 +8,7 @@
 // All replicas must decide alike, so this code uses only its arguments and the stored records.
 // keys.ts lists the records.
 import { assertNever } from "#api/base/index.ts";
+import { MARK_PREFIX } from "#api/workload/oaas/calls/marks.ts";
 import { REASON_ROWS } from "#api/workload/reasons.ts";
 import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
@@ -24,6 +25,7 @@ import { indexKey, isSuspended, KIND, parseIndexKey, queueKey, queueKindOf } fro
 import { queueLater } from "./later.ts";
 import { putLetter } from "./letters.ts";
 import { expiredKeys } from "./listings.ts";
+import { announceEnd, markStarts, putNotice, subscribe } from "./notices.ts";
 import { changeReceipts } from "./receipts.ts";
 import {
   deleteInvocation,
@@ -40,7 +42,7 @@ import {
   putQueued,
   storeResult,
 } from "./records.ts";
-import { deleteSteps, hasStep, putStep } from "./steps.ts";
+import { deleteSteps, hasStep, putMark, putStep } from "./steps.ts";
 import { listWorkflow } from "./workflow-records.ts";
 import { hasRoomForWorkflow, passWait, resumed, suspend, type VersionOf } from "./workflows.ts";
 
@@ -95,6 +97,12 @@ export function runInvocation(
       suspend({ id: command.id, call }, command, writer, { nowMs, versionOf });
       return { kind: "done" };
     }
+    case "mark":
+      return mark(command, writer, nowMs);
+    case "subscribe":
+      return subscribe(command, writer);
+    case "notice":
+      return putNotice(command, writer, nowMs);
     case "cancel":
     case "hasten":
       return steer(command, writer, nowMs);
@@ -236,6 +244,7 @@ function steer(
   if (kind === "cancel") {
     if (letter !== undefined) putLetter({ id, call }, letter, writer, nowMs);
     storeResult({ id, result: { ...refusal, kind: "failed" } }, call, writer, nowMs);
+    announceEnd(call, writer, nowMs);
   } else if (atMs > nowMs) {
     writer.set(queueKey(writer.number, id, call), undefined);
     enqueue(writer, id, { ...call, atMs: nowMs });
@@ -266,10 +275,29 @@ function revive(letterId: string, writer: RecordWriter, nowMs: number): Invocati
   const attempt = durable === undefined ? 0 : call.attempt;
   const lastError = call.lastError && { ...call.lastError, count: 0 };
   const wait = call.wait && { ...call.wait, isOrphaned: false };
+  // A dead letter gets no notices.
+  const inbox = call.inbox && { ...call.inbox, askAtMs: 0 };
   const afresh = { attempt, durable, lastError, heldSince: undefined, resumedAtMs: undefined };
-  enqueue(writer, id, { ...call, ...afresh, wait, state: "queued", atMs: nowMs });
+  enqueue(writer, id, { ...call, ...afresh, wait, inbox, state: "queued", atMs: nowMs });
   if (call.workflow === true) listWorkflow(writer, id, call, false);
-  for (const step of steps) putStep(id, call, step, writer);
+  for (const step of steps) {
+    const isMark = inbox !== undefined && step.name.startsWith(MARK_PREFIX);
+    if (isMark) putMark(id, call.slot, step, writer);
+    else putStep(id, call, step, writer);
+  }
+  return { kind: "done" };
+}
+
+function mark(
+  command: Extract<InvocationCommand, { kind: "mark" }>,
+  writer: RecordWriter,
+  nowMs: number,
+): InvocationOutcome {
+  const { id, open } = command;
+  const call = runningDurableCall(writer, command, nowMs);
+  if (call === undefined) return { kind: "superseded" };
+  const inbox = markStarts({ id, call }, open?.starts ?? [], writer, nowMs);
+  putInvocation(writer, id, { ...call, inbox });
   return { kind: "done" };
 }
 
@@ -368,6 +396,7 @@ function end(
   const call = withFailure(existing, command.failure, nowMs);
   if (command.letter !== undefined) putLetter({ id, call }, command.letter, writer, nowMs);
   storeResult(command, call, writer, nowMs);
+  announceEnd(call, writer, nowMs);
   return { kind: "done" };
 }
 

@@ -7,12 +7,16 @@
 // The length keeps the keys of one call apart from those of a call whose id extends its id.
 import { assert, utf8Decode } from "#api/base/index.ts";
 import { journalLimits } from "#api/workload/oaas/calls/durable.ts";
+import { MARK_PREFIX } from "#api/workload/oaas/calls/marks.ts";
 import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 
 import type { Invocation } from "./invocation.ts";
 import { KIND } from "./keys.ts";
+
+/** The first name that sorts after those of all marks. */
+const AFTER_MARKS = "$A";
 
 /** A step of a durable call. Only the function can decode `result`. */
 export interface RecordedStep {
@@ -43,22 +47,39 @@ export function putStep(
   const bytes = before.bytes + result.byteLength;
   const limits = journalLimits(origin !== undefined);
   if (steps > limits.records || bytes > limits.bytes) return false;
-  const totals = new ByteWriter();
-  for (const number of [slot, steps, bytes]) totals.varint(number);
-  writer.set(totalsKey, totals.finish());
-  const value = new ByteWriter();
-  value.varint(slot);
-  value.bytes(result);
-  writer.set(key, value.finish());
+  writer.set(totalsKey, encodeTotals(slot, steps, bytes));
+  writer.set(key, encodeResult(slot, result));
   return true;
+}
+
+/** Stores or replaces a mark of the leader, which does not count toward the limits of steps. */
+export function putMark(
+  id: string,
+  slot: number,
+  { name, result }: RecordedStep,
+  writer: RecordWriter,
+): void {
+  const totalsKey = stepKey(writer.number, id, "");
+  if (writer.get(totalsKey) === undefined) writer.set(totalsKey, encodeTotals(slot, 0, 0));
+  writer.set(stepKey(writer.number, id, `=${name}`), encodeResult(slot, result));
 }
 
 /** Returns the steps of a call in the byte order of their names. Copies the results. */
 export function readSteps(reader: RecordReader, id: string): readonly RecordedStep[] {
-  const start = stepKey(reader.number, id, "=");
+  return readRange(reader, id, "=", ">");
+}
+
+/** Returns only the marks among the steps. */
+export function readMarks(reader: RecordReader, id: string): readonly RecordedStep[] {
+  return readRange(reader, id, `=${MARK_PREFIX}`, `=${AFTER_MARKS}`);
+}
+
+function readRange(reader: RecordReader, id: string, from: string, to: string) {
+  const keyOf = (rest: string): Uint8Array => stepKey(reader.number, id, rest);
+  const nameAt = keyOf("=").byteLength;
   const steps: RecordedStep[] = [];
-  for (const { key, value } of reader.scan({ start, end: stepKey(reader.number, id, ">") })) {
-    const name = utf8Decode(key.subarray(start.byteLength));
+  for (const { key, value } of reader.scan({ start: keyOf(from), end: keyOf(to) })) {
+    const name = utf8Decode(key.subarray(nameAt));
     assert(name !== undefined, "the name of a step is UTF-8");
     const fields = new ByteReader(value);
     fields.varint();
@@ -74,6 +95,19 @@ export function deleteSteps(id: string, writer: RecordWriter): void {
   const range = { start, end: stepKey(writer.number, id, ">") };
   const keys = [...writer.scan(range)].map(({ key }) => key);
   for (const key of keys) writer.set(key, undefined);
+}
+
+function encodeTotals(slot: number, steps: number, bytes: number): Uint8Array {
+  const totals = new ByteWriter();
+  for (const number of [slot, steps, bytes]) totals.varint(number);
+  return totals.finish();
+}
+
+function encodeResult(slot: number, result: Uint8Array): Uint8Array {
+  const value = new ByteWriter();
+  value.varint(slot);
+  value.bytes(result);
+  return value.finish();
 }
 
 function decodeTotals(value: Uint8Array | undefined) {

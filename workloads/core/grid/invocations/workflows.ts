@@ -3,12 +3,15 @@
 //
 // One that waits for a condition also watches its object: the commit that changes the object makes
 // the workflow due. A change between the check of the condition and the suspension shows in the
-// object's version. So a condition that stays true is never missed.
-import { planWait, WORKFLOWS_MAX, type Suspension } from "#api/workload/oaas/calls/workflows.ts";
+// object's version. So a condition that stays true is never missed. Likewise, a notice that the
+// attempt has not seen shows in the number of notices.
+import { planWait, WORKFLOWS_MAX, type OpenWaits } from "#api/workload/oaas/calls/workflows.ts";
 import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 
+import type { InvocationCommand } from "./commands.ts";
 import type { Invocation, StoredCall } from "./invocation.ts";
 import { queueKey } from "./keys.ts";
+import { markStarts } from "./notices.ts";
 import { enqueue, findPendingCall, putInvocation } from "./records.ts";
 import { listWorkflow, readWorkflows } from "./workflow-records.ts";
 
@@ -16,6 +19,9 @@ import { listWorkflow, readWorkflows } from "./workflow-records.ts";
  * Two checks of a condition are this part of the time waited apart, so a busy object causes few.
  */
 const RECHECK = { share: 0.01, minMs: 100, maxMs: 2_000 };
+
+/** A restore can lose a notice, so a parent also asks its children at this interval. */
+const CHILD_CHECK_MS = 24 * 3_600_000;
 
 /** The version of an object with all decided writes; 0 if the object does not exist. */
 export type VersionOf = (object: string) => number;
@@ -30,19 +36,30 @@ export function hasRoomForWorkflow(reader: RecordReader, object: string): boolea
 /** Ends the running attempt of a workflow at a wait. */
 export function suspend(
   { id, call }: StoredCall,
-  at: { readonly suspension: Suspension; readonly revision?: string | undefined },
+  at: Extract<InvocationCommand, { kind: "suspend" }>,
   writer: RecordWriter,
   { nowMs, versionOf }: { readonly nowMs: number; readonly versionOf: VersionOf },
 ): void {
+  const { open } = at;
   const { kind, name, version } = at.suspension;
   const isOrphaned = call.wait?.name === name && call.wait.isOrphaned;
-  const wait = { ...planWait(at.suspension, call.wait, nowMs), isOrphaned };
+  const askAtMs = open?.hasChildren === true ? nextAskMs(call, open, nowMs) : 0;
+  const inbox = open && { ...markStarts({ id, call }, open.starts, writer, nowMs), askAtMs };
+  const planned = planWait({ ...at.suspension, open }, call.wait, nowMs);
+  const wait = { ...planned, untilMs: Math.min(planned.untilMs, askAtMs || Infinity), isOrphaned };
   const hasChanged = kind === "until" && versionOf(call.object) !== version;
+  const hasNews = inbox?.notices !== open?.notices;
   const revision = kind === "until" ? at.revision : undefined;
-  const atMs = isOrphaned || hasChanged ? recheckAtMs(call, wait.untilMs, nowMs) : wait.untilMs;
+  const isWoken = isOrphaned || hasChanged || hasNews;
+  const atMs = isWoken ? recheckAtMs(call, wait.untilMs, nowMs) : wait.untilMs;
   listWorkflow(writer, id, call, kind === "until" && !hasChanged);
   writer.set(queueKey(writer.number, id, call), undefined);
-  enqueue(writer, id, { ...call, state: "queued", atMs, wait, revision, lastError: undefined });
+  const resting = { atMs, wait, inbox, revision, lastError: undefined };
+  enqueue(writer, id, { ...call, ...resting, state: "queued" });
+}
+
+function nextAskMs({ inbox }: Invocation, { hasAsked }: OpenWaits, nowMs: number): number {
+  return Math.min(nowMs + CHILD_CHECK_MS, hasAsked ? Infinity : inbox?.askAtMs || nowMs);
 }
 
 /** Returns a workflow as its next attempt stores it. After a wait, a new day of retries begins. */

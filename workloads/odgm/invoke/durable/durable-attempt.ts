@@ -207,11 +207,11 @@ export class DurableAttempt implements RunningAttempt {
     );
   }
 
-  #suspend(suspension: Suspension): void {
+  #suspend({ open, ...suspension }: Suspension): void {
     const { call } = this.#begun;
     const { id, number: attempt } = this;
     const revision = this.#revision();
-    const command = { kind: "suspend" as const, id, attempt, suspension, revision };
+    const command = { kind: "suspend" as const, id, attempt, suspension, open, revision };
     propose(call, { command }, finishing(this.#begun, stillRunning(keyOfId(id))));
   }
 

@@ -1,4 +1,5 @@
 import { Crash_Cause } from "#api/gen/oaas-stream_pb.ts";
+import { INTERRUPTION_MARK } from "#api/workload/oaas/calls/marks.ts";
 import { NOTICES_HEADER } from "#api/workload/oaas/calls/suspects.ts";
 import type { HeldToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type {
@@ -28,6 +29,7 @@ import {
 } from "./durable-call.ts";
 import { DurableRun } from "./durable-run.ts";
 import { acceptCommand, headOf, queueCommand } from "./first-commands.ts";
+import { notify, refusalOfInterruption } from "./notices.ts";
 import { acceptedResponse, replayResult } from "./results.ts";
 import type { RunningAttempt, Stage } from "./stages.ts";
 import { maySeal, proposeSeal } from "./stored-seal.ts";
@@ -200,6 +202,13 @@ export class DurableInvocations {
     this.#running.get(runKey(at))?.run.withdraw(cancelled());
     this.#host.turns.wake({ ...at, object: at.call.object });
     return outcome;
+  }
+
+  /** Interrupts a pending workflow. A repetition has no effect. Throws for any other call. */
+  async interrupt(at: CancelledCall): Promise<InvocationOutcome> {
+    const refusal = refusalOfInterruption(at.call);
+    if (refusal !== undefined) throw refusal;
+    return await notify(this.#host.stages, at, INTERRUPTION_MARK);
   }
 
   /**

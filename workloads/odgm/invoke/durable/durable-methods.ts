@@ -1,5 +1,6 @@
 import type { CancelTimer } from "#api/base/index.ts";
 import { GIVEN_UP_HEADER, RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
+import { OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import {
   findInvocation,
   isDue,
@@ -23,6 +24,7 @@ import { answering, keyReused, refusalOf } from "./durable-call.ts";
 import { runKey, type DurableInvocations } from "./durable-invocations.ts";
 import { acceptCommand } from "./first-commands.ts";
 import { isStillRunning, stillRunning } from "./method-answers.ts";
+import { subscribeCaller } from "./notices.ts";
 import { replayResult } from "./results.ts";
 
 /** Interval at which waiting callers are checked for a lost leadership or a moved slot. */
@@ -249,7 +251,22 @@ export class DurableMethods {
   }
 
   #answer(waiter: Waiter, result: Uint8Array | GrpcFailure, repeated = false): void {
-    if (this.#leave(waiter)) answering(waiter.respond)(result, repeated || waiter.repeated);
+    if (!this.#leave(waiter)) return;
+    const { call, respond } = waiter;
+    const answer = (given: Uint8Array | GrpcFailure): void =>
+      answering(respond)(given, repeated || waiter.repeated);
+    const goesOn = result instanceof GrpcFailure && isStillRunning(result);
+    if (!goesOn || !(OWNER_HEADER in call.headers)) return answer(result);
+    subscribeCaller(call).then(
+      (announces) =>
+        answer(
+          announces
+            ? stillRunning(keyOfId(call.id), true)
+            : (this.#resultFor(waiter, result) ?? result),
+        ),
+      // The call goes on, so its caller must not get a refusal. It polls, and subscribes then.
+      () => answer(result),
+    );
   }
 
   /** Returns false if the caller has left before. */

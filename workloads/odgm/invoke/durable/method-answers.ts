@@ -30,8 +30,8 @@ export const METHOD_HEADERS: ReadonlySet<string> = new Set([
 const STILL_RUNNING = "STILL_RUNNING";
 
 /** The leader's answer when a stored call outlasts the deadline of a caller. */
-export function stillRunning(id: string): GrpcFailure {
-  const fields = { details: { runningInvocation: id } };
+export function stillRunning(id: string, announcesEnd = false): GrpcFailure {
+  const fields = { details: { runningInvocation: id, announcesEnd } };
   return new GrpcFailure(status.DEADLINE_EXCEEDED, STILL_RUNNING, stillRunningMessage(id), fields);
 }
 
@@ -55,7 +55,7 @@ export function methodResponder(
     ok: (responses, extras) => respond.ok(responses, extras),
     fail: (failure) => {
       if (failure.code === STILL_RUNNING && call.isFromMember) {
-        respond.ok([stillRunningResponse(id, fn)]);
+        respond.ok([stillRunningResponse(id, fn, failure.details.announcesEnd)]);
       } else {
         respond.fail(failureFor(call, id, failure));
       }

@@ -11,7 +11,7 @@ import {
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
 import { REPORT_HEADER } from "#api/workload/oaas/calls/attempts.ts";
-import { STILL_RUNNING_HEADER } from "#api/workload/oaas/calls/durable.ts";
+import { ANNOUNCES_END, STILL_RUNNING_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { detailsOfText } from "#api/workload/older-texts.ts";
 import type { Invocation, InvocationResult } from "#workloads/core/grid/invocations/index.ts";
 import { limitResultSize } from "#workloads/core/grid/invocations/index.ts";
@@ -94,11 +94,11 @@ export function acceptedResponse(id: string, invocation: Invocation): Uint8Array
 }
 
 /** Encodes the response to a gateway whose caller cannot wait any longer for a durable call. */
-export function stillRunningResponse(id: string, fn: string): Uint8Array {
+export function stillRunningResponse(id: string, fn: string, announcesEnd = false): Uint8Array {
   const headers = {
     [INVOCATION_STATE_HEADER]: "running",
     [FUNCTION_HEADER]: fn,
-    [STILL_RUNNING_HEADER]: "true",
+    [STILL_RUNNING_HEADER]: announcesEnd ? ANNOUNCES_END : "true",
   };
   return encoded(InvocationResponseSchema, { invocationId: id, headers });
 }

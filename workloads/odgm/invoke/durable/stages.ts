@@ -25,7 +25,7 @@ export interface RunningAttempt {
   readonly isCancelled: boolean;
   /** Authorizes the requests of a workflow's attempt, which has no token. */
   readonly secret?: string | undefined;
-  /** Called when the call is being cancelled or the function has ended. Each removes itself. */
+  /** Called at a cancellation, a notice, and the end of the function. Each removes itself. */
   readonly polls: Set<() => void>;
   /** The steps that the attempt waits for. Each report of its runner replaces them. */
   open?: readonly OpenStep[] | undefined;

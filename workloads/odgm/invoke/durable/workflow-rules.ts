@@ -24,12 +24,14 @@ export function checkWorkflowCaller(fn: CollectionFunction, call: DataCall): voi
 
 /** The terms of a workflow's attempt that begins now. */
 export function workflowTermsOf(
-  { wait }: Invocation,
+  { wait, seed, inbox }: Invocation,
   secret: string,
   nowMs: number,
 ): WorkflowTerms {
+  const { notices = 0, askAtMs = 0 } = inbox ?? {};
   return {
     secret,
+    news: seed === undefined ? undefined : { nowMs, notices, mustAsk: askAtMs <= nowMs },
     wait: wait && { kind: wait.kind, name: wait.name, isOver: wait.untilMs <= nowMs },
   };
 }

@@ -8,6 +8,7 @@ import { runBuiltin } from "./builtin.ts";
 import type { InnerHost } from "./inner-job.ts";
 import { runMacro } from "./macro.ts";
 import { OutputCall } from "./output.ts";
+import { isNotice, sendNotice } from "./send-notice.ts";
 import { send } from "./send.ts";
 
 /**
@@ -27,7 +28,8 @@ export class InnerFunctions {
       // A request without an object can be decoded with this schema too.
       const request = fromBinary(ObjectInvocationRequestSchema, job.call.request);
       const isSent = job.fn.builtin === "Send";
-      const run = job.fn.macro !== "" ? runMacro : isSent ? send : runBuiltin;
+      const deliver = isNotice(request.fnId) ? sendNotice : send;
+      const run = job.fn.macro !== "" ? runMacro : isSent ? deliver : runBuiltin;
       return run(this.#host, { ...job, request }, done);
     } catch (cause: unknown) {
       done(toFailure(cause), "decided");

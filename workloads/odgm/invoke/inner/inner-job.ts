@@ -15,6 +15,7 @@ import type { Time } from "../../base/timers.ts";
 import type { DeliveryRoutes } from "../../events/deliver.ts";
 import type { ServedCollection } from "../../member/collection.ts";
 import type { Job } from "../function-call.ts";
+import type { Leaders } from "../turns/leaders.ts";
 import { principalIn, withPrincipal } from "../../meta/principals.ts";
 
 /** The member's services that these functions use. */
@@ -24,6 +25,7 @@ export interface InnerHost {
   readonly specOf: (cls: string) => CollectionSpec | undefined;
   /** Makes a call through this program's own request handler. */
   readonly call: (call: DataCall, respond: Responder) => Cancel;
+  readonly leaders: () => Pick<Leaders, "ask" | "namespace">;
   readonly routes: DeliveryRoutes;
   /** The data service of the gateway; undefined if no gateway address is configured. */
   readonly gatewayData?: Pick<GrpcClient<typeof DataService>, "set"> | undefined;

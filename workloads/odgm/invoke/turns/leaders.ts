@@ -12,6 +12,7 @@ import {
 } from "#api/gen/oaas-leaders_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
+import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
 import type { OdgmConfig } from "#api/workload/oaas/programs/odgm.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
@@ -25,7 +26,7 @@ import { forward, toLeader } from "../../member/forward.ts";
 import type { Member } from "../../member/member.ts";
 import type { Shard } from "../../shards/shard.ts";
 
-type Topic = "waiters" | "victims" | "owners";
+type Topic = "waiters" | "victims" | "owners" | "notice";
 
 /** A question, which must be safe to repeat. */
 export interface Question {
@@ -130,8 +131,11 @@ export class Leaders {
     }
     const question = decodeBody(LeaderQuestionSchema, call.request);
     if (question instanceof GrpcFailure) throw question;
-    const { clsId, partitionId, objectId: object, topic, body } = question;
+    const { clsId, partitionId, objectId, topic, body } = question;
     const collection = member.collection(clsId);
+    // A workflow names its child as its author has spelled the id.
+    const parsed = parseId(collection.objectIds, objectId);
+    const object = parsed.kind === "ok" ? parsed.id : objectId;
     const given = collection.isHashed && !call.isFromMember ? 0 : partitionId;
     const partition = object === "" ? partitionId : collection.partitionOf(object, given);
     const owner = collection.ownerOf(partition);
