@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file oaas-runner.proto.
  */
 export const file_oaas_runner: GenFile = /*@__PURE__*/
-  fileDesc("ChFvYWFzLXJ1bm5lci5wcm90bxIEb2FhcyI5CgtSdW5uZXJDaGVjaxIPCgdyZXF1ZXN0GAEgASgMEhkKBXN0ZXBzGAIgAygLMgoub2Fhcy5TdGVwImAKDVJ1bm5lclZlcmRpY3QSEAoIbWlzbWF0Y2gYASABKAkSEAoIZGVjaXNpb24YAiABKAkSFAoMY2FsbGVkX2NsYXNzGAMgASgJEhUKDWNhbGxlZF9tZXRob2QYBCABKAkiEQoPRGVzY3JpYmVSZXF1ZXN0IjUKEENsYXNzRGVzY3JpcHRpb24SIQoGaW5wdXRzGAEgAygLMhEub2Fhcy5NZXRob2RJbnB1dCJDCgtNZXRob2RJbnB1dBIOCgZtZXRob2QYASABKAkSEwoLc2NoZW1hX2pzb24YAiABKAkSDwoHcHJvYmxlbRgDIAEoCSJPCgpSdW5uZXJDYWxsEg8KB3JlcXVlc3QYASABKAwSDQoFc3RhdGUYAiABKAwSEAoIdW5zeW5jZWQYAyABKAgSDwoHcmVmdXNhbBgEIAEoCSJVCgxSdW5uZXJBbnN3ZXISEAoIcmVzcG9uc2UYASABKAwSDQoFd3JpdGUYAiABKAwSEgoKcmVwZWF0YWJsZRgDIAEoCBIQCghpc29sYXRlZBgEIAEoCCJZCgtIdHRwUmVxdWVzdBIMCgR2ZXJiGAEgASgJEgsKA3VybBgCIAEoCRIhCgdoZWFkZXJzGAMgAygLMhAub2Fhcy5IdHRwSGVhZGVyEgwKBGJvZHkYBCABKAwiTwoMSHR0cFJlc3BvbnNlEg4KBnN0YXR1cxgBIAEoDRIhCgdoZWFkZXJzGAIgAygLMhAub2Fhcy5IdHRwSGVhZGVyEgwKBGJvZHkYAyABKAwiKQoKSHR0cEhlYWRlchIMCgRuYW1lGAEgASgJEg0KBXZhbHVlGAIgASgJMqIBCgZSdW5uZXISLAoEQ2FsbBIQLm9hYXMuUnVubmVyQ2FsbBoSLm9hYXMuUnVubmVyQW5zd2VyEjkKCERlc2NyaWJlEhUub2Fhcy5EZXNjcmliZVJlcXVlc3QaFi5vYWFzLkNsYXNzRGVzY3JpcHRpb24SLwoFQ2hlY2sSES5vYWFzLlJ1bm5lckNoZWNrGhMub2Fhcy5SdW5uZXJWZXJkaWN0YgZwcm90bzM", [file_oaas_steps]);
+  fileDesc("ChFvYWFzLXJ1bm5lci5wcm90bxIEb2FhcyJSCgtSdW5uZXJDaGVjaxIPCgdyZXF1ZXN0GAEgASgMEhkKBXN0ZXBzGAIgAygLMgoub2Fhcy5TdGVwEhcKD3dyaXRpbmdfbWV0aG9kcxgDIAMoCSIzCg1SdW5uZXJWZXJkaWN0EhAKCG1pc21hdGNoGAEgASgJEhAKCGRlY2lzaW9uGAIgASgJIhEKD0Rlc2NyaWJlUmVxdWVzdCI1ChBDbGFzc0Rlc2NyaXB0aW9uEiEKBmlucHV0cxgBIAMoCzIRLm9hYXMuTWV0aG9kSW5wdXQiQwoLTWV0aG9kSW5wdXQSDgoGbWV0aG9kGAEgASgJEhMKC3NjaGVtYV9qc29uGAIgASgJEg8KB3Byb2JsZW0YAyABKAkiTwoKUnVubmVyQ2FsbBIPCgdyZXF1ZXN0GAEgASgMEg0KBXN0YXRlGAIgASgMEhAKCHVuc3luY2VkGAMgASgIEg8KB3JlZnVzYWwYBCABKAkiVQoMUnVubmVyQW5zd2VyEhAKCHJlc3BvbnNlGAEgASgMEg0KBXdyaXRlGAIgASgMEhIKCnJlcGVhdGFibGUYAyABKAgSEAoIaXNvbGF0ZWQYBCABKAgiWQoLSHR0cFJlcXVlc3QSDAoEdmVyYhgBIAEoCRILCgN1cmwYAiABKAkSIQoHaGVhZGVycxgDIAMoCzIQLm9hYXMuSHR0cEhlYWRlchIMCgRib2R5GAQgASgMIk8KDEh0dHBSZXNwb25zZRIOCgZzdGF0dXMYASABKA0SIQoHaGVhZGVycxgCIAMoCzIQLm9hYXMuSHR0cEhlYWRlchIMCgRib2R5GAMgASgMIikKCkh0dHBIZWFkZXISDAoEbmFtZRgBIAEoCRINCgV2YWx1ZRgCIAEoCTKiAQoGUnVubmVyEiwKBENhbGwSEC5vYWFzLlJ1bm5lckNhbGwaEi5vYWFzLlJ1bm5lckFuc3dlchI5CghEZXNjcmliZRIVLm9hYXMuRGVzY3JpYmVSZXF1ZXN0GhYub2Fhcy5DbGFzc0Rlc2NyaXB0aW9uEi8KBUNoZWNrEhEub2Fhcy5SdW5uZXJDaGVjaxoTLm9hYXMuUnVubmVyVmVyZGljdGIGcHJvdG8z", [file_oaas_steps]);
 
 /**
  * @generated from message oaas.RunnerCheck
@@ -33,6 +33,13 @@ export type RunnerCheck = Message<"oaas.RunnerCheck"> & {
    * @generated from field: repeated oaas.Step steps = 2;
    */
   steps: Step[];
+
+  /**
+   * For a runner that has no gateway to ask: the methods that are not readonly, as "CLASS/METHOD".
+   *
+   * @generated from field: repeated string writing_methods = 3;
+   */
+  writingMethods: string[];
 };
 
 /**
@@ -61,19 +68,6 @@ export type RunnerVerdict = Message<"oaas.RunnerVerdict"> & {
    * @generated from field: string decision = 2;
    */
   decision: string;
-
-  /**
-   * If set, the replay has stopped at a new call of this method, and `mismatch` applies unless
-   * the method is readonly.
-   *
-   * @generated from field: string called_class = 3;
-   */
-  calledClass: string;
-
-  /**
-   * @generated from field: string called_method = 4;
-   */
-  calledMethod: string;
 };
 
 /**

@@ -38,6 +38,7 @@ export const REASONS = {
   NotEmpty: "NotEmpty",
   AlreadyStarted: "AlreadyStarted",
   // Reasons about failing calls.
+  CodeChanged: "CodeChanged",
   FailureRate: "FailureRate",
   Crashing: "Crashing",
   Retrying: "Retrying",

@@ -6,6 +6,7 @@ import { CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { printable } from "../printable.ts";
 import { Problem } from "../problem.ts";
+import { acceptCode, previewAcceptance } from "./accept-code.ts";
 import type { CallAction, CallRoutes, Selection } from "./bulk/change.ts";
 import { BulkChange, callsText, RATE_DEFAULT, selectCalls } from "./bulk/change.ts";
 import { FAILED_STATES, type CallSelector } from "./bulk/selection.ts";
@@ -15,7 +16,8 @@ import { selectorOf, withSelectors, type SelectorOptions } from "./selector-opti
 import { changeCall, routesOf } from "./stored-calls.ts";
 import type { TargetOptions } from "./target.ts";
 
-type Options = TargetOptions & SelectorOptions & { readonly dryRun?: true; readonly rate?: number };
+type Options = TargetOptions &
+  SelectorOptions & { readonly acceptCode?: true; readonly dryRun?: true; readonly rate?: number };
 
 const ACTIONS = [
   ["cancel", "cancelled", "ends calls without another attempt, or removes dead letters"],
@@ -24,6 +26,8 @@ const ACTIONS = [
 const HELP = `\nclass-or-object: CLASS, or ${OBJECT}
 For a send it is the sender. Give either ids or selectors; --state is failing,dead by default.`;
 const STATES = CALL_STATES.filter((state) => state !== "finished");
+const ACCEPT_HELP =
+  "let durable calls go on with changed code; --dry-run shows its first decisions";
 const CONCURRENCY = 32;
 const PROGRESS_MS = 2_000;
 const REFUSALS_SHOWN_MAX = 10;
@@ -37,7 +41,9 @@ export function addChangeCommands(calls: Command): void {
       .option("--dry-run", "count the selected calls by cause, and change nothing")
       .option("--rate <number>", `the most calls per second; default: ${RATE_DEFAULT}`, parseRate)
       .addHelpText("after", HELP);
+    if (action === "retry") command.option("--accept-code", ACCEPT_HELP);
     withTarget(command).action(async (object: string, ids: readonly string[], options: Options) => {
+      if (options.acceptCode) return await retryAccepting(object, ids, options);
       const name = await nameOf(object);
       const selector = parseSelector(ids, options);
       await writing(options, async (gateway) => {
@@ -97,6 +103,36 @@ async function change(
   const { refused } = bulk.counts;
   if (refused > 0)
     throw new Problem(`could not ${action} ${callsText(refused)}`, "read the reasons above");
+}
+
+async function retryAccepting(
+  object: string,
+  ids: readonly string[],
+  options: Options,
+): Promise<void> {
+  const name = await nameOf(object);
+  const { dryRun, ...selectors } = options;
+  const selector = parseSelector(ids, selectors);
+  if (selector?.kind?.some((kind) => kind !== "durable") === true) {
+    throw new Problem("--accept-code applies only to durable calls", "omit --kind");
+  }
+  await writing(options, async (gateway) => {
+    const accept = (call: { readonly id: string }) => acceptCode(gateway, name, call);
+    const routes = { ...routesOf(gateway, name), change: accept };
+    const selection = selector && (await select(routes, { ...selector, kind: ["durable"] }));
+    if (dryRun) {
+      const calls = selection?.lanes.flat() ?? ids.map((id) => ({ id }));
+      const examples = selection?.causes.list().map(({ example }) => example);
+      for (const line of await previewAcceptance(gateway, name, calls, examples)) print(line);
+      print(`would retry ${callsText(calls.length)}`);
+      return;
+    }
+    if (selection) await change(routes, selection, "retry", options.rate ?? RATE_DEFAULT);
+    for (const id of ids) {
+      await accept({ id });
+      print(`retrying ${id}`);
+    }
+  });
 }
 
 function withProgress<T>(work: Promise<T>, progress: () => string): Promise<T> {

@@ -70,6 +70,16 @@ export async function getCall(
   return JSON.parse(text) as CallDetail;
 }
 
+/** Resolves to undefined if the request is refused because its call does not exist. */
+export async function unlessGone<T>(request: Promise<T>): Promise<T | undefined> {
+  try {
+    return await request;
+  } catch (cause: unknown) {
+    if (cause instanceof Refused && cause.refusal.code === "NO_CALL") return undefined;
+    throw cause;
+  }
+}
+
 /** Cancels or retries a call. It is sent once: a repetition would report the call as missing. */
 export async function changeCall(
   gateway: GatewayClient,
@@ -81,7 +91,8 @@ export async function changeCall(
   await gateway.ask({ method: "POST", path, isRepeatable: false });
 }
 
-function callPath(name: ObjectName, id: string): string {
+/** The path of one call. Throws Problem. */
+export function callPath(name: ObjectName, id: string): string {
   // A URL parser would remove "." and "..", and the request would go to another route.
   if (!/^\.{0,2}$/.test(id)) return `${pathOf(name)}/calls/${encodeURIComponent(id)}`;
   const advice = `copy it from: ${command(`calls list ${name.cls}`)}`;

@@ -18,8 +18,11 @@ const PLACEHOLDER_HINT =
   "\n  deploy loads the class here to find its methods; if that needs a variable, set it in the " +
   "environment or in .env: a placeholder is enough, because the value is not sent to the cluster";
 
+/** A class with its file and its compiled module. */
+export type BuiltClass = ClassFile & PackagedClass & { readonly module: string };
+
 type Packaged =
-  | { readonly kind: "packaged"; readonly cls: ClassFile & PackagedClass }
+  | { readonly kind: "packaged"; readonly cls: BuiltClass }
   | { readonly kind: "refused"; readonly problem: string };
 
 /** Every class of the project. `program` is cli/dev/class/main. Throws Problem. */
@@ -27,14 +30,14 @@ export async function packagedClasses(
   project: Project,
   program: string,
   warn: (line: string) => void,
-): Promise<readonly PackagedClass[]> {
+): Promise<readonly BuiltClass[]> {
   const { files, warnings } = await findClasses(project.folder);
   for (const warning of warnings) warn(warning);
   if (files.length === 0) {
     throw new Problem("there is no class in this folder", `write one: ${command("init NAME")}`);
   }
   await new EnvFile(project.folder).load();
-  const classes = new Map<string, ClassFile & PackagedClass>();
+  const classes = new Map<string, BuiltClass>();
   // A set, because all classes that import a broken file report it.
   const problems = new Set<string>();
   for (const one of await Promise.all(files.map((file) => packageClass(project, file, program)))) {
@@ -64,7 +67,7 @@ async function packageClass(
     return { kind: "refused", problem: named.problem + hint };
   }
   const { name, methods, migrations } = named;
-  const cls = { ...file, name, methods, migrations };
+  const cls = { ...file, name, methods, migrations, module: built.module };
   if (built.kind === "source") {
     return { kind: "packaged", cls: { ...cls, source: withSourceName(file.source, file.file) } };
   }

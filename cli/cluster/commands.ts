@@ -1,7 +1,9 @@
-// The commands for a cluster: deploy and logs.
+// The commands for a cluster: deploy, check and logs.
 import { InvalidArgumentError, type Command } from "commander";
 
+import { withTarget } from "../calls/gateway-command.ts";
 import { parseObjectName } from "../calls/object-name.ts";
+import type { TargetOptions } from "../calls/target.ts";
 import { confirm, isInteractive } from "../confirm.ts";
 import { openProject, packageNameOf } from "../project.ts";
 import type { ProgramOf } from "../command.ts";
@@ -21,6 +23,7 @@ interface DeployFlags extends ClusterFlags {
   readonly force: boolean;
   readonly open: boolean;
   readonly yes: boolean;
+  readonly serviceAccount?: string;
   readonly print?: true;
 }
 
@@ -54,7 +57,8 @@ async function deployFolder(options: DeployFlags, programOf: ProgramOf): Promise
     import("./deploy.ts"),
   ]);
   const rules = await readRules(project.folder);
-  const classes = await packagedClasses(project, programOf("cli/dev/class/main"), warn);
+  const program = programOf("cli/dev/class/main");
+  const classes = await packagedClasses(project, program, warn);
   for (const note of rules === undefined ? [] : checkEntries(rules, classes)) warn(note);
   const names = classes.map(({ name }) => name);
   const settings = await readSettings(project, names);
@@ -68,19 +72,35 @@ async function deployFolder(options: DeployFlags, programOf: ProgramOf): Promise
     return;
   }
   say(`deploying ${packageName} to context "${target.context}", namespace ${target.namespace}`);
+  const user = { warn, confirm: isInteractive() && !options.yes ? confirm : undefined };
   const served = await deploy(target.config, document, {
     classes,
     force: options.force,
     open: options.open,
     timeoutMs: options.timeout * 1000,
     tell: (line) => say(`waiting: ${line}`),
-    warn,
-    confirm: isInteractive() && !options.yes ? confirm : undefined,
+    ...user,
+    check: async () => {
+      const { checkBeforeDeploy } = await import("../check/check.ts");
+      const gateway = { ...options, namespace: target.namespace };
+      await checkBeforeDeploy({ project, classes, program }, gateway, user);
+    },
   });
   const ids = names.map((name) => `${packageName}.${name}`);
   for (const line of afterDeploy(ids, options)) say(line);
   warn(interleaveWarning(served, classes));
   warn(openWarning(served));
+}
+
+async function checkFolder(options: TargetOptions, programOf: ProgramOf): Promise<void> {
+  const project = await openProject(process.cwd());
+  const [{ packagedClasses }, { runCheck }] = await Promise.all([
+    import("./classes.ts"),
+    import("../check/check.ts"),
+  ]);
+  const program = programOf("cli/dev/class/main");
+  const classes = await packagedClasses(project, program, warn);
+  await runCheck({ project, classes, program }, options);
 }
 
 /** Adds the commands to the program. */
@@ -97,9 +117,16 @@ export function addClusterCommands(program: Command, programOf: ProgramOf): void
       false,
     )
     .option("--open", "allow removing the rules that the deployed package has", false)
-    .option("-y, --yes", "erase objects of removed classes without asking on a terminal", false)
+    .option("-y, --yes", "do not ask before erasing removed classes or parking workflows", false)
+    .option(
+      "--service-account <name>",
+      'check waiting workflows as this account; default: "default"',
+    )
     .option("--print", "print the package and its ConfigMaps instead of applying them")
     .action((options: DeployFlags) => deployFolder(options, programOf));
+  withTarget(program.command("check"))
+    .description("replays a sample of the waiting workflows on the code of this folder")
+    .action((options: TargetOptions) => checkFolder(options, programOf));
   program
     .command("logs <class>")
     .description("prints the logs of the pods of a class, in the order of their times")

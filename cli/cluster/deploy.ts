@@ -137,6 +137,8 @@ export interface DeployOptions {
   readonly warn?: (line: string) => void;
   /** Is asked before objects are erased. Without it, they are erased after a warning. */
   readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
+  /** Runs before an existing package is changed, and throws Problem to prevent that. */
+  readonly check?: () => Promise<void>;
 }
 
 /** The live package, if any, and the result of a dry run of the apply. */
@@ -255,6 +257,7 @@ async function applyPackage(
   const preview = await apply("All");
   refuseRuleChanges(document, { before, preview }, options);
   await guardObjects(config, { before, preview }, options);
+  if (before !== undefined) await options.check?.();
   const parts = partsOf(options.classes);
   await applyParts(api, parts, before ?? document);
   const applied = await apply();

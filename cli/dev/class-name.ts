@@ -1,10 +1,10 @@
-// Finds the name of the class in a file by loading the class once in a separate process.
+// Loads a class once in a separate process, to find its name or to replay workflows on it.
 import { once } from "node:events";
 import { dirname } from "node:path";
 
 import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 
-import { startClass, startHost } from "./class-process.ts";
+import { startClass, startHost, type ClassProcess, type ClassStart } from "./class-process.ts";
 import { withModuleFile } from "./module-file.ts";
 
 /** A placeholder address. A process that only loads a class makes no calls. */
@@ -20,12 +20,32 @@ export type NamedClass =
     }
   | { readonly kind: "refused"; readonly problem: string };
 
-/** Loads the module of the class in `file` of the project in `folder`, as a pod would. */
-export function nameClass(
+/** The class in `file` of the project in `folder`. `program` is cli/dev/class/main. */
+interface ClassPlace {
+  readonly folder: string;
+  readonly file: string;
+  readonly program: string;
+}
+
+/** Loads the module of a class, as a pod would. */
+export function nameClass(code: string, place: ClassPlace): Promise<NamedClass> {
+  return withLoadedClass(code, { ...place, packageName: "none" }, ({ name, methods, migrations }) =>
+    Promise.resolve({
+      kind: "named",
+      name: name.slice("none.".length),
+      methods,
+      migrations,
+    } as const),
+  );
+}
+
+/** Serves the module of a class during `use`, without a data service or a gateway. */
+export function withLoadedClass<T>(
   code: string,
-  place: { readonly folder: string; readonly file: string; readonly program: string },
-): Promise<NamedClass> {
-  const { folder, file } = place;
+  place: ClassPlace & { readonly packageName: string },
+  use: (loaded: ClassProcess) => Promise<T>,
+): Promise<T | Extract<ClassStart, { kind: "refused" }>> {
+  const { folder, file, packageName } = place;
   const program = [place.program];
   return withModuleFile(code, folder, async (module) => {
     const compileCache = dirname(module);
@@ -35,7 +55,7 @@ export function nameClass(
       module,
       folder,
       file,
-      packageName: "none",
+      packageName,
       print: () => undefined,
       signal: new AbortController().signal,
     });
@@ -45,8 +65,6 @@ export function nameClass(
       await ended;
       return started;
     }
-    await started.process.stop();
-    const { name, methods, migrations } = started.process;
-    return { kind: "named", name: name.slice("none.".length), methods, migrations };
+    return await use(started.process).finally(() => started.process.stop());
   });
 }

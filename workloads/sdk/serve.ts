@@ -21,7 +21,7 @@ import {
   type InvocationResponse,
   type ObjectInvocationRequest,
 } from "#api/gen/oprc-invoke_pb.ts";
-import { Runner } from "#api/gen/oaas-runner_pb.ts";
+import { Runner, RunnerCheckSchema, type RunnerCheck } from "#api/gen/oaas-runner_pb.ts";
 import {
   decodeRunnerCall,
   encodeRunnerAnswer,
@@ -42,6 +42,7 @@ import { inSpan, isTracing, statusError } from "#workloads/platform/tracing/inde
 
 import { Admission, type Admit, type ClassTrust } from "./admission.ts";
 import type { Caller } from "./caller.ts";
+import { checkHandlerOf } from "./check.ts";
 import { FunctionError, isUndecided, MethodFailure, needsRollout, StorageFull } from "./errors.ts";
 import { Carried } from "./inline-state.ts";
 import { runFor } from "./call-context.ts";
@@ -80,6 +81,8 @@ export interface Invocation {
   readonly remainingMs: number;
   /** Only in the runner of a class: the object, if it came with the call. @internal */
   readonly carried?: Carried | undefined;
+  /** Set if a workflow is only replayed on these records, without effects. @internal */
+  readonly check?: RunnerCheck | undefined;
   /** The time limit of a class's method, for the watchdog. Each run of it sets this. @internal */
   timeLimit?: { readonly dueAtMs: number; readonly ownMs: number | undefined } | undefined;
   /** How long other code has blocked the process during this call. The watchdog adds. @internal */
@@ -299,6 +302,21 @@ async function serveRunnerCall(
   });
 }
 
+/** Answers an oaas.RunnerCheck. */
+function checkMethodOf(handlers: FunctionHandlers, serve: Serve): ReturnType<typeof bytesMethod> {
+  return bytesMethod(async (bytes, context) => {
+    const check = fromBinary(RunnerCheckSchema, bytes);
+    const request = fromBinary(ObjectInvocationRequestSchema, check.request);
+    const response = await serve(request, context, { instead: checkHandlerOf(handlers, check) });
+    if (response.status === ResponseStatus.OKAY) return response.payload;
+    throw new GrpcFailure(
+      status.INTERNAL,
+      "FUNCTION_STATUS",
+      Buffer.from(response.payload).toString(),
+    );
+  });
+}
+
 /** Serves these functions until closed. Throws if the port cannot be bound. */
 export async function serveFunctions(
   handlers: FunctionHandlers,
@@ -338,6 +356,7 @@ export async function serveFunctions(
         create(InvocationResponseSchema, await serve(...call));
       addService(server, OprcFunction, { invokeFn: plain, invokeObj: plain }, trailers);
       if (runner === undefined) return;
+      server.add(methodPath(Runner.method.check), checkMethodOf(handlers, serve));
       server.add(
         methodPath(Runner.method.call),
         bytesMethod((bytes, context) => serveRunnerCall(bytes, context, { ...runner, serve })),

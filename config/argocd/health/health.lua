@@ -21,8 +21,9 @@ health.message = ready.reason .. ": " .. (ready.message or "")
 if is("CallsFailing") then
   health.message = health.message .. "; CallsFailing: " .. (conditions.CallsFailing.message or "")
 end
--- Only this reason condemns the current version. The others can come from one old or bad call.
-if is("CallsFailing") and conditions.CallsFailing.reason == "FailureRate" and ready.reason ~= "Suspended" then
+-- Only these reasons condemn the current version. The others can come from one old or bad call.
+local condemns = { CodeChanged = true, FailureRate = true }
+if is("CallsFailing") and condemns[conditions.CallsFailing.reason] and ready.reason ~= "Suspended" then
   health.status = "Degraded"
 elseif is("Ready") then
   health.status = "Healthy"

@@ -7,6 +7,7 @@ import type { Warning } from "./warnings.ts";
 const NAMED_MAX = 3;
 /** The most urgent reason comes first. */
 const URGENCY: readonly string[] = [
+  REASONS.CodeChanged,
   REASONS.FailureRate,
   REASONS.Crashing,
   REASONS.Retrying,

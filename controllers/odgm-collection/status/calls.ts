@@ -1,5 +1,5 @@
 // The condition CallsFailing, from the counts that the leader of each partition reports. It names a
-// function and an error code, but no error text, which the rules of the class protect.
+// function, an error code or steps, but no error text, which the rules of the class protect.
 import type { CallHealth } from "#api/gen/oaas-admin_pb.ts";
 import { conditions, REASONS, type ConditionDraft } from "#api/meta/index.ts";
 import { counted, failingCallsOf } from "#controllers/objects/index.ts";
@@ -10,9 +10,9 @@ import type { Observed } from "../plan/observed.ts";
 const EXAMPLE_LENGTH_MAX = 120;
 
 /**
- * The condition, if calls keep failing or dead letters are kept. Unless every partition serves
- * (`isComplete`), an earlier condition becomes Unknown instead of ending. It stays as it is while a
- * new leader has not counted yet.
+ * The condition, if workflows do not fit the code, calls keep failing or dead letters are kept.
+ * Unless every partition serves (`isComplete`), an earlier condition becomes Unknown instead of
+ * ending. It stays as it is while a new leader has not counted yet.
  */
 export function callsConditions(
   { collection, members }: Pick<Observed, "collection" | "members">,
@@ -24,6 +24,15 @@ export function callsConditions(
     member.kind === "known" ? member.status.shards : [],
   );
   const reports = shards.flatMap(({ calls }) => calls ?? []);
+  const mismatches = reports.reduce((sum, one) => sum + one.mismatches, 0);
+  if (mismatches > 0) {
+    // The count grows during a pass, and would rewrite the status of three objects each time.
+    const [mismatch] = reports.flatMap((one) => one.exampleMismatch || []).sort();
+    const which = mismatches === 1 ? "a waiting workflow" : "waiting workflows";
+    const others = countsOf(reports);
+    const message = `the code of ${cls} does not fit ${which}: ${mismatch}${others && `; it has ${others}`}`;
+    return [{ type, status: "True", reason: REASONS.CodeChanged, message }];
+  }
   const example =
     reports.find(({ failing }) => failing > 0) ?? reports.find((one) => one.deadLetters > 0);
   if (example === undefined) {

@@ -60,6 +60,7 @@ describe("health", () => {
   });
 
   it.each([
+    ["True", "CodeChanged", "Degraded Available: runs; CallsFailing: pay"],
     ["True", "FailureRate", "Degraded Available: runs; CallsFailing: pay"],
     ["True", "Crashing", "Healthy Available: runs; CallsFailing: pay"],
     ["True", "DeadLetters", "Healthy Available: runs; CallsFailing: pay"],

@@ -26,7 +26,10 @@ export function shownCall(response: Uint8Array, viewer: Viewer): Uint8Array {
 }
 
 function hideValues(call: StoredCall, { maySeeCallValues }: Viewer): void {
+  // A replay has the claims of the call's principal, which the owner of one object may not see.
+  if (call.replay !== undefined && maySeeCallValues?.("") !== true) delete call.replay;
   if (maySeeCallValues?.(call.objectId) === true) return;
+  delete call.replay;
   delete call.argument;
   for (const step of call.steps) delete step.result;
   if (call.lastError !== undefined) call.lastError.message = "";

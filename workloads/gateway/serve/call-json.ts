@@ -4,16 +4,22 @@ import { fromBinary } from "@bufbuild/protobuf";
 import type {
   StoredCall,
   StoredCallError,
+  StoredCallReplay,
   StoredCallStep,
   StoredCallValue,
   StoredCallWait,
 } from "#api/gen/oaas-calls_pb.ts";
-import { ListCallsResponseSchema, StoredCallSchema } from "#api/gen/oaas-calls_pb.ts";
+import {
+  CallChangedSchema,
+  ListCallsResponseSchema,
+  StoredCallSchema,
+} from "#api/gen/oaas-calls_pb.ts";
 import type {
   CallDetail,
   CallError,
   CallKind,
   CallPage,
+  CallReplay,
   CallState,
   CallStep,
   CallSummary,
@@ -38,9 +44,20 @@ export function decodeCallDetail(response: Uint8Array): CallDetail {
     ...summaryOf(call),
     ...(value && (call.state === "finished" ? { result: value } : { argument: value })),
     steps: call.steps.map(stepOf),
+    ...(call.decision === "" ? {} : { decision: call.decision }),
+    ...(call.replay && { replay: replayOf(call.replay) }),
     ...(call.openSteps.length === 0 ? {} : { open_steps: call.openSteps.map(stepOf) }),
     ...(call.holderId === "" ? {} : { held_by: { id: call.holderId, function: call.holderFnId } }),
   };
+}
+
+/** Decodes an oaas.CallChanged; undefined if it says nothing. Throws if the bytes are malformed. */
+export function decodeCallChange(response: Uint8Array): { accepts_code: true } | undefined {
+  return fromBinary(CallChangedSchema, response).acceptsCode ? { accepts_code: true } : undefined;
+}
+
+function replayOf({ request, headers }: StoredCallReplay): CallReplay {
+  return { request: Buffer.from(request).toString("base64"), headers };
 }
 
 function stepOf({ name, failed, startedAtMs, endedAtMs, result }: StoredCallStep): CallStep {

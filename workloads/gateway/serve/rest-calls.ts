@@ -6,9 +6,14 @@ import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { NO_CALL_HEADERS } from "#workloads/core/grid/call-metadata/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode, parseCallQuery, restFromCall } from "#workloads/core/net/rest/index.ts";
+import {
+  GrpcCode,
+  parseCallQuery,
+  parseCodeQuery,
+  restFromCall,
+} from "#workloads/core/net/rest/index.ts";
 
-import { decodeCallDetail, decodeCallPage } from "./call-json.ts";
+import { decodeCallChange, decodeCallDetail, decodeCallPage } from "./call-json.ts";
 import type { ApiRoute, RestCall, RestWhat } from "./rest.ts";
 
 type Listing = Extract<ApiRoute, { readonly kind: "calls" }>;
@@ -34,13 +39,22 @@ export function serveCallList(call: RestCall, route: Listing): void {
 
 /** Shows, cancels or retries one call. */
 export function serveStoredCall(call: RestCall, route: OneCall): void {
-  const request = encoded(CallRequestSchema, { ...ownerOf(route), callId: route.call });
+  const query = parseCodeQuery(call.exchange.query);
+  if (query.kind === "fault") {
+    call.fault(query.fault);
+    return;
+  }
+  const request = encoded(CallRequestSchema, {
+    ...ownerOf(route),
+    ...query.value,
+    callId: route.call,
+  });
   if (route.kind === "call") {
     ask(call, { method: Method.GET_CALL, route, request, read: decodeCallDetail });
     return;
   }
   const method = route.kind === "cancel-call" ? Method.CANCEL_CALL : Method.RETRY_CALL;
-  ask(call, { method, route, request, read: () => undefined });
+  ask(call, { method, route, request, read: decodeCallChange });
 }
 
 function ownerOf({ scope, object }: Listing | OneCall) {

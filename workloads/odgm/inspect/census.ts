@@ -16,6 +16,7 @@ import type { ServedCollection } from "../member/collection.ts";
 import { indexesOf } from "../shards/indexes.ts";
 import type { Shard } from "../shards/shard.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
+import { CodeCheck } from "./check/code-check.ts";
 import { summaryOf } from "./describe.ts";
 import { errorOf } from "./describe-steps.ts";
 import { foundDeadEvent, foundLetter, type Found } from "./call-ids.ts";
@@ -59,18 +60,26 @@ export class CallCensus {
   readonly #guard: DamageGuard;
   /** Set by `#tick`. The times are on the monotonic clock. */
   readonly #counts = new WeakMap<Shard, Partial<Count> & { nextAtMs: number }>();
-  /** Stops counting. */
-  readonly close: CancelTimer;
+  readonly #check: CodeCheck;
+  readonly #stop: CancelTimer;
 
   constructor(host: InspectionHost) {
     this.#host = host;
     this.#guard = new DamageGuard(host.log);
-    this.close = host.time.timers.every(TICK_MS, () => this.#tick());
+    this.#check = new CodeCheck(host);
+    this.#stop = host.time.timers.every(TICK_MS, () => this.#tick());
+  }
+
+  /** Stops counting. */
+  close(): void {
+    this.#stop();
+    this.#check.close();
   }
 
   /** The last count of a shard; undefined unless it runs the calls of its partition. */
   healthOf(shard: Shard): CallHealth | undefined {
-    return runsCalls(shard) ? this.#counts.get(shard)?.health : undefined;
+    const health = runsCalls(shard) ? this.#counts.get(shard)?.health : undefined;
+    return health && { ...health, ...this.#check.healthOf(shard) };
   }
 
   /** The first index of such a shard that could not answer at its last count. */

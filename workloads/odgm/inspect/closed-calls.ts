@@ -35,6 +35,7 @@ export class ClosedCalls {
     const why = this.#whyClosed(call.targetClsId, call.fnId);
     if (why === undefined) return;
     delete call.argument;
+    delete call.replay;
     for (const step of call.steps) delete step.result;
     if (call.lastError !== undefined) call.lastError.message = `hidden, because ${why}`;
   }

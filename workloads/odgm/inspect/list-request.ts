@@ -20,6 +20,9 @@ export function parseListRequest(
   object: string,
 ): PageQuery & { readonly partition: number } {
   if (request.limit > LIMIT_MAX) throw refuse("INVALID_REQUEST", `limit is at most ${LIMIT_MAX}`);
+  if (request.sample && object !== "") {
+    throw refuse("INVALID_REQUEST", "sample applies to a whole class: name no object");
+  }
   const limit = request.limit === 0 ? LIMIT_DEFAULT : request.limit;
   const states =
     request.states.length === 0 ? DEFAULT_STATES : parseWords("state", request.states, CALL_STATES);

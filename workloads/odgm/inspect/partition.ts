@@ -6,8 +6,8 @@ import type { Dispatcher } from "../events/dispatcher.ts";
 import type { Events } from "../events/events.ts";
 import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";
 import type { FailedAttempts } from "../invoke/durable/failed-attempts.ts";
-import type { InvocationQueue } from "../invoke/durable/queue.ts";
-import type { Callers } from "../invoke/function-call.ts";
+import type { InvocationQueue, QueueHost } from "../invoke/durable/queue.ts";
+import type { Callers, CallingHost } from "../invoke/function-call.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import type { Member } from "../member/member.ts";
 import type { ShardInvocations } from "../shards/invocations.ts";
@@ -15,7 +15,8 @@ import type { ShardEvents } from "../shards/shard-events.ts";
 import type { Shard } from "../shards/shard.ts";
 
 /** The parts of a member that know about stored calls. */
-export interface InspectionHost {
+export interface InspectionHost
+  extends Pick<CallingHost, "functions" | "runs">, Pick<QueueHost, "isHeld"> {
   readonly member: Member;
   readonly callers: Callers | undefined;
   readonly durable: Pick<DurableInvocations, "runningFingerprint" | "findAttempt" | "cancel">;

@@ -4,6 +4,7 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import type { ListCallsRequest } from "#api/gen/oaas-calls_pb.ts";
 import {
+  CallChangedSchema,
   CallRequestSchema,
   ListCallsRequestSchema,
   ListCallsResponseSchema,
@@ -19,6 +20,7 @@ import { refuse, toFailure } from "../base/errors.ts";
 import { checkedId, decodeRequestAs, type NameSettings } from "../base/request-checks.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import { atLeader, type Inquiry } from "./at-leader.ts";
+import { readSample, requestedFields, retryAccepting } from "./check/requests.ts";
 import { ClosedCalls } from "./closed-calls.ts";
 import { detailOf, summaryOf } from "./describe.ts";
 import { findCall, parseCallId, placeOfAddress, type Found } from "./call-ids.ts";
@@ -106,18 +108,26 @@ export class CallInspection {
       if (found === undefined) throw noCall(scope);
       const closed = new ClosedCalls(scope);
       if (call.method === Method.GET_CALL) {
-        const detail = detailOf(at, found);
+        const detail = { ...detailOf(at, found), ...(await requestedFields(at, found, request)) };
         closed.hideValues(detail, found);
         return toBinary(StoredCallSchema, detail);
       }
       if (found.kind === "finished") throw noCall(scope);
       if (call.method === Method.RETRY_CALL) closed.checkRetry(summaryOf(at, found));
+      if (call.method === Method.RETRY_CALL && request.acceptsCode) {
+        await this.#steer(at, found, "accept-code");
+        return encoded(CallChangedSchema, { acceptsCode: true });
+      }
       await this.#steer(at, found, call.method === Method.CANCEL_CALL ? "cancel" : "retry");
       return EMPTY_RESPONSE;
     });
   }
 
-  async #steer(at: LedPartition, found: Found, action: "cancel" | "retry"): Promise<void> {
+  async #steer(
+    at: LedPartition,
+    found: Found,
+    action: "cancel" | "retry" | "accept-code",
+  ): Promise<void> {
     const { id, objectId: object, fnId: fn, kind, state } = summaryOf(at, found);
     const collection = at.collection.name;
     const name = `${collection} ${id} ${object}`;
@@ -126,7 +136,7 @@ export class CallInspection {
     }
     this.#changing.add(name);
     try {
-      await steer(at, found, action);
+      await (action === "accept-code" ? retryAccepting(at, found) : steer(at, found, action));
     } finally {
       this.#changing.delete(name);
     }
@@ -170,7 +180,7 @@ function listPartition(
   const call = { ...scope.call, request: toBinary(ListCallsRequestSchema, request) };
   const place = object !== "" && collection.isHashed ? object : undefined;
   return atLeader({ ...scope, call }, { partition, place }, (at) => {
-    const { calls, next } = readPage(at, query);
+    const { calls, next } = request.sample ? readSample(at, query.limit) : readPage(at, query);
     const closed = new ClosedCalls(scope);
     for (const one of calls) closed.hideValues(one);
     const nextCursor = next === undefined ? "" : encodeCursor(at.shard.partition, next);

@@ -92,6 +92,11 @@ export class CountedRuns {
     else this.#countFailure(job, subject, stored);
   }
 
+  /** Counts a replay without effects like an attempt. */
+  noteCheck(cls: string, fn: string, run: Omit<FunctionRun, "kind">): void {
+    this.#runs.count({ namespace: this.namespace, cls, fn }, { ...run, kind: "stored" });
+  }
+
   /** How long background work has been waiting for each function that has no pod or no room. */
   delays(): readonly StartDelay[] {
     const nowMs = this.#clock.monotonicMs();

@@ -43,7 +43,7 @@ import type { Sending } from "./sends/call-origin.ts";
 export interface CallingHost {
   readonly member: Member;
   readonly functions: FunctionPool;
-  readonly runs: Pick<CountedRuns, "note">;
+  readonly runs: Pick<CountedRuns, "note" | "noteCheck">;
   readonly data: RunnerHost["data"];
   /** Runs the functions that no workload serves, and stores the answers that become objects. */
   readonly inner: {

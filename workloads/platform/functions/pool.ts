@@ -37,8 +37,8 @@ export interface FunctionCall {
   readonly isGateway?: boolean;
   /** Restricts where the call may connect. Without it, the call may connect anywhere. */
   readonly confinement?: Confinement | undefined;
-  /** "runner" is oaas.Runner/Call (see {@link FunctionPool.isRunner}), "describe" its Describe. */
-  readonly method: "invokeFn" | "invokeObj" | "runner" | "describe";
+  /** The last three are Call, Describe and Check of oaas.Runner ({@link FunctionPool.isRunner}). */
+  readonly method: "invokeFn" | "invokeObj" | "runner" | "describe" | "check";
   /** Encoded request of that method. */
   readonly request: Uint8Array;
   readonly timeoutMs: number;
@@ -126,6 +126,7 @@ const PATHS = {
   invokeObj: methodPath(OprcFunction.method.invokeObj),
   runner: methodPath(Runner.method.call),
   describe: methodPath(Runner.method.describe),
+  check: methodPath(Runner.method.check),
 };
 
 const NOTHING = Buffer.alloc(0);
@@ -500,7 +501,7 @@ function upstreamName(
 
 function noteRunner(upstream: Upstream, method: FunctionCall["method"], end: CallEnd): void {
   if (method === "runner" && end.code === status.UNIMPLEMENTED) upstream.isRunner = false;
-  if (method === "runner" || method === "describe" || end.code !== status.OK) return;
+  if ((method !== "invokeFn" && method !== "invokeObj") || end.code !== status.OK) return;
   upstream.isRunner = fieldOf(end.trailers ?? [], RUNNER_TRAILER) !== undefined;
 }
 

@@ -97,6 +97,12 @@ export interface CallValue {
   readonly truncated: boolean;
 }
 
+/** A request of oaas.Runner/Check, with its message in base64. */
+export interface CallReplay {
+  readonly request: string;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
 /** One call in full. Values are absent under the same condition as the message of an error. */
 export interface CallDetail extends CallSummary {
   readonly argument?: CallValue;
@@ -108,6 +114,10 @@ export interface CallDetail extends CallSummary {
    * The steps that the latest attempt began without a known outcome. They may still take effect.
    */
   readonly open_steps?: readonly CallStep[];
+  /** With `accept_code=true`: the first decision that accepting the code would take. */
+  readonly decision?: string;
+  /** With `replay=true`, for a pending workflow and a caller who may see all values of its class. */
+  readonly replay?: CallReplay;
   /** Another call that holds the object, and for which this one must wait. */
   readonly held_by?: { readonly id: string; readonly function: string };
 }

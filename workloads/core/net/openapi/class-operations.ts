@@ -229,13 +229,19 @@ function functionsAt(path: string, owner: "Class" | "Object"): Paths {
 }
 
 function storedCallsAt(path: string, owner: "Class" | "Object"): Paths {
-  const filters = parameters("state", "kind", "function");
+  const filters = parameters(
+    "state",
+    "kind",
+    "function",
+    ...(owner === "Class" ? (["sample"] as const) : []),
+  );
   return {
     [`${path}/calls`]: { get: list(`list${owner}Calls`, "List stored calls", "CallPage", filters) },
     [`${path}/calls/{id}`]: {
       get: {
         operationId: `get${owner}Call`,
         summary: "Read a stored call with its argument and steps",
+        parameters: parameters("acceptCode", "replay"),
         responses: { 200: answer("The call.", "CallDetail"), ...READ_ERRORS },
       },
     },
@@ -250,7 +256,8 @@ function storedCallsAt(path: string, owner: "Class" | "Object"): Paths {
       post: {
         operationId: `retry${owner}Call`,
         summary: "Run a stored call now, or queue a dead letter again",
-        responses: DONE,
+        parameters: parameters("acceptCode"),
+        responses: { 200: answer("The next attempt accepts the code.", "CodeAccepted"), ...DONE },
       },
     },
   };

@@ -74,6 +74,9 @@ export const PARAMETERS = {
   state: filter("state", CALL_STATES),
   kind: filter("kind", CALL_KINDS),
   function: query("function", TEXT, "Only calls of this function."),
+  sample: query("sample", FLAG, "`true` lists a few pending workflows of each sort."),
+  replay: query("replay", FLAG, "`true` adds what `oaas check` needs to replay a workflow."),
+  acceptCode: query("accept_code", FLAG, "`true` accepts changed code; a GET only previews that."),
   namespace: header("X-Oprc-Namespace", NAMESPACE, "The namespace of the class."),
   ifMatch: header(
     "If-Match",

@@ -155,10 +155,13 @@ export const SCHEMAS: Parts = {
           argument: schemaRef("CallValue"),
           result: schemaRef("CallValue"),
           open_steps: listOf(schemaRef("CallStep")),
+          decision: TEXT,
+          replay: record({ request: TEXT, headers: { type: "object" } }),
           held_by: record({ id: TEXT, function: TEXT }),
         },
       ),
     ],
   },
+  CodeAccepted: record({ accepts_code: FLAG }),
   CallPage: pageOf("calls", schemaRef("CallSummary")),
 };

@@ -3,7 +3,7 @@ import { cutText } from "#api/base/index.ts";
 import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { restFault } from "./fault.ts";
-import { parseLimit, parseQuery, type Parsed } from "./query.ts";
+import { parseFlag, parseLimit, parseQuery, type Parsed } from "./query.ts";
 
 /** Named as in oaas.ListCallsRequest. An empty filter admits all calls. */
 export interface CallQuery {
@@ -11,11 +11,12 @@ export interface CallQuery {
   readonly kinds: string[];
   readonly fnId: string;
   readonly limit: number;
+  readonly sample: boolean;
   /** An opaque position, which the data pods validate. */
   readonly cursor: string;
 }
 
-/** Parses the query parameters `state`, `kind`, `function`, `limit` and `cursor`. */
+/** Parses the query parameters `state`, `kind`, `function`, `sample`, `limit` and `cursor`. */
 export function parseCallQuery(query: string): Parsed<CallQuery> {
   const parsed = parseQuery(query);
   if (parsed.kind === "fault") return parsed;
@@ -26,8 +27,24 @@ export function parseCallQuery(query: string): Parsed<CallQuery> {
   if (kinds.kind === "fault") return kinds;
   const limit = parseLimit(values);
   if (limit.kind === "fault") return limit;
+  const sample = parseFlag(values, "sample");
+  if (sample.kind === "fault") return sample;
   const [fnId = "", cursor = ""] = [values.get("function"), values.get("cursor")];
   const value = { states: states.value, kinds: kinds.value, fnId, limit: limit.value, cursor };
+  return { kind: "ok", value: { ...value, sample: sample.value === true } };
+}
+
+/** Parses `accept_code` and `replay` of a request for one call, named as in oaas.CallRequest. */
+export function parseCodeQuery(
+  query: string,
+): Parsed<Record<"acceptsCode" | "wantsReplay", boolean>> {
+  const parsed = parseQuery(query);
+  if (parsed.kind === "fault") return parsed;
+  const accepts = parseFlag(parsed.value, "accept_code");
+  if (accepts.kind === "fault") return accepts;
+  const replay = parseFlag(parsed.value, "replay");
+  if (replay.kind === "fault") return replay;
+  const value = { acceptsCode: accepts.value === true, wantsReplay: replay.value === true };
   return { kind: "ok", value };
 }
 

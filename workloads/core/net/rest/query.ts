@@ -143,7 +143,11 @@ export function parseRedirect(query: string): Parsed<boolean> {
   return redirect.kind === "fault" ? redirect : { kind: "ok", value: redirect.value !== false };
 }
 
-function parseFlag(values: ReadonlyMap<string, string>, name: string): Parsed<boolean | undefined> {
+/** A parameter that is `true` or `false`; undefined if it is absent. */
+export function parseFlag(
+  values: ReadonlyMap<string, string>,
+  name: string,
+): Parsed<boolean | undefined> {
   const text = values.get(name);
   if (text === undefined) return { kind: "ok", value: undefined };
   if (text === "true" || text === "false") return { kind: "ok", value: text === "true" };

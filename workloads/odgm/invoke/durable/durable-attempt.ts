@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 
 import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import { ATTEMPT_MS_MAX, parseAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
+import { removedWorkflowText } from "#api/workload/oaas/calls/code-check.ts";
 import { OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { CODE_CHANGED, type Suspension } from "#api/workload/oaas/calls/workflows.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
@@ -28,6 +29,7 @@ import { mustStayPending } from "./letter-room.ts";
 import { callFunction, type CallFate, type Job } from "../function-call.ts";
 import { durableOwner } from "../sends/call-origin.ts";
 import { isLockConflict } from "../turns/chain.ts";
+import { endAcceptance, isCodeAccepted } from "./accepted-code.ts";
 import { isExhausted, planNextAttempt, type Blame } from "./attempt-plan.ts";
 import { cancelled } from "./cancel.ts";
 import { failureText, LOGGED_MAX } from "./dead-call.ts";
@@ -113,7 +115,7 @@ export class DurableAttempt implements RunningAttempt {
     } else if (stored.wait?.isOrphaned === true) {
       this.#giveUp(orphaned(stored), failureText(orphaned(stored)));
     } else if (refusal?.code === "NO_FUNCTION" && this.secret !== undefined) {
-      this.#park(`the class has no workflow "${fn.name}" any more: restore it, or cancel the call`);
+      this.#park(removedWorkflowText(fn.name));
     } else if (refusal !== undefined) {
       this.#fail(refusal, refusal.code === "FUNCTION_DISABLED" ? "platform" : "workload");
     } else {
@@ -155,8 +157,9 @@ export class DurableAttempt implements RunningAttempt {
     const { secret } = this;
     const workflow =
       secret === undefined ? undefined : workflowTermsOf(stored, secret, memberClock.nowMs());
+    const acceptsCode = isCodeAccepted(call, stored.fn);
     return {
-      ...attemptJob(begun, this.#stage, { methodMs, workflow }),
+      ...attemptJob(begun, this.#stage, { methodMs, workflow, acceptsCode }),
       durable: { acceptedAtMs, attempt: this.number },
       onRevision: (revision) => (this.#ranOn = revision),
     };
@@ -181,6 +184,7 @@ export class DurableAttempt implements RunningAttempt {
     this.#close();
     const { answer, report } = splitReport(reported);
     this.#noteReport(report);
+    if (report !== undefined) endAcceptance(this.#begun.call);
     this.#mayHaveEffects =
       this.#report?.hadEffects ?? (fate !== "undone" || isLockConflict(answer));
     const { suspension, isCodeChanged } = (this.secret !== undefined && this.#report) || {};
@@ -264,7 +268,8 @@ export class DurableAttempt implements RunningAttempt {
       report: this.#report,
     };
     const plan = planNextAttempt(failed, memberClock.nowMs(), JITTER);
-    const why = failureText(failure);
+    const { isCodeChanged, failure: cause } = this.#report ?? {};
+    const why = isCodeChanged ? `${CODE_CHANGED}: ${cause?.message}` : failureText(failure);
     if (plan.kind === "give-up") {
       this.#giveUp(failure, why);
       return;

@@ -108,15 +108,15 @@ export function openStage(
  * that every attempt runs the same flow on the same input for one caller.
  */
 export function attemptJob(
-  { call, stored, run: { turn } }: BegunAttempt,
+  { call, stored, run }: Pick<BegunAttempt, "call" | "stored"> & Partial<BegunAttempt>,
   stage: Stage | undefined,
-  { methodMs, workflow }: Pick<AttemptTerms, "methodMs" | "workflow"> = {},
+  { methodMs, workflow, acceptsCode }: Partial<AttemptTerms> = {},
 ): Job {
   const { id, invocations } = call;
   const { attempt, origin, hold } = stored;
   const queued = call.fn.macro === "" ? undefined : queuedRequestOf(stored);
   const own = queued === undefined ? call.headers : withPrincipal(call.headers, queued.principal);
-  const headers = turn && stage ? turn.headers(own, stage.tokenText) : own;
+  const headers = run?.turn && stage ? run.turn.headers(own, stage.tokenText) : own;
   const isNested = call.hasNestedCaller === true || isFromTrustedTurn(call.headers);
   const keys = stored.work === undefined ? keyTermsOf(call) : { seed: stored.seed };
   return jobOf(
@@ -127,6 +127,7 @@ export function attemptJob(
         // A workflow keeps no object, but it replays its reads and failures like a holder.
         holds: hold === true || workflow !== undefined,
         workflow,
+        acceptsCode,
         hasScopedKeys: origin !== undefined,
         ...keys,
         methodMs,

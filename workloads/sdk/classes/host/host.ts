@@ -8,6 +8,7 @@ import type { WorkflowTerms } from "#api/workload/oaas/calls/workflows.ts";
 import { MIGRATE_FUNCTION } from "#api/workload/oaas/classes/indexes.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
+import { NoWorkflow } from "../../check.ts";
 import type { Carried } from "../../inline-state.ts";
 import {
   FunctionError,
@@ -41,6 +42,7 @@ import type { Run } from "./run.ts";
 import { commitOutcome, entrySourceOf, loadObject, planDeletion, type Commit } from "./storage.ts";
 import { runUnsynced } from "./unsynced.ts";
 import { withWatchHeaders } from "./watch-headers.ts";
+import { checkWorldOf } from "./workflow/check.ts";
 import { Suspended, type CheckCondition } from "./workflow/workflow.ts";
 import type { HostWorld } from "../api/world.ts";
 
@@ -88,6 +90,7 @@ export function classHandlers(
 
 function handlerOf(hosted: HostedClass, name: string, options: MethodOptions): FunctionHandler {
   return async (call) => {
+    if (call.check !== undefined && options.workflow !== true) throw new NoWorkflow();
     const { remainingMs } = call;
     const endMs = performance.now() + remainingMs - Math.min(ANSWER_MS, remainingMs * ANSWER_SHARE);
     if (call.object === undefined && options.stateless !== true) {
@@ -108,7 +111,8 @@ function handlerOf(hosted: HostedClass, name: string, options: MethodOptions): F
       throw new FunctionError("SYSTEM_ERROR", `${text}: ${KEEP_KIND}`);
     }
     const ref = ObjectRef.from(call.class, call.partition, call.object ?? "none");
-    const what: MethodCall = { ...hosted, name, options, ref, call, endMs };
+    const world = call.check === undefined ? hosted.world : checkWorldOf(hosted.world, call.check);
+    const what: MethodCall = { ...hosted, world, name, options, ref, call, endMs };
     const run = (): Promise<Answer> => callWithRetries(what);
     return await (call.carried?.isUnsynced === true ? runUnsynced(what, run) : run());
   };

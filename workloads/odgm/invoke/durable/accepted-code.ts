@@ -1,0 +1,63 @@
+// The calls whose next attempt may go on with code that does not fit their records.
+//
+// The permission is for the code that a person has looked at, so it ends with a deploy. It is kept
+// only in the leader's memory: the runner records its decisions, and a call that loses the
+// permission before that stays parked.
+import { refuse } from "../../base/errors.ts";
+import { memberClock } from "../../base/member-clock.ts";
+import type { DurableCall } from "./durable-call.ts";
+
+/** The most permissions of one partition that await their attempt, and how long they do. */
+const WAITING_MAX = 10_000;
+const KEPT_MS = 600_000;
+
+type Place = Pick<DurableCall, "collection" | "invocations" | "id">;
+
+interface Permission {
+  readonly revision: string;
+  readonly untilMs: number;
+}
+
+/** By partition and call, the oldest first. Times are on the monotonic clock. */
+const accepted = new WeakMap<object, Map<string, Permission>>();
+
+/** Throws during a rollout, in which a call can meet either version of its method. */
+export function checkOneRevision(at: Pick<Place, "collection">, fn: string): void {
+  if (!revisionOf(at, fn).includes(",")) return;
+  const text = `several versions of ${at.collection.name} are serving`;
+  throw refuse("INVALID_REQUEST", `${text}: accept the code when its rollout has ended`);
+}
+
+/** Gives the permission to a call of this method. Throws a refusal. */
+export function acceptCode(at: Place, fn: string): void {
+  checkOneRevision(at, fn);
+  const nowMs = memberClock.monotonicMs();
+  const calls = accepted.get(at.invocations) ?? new Map<string, Permission>();
+  accepted.set(at.invocations, calls);
+  calls.delete(at.id);
+  for (const [id, { untilMs }] of calls) {
+    if (untilMs > nowMs) break;
+    calls.delete(id);
+  }
+  if (calls.size >= WAITING_MAX) {
+    throw refuse("OVERLOADED", `${WAITING_MAX} calls wait to run with accepted code: ask again`);
+  }
+  calls.set(at.id, { revision: revisionOf(at, fn), untilMs: nowMs + KEPT_MS });
+}
+
+/** Whether the attempt that begins now has the permission. */
+export function isCodeAccepted(at: Place, fn: string): boolean {
+  const { revision, untilMs = 0 } = accepted.get(at.invocations)?.get(at.id) ?? {};
+  return (
+    revision !== undefined && revision === revisionOf(at, fn) && untilMs > memberClock.monotonicMs()
+  );
+}
+
+/** Withdraws the permission. */
+export function endAcceptance({ invocations, id }: Place): void {
+  accepted.get(invocations)?.delete(id);
+}
+
+function revisionOf({ collection }: Pick<Place, "collection">, fn: string): string {
+  return collection.functions.find(fn)?.codeRevision ?? "";
+}
