@@ -47,6 +47,14 @@ it("adds up the members, and prefers a failing call as the example", () => {
   ]);
 });
 
+it("puts the line that a waiting workflow needs before other failures", () => {
+  const shards = [{ calls: { mismatches: 2, exampleMismatch: "write a marker" } }];
+  const checked: MemberSeen = { kind: "known", status: create(MemberStatusSchema, { shards }) };
+  const message =
+    "the code of shop.Order does not fit waiting workflows: write a marker; it has 1 dead letter";
+  expect(judge([member(0, 1), checked])).toMatchObject([{ reason: "CodeChanged", message }]);
+});
+
 it("refers to the logs for a class on Mst shards", () => {
   const [condition] = judge([member(0, 1)], [], { shardType: "Mst" });
   expect(condition?.message).toBe(

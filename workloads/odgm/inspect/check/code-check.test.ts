@@ -165,7 +165,9 @@ describe("the check at a deploy", () => {
     const leader = new Leader().sleep("pack", MISMATCHES_MAX + 100);
     await leader.deploy({ new: () => ADDED }, 30);
     expect(leader.mismatches).toBe(MISMATCHES_MAX);
-    for (let at = 0; at < MISMATCHES_MAX; at += 1) leader.run({ kind: "start", id: `pack-${at}` });
+    for (let at = 0; at < MISMATCHES_MAX; at += 1) {
+      leader.run({ kind: "start", id: `pack-${at}`, atMs: 1_000 + DAY_MS + at });
+    }
     await leader.deploy({ new: strands(/\d{4}/) }, 60);
     expect(leader.mismatches).toBe(100);
   });
