@@ -2,6 +2,8 @@ import type { ClientConnection } from "../grpc/index.ts";
 
 /** The interval of PINGs, and the time after which one without a reply is overdue. */
 export const PING_MS = 500;
+/** A connection with more recent input needs no PING, so busy ones get none. */
+const QUIET_MS = 100;
 /** A process that has been silent for this long counts as blocked. */
 const BLOCKED_MS = 1_000;
 /** With this many silent connections that were never accepted, no further one is opened. */
@@ -58,7 +60,7 @@ export class Liveness {
       if (!connection.isOpen && connection.inflight === 0) this.#connections.delete(connection);
       else this.#silentMs = Math.max(this.#silentMs, connection.silentMs);
     }
-    if (hasCalls) for (const connection of this.#connections) connection.ping();
+    if (hasCalls) for (const connection of this.#connections) connection.ping(QUIET_MS);
     else if (this.#silentMs === 0) {
       clearInterval(this.#timer);
       this.#timer = undefined;

@@ -69,6 +69,7 @@ export class ClientConnection implements CallHost {
   #isLate = false;
   /** Since when the server owes its SETTINGS or the reply to a PING. Any input resets it. */
   #askedAtMs: number | undefined = performance.now();
+  #heardAtMs = Number.NEGATIVE_INFINITY;
   #lastHead: FieldList = [];
 
   /** Connects to the target, giving up after `connectMs`, or uses `socket` if that is given. */
@@ -85,6 +86,7 @@ export class ClientConnection implements CallHost {
       },
       onHeard: () => {
         this.#askedAtMs = undefined;
+        this.#heardAtMs = performance.now();
         for (const run of this.#whenHeard.splice(0)) setImmediate(run);
       },
       onClose: () => this.#next(),
@@ -137,9 +139,9 @@ export class ClientConnection implements CallHost {
     return sinceMs === undefined ? 0 : performance.now() - sinceMs;
   }
 
-  /** Sends a PING, unless the server still owes a reply. */
-  ping(): void {
-    if (this.#askedAtMs !== undefined) return;
+  /** Sends a PING, unless the server still owes a reply or was heard in the last `quietMs`. */
+  ping(quietMs = 0): void {
+    if (this.#askedAtMs !== undefined || performance.now() - this.#heardAtMs < quietMs) return;
     this.#askedAtMs = performance.now();
     this.#transport.connection.ping();
   }
