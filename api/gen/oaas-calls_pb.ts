@@ -1,4 +1,4 @@
-// Lists, shows, cancels and retries the calls that a class has stored. Any member answers for all
+// Lists, shows and changes the calls that a class has stored. Any member answers for all
 // partitions. Kinds and states are the words of api/workload/oaas/calls/call-inspection.ts, and
 // times are milliseconds since the epoch, with 0 for none.
 
@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file oaas-calls.proto.
  */
 export const file_oaas_calls: GenFile = /*@__PURE__*/
-  fileDesc("ChBvYWFzLWNhbGxzLnByb3RvEgRvYWFzIqgBChBMaXN0Q2FsbHNSZXF1ZXN0Eg4KBmNsc19pZBgBIAEoCRIUCgxwYXJ0aXRpb25faWQYAiABKA0SEQoJb2JqZWN0X2lkGAQgASgJEg4KBnN0YXRlcxgFIAMoCRINCgVraW5kcxgGIAMoCRINCgVmbl9pZBgHIAEoCRINCgVsaW1pdBgIIAEoDRIOCgZjdXJzb3IYCSABKAkSDgoGc2FtcGxlGAogASgIIkkKEUxpc3RDYWxsc1Jlc3BvbnNlEh8KBWNhbGxzGAEgAygLMhAub2Fhcy5TdG9yZWRDYWxsEhMKC25leHRfY3Vyc29yGAIgASgJIoMBCgtDYWxsUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgEIAEoCRIPCgdjYWxsX2lkGAUgASgJEhQKDGFjY2VwdHNfY29kZRgGIAEoCBIUCgx3YW50c19yZXBsYXkYByABKAgiIwoLQ2FsbENoYW5nZWQSFAoMYWNjZXB0c19jb2RlGAEgASgIIrQECgpTdG9yZWRDYWxsEgoKAmlkGAEgASgJEgwKBGtpbmQYAiABKAkSDQoFc3RhdGUYAyABKAkSEQoJcGFydGl0aW9uGAQgASgNEhEKCW9iamVjdF9pZBgFIAEoCRINCgVmbl9pZBgGIAEoCRIVCg10YXJnZXRfY2xzX2lkGAcgASgJEhgKEHRhcmdldF9vYmplY3RfaWQYCCABKAkSDAoEbmFtZRgJIAEoCRIQCghhdHRlbXB0cxgKIAEoDRIWCg5hY2NlcHRlZF9hdF9tcxgLIAEoBBIRCglkdWVfYXRfbXMYDCABKAQSKQoKbGFzdF9lcnJvchgNIAEoCzIVLm9hYXMuU3RvcmVkQ2FsbEVycm9yEicKCGFyZ3VtZW50GA4gASgLMhUub2Fhcy5TdG9yZWRDYWxsVmFsdWUSIwoFc3RlcHMYDyADKAsyFC5vYWFzLlN0b3JlZENhbGxTdGVwEhMKC2VuZGVkX2F0X21zGBAgASgEEg0KBWhvbGRzGBEgASgIEhEKCWhvbGRlcl9pZBgSIAEoCRIUCgxob2xkZXJfZm5faWQYEyABKAkSKAoKb3Blbl9zdGVwcxgUIAMoCzIULm9hYXMuU3RvcmVkQ2FsbFN0ZXASIgoEd2FpdBgVIAEoCzIULm9hYXMuU3RvcmVkQ2FsbFdhaXQSJgoGcmVwbGF5GBYgASgLMhYub2Fhcy5TdG9yZWRDYWxsUmVwbGF5EhAKCGRlY2lzaW9uGBcgASgJIokBChBTdG9yZWRDYWxsUmVwbGF5Eg8KB3JlcXVlc3QYASABKAwSNAoHaGVhZGVycxgCIAMoCzIjLm9hYXMuU3RvcmVkQ2FsbFJlcGxheS5IZWFkZXJzRW50cnkaLgoMSGVhZGVyc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiUAoOU3RvcmVkQ2FsbFdhaXQSDAoEa2luZBgBIAEoCRIMCgRuYW1lGAIgASgJEhAKCHNpbmNlX21zGAMgASgEEhAKCHVudGlsX21zGAQgASgEImMKD1N0b3JlZENhbGxFcnJvchIMCgRjb2RlGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSDQoFYXRfbXMYAyABKAQSIgoEc3RlcBgEIAEoCzIULm9hYXMuU3RvcmVkQ2FsbFN0ZXAiLwoPU3RvcmVkQ2FsbFZhbHVlEg0KBXN0YXJ0GAEgASgMEg0KBWJ5dGVzGAIgASgNIoEBCg5TdG9yZWRDYWxsU3RlcBIMCgRuYW1lGAEgASgJEiUKBnJlc3VsdBgCIAEoCzIVLm9hYXMuU3RvcmVkQ2FsbFZhbHVlEg4KBmZhaWxlZBgDIAEoCBIVCg1zdGFydGVkX2F0X21zGAQgASgEEhMKC2VuZGVkX2F0X21zGAUgASgEMuIBCgtTdG9yZWRDYWxscxI8CglMaXN0Q2FsbHMSFi5vYWFzLkxpc3RDYWxsc1JlcXVlc3QaFy5vYWFzLkxpc3RDYWxsc1Jlc3BvbnNlEi4KB0dldENhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhAub2Fhcy5TdG9yZWRDYWxsEjIKCkNhbmNlbENhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhEub2Fhcy5DYWxsQ2hhbmdlZBIxCglSZXRyeUNhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhEub2Fhcy5DYWxsQ2hhbmdlZGIGcHJvdG8z");
+  fileDesc("ChBvYWFzLWNhbGxzLnByb3RvEgRvYWFzIqgBChBMaXN0Q2FsbHNSZXF1ZXN0Eg4KBmNsc19pZBgBIAEoCRIUCgxwYXJ0aXRpb25faWQYAiABKA0SEQoJb2JqZWN0X2lkGAQgASgJEg4KBnN0YXRlcxgFIAMoCRINCgVraW5kcxgGIAMoCRINCgVmbl9pZBgHIAEoCRINCgVsaW1pdBgIIAEoDRIOCgZjdXJzb3IYCSABKAkSDgoGc2FtcGxlGAogASgIIkkKEUxpc3RDYWxsc1Jlc3BvbnNlEh8KBWNhbGxzGAEgAygLMhAub2Fhcy5TdG9yZWRDYWxsEhMKC25leHRfY3Vyc29yGAIgASgJIoMBCgtDYWxsUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgEIAEoCRIPCgdjYWxsX2lkGAUgASgJEhQKDGFjY2VwdHNfY29kZRgGIAEoCBIUCgx3YW50c19yZXBsYXkYByABKAgibwoOT3duQ2FsbFJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYBCABKAkSDQoFZm5faWQYBSABKAkSFQoNaW52b2NhdGlvbl9pZBgGIAEoCSIjCgtDYWxsQ2hhbmdlZBIUCgxhY2NlcHRzX2NvZGUYASABKAgi+QQKClN0b3JlZENhbGwSCgoCaWQYASABKAkSDAoEa2luZBgCIAEoCRINCgVzdGF0ZRgDIAEoCRIRCglwYXJ0aXRpb24YBCABKA0SEQoJb2JqZWN0X2lkGAUgASgJEg0KBWZuX2lkGAYgASgJEhUKDXRhcmdldF9jbHNfaWQYByABKAkSGAoQdGFyZ2V0X29iamVjdF9pZBgIIAEoCRIMCgRuYW1lGAkgASgJEhAKCGF0dGVtcHRzGAogASgNEhYKDmFjY2VwdGVkX2F0X21zGAsgASgEEhEKCWR1ZV9hdF9tcxgMIAEoBBIpCgpsYXN0X2Vycm9yGA0gASgLMhUub2Fhcy5TdG9yZWRDYWxsRXJyb3ISJwoIYXJndW1lbnQYDiABKAsyFS5vYWFzLlN0b3JlZENhbGxWYWx1ZRIjCgVzdGVwcxgPIAMoCzIULm9hYXMuU3RvcmVkQ2FsbFN0ZXASEwoLZW5kZWRfYXRfbXMYECABKAQSDQoFaG9sZHMYESABKAgSEQoJaG9sZGVyX2lkGBIgASgJEhQKDGhvbGRlcl9mbl9pZBgTIAEoCRIoCgpvcGVuX3N0ZXBzGBQgAygLMhQub2Fhcy5TdG9yZWRDYWxsU3RlcBIiCgR3YWl0GBUgASgLMhQub2Fhcy5TdG9yZWRDYWxsV2FpdBImCgZyZXBsYXkYFiABKAsyFi5vYWFzLlN0b3JlZENhbGxSZXBsYXkSEAoIZGVjaXNpb24YFyABKAkSIwoFd2FpdHMYHiADKAsyFC5vYWFzLlN0b3JlZENhbGxXYWl0EgwKBGxpbmsYHyABKAkSEAoIYWJyaWRnZWQYICABKAgiiQEKEFN0b3JlZENhbGxSZXBsYXkSDwoHcmVxdWVzdBgBIAEoDBI0CgdoZWFkZXJzGAIgAygLMiMub2Fhcy5TdG9yZWRDYWxsUmVwbGF5LkhlYWRlcnNFbnRyeRouCgxIZWFkZXJzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASJ2Cg5TdG9yZWRDYWxsV2FpdBIMCgRraW5kGAEgASgJEgwKBG5hbWUYAiABKAkSEAoIc2luY2VfbXMYAyABKAQSEAoIdW50aWxfbXMYBCABKAQSJAoFY2hpbGQYBSABKAsyFS5vYWFzLlN0b3JlZENhbGxDaGlsZCJCCg9TdG9yZWRDYWxsQ2hpbGQSDgoGY2xzX2lkGAEgASgJEhEKCW9iamVjdF9pZBgCIAEoCRIMCgRsaW5rGAMgASgJImMKD1N0b3JlZENhbGxFcnJvchIMCgRjb2RlGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSDQoFYXRfbXMYAyABKAQSIgoEc3RlcBgEIAEoCzIULm9hYXMuU3RvcmVkQ2FsbFN0ZXAiLwoPU3RvcmVkQ2FsbFZhbHVlEg0KBXN0YXJ0GAEgASgMEg0KBWJ5dGVzGAIgASgNIpIBCg5TdG9yZWRDYWxsU3RlcBIMCgRuYW1lGAEgASgJEiUKBnJlc3VsdBgCIAEoCzIVLm9hYXMuU3RvcmVkQ2FsbFZhbHVlEg4KBmZhaWxlZBgDIAEoCBIVCg1zdGFydGVkX2F0X21zGAQgASgEEhMKC2VuZGVkX2F0X21zGAUgASgEEg8KB3NraXBwZWQYBiABKAgy1gIKC1N0b3JlZENhbGxzEjwKCUxpc3RDYWxscxIWLm9hYXMuTGlzdENhbGxzUmVxdWVzdBoXLm9hYXMuTGlzdENhbGxzUmVzcG9uc2USLgoHR2V0Q2FsbBIRLm9hYXMuQ2FsbFJlcXVlc3QaEC5vYWFzLlN0b3JlZENhbGwSMgoKQ2FuY2VsQ2FsbBIRLm9hYXMuQ2FsbFJlcXVlc3QaES5vYWFzLkNhbGxDaGFuZ2VkEjEKCVJldHJ5Q2FsbBIRLm9hYXMuQ2FsbFJlcXVlc3QaES5vYWFzLkNhbGxDaGFuZ2VkEjUKDUludGVycnVwdENhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhEub2Fhcy5DYWxsQ2hhbmdlZBI7ChBJbnRlcnJ1cHRPd25DYWxsEhQub2Fhcy5Pd25DYWxsUmVxdWVzdBoRLm9hYXMuQ2FsbENoYW5nZWRiBnByb3RvMw");
 
 /**
  * @generated from message oaas.ListCallsRequest
@@ -135,7 +135,7 @@ export type CallRequest = Message<"oaas.CallRequest"> & {
   objectId: string;
 
   /**
-   * StoredCall.id
+   * StoredCall.id, or for GetCall a link.
    *
    * @generated from field: string call_id = 5;
    */
@@ -164,6 +164,47 @@ export const CallRequestSchema: GenMessage<CallRequest> = /*@__PURE__*/
   messageDesc(file_oaas_calls, 2);
 
 /**
+ * @generated from message oaas.OwnCallRequest
+ */
+export type OwnCallRequest = Message<"oaas.OwnCallRequest"> & {
+  /**
+   * @generated from field: string cls_id = 1;
+   */
+  clsId: string;
+
+  /**
+   * As in the call itself.
+   *
+   * @generated from field: uint32 partition_id = 2;
+   */
+  partitionId: number;
+
+  /**
+   * @generated from field: string object_id = 4;
+   */
+  objectId: string;
+
+  /**
+   * @generated from field: string fn_id = 5;
+   */
+  fnId: string;
+
+  /**
+   * The idempotency key.
+   *
+   * @generated from field: string invocation_id = 6;
+   */
+  invocationId: string;
+};
+
+/**
+ * Describes the message oaas.OwnCallRequest.
+ * Use `create(OwnCallRequestSchema)` to create a new message.
+ */
+export const OwnCallRequestSchema: GenMessage<OwnCallRequest> = /*@__PURE__*/
+  messageDesc(file_oaas_calls, 3);
+
+/**
  * @generated from message oaas.CallChanged
  */
 export type CallChanged = Message<"oaas.CallChanged"> & {
@@ -180,7 +221,7 @@ export type CallChanged = Message<"oaas.CallChanged"> & {
  * Use `create(CallChangedSchema)` to create a new message.
  */
 export const CallChangedSchema: GenMessage<CallChanged> = /*@__PURE__*/
-  messageDesc(file_oaas_calls, 3);
+  messageDesc(file_oaas_calls, 4);
 
 /**
  * Gateways of every release hide `argument`, the `message` of an error and the `result` of a step from
@@ -328,6 +369,27 @@ export type StoredCall = Message<"oaas.StoredCall"> & {
    * @generated from field: string decision = 23;
    */
   decision: string;
+
+  /**
+   * Only from GetCall: all open waits and nested calls of a workflow.
+   *
+   * @generated from field: repeated oaas.StoredCallWait waits = 30;
+   */
+  waits: StoredCallWait[];
+
+  /**
+   * Only from GetCall, for a durable call: an id under which GetCall finds it in every state.
+   *
+   * @generated from field: string link = 31;
+   */
+  link: string;
+
+  /**
+   * Only from GetCall: a dead letter has kept only the names of its steps, so `waits` is unknown.
+   *
+   * @generated from field: bool abridged = 32;
+   */
+  abridged: boolean;
 };
 
 /**
@@ -335,7 +397,7 @@ export type StoredCall = Message<"oaas.StoredCall"> & {
  * Use `create(StoredCallSchema)` to create a new message.
  */
 export const StoredCallSchema: GenMessage<StoredCall> = /*@__PURE__*/
-  messageDesc(file_oaas_calls, 4);
+  messageDesc(file_oaas_calls, 5);
 
 /**
  * A request of oaas.Runner/Check, without a credential.
@@ -359,7 +421,7 @@ export type StoredCallReplay = Message<"oaas.StoredCallReplay"> & {
  * Use `create(StoredCallReplaySchema)` to create a new message.
  */
 export const StoredCallReplaySchema: GenMessage<StoredCallReplay> = /*@__PURE__*/
-  messageDesc(file_oaas_calls, 5);
+  messageDesc(file_oaas_calls, 6);
 
 /**
  * @generated from message oaas.StoredCallWait
@@ -390,6 +452,13 @@ export type StoredCallWait = Message<"oaas.StoredCallWait"> & {
    * @generated from field: uint64 until_ms = 4;
    */
   untilMs: bigint;
+
+  /**
+   * Of a nested call whose key is recorded.
+   *
+   * @generated from field: oaas.StoredCallChild child = 5;
+   */
+  child?: StoredCallChild | undefined;
 };
 
 /**
@@ -397,7 +466,36 @@ export type StoredCallWait = Message<"oaas.StoredCallWait"> & {
  * Use `create(StoredCallWaitSchema)` to create a new message.
  */
 export const StoredCallWaitSchema: GenMessage<StoredCallWait> = /*@__PURE__*/
-  messageDesc(file_oaas_calls, 6);
+  messageDesc(file_oaas_calls, 7);
+
+/**
+ * @generated from message oaas.StoredCallChild
+ */
+export type StoredCallChild = Message<"oaas.StoredCallChild"> & {
+  /**
+   * @generated from field: string cls_id = 1;
+   */
+  clsId: string;
+
+  /**
+   * @generated from field: string object_id = 2;
+   */
+  objectId: string;
+
+  /**
+   * See StoredCall.link.
+   *
+   * @generated from field: string link = 3;
+   */
+  link: string;
+};
+
+/**
+ * Describes the message oaas.StoredCallChild.
+ * Use `create(StoredCallChildSchema)` to create a new message.
+ */
+export const StoredCallChildSchema: GenMessage<StoredCallChild> = /*@__PURE__*/
+  messageDesc(file_oaas_calls, 8);
 
 /**
  * @generated from message oaas.StoredCallError
@@ -433,7 +531,7 @@ export type StoredCallError = Message<"oaas.StoredCallError"> & {
  * Use `create(StoredCallErrorSchema)` to create a new message.
  */
 export const StoredCallErrorSchema: GenMessage<StoredCallError> = /*@__PURE__*/
-  messageDesc(file_oaas_calls, 7);
+  messageDesc(file_oaas_calls, 9);
 
 /**
  * A value is truncated if `start` is shorter than `bytes`.
@@ -457,7 +555,7 @@ export type StoredCallValue = Message<"oaas.StoredCallValue"> & {
  * Use `create(StoredCallValueSchema)` to create a new message.
  */
 export const StoredCallValueSchema: GenMessage<StoredCallValue> = /*@__PURE__*/
-  messageDesc(file_oaas_calls, 8);
+  messageDesc(file_oaas_calls, 10);
 
 /**
  * @generated from message oaas.StoredCallStep
@@ -493,6 +591,13 @@ export type StoredCallStep = Message<"oaas.StoredCallStep"> & {
    * @generated from field: uint64 ended_at_ms = 5;
    */
   endedAtMs: bigint;
+
+  /**
+   * It has finished, and the current code no longer asks for it.
+   *
+   * @generated from field: bool skipped = 6;
+   */
+  skipped: boolean;
 };
 
 /**
@@ -500,7 +605,7 @@ export type StoredCallStep = Message<"oaas.StoredCallStep"> & {
  * Use `create(StoredCallStepSchema)` to create a new message.
  */
 export const StoredCallStepSchema: GenMessage<StoredCallStep> = /*@__PURE__*/
-  messageDesc(file_oaas_calls, 9);
+  messageDesc(file_oaas_calls, 11);
 
 /**
  * @generated from service oaas.StoredCalls
@@ -517,7 +622,7 @@ export const StoredCalls: GenService<{
     output: typeof ListCallsResponseSchema;
   },
   /**
-   * These three answer NO_CALL if the call has ended or does not belong to `object_id`. A finished
+   * These answer NO_CALL if the call has ended or does not belong to `object_id`. A finished
    * durable call has a new id, which only GetCall accepts.
    *
    * @generated from rpc oaas.StoredCalls.GetCall
@@ -545,6 +650,27 @@ export const StoredCalls: GenService<{
   retryCall: {
     methodKind: "unary";
     input: typeof CallRequestSchema;
+    output: typeof CallChangedSchema;
+  },
+  /**
+   * NOT_INTERRUPTIBLE unless the call is a pending workflow of call format 3.
+   *
+   * @generated from rpc oaas.StoredCalls.InterruptCall
+   */
+  interruptCall: {
+    methodKind: "unary";
+    input: typeof CallRequestSchema;
+    output: typeof CallChangedSchema;
+  },
+  /**
+   * The same for the caller that knows the call's key, if the method is `interruptible`. It also
+   * succeeds if the call has ended.
+   *
+   * @generated from rpc oaas.StoredCalls.InterruptOwnCall
+   */
+  interruptOwnCall: {
+    methodKind: "unary";
+    input: typeof OwnCallRequestSchema;
     output: typeof CallChangedSchema;
   },
 }> = /*@__PURE__*/

@@ -114,6 +114,8 @@ export const REASON_ROWS = {
   CALL_RUNNING: { code: failedPrecondition, http: 409 },
   /** A dead letter cannot be queued again. */
   NOT_RETRYABLE: { code: failedPrecondition, http: 409 },
+  /** The call is no pending workflow, or its method does not let callers interrupt it. */
+  NOT_INTERRUPTIBLE: { code: failedPrecondition, http: 409 },
   /** The idempotency key was already used with a different request. */
   KEY_REUSED: { code: failedPrecondition, http: 422 },
   /** The client session is unknown or expired, so it is unknown whether the write already ran. */

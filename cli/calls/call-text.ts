@@ -13,6 +13,7 @@ import {
 
 import { printable, printableLines } from "../printable.ts";
 import type { Causes } from "./bulk/selection.ts";
+import type { Branch, CallTree } from "./bulk/tree.ts";
 
 /** The id is last, because it can be as wide as a terminal. */
 const HEADINGS = ["OBJECT", "KIND", "FUNCTION", "STATE", "ATTEMPTS", "NEXT", "LAST ERROR", "ID"];
@@ -57,7 +58,7 @@ export function renderCauses(causes: Causes): string {
 }
 
 /** Formats one call with a field per line. Further lines of a value are indented. */
-export function renderCall(call: CallDetail, nowMs: number): string {
+export function renderCall(call: CallDetail, nowMs: number, tree?: CallTree): string {
   const { target, last_error: error, held_by: holder, wait } = call;
   const time = (at: string | undefined): string | undefined =>
     at && `${at} (${relativeTime(at, nowMs)})`;
@@ -83,6 +84,7 @@ export function renderCall(call: CallDetail, nowMs: number): string {
     Accepted: time(call.accepted_at),
     Next: time(call.due_at),
     Ended: time(call.ended_at),
+    Tree: tree && [call.function, ...treeLines(tree, nowMs)].map(printable).join("\n"),
     Steps: renderSteps(call.steps),
     [call.state === "running" ? "Waits for" : "Unfinished"]: renderTable(
       (call.open_steps ?? []).map((step) => [
@@ -102,6 +104,24 @@ export function renderCall(call: CallDetail, nowMs: number): string {
       return text === "" ? [] : [`${label}:`.padEnd(LABEL_WIDTH) + text];
     })
     .join("\n");
+}
+
+function treeLines({ branches, omitted }: CallTree, nowMs: number): readonly string[] {
+  const blocks = branches.map((one) => [branchText(one, nowMs), ...treeLines(one, nowMs)]);
+  if (omitted > 0) blocks.push([`… ${omitted} more`]);
+  return blocks.flatMap((lines, index) => {
+    const [first, further] = index === blocks.length - 1 ? ["└─ ", "   "] : ["├─ ", "│  "];
+    return lines.map((line, at) => (at === 0 ? first : further) + line);
+  });
+}
+
+function branchText({ wait, call, problem }: Branch, nowMs: number): string {
+  const { name, deadline } = wait;
+  if (problem !== undefined) return `${name}  not shown: ${problem}`;
+  if (call === undefined)
+    return waitText(wait) + (deadline ? `  deadline ${relativeTime(deadline, nowMs)}` : "");
+  const error = call.last_error === undefined ? "" : ` (${shortError(call.last_error)})`;
+  return `${name}  ${stateText(call)}${error}  ${call.id}`;
 }
 
 function listedStateText(call: CallSummary): string {
@@ -127,7 +147,8 @@ function renderSteps(steps: readonly CallStep[]): string {
   const rows = steps.flatMap((step) => {
     const text = step.result ? valueText(step.result) : "(not shown)";
     const lines = step.failed === true ? `failed: ${text}`.split("\n") : [text];
-    const head = hasTimes ? [step.name, timesText(step)] : [step.name];
+    const name = step.skipped === true ? `${step.name} (skipped)` : step.name;
+    const head = hasTimes ? [name, timesText(step)] : [name];
     return lines.map((line, at) => [...head.map((cell) => (at === 0 ? cell : "")), line]);
   });
   return renderTable(rows);

@@ -1,4 +1,4 @@
-// The commands `calls cancel` and `calls retry`, for ids or for a selection.
+// The commands `calls cancel`, `retry` and `interrupt`, for ids or for a selection.
 import { InvalidArgumentError, type Command } from "commander";
 
 import { errorMessage } from "#api/base/index.ts";
@@ -11,23 +11,37 @@ import type { CallAction, CallRoutes, Selection } from "./bulk/change.ts";
 import { BulkChange, callsText, RATE_DEFAULT, selectCalls } from "./bulk/change.ts";
 import { FAILED_STATES, type CallSelector } from "./bulk/selection.ts";
 import { renderCauses } from "./call-text.ts";
+import { cancelTree } from "./cancel-tree.ts";
 import { nameOf, OBJECT, print, withTarget, writing } from "./gateway-command.ts";
+import type { GatewayClient } from "./gateway.ts";
+import type { ObjectName } from "./object-name.ts";
 import { selectorOf, withSelectors, type SelectorOptions } from "./selector-options.ts";
-import { changeCall, routesOf } from "./stored-calls.ts";
+import { changeCall, getCall, getChild, routesOf, unlessGone } from "./stored-calls.ts";
 import type { TargetOptions } from "./target.ts";
 
 type Options = TargetOptions &
-  SelectorOptions & { readonly acceptCode?: true; readonly dryRun?: true; readonly rate?: number };
+  SelectorOptions & {
+    readonly tree?: true;
+    readonly acceptCode?: true;
+    readonly dryRun?: true;
+    readonly rate?: number;
+  };
 
 const ACTIONS = [
   ["cancel", "cancelled", "ends calls without another attempt, or removes dead letters"],
   ["retry", "retrying", "runs waiting or failing calls now, or queues dead letters again"],
+  ["interrupt", "interrupted", "makes the waits of workflows throw, so that they can clean up"],
 ] as const;
 const HELP = `\nclass-or-object: CLASS, or ${OBJECT}
-For a send it is the sender. Give either ids or selectors; --state is failing,dead by default.`;
+For a send it is the sender. Give either ids or selectors;`;
 const STATES = CALL_STATES.filter((state) => state !== "finished");
 const ACCEPT_HELP =
   "let durable calls go on with changed code; --dry-run shows its first decisions";
+const DEFAULT_STATES: Readonly<Record<CallAction, readonly string[]>> = {
+  cancel: FAILED_STATES,
+  retry: FAILED_STATES,
+  interrupt: STATES.filter((state) => state !== "dead"),
+};
 const CONCURRENCY = 32;
 const PROGRESS_MS = 2_000;
 const REFUSALS_SHOWN_MAX = 10;
@@ -40,13 +54,19 @@ export function addChangeCommands(calls: Command): void {
       .description(description)
       .option("--dry-run", "count the selected calls by cause, and change nothing")
       .option("--rate <number>", `the most calls per second; default: ${RATE_DEFAULT}`, parseRate)
-      .addHelpText("after", HELP);
+      .addHelpText("after", `${HELP} --state is ${DEFAULT_STATES[action].join(",")} by default.`);
+    if (action === "cancel")
+      command.option("--tree", "also cancel the durable calls that they await, at any depth");
     if (action === "retry") command.option("--accept-code", ACCEPT_HELP);
     withTarget(command).action(async (object: string, ids: readonly string[], options: Options) => {
       if (options.acceptCode) return await retryAccepting(object, ids, options);
       const name = await nameOf(object);
-      const selector = parseSelector(ids, options);
+      const selector = parseSelector(ids, options, action);
       await writing(options, async (gateway) => {
+        if (options.tree) {
+          for (const id of ids) await cancelWithTree(gateway, name, id);
+          return;
+        }
         for (const id of ids) {
           await changeCall(gateway, name, id, action);
           print(`${done} ${id}`);
@@ -62,7 +82,11 @@ export function addChangeCommands(calls: Command): void {
 }
 
 /** Returns undefined if the calls are named by ids. Throws Problem. */
-function parseSelector(ids: readonly string[], options: Options): CallSelector | undefined {
+function parseSelector(
+  ids: readonly string[],
+  options: Options,
+  action: CallAction,
+): CallSelector | undefined {
   const selector = selectorOf(options);
   if (ids.length > 0) {
     if ((selector ?? options.dryRun ?? options.rate) === undefined) return undefined;
@@ -71,8 +95,34 @@ function parseSelector(ids: readonly string[], options: Options): CallSelector |
       "omit the ids or those options",
     );
   }
-  if (selector !== undefined) return { ...selector, state: selector.state ?? FAILED_STATES };
+  if (options.tree) throw new Problem("--tree needs ids", "give the id of each topmost call");
+  if (selector !== undefined)
+    return { ...selector, state: selector.state ?? DEFAULT_STATES[action] };
   throw new Problem("no calls are named", "give their ids, or a selector such as --state dead");
+}
+
+async function cancelWithTree(gateway: GatewayClient, name: ObjectName, id: string): Promise<void> {
+  const { object, link } = await getCall(gateway, name, id);
+  if (object === undefined || link === undefined) {
+    const why = "it is not a pending or dead durable call, or its pods run an older release";
+    throw new Problem(`the children of ${id} are not known: ${why}`, "omit --tree");
+  }
+  const missed = await cancelTree(
+    { class: name.cls, object, link },
+    {
+      show: (at) => getChild(gateway, at),
+      cancel: async (at, call) => {
+        const request = changeCall(gateway, { cls: at.class, id: at.object }, call, "cancel");
+        const isCancelled = (await unlessGone(request.then(() => true))) ?? false;
+        if (isCancelled) print(printable(`cancelled ${call} of ${at.class}/${at.object}`));
+        return isCancelled;
+      },
+      warn: (message) => tell(`warning: ${message}`),
+    },
+  );
+  if (missed === 0) return;
+  const advice = "cancel them at their objects, or repeat this with the id of the dead letter";
+  throw new Problem(`could not cancel ${callsText(missed)} below ${id}`, advice);
 }
 
 async function select(routes: CallRoutes, selector: CallSelector): Promise<Selection> {
@@ -112,7 +162,7 @@ async function retryAccepting(
 ): Promise<void> {
   const name = await nameOf(object);
   const { dryRun, ...selectors } = options;
-  const selector = parseSelector(ids, selectors);
+  const selector = parseSelector(ids, selectors, "retry");
   if (selector?.kind?.some((kind) => kind !== "durable") === true) {
     throw new Problem("--accept-code applies only to durable calls", "omit --kind");
   }

@@ -340,6 +340,7 @@ function adviceOn(
     return `name the object and the id that this prints: ${command(`calls list ${cls}`)}`;
   }
   if (code === "CALL_RUNNING") return "try again when the attempt has ended";
+  if (code === "NOT_INTERRUPTIBLE") return `to end it without clean-up: ${command("calls cancel")}`;
   if (code === "NOT_RETRYABLE")
     return "cancel the dead letter; repeat the call yourself only if its work is still missing";
   if (code === "CALL_CANCELLED") return "to run the method again, call it with a new key";

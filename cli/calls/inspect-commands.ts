@@ -1,14 +1,15 @@
-// The commands `calls list`, `show`, `cancel` and `retry`.
+// The commands `calls list`, `show`, `cancel`, `retry` and `interrupt`.
 import { InvalidArgumentError, type Command } from "commander";
 
 import { CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { printable } from "../printable.ts";
+import { hasTree, readTree } from "./bulk/tree.ts";
 import { renderCall, renderCalls } from "./call-text.ts";
 import { addChangeCommands } from "./change-commands.ts";
 import { nameOf, OBJECT, print, reading, withTarget } from "./gateway-command.ts";
 import { selectorOf, withSelectors } from "./selector-options.ts";
-import { getCall, listCalls, type CallFilter } from "./stored-calls.ts";
+import { getCall, getChild, listCalls, type CallFilter } from "./stored-calls.ts";
 import type { TargetOptions } from "./target.ts";
 
 type ReadOptions = TargetOptions & { readonly json?: true };
@@ -25,14 +26,19 @@ export function addInspectCommands(calls: Command): void {
   addList(calls);
   const show = calls
     .command("show <object> <id>")
-    .description("prints a call with its argument, steps and last error")
+    .description("prints a call with its argument, steps, children and last error")
     .option("--json", "print JSON")
     .addHelpText("after", OWNER);
   withTarget(show).action(async (object: string, id: string, options: ReadOptions) => {
     const name = await nameOf(object);
     await reading(options, async (gateway) => {
       const call = await getCall(gateway, name, id);
-      print(options.json ? JSON.stringify(call, undefined, 2) : renderCall(call, Date.now()));
+      if (options.json) {
+        print(JSON.stringify(call, undefined, 2));
+        return;
+      }
+      const tree = hasTree(call) ? await readTree(call, (at) => getChild(gateway, at)) : undefined;
+      print(renderCall(call, Date.now(), tree));
     });
   });
   addChangeCommands(calls);

@@ -1,5 +1,6 @@
-// The gateway's routes that list, show, cancel and retry stored calls.
+// The gateway's routes that list, show and change stored calls.
 import type {
+  CallChild,
   CallDetail,
   CallPage,
   CallSummary,
@@ -70,6 +71,11 @@ export async function getCall(
   return JSON.parse(text) as CallDetail;
 }
 
+/** Fetches a call by its link; undefined if it is not stored. */
+export function getChild(gateway: GatewayClient, at: CallChild): Promise<CallDetail | undefined> {
+  return unlessGone(getCall(gateway, { cls: at.class, id: at.object }, at.link));
+}
+
 /** Resolves to undefined if the request is refused because its call does not exist. */
 export async function unlessGone<T>(request: Promise<T>): Promise<T | undefined> {
   try {
@@ -80,7 +86,7 @@ export async function unlessGone<T>(request: Promise<T>): Promise<T | undefined>
   }
 }
 
-/** Cancels or retries a call. It is sent once: a repetition would report the call as missing. */
+/** Changes a call. It is sent once: a repetition would report the call as missing. */
 export async function changeCall(
   gateway: GatewayClient,
   name: ObjectName,

@@ -122,7 +122,7 @@ spec:
   shardType: Raft
   routes:
     - { name: pay, url: "http://pay.shop.svc:80", method: true, durable: true, hold: true, attempts: 5 }
-    - { name: book, url: "http://pay.shop.svc:80", method: true, durable: true, workflow: true, codeRevision: "1" }
+    - { name: book, url: "http://pay.shop.svc:80", method: true, durable: true, workflow: true, interruptible: true, codeRevision: "1" }
     - { name: hook, url: "http://pay.shop.svc:80", method: true, http: [POST] }
   group:
     site: 0

@@ -13,6 +13,7 @@ import {
   type CallValue,
   type CallWait,
 } from "#api/workload/oaas/calls/call-inspection.ts";
+import { hasTree } from "#cli/calls/bulk/tree.ts";
 
 import { gatewayUrl, POLL_MS, useJson } from "../client/gateway.ts";
 import { HttpError } from "../client/http.ts";
@@ -23,6 +24,7 @@ import { classHref, hrefOf, objectHref } from "../model/routes.ts";
 import { formatBytes } from "../model/values.ts";
 import { useCallActions } from "../parts/call-actions.tsx";
 import { callHref, CallList } from "../parts/call-list.tsx";
+import { CallTreeSection } from "../parts/call-tree.tsx";
 import { FailureGroups } from "../parts/failure-groups.tsx";
 import { emptyTextOf } from "../parts/items.tsx";
 import { Facts, Note, Page, Section } from "../parts/layout.tsx";
@@ -204,6 +206,7 @@ function Detail({ cls, call }: { readonly cls: ClassRef; readonly call: CallDeta
           Id: <Value text={call.id} />,
         }}
       />
+      {hasTree(call) && <CallTreeSection namespace={cls.namespace} call={call} />}
       {!isFinished && <Work call={call} />}
       {isFinished && !error && (
         <Section title="Result">
@@ -228,9 +231,10 @@ function Work({ call }: { readonly call: CallDetail }): ReactNode {
         columns={[
           [
             "Step",
-            ({ name, failed }) => (
+            ({ name, failed, skipped }) => (
               <>
                 {name} {failed && <State state="failed" color="red" />}
+                {skipped && <State state="skipped" color="yellow" />}
               </>
             ),
           ],

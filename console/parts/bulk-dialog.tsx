@@ -26,7 +26,7 @@ const TEXTS = {
 /** The change that the user has asked for. */
 export interface BulkRequest {
   readonly group: FailureGroup;
-  readonly action: CallAction;
+  readonly action: Exclude<CallAction, "interrupt">;
 }
 
 type DialogProps = BulkRequest & { readonly onClose: () => void };

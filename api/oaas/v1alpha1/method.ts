@@ -27,6 +27,8 @@ export interface RouteOptions {
    * call format 2. Default false.
    */
   readonly workflow?: boolean;
+  /** The caller that started a workflow may interrupt it. Needs call format 3. Default false. */
+  readonly interruptible?: boolean;
   /**
    * The HTTP methods with which a method of a class is called at its `http` route. Other routes
    * refuse it. Default: an ordinary function.

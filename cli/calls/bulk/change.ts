@@ -1,4 +1,4 @@
-// Retries or cancels many calls, for the command line and the console. It runs in Node and in a
+// Changes many calls, for the command line and the console. It runs in Node and in a
 // browser.
 //
 // A letter that fails again is listed again under a new id, so changing calls while listing them
@@ -18,10 +18,16 @@ const CALLS_MAX = 1_000_000;
 const RETRY = { baseMs: 100, maxMs: 5_000, triesMax: 18 };
 const PASSING_STATUSES: ReadonlySet<number> = new Set([0, 429, 502, 503, 504]);
 /** Refusals that concern one call or object, after which the other calls are still changed. */
-const REFUSALS: ReadonlySet<string> = new Set(["NOT_RETRYABLE", "CALL_RUNNING", "ACCESS_DENIED"]);
+const REFUSALS: ReadonlySet<string> = new Set([
+  "NOT_RETRYABLE",
+  "NOT_INTERRUPTIBLE",
+  "CALL_RUNNING",
+  "ACCESS_DENIED",
+]);
+const DONE = { retry: "retried", cancel: "cancelled", interrupt: "interrupted" } as const;
 
 /** What is done to the calls. */
-export type CallAction = "retry" | "cancel";
+export type CallAction = "retry" | "cancel" | "interrupt";
 
 /** The routes of one class or object. */
 export interface CallRoutes {
@@ -75,7 +81,7 @@ export interface ChangeOptions {
   readonly onRefused: (call: ChosenCall, cause: unknown) => void;
 }
 
-/** One retry or cancel of a selection. */
+/** One change of a selection. */
 export class BulkChange {
   /** The calls so far that were changed, no longer matched, or were refused. */
   readonly counts = { changed: 0, gone: 0, refused: 0 };
@@ -97,7 +103,7 @@ export class BulkChange {
   /** The progress or the result, such as "retried 3 of 5 calls; 2 refused". */
   get summary(): string {
     const { changed, gone, refused } = this.counts;
-    const verb = this.#options.action === "retry" ? "retried" : "cancelled";
+    const verb = DONE[this.#options.action];
     return (
       `${verb} ${changed} of ${callsText(this.#selection.count)}` +
       (gone > 0 ? `; ${gone} had already ended or changed` : "") +
@@ -154,8 +160,8 @@ export class BulkChange {
 
   async #change(call: ChosenCall): Promise<keyof BulkChange["counts"]> {
     const { action } = this.#options;
-    // A pending call keeps its id when it recovers, and must then not be cancelled.
-    const mustCheck = action === "cancel" && call.state !== "dead";
+    // A pending call keeps its id when it recovers, and must then not be stopped.
+    const mustCheck = action !== "retry" && call.state !== "dead";
     try {
       return await this.#patiently(async () => {
         if (mustCheck && !isSelected(await this.#routes.show(call), this.#selection.selector))

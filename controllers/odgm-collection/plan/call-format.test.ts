@@ -42,3 +42,12 @@ it("a generation of the first format has no field that older members do not know
   expect(withinCallFormat(holding)).toEqual(specOf({}));
   expect(withinCallFormat({ ...holding, callFormat: 2 }).sites).toEqual(holding.sites);
 });
+
+it("keeps the option interruptible from generations before call format 3", () => {
+  const functions = [{ interruptible: true }];
+  const specs = [0, 2, 3].map((callFormat) =>
+    create(CollectionSpecSchema, { functions, callFormat }),
+  );
+  const kept = specs.map((spec) => withinCallFormat(spec).functions[0]?.interruptible);
+  expect(kept).toEqual([false, false, true]);
+});

@@ -40,9 +40,14 @@ export function planCallFormat(
  * proposal that differs only in those fields equal to its current generation, and never commit it.
  */
 export function withinCallFormat(spec: CollectionSpec): CollectionSpec {
-  if (callFormatOf(spec) > FIRST_CALL_FORMAT) return spec;
-  const plain = (fn: CollectionFunction): CollectionFunction => ({
+  const format = callFormatOf(spec);
+  if (format >= CALL_FORMAT) return spec;
+  const inSecond = (fn: CollectionFunction): CollectionFunction => ({
     ...fn,
+    interruptible: false,
+  });
+  const inFirst = (fn: CollectionFunction): CollectionFunction => ({
+    ...inSecond(fn),
     method: false,
     hold: false,
     attempts: 0,
@@ -50,6 +55,7 @@ export function withinCallFormat(spec: CollectionSpec): CollectionSpec {
     codeRevision: "",
     http: [],
   });
+  const plain = format === FIRST_CALL_FORMAT ? inFirst : inSecond;
   const sites = spec.sites.map((site) => ({ ...site, functions: site.functions.map(plain) }));
   return { ...spec, functions: spec.functions.map(plain), sites };
 }

@@ -15,12 +15,13 @@ import { createKey } from "#cli/rules/key.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { OaasDev, SHELL_ENV } from "#test/support/oaas-dev.ts";
 import { waitUntil } from "#test/support/wait.ts";
+import { connect, start, stream, type Remote } from "#workloads/sdk/client/index.ts";
 
 const OAAS = join(import.meta.dirname, "../../../bin/oaas.mjs");
 const IN_FORCE = "the rules are in force";
 const ACCOUNT = '"kubernetes:system:serviceaccount:default:default"';
 
-const source = (name: string): string => `import { method, OaaSObject } from "oaas";
+const source = (name: string): string => `import { emit, method, OaaSObject, sleep } from "oaas";
 export default class ${name} extends OaaSObject {
   seen = "";
   @method() who() { return this.caller?.id ?? "nobody"; }
@@ -30,6 +31,14 @@ export default class ${name} extends OaaSObject {
   @method() note() { this.seen = this.caller?.id ?? "nobody"; }
   @method() async ask() { return await this.object("bank.Ledger/0/main").invoke("who"); }
   @method() async tell() { await this.object("bank.Ledger/0/told").send("note"); }
+  @method({ workflow: true }) lend() { return sleep("term", { after: 864e5 }); }
+  @method({ workflow: true, interruptible: true }) save() { return this.lend().catch((error) => error.name); }
+  @method({ workflow: true, interruptible: true }) advise() {
+    return this.step("talk", ({ signal }) => new Promise((_, reject) => {
+      signal.addEventListener("abort", () => reject(signal.reason));
+      emit("well");
+    })).catch((error) => error.name);
+  }
   @method() arm() { this.setAlarm("note", { after: 1 }); }
 }
 `;
@@ -42,6 +51,7 @@ classes:
       read: caller.namespace == object.namespace
     functions:
       - { name: refund, allow: caller.claims.level >= 2 }
+      - { name: save, allow: true }
       - { name: fail, allow: true }
       - { name: whoAlone, allow: true }
 `;
@@ -107,6 +117,41 @@ it("shows the error of a method to the developer, and hides it from a chosen cal
   expect(await errorFor({})).toContain("the provider is down");
   const authorization = `Bearer ${devTokenOf("login:anna", [])}`;
   expect(await errorFor({ authorization })).toContain("the gateway's log has the details");
+});
+
+function accountAs(token: string): Remote<Record<"lend" | "save" | "advise", () => string>> {
+  return connect({ url: `http://127.0.0.1:${port}`, token }).object("bank.Account", "alice");
+}
+
+async function interrupt(path: string, token: string): Promise<number> {
+  const init = { method: "POST", headers: { authorization: `Bearer ${token}` } };
+  return (await request(`Account/objects/alice/${path}/interrupt`, init)).status;
+}
+
+it.each([
+  ["a user", ALICE, ANONYMOUS],
+  ["an anonymous caller", ANONYMOUS, ALICE],
+])("%s interrupts its own workflow, which no other caller can", async (_who, own, other) => {
+  const saving = await start(accountAs(own)).save();
+  for (const token of [other, devTokenOf("login:bob", [])])
+    expect(await interrupt(`results/save/async/${saving.id}`, token)).toBe(404);
+  expect(await interrupt("results/save/async/another-key", own)).toBe(404);
+  await saving.interrupt();
+  expect(await saving.result()).toBe("Interrupted");
+  await expect(saving.interrupt()).resolves.toBeUndefined();
+});
+
+it("a caller cannot interrupt a workflow that does not allow it, by any route", async () => {
+  const loan = await start(accountAs(ALICE)).lend();
+  await expect(loan.interrupt()).rejects.toMatchObject({ status: 409, code: "NOT_INTERRUPTIBLE" });
+  expect(await interrupt(`results/save/async/${loan.id}`, ALICE)).toBe(404);
+  expect(await interrupt("calls/any", ALICE)).toBe(403);
+});
+
+it("a caller stops the step whose stream it reads", async () => {
+  const advice = stream(accountAs(ALICE)).advise(undefined, { onReset: () => undefined });
+  for await (const word of advice) if (word === "well") await advice.interrupt();
+  expect(await advice.result()).toBe("Interrupted");
 });
 
 it("a call without a token counts as the default service account", async () => {

@@ -27,6 +27,10 @@ export default class Booking extends OaaSObject {
   @method({ workflow: true }) async refer(id: string) {
     await remote<Booking>("hotel.Booking", id).book();
   }
+  @method({ workflow: true }) async tour(ids: string[]) {
+    const stays = ids.map((id) => remote<Booking>("hotel.Booking", id).refer(id + "-guest"));
+    await Promise.race([Promise.all(stays), sleep("offer", { after: 5 * 864e5 })]);
+  }
 }
 `;
 
@@ -42,6 +46,8 @@ export interface Hotel {
   readonly folder: string;
   /** Makes a dead letter for each room. That of room 0 has another error than the rest. */
   remind(rooms: readonly number[]): Promise<unknown>;
+  /** Starts a workflow with a deadline and two children, each of which has a child. */
+  tour(id: string): Promise<unknown>;
   stop(): Promise<void>;
 }
 
@@ -54,7 +60,7 @@ export async function startHotel(): Promise<Hotel> {
   const dev = new OaasDev(folder, port);
   await dev.prints("console: ");
   const client = connect({ url: `http://127.0.0.1:${port}` });
-  type Booking = Record<"put" | "book" | "refer" | "remind", (argument?: unknown) => void>;
+  type Booking = Record<"put" | "book" | "refer" | "remind" | "tour", (argument?: unknown) => void>;
   const bookingOf = (id: string) => client.object<Booking>("hotel.Booking", id);
   for (const [id, fields] of Object.entries(BOOKINGS)) await bookingOf(id).put(fields);
   for (const id of ["anna", "cleo"]) await start(bookingOf(id)).book();
@@ -63,5 +69,6 @@ export async function startHotel(): Promise<Hotel> {
     await dev.stop();
     await rm(folder, { recursive: true });
   };
-  return { folder, stop, remind: (rooms) => bookingOf("anna").remind(rooms) };
+  const tour = (id: string): Promise<unknown> => start(bookingOf(id)).tour([`${id}-1`, `${id}-2`]);
+  return { folder, stop, tour, remind: (rooms) => bookingOf("anna").remind(rooms) };
 }

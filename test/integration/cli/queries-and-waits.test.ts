@@ -67,3 +67,29 @@ it.each([
   const shown = new RegExp(`^Waiting: +${wait}, since .*${nextLine}`, "m");
   await matchOf(`calls show Booking/${id} ${call}`, shown);
 });
+
+it("draws the tree of a workflow, and cancels all of it and nothing else", async () => {
+  await hotel.tour("alps");
+  const [, id] = await matchOf("calls list Booking/alps", /^alps .* (\S+)$/m);
+  const child = String.raw`.*─ refer on \S+/alps-\d +waiting .*\n.*└─ book on .*\n.*└─ until "payment" +deadline in 3d\n`;
+  const tree = String.raw`^Tree: +tour\n +├─ sleep "offer" +deadline in 5d\n(${child}){2}(?!Steps)`;
+  await matchOf(`calls show Booking/alps ${id}`, new RegExp(tree, "m"));
+  expect(await run(`calls cancel Booking/alps ${id} --tree`)).toMatchObject({
+    code: 0,
+    stderr: "",
+  });
+  const { stdout } = await run("calls list Booking");
+  expect(stdout.match(/^\S+(?= .* dead )/gm)?.sort()).toEqual([
+    "alps",
+    "alps-1",
+    "alps-1-guest",
+    "alps-2",
+    "alps-2-guest",
+  ]);
+});
+
+it("interrupts selected workflows and their children, also without the option", async () => {
+  const { stdout } = await run("calls interrupt Booking --method refer");
+  expect(stdout).toContain("interrupted 1 of 1 call");
+  await matchOf("calls list Booking/dora --state finished", /interrupted/i);
+});

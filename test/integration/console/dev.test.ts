@@ -71,6 +71,16 @@ describeOrSkip("the console of oaas dev", CHROMIUM_SKIP_REASON, () => {
     await page.getByText(told).waitFor();
   });
 
+  it("draws a workflow as a tree that leads to its children", async () => {
+    await hotel.tour("alps");
+    await link("Calls").click();
+    await row(/payment.*alps-2-guest/).waitFor();
+    await row(/tour/).getByRole("link").first().click();
+    await page.getByText('sleep "offer", deadline in 5 d').waitFor();
+    await page.locator(".tree li li").getByRole("link", { name: "alps-2-guest" }).click();
+    await page.getByText("waits for the condition “payment”").waitFor();
+  });
+
   it("groups failures by cause, and retries and cancels one cause", async () => {
     const button = (name: string): Locator => page.getByRole("button", { name, exact: true });
     await hotel.remind([0, 11, 12, 13]);

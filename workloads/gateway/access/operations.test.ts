@@ -60,7 +60,9 @@ function restRequests(): readonly (readonly [string, string])[] {
   for (const base of bases) visit(`${base}/objects/x/streams`, 1);
   for (const owner of bases.flatMap((base) => [base, `${base}/objects/x`])) {
     visit(`${owner}/http`, 1);
-    for (const rest of ["", "/x/cancel", "/x/retry"]) visit(`${owner}/calls${rest}`, 2);
+    visit(`${owner}/results/x/async/x/interrupt`, 1);
+    for (const rest of ["", "/x/cancel", "/x/retry", "/x/interrupt"])
+      visit(`${owner}/calls${rest}`, 2);
   }
   for (const path of ["/health", "/healthz", "/readyz"]) visit(path, 0);
   return [...found.values()];
@@ -95,8 +97,8 @@ function serve(method: string, path: string, isRefusing: boolean): readonly stri
 describe("REST", () => {
   const requests = restRequests();
 
-  it("the search finds the 40 routes under both bases, and the three of health", () => {
-    expect(requests).toHaveLength(2 * 40 + 3);
+  it("the search finds the 43 routes under both bases, and the three of health", () => {
+    expect(requests).toHaveLength(2 * 43 + 3);
   });
 
   it.each(requests)("%s %s", (method, path) => {

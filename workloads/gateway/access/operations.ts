@@ -28,6 +28,8 @@ export const METHOD_RULES: Readonly<Record<Method, RuleName>> = {
   [Method.GET_CALL]: "read",
   [Method.CANCEL_CALL]: "write",
   [Method.RETRY_CALL]: "write",
+  [Method.INTERRUPT_CALL]: "write",
+  [Method.INTERRUPT_OWN_CALL]: "call",
   [Method.SIGN_UPLOAD]: "write",
   [Method.SET]: "write",
   [Method.MERGE]: "write",
@@ -81,6 +83,8 @@ const REST_OPERATIONS: Readonly<
   call: { get: Method.GET_CALL },
   "cancel-call": { post: Method.CANCEL_CALL },
   "retry-call": { post: Method.RETRY_CALL },
+  "interrupt-call": { post: Method.INTERRUPT_CALL },
+  "interrupt-own": { post: Method.INTERRUPT_OWN_CALL },
   changes: { get: Method.GET },
   stream: { post: Method.INVOKE_OBJ },
   watch: { post: Method.INVOKE_OBJ },
@@ -124,6 +128,8 @@ const INSPECTIONS: ReadonlySet<Method> = new Set([
   Method.GET_CALL,
   Method.CANCEL_CALL,
   Method.RETRY_CALL,
+  Method.INTERRUPT_CALL,
+  Method.INTERRUPT_OWN_CALL,
 ]);
 
 /** Whether the method belongs to oaas.StoredCalls. */

@@ -1,8 +1,7 @@
 // Reduces an admitted outside call to the fields that its rule checked. Protobuf decoders disagree
 // about repeated and malformed fields, and some headers and options are instructions between our
 // own programs.
-import { hash } from "node:crypto";
-
+import { OwnCallRequestSchema } from "#api/gen/oaas-calls_pb.ts";
 import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { parseKeyAliases, renderKeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
@@ -13,6 +12,7 @@ import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 import type { CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
 import { encoded, WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { hasOneTarget } from "#workloads/core/net/rest/index.ts";
+import { scopedKey } from "#workloads/platform/hash/index.ts";
 
 import type { GatewayCall } from "../calls/call.ts";
 import { isInvocation } from "./operations.ts";
@@ -35,14 +35,6 @@ export function confined(call: GatewayCall, outside: OutsideCall): GatewayCall |
   if (request === undefined) return undefined;
   const headers = call.headers && confinedHeaders(call.headers, outside);
   return { ...call, object: outside.object, request, headers, invocation };
-}
-
-/**
- * The key under which a partition stores a caller's write or call. Partitions find records by key
- * alone, and a caller cannot choose the hash, so it reaches no record of another caller or a class.
- */
-export function scopedKey({ callerId }: OutsideCall, key: string): string {
-  return hash("sha256", JSON.stringify([callerId, key]), "base64url");
 }
 
 function confinedHeaders(headers: CallHeaders, outside: OutsideCall): CallHeaders {
@@ -90,11 +82,14 @@ function confinedRequest(
 ): Uint8Array | undefined {
   const { method, cls, partition = 0, request } = call;
   if (isInvocation(method)) return rebuiltInvocation(call, outside);
-  if (method !== Method.GET_INVOCATION) {
+  if (method !== Method.GET_INVOCATION && method !== Method.INTERRUPT_OWN_CALL) {
     return hasOneTarget(method, request, call) ? request : undefined;
   }
   const place = { clsId: cls, partitionId: partition, objectId: outside.object };
-  return encoded(GetInvocationRequestSchema, { ...place, invocationId: invocationId ?? "" });
+  const own = { ...place, invocationId: invocationId ?? "" };
+  return method === Method.GET_INVOCATION
+    ? encoded(GetInvocationRequestSchema, own)
+    : encoded(OwnCallRequestSchema, { ...own, fnId: outside.fn });
 }
 
 /** Functions decode with libraries of their own, so they get a request that the gateway wrote. */

@@ -47,6 +47,9 @@ export function decodeCallDetail(response: Uint8Array): CallDetail {
     ...(call.decision === "" ? {} : { decision: call.decision }),
     ...(call.replay && { replay: replayOf(call.replay) }),
     ...(call.openSteps.length === 0 ? {} : { open_steps: call.openSteps.map(stepOf) }),
+    ...(call.waits.length === 0 ? {} : { waits: call.waits.map(waitOf) }),
+    ...(call.link === "" ? {} : { link: call.link }),
+    ...(call.abridged ? { abridged: true } : {}),
     ...(call.holderId === "" ? {} : { held_by: { id: call.holderId, function: call.holderFnId } }),
   };
 }
@@ -60,10 +63,12 @@ function replayOf({ request, headers }: StoredCallReplay): CallReplay {
   return { request: Buffer.from(request).toString("base64"), headers };
 }
 
-function stepOf({ name, failed, startedAtMs, endedAtMs, result }: StoredCallStep): CallStep {
+function stepOf(step: StoredCallStep): CallStep {
+  const { name, failed, skipped, startedAtMs, endedAtMs, result } = step;
   return {
     name,
     ...(failed ? { failed } : {}),
+    ...(skipped ? { skipped } : {}),
     ...(startedAtMs === 0n ? {} : { started_at: timeOf(startedAtMs) }),
     ...(endedAtMs === 0n ? {} : { ended_at: timeOf(endedAtMs) }),
     ...(result === undefined ? {} : { result: valueOf(result) }),
@@ -95,12 +100,13 @@ function summaryOf(call: StoredCall): CallSummary {
   };
 }
 
-function waitOf({ kind, name, sinceMs, untilMs }: StoredCallWait): CallWait {
+function waitOf({ kind, name, sinceMs, untilMs, child }: StoredCallWait): CallWait {
   return {
     kind: kind as CallWait["kind"],
     name,
     since: timeOf(sinceMs),
     ...(untilMs === 0n ? {} : { deadline: timeOf(untilMs) }),
+    ...(child && { child: { class: child.clsId, object: child.objectId, link: child.link } }),
   };
 }
 

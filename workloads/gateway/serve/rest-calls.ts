@@ -1,7 +1,11 @@
-// Stored calls over REST: list, show, cancel and retry. One member answers for all partitions, and
+// Stored calls over REST: list, show and change. One member answers for all partitions, and
 // checks that a call belongs to the object that the path names and that the access rule was
 // evaluated for.
-import { CallRequestSchema, ListCallsRequestSchema } from "#api/gen/oaas-calls_pb.ts";
+import {
+  CallRequestSchema,
+  ListCallsRequestSchema,
+  OwnCallRequestSchema,
+} from "#api/gen/oaas-calls_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { NO_CALL_HEADERS } from "#workloads/core/grid/call-metadata/index.ts";
 import { encoded } from "#workloads/core/net/protobuf/index.ts";
@@ -18,7 +22,13 @@ import type { ApiRoute, RestCall, RestWhat } from "./rest.ts";
 
 type Listing = Extract<ApiRoute, { readonly kind: "calls" }>;
 type OneCall = Extract<ApiRoute, { readonly call: string }>;
+type OwnCall = Extract<ApiRoute, { readonly id: string }>;
 
+const CHANGES = {
+  "cancel-call": Method.CANCEL_CALL,
+  "retry-call": Method.RETRY_CALL,
+  "interrupt-call": Method.INTERRUPT_CALL,
+} as const;
 const UNCACHED = { "cache-control": "no-store" };
 const OLD_MEMBER: CallFault = {
   code: GrpcCode.unavailable,
@@ -37,7 +47,7 @@ export function serveCallList(call: RestCall, route: Listing): void {
   ask(call, { method: Method.LIST_CALLS, route, request, read: decodeCallPage });
 }
 
-/** Shows, cancels or retries one call. */
+/** Shows or changes one call. */
 export function serveStoredCall(call: RestCall, route: OneCall): void {
   const query = parseCodeQuery(call.exchange.query);
   if (query.kind === "fault") {
@@ -53,11 +63,18 @@ export function serveStoredCall(call: RestCall, route: OneCall): void {
     ask(call, { method: Method.GET_CALL, route, request, read: decodeCallDetail });
     return;
   }
-  const method = route.kind === "cancel-call" ? Method.CANCEL_CALL : Method.RETRY_CALL;
+  const method = CHANGES[route.kind];
   ask(call, { method, route, request, read: decodeCallChange });
 }
 
-function ownerOf({ scope, object }: Listing | OneCall) {
+/** Interrupts the call that the caller has started under this key. */
+export function serveOwnInterrupt(call: RestCall, route: OwnCall): void {
+  const named = { ...ownerOf(route), fnId: route.fn, invocationId: route.id };
+  const request = encoded(OwnCallRequestSchema, named);
+  ask(call, { method: Method.INTERRUPT_OWN_CALL, route, request, read: () => undefined });
+}
+
+function ownerOf({ scope, object }: Listing | OneCall | OwnCall) {
   return { clsId: scope.cls, partitionId: scope.partition ?? 0, objectId: object };
 }
 

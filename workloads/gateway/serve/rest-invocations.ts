@@ -39,7 +39,7 @@ import { isAcceptance } from "../calls/acceptance.ts";
 import { headerOf, reader, type ApiRoute, type RestCall } from "./rest.ts";
 
 type Invoke = Extract<ApiRoute, { readonly kind: "invoke-class" | "invoke-object" }>;
-type Result = Extract<ApiRoute, { readonly kind: "result" }>;
+type Result = Extract<ApiRoute, { readonly id: string }>;
 type Response = MessageShape<typeof InvocationResponseSchema>;
 
 const readResponse = reader(InvocationResponseSchema);

@@ -50,7 +50,7 @@ import {
 } from "#workloads/core/net/rest/index.ts";
 
 import { base64 } from "./base64.ts";
-import { serveCallList, serveStoredCall } from "./rest-calls.ts";
+import { serveCallList, serveOwnInterrupt, serveStoredCall } from "./rest-calls.ts";
 import { serveFile } from "./rest-files.ts";
 import { serveHttp } from "./rest-http.ts";
 import { objectIdsAt, withCheckedId } from "./rest-ids.ts";
@@ -127,7 +127,11 @@ function serveAdmitted(call: RestCall, route: ApiRoute): void {
     case "call":
     case "cancel-call":
     case "retry-call":
+    case "interrupt-call":
       serveStoredCall(call, route);
+      return;
+    case "interrupt-own":
+      serveOwnInterrupt(call, route);
       return;
     case "result":
       serveResult(call, route);

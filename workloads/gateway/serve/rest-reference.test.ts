@@ -37,6 +37,8 @@ const BASES: Readonly<Record<RestRoute["kind"], string>> = {
   call: BASE,
   "cancel-call": BASE,
   "retry-call": BASE,
+  "interrupt-call": BASE,
+  "interrupt-own": BASE,
   watch: BASE,
   stream: BASE,
   "http-class": BASE,

@@ -16,10 +16,10 @@ import { STREAM_POLL_MS } from "#api/workload/oaas/calls/streams.ts";
 import { LOST_STREAM, type StreamEvent } from "#workloads/core/grid/streams/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { restFault, restFromCall, resultHeaders } from "#workloads/core/net/rest/index.ts";
+import { scopedKey } from "#workloads/platform/hash/index.ts";
 
 import type { Admission } from "../access/guard.ts";
 import { TOKEN_EXPIRED } from "../access/outside-call.ts";
-import { scopedKey } from "../access/outside-request.ts";
 import { isAcceptance } from "../calls/acceptance.ts";
 import type { CallHead, CallSink, GatewayCall } from "../calls/call.ts";
 import type { ResponseStream } from "../serve/exchange.ts";

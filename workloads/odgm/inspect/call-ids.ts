@@ -4,6 +4,9 @@
 //
 // The key leaves out the object, which the request names. The stamp tells a call from a later one
 // under the same key, such as an alarm that was set again.
+//
+// A link has the same form, but no stamp, because a parent knows only the key of its child. It
+// finds a durable call in any state, and serves only for reading.
 import type { DeadLetter, StoredEvent } from "#workloads/core/grid/events/index.ts";
 import {
   decodeDeadLetter,
@@ -18,6 +21,7 @@ import {
   deadCallOf,
   deadPrefixOf,
   findInvocation,
+  findLetterId,
   findPendingCall,
   keyOfId,
   laterId,
@@ -48,12 +52,15 @@ export type Listed =
 const SOURCES = {
   keyed: "c",
   finished: "f",
+  link: "k",
   later: "s",
   letter: "d",
   event: "e",
   "dead-event": "x",
 } as const;
-const CALL_ID = /^([cfsdex])(\d{1,5})-([0-9a-f]{8})-([\w-]{1,1000})$/;
+/** A key as its caller has sent it, and as a protected class stores it. */
+const LINK_KEYS_MAX = 2;
+const CALL_ID = /^([cfksdex])(\d{1,5})-([0-9a-f]{8})-([\w-]{1,1000})$/;
 
 /** A parsed id, together with the object under which it was asked for. */
 export interface CallAddress {
@@ -69,6 +76,44 @@ export interface CallAddress {
 export function callIdOf(found: Listed, partition: number): string {
   const [source, key] = keyOf(found);
   return `${source}${partition}-${stampOf(found)}-${key.toString("base64url")}`;
+}
+
+/** The link to the durable call that is stored under one of these keys. */
+export function linkOf(partition: number, keys: readonly string[]): string {
+  const key = Buffer.from(keys.join("\n")).toString("base64url");
+  return `${SOURCES.link}${partition}-00000000-${key}`;
+}
+
+/** Reads the call of an id or a link. */
+export function findShown(
+  reader: RecordReader,
+  address: CallAddress,
+  nowMs: number,
+): Listed | undefined {
+  if (address.source !== SOURCES.link) return findCall(reader, address, nowMs);
+  const { object } = address;
+  for (const key of address.key.toString().split("\n", LINK_KEYS_MAX)) {
+    const found = findDurable(reader, { object, key }, nowMs);
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
+/** Reads a durable call by its key: the pending call, or else its dead letter, or else its end. */
+export function findDurable(
+  reader: RecordReader,
+  { object, key }: { readonly object: string; readonly key: string },
+  nowMs: number,
+): Listed | undefined {
+  const id = storedIdOf(reader, { object, key }, nowMs);
+  const pending = findPendingCall(reader, id);
+  if (pending?.object === object && pending.durable !== undefined)
+    return { kind: "pending", id, call: pending };
+  const letter = findLetterId(reader, { id, object }, nowMs);
+  if (letter !== undefined) return foundLetter(reader, letter, nowMs);
+  const call = findInvocation(reader, id, nowMs);
+  const hasEnded = call?.object === object && call.endedAtMs !== undefined;
+  return hasEnded ? { kind: "finished", id, call } : undefined;
 }
 
 /** Parses a call id; undefined if the text is malformed. */
@@ -153,6 +198,7 @@ function readRecord(
   { source, key, object }: CallAddress,
   nowMs: number,
 ): Listed | undefined {
+  if (source === SOURCES.link) return undefined;
   const name = key.toString();
   if (source === SOURCES.keyed || source === SOURCES.finished) {
     const id = storedIdOf(reader, { object, key: name }, nowMs);

@@ -1,5 +1,5 @@
-// Cancels and retries one call on the leader of its partition. The partition refuses a change
-// if the call's slot has moved.
+// Cancels, retries or interrupts one call on the leader of its partition. The partition refuses a
+// change if the call's slot has moved.
 import type { OutboxCommand, StoredEvent } from "#workloads/core/grid/events/index.ts";
 import { eventRanges, readDeadLetters } from "#workloads/core/grid/events/index.ts";
 import type {
@@ -18,7 +18,8 @@ import { isCallSummary, placeOf, type Found } from "./call-ids.ts";
 import { overflowErrorOf, requeueCommands } from "./overflow.ts";
 import type { LedPartition } from "./partition.ts";
 
-type Action = "cancel" | "retry";
+/** What is done to a call. */
+export type Action = "cancel" | "retry" | "interrupt";
 type Of<Kind> = Extract<Found, { kind: Kind }>;
 
 const NO_SETTLEMENT = { kind: "settle", acknowledged: [], dead: [], evicted: [] } as const;
@@ -28,6 +29,7 @@ const NO_SETTLEMENT = { kind: "settle", acknowledged: [], dead: [], evicted: [] 
  * call has changed since it was read. The caller must run one change of a call at a time.
  */
 export function steer(at: LedPartition, found: Found, action: Action): Promise<void> {
+  if (action === "interrupt") return interrupt(at, found);
   switch (found.kind) {
     case "pending":
       return steerPending(at, found, action);
@@ -38,6 +40,14 @@ export function steer(at: LedPartition, found: Found, action: Action): Promise<v
     case "dead-event":
       return steerDeadEvent(at, found.stored, action);
   }
+}
+
+async function interrupt(at: LedPartition, found: Found): Promise<void> {
+  if (found.kind !== "pending") {
+    throw refuse("NOT_INTERRUPTIBLE", "only a pending workflow can be interrupted");
+  }
+  checkChanged(await at.host.durable.interrupt({ ...at, id: found.id, call: found.call }));
+  at.host.queue.endPause({ ...at, id: found.id });
 }
 
 async function steerPending(at: LedPartition, found: Of<"pending">, action: Action): Promise<void> {

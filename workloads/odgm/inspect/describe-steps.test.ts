@@ -40,6 +40,24 @@ it("shows each failed try of a nested call once", () => {
   expect(steps.map(({ name }) => name.split(" ")[0])).toEqual(["credit", "credit", "sealed"]);
 });
 
+it("marks a skipped step, and hides the mark and the starts of both call formats", () => {
+  const kept = (name: string, facts: Partial<StepRecord>) => ({
+    name,
+    result: encodeStepRecord({ kind: "value", note: "", json: "1", ...facts }),
+  });
+  const steps = stepsOf([
+    kept("audit", { number: 1 }),
+    kept("engine.start", { number: 2 }),
+    kept("$mark", { kind: "retried", skips: "audit" }),
+    kept("$new", { kind: "started", of: "$a.1.1" }),
+    kept("$old.1.start", { step: "start of book on p.C/0/a" }),
+  ]);
+  expect(steps).toMatchObject([
+    { name: "audit", skipped: true },
+    { name: "engine.start", skipped: false },
+  ]);
+});
+
 it("puts source and causes into the message, which gateways hide from readers", () => {
   const report = JSON.stringify({
     failure: { ...FAILURE, step: "mail", startedAtMs: 3, endedAtMs: 5 },

@@ -9,7 +9,7 @@ import {
   StoredCallValueSchema,
 } from "#api/gen/oaas-calls_pb.ts";
 import { parseAttemptReport, type Failure } from "#api/workload/oaas/calls/attempts.ts";
-import type { StepFacts, StepRecord } from "#api/workload/oaas/calls/step-records.ts";
+import type { StepFacts, StepKind, StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 import { parseStepRecord, stepTitleOf } from "#api/workload/oaas/calls/step-records.ts";
 import { parseStoredError } from "#api/workload/older-texts.ts";
 
@@ -18,6 +18,10 @@ import type { LastFailure } from "../base/last-failure.ts";
 /** The maximum number of bytes that are shown of each step's result, and of its name. */
 const RESULT_BYTES_MAX = 1_024;
 const NAME_BYTES_MAX = 512;
+/** The records that tell how a task has ended. The others are the SDK's bookkeeping. */
+const SHOWN_KINDS: readonly StepKind[] = ["value", "refused", "failed", "handled", "tried"];
+/** Starts and marks. A dead letter can lose their kind, and format 2 stores them as values. */
+const START_NAME = /^\$([>@]|.*\.start$)/s;
 
 /** A failure, with the runner's report of its attempt if that was stored. */
 export interface ReportedFailure extends LastFailure {
@@ -53,13 +57,16 @@ export function stepsOf(kept: readonly KeptStep[]): StoredCallStep[] {
       record?.kind === "handled" ? [callOf(record), callOf(record, record.number)] : [],
     ),
   );
+  const skipped = new Set(parsed.map(({ record }) => record?.skips));
   return parsed
     .filter(({ record }) => record?.kind !== "failed" || !caught.has(callOf(record, record.number)))
-    .filter(({ record }) => !["retried", "kept", "yielded", "read"].includes(record?.kind ?? ""))
+    .filter(({ record }) => record === undefined || SHOWN_KINDS.includes(record.kind))
+    .filter(({ name }) => !START_NAME.test(name))
     .sort((a, b) => (a.record?.number ?? 0) - (b.record?.number ?? 0))
     .map(({ name, result, record }) => {
       const failed = record !== undefined && record.kind !== "value";
       const step = timedStep(stepTitleOf(name, record), record ?? {}, failed);
+      step.skipped = skipped.has(name);
       const shown = record === undefined ? result : Buffer.from(resultText(record));
       if (shown !== undefined) step.result = valueOf(shown, RESULT_BYTES_MAX);
       return step;

@@ -13,6 +13,7 @@ import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import {
   holderOf,
   isAlarm,
+  keyOfId,
   laterId,
   parseLetterId,
   readSteps,
@@ -25,7 +26,8 @@ import { isSuccessReason } from "../invoke/durable/letter-rules.ts";
 import { storedRequestOf } from "../invoke/durable/stored-request.ts";
 import type { KeptStep, ReportedFailure } from "./describe-steps.ts";
 import { errorOf, stepsOf, timedStep, valueOf } from "./describe-steps.ts";
-import { callIdOf, isCallSummary, objectOf, type Listed } from "./call-ids.ts";
+import { waitsOf } from "./describe-waits.ts";
+import { callIdOf, isCallSummary, linkOf, objectOf, type Listed } from "./call-ids.ts";
 import { overflowErrorOf } from "./overflow.ts";
 import type { LedPartition } from "./partition.ts";
 
@@ -69,6 +71,15 @@ export function detailOf(at: LedPartition, found: Listed): StoredCall {
   if (argument !== undefined) call.argument = valueOf(argument, ARGUMENT_BYTES_MAX);
   call.steps = stepsOf(steps);
   call.openSteps = openStepsOf(at, found).map((step) => timedStep(step.name, step, false));
+  const stored = found.kind === "letter" ? found.dead : found;
+  if ("call" in stored && call.kind === "durable" && found.kind !== "finished") {
+    call.link = linkOf(call.partition, [keyOfId(stored.id)]);
+    call.waits = waitsOf(steps, {
+      cls: at.collection.name,
+      namespace: at.host.callers?.namespace ?? "",
+    });
+    call.abridged = found.kind === "letter" && !found.dead.isWhole;
+  }
   // A send is stored with its sender, and does not wait for that object.
   if (found.kind !== "pending" || call.kind === "send") return call;
   const holder = holderOf(at.invocations.reader, call.objectId);

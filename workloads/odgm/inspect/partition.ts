@@ -19,7 +19,10 @@ export interface InspectionHost
   extends Pick<CallingHost, "functions" | "runs">, Pick<QueueHost, "isHeld"> {
   readonly member: Member;
   readonly callers: Callers | undefined;
-  readonly durable: Pick<DurableInvocations, "runningFingerprint" | "findAttempt" | "cancel">;
+  readonly durable: Pick<
+    DurableInvocations,
+    "runningFingerprint" | "findAttempt" | "cancel" | "interrupt"
+  >;
   readonly queue: Pick<InvocationQueue, "endPause" | "pauseMsOf" | "delays">;
   readonly failures: FailedAttempts;
   readonly events: Pick<Events, "dispatcherOf">;

@@ -8,6 +8,7 @@ import {
   CallRequestSchema,
   ListCallsRequestSchema,
   ListCallsResponseSchema,
+  OwnCallRequestSchema,
   StoredCallSchema,
 } from "#api/gen/oaas-calls_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -23,11 +24,18 @@ import { atLeader, type Inquiry } from "./at-leader.ts";
 import { readSample, requestedFields, retryAccepting } from "./check/requests.ts";
 import { ClosedCalls } from "./closed-calls.ts";
 import { detailOf, summaryOf } from "./describe.ts";
-import { findCall, parseCallId, placeOfAddress, type Found } from "./call-ids.ts";
+import {
+  findCall,
+  findDurable,
+  findShown,
+  parseCallId,
+  placeOfAddress,
+  type Found,
+} from "./call-ids.ts";
 import { encodeCursor, parseListRequest } from "./list-request.ts";
 import { FIRST_POSITION, readPage } from "./page.ts";
 import type { InspectionHost, LedPartition } from "./partition.ts";
-import { steer } from "./cancel-retry.ts";
+import { steer, type Action } from "./cancel-retry.ts";
 
 /** The maximum number of partitions that are queried, in sequence, for one page. */
 const PARTITIONS_PER_PAGE_MAX = 32;
@@ -52,13 +60,18 @@ export class CallInspection {
     this.#settings = settings;
   }
 
-  /** Answers any of the four methods. */
+  /** Answers any method of the service. */
   answer(call: DataCall, respond: Responder): Cancel {
-    const answered = call.method === Method.LIST_CALLS ? this.#list(call) : this.#answerOne(call);
-    answered
+    this.#answer(call)
       .then((response) => respond.ok([response]))
       .catch((cause: unknown) => respond.fail(toFailure(cause)));
     return undefined;
+  }
+
+  #answer(call: DataCall): Promise<Uint8Array> {
+    if (call.method === Method.LIST_CALLS) return this.#list(call);
+    if (call.method === Method.INTERRUPT_OWN_CALL) return this.#interruptOwn(call);
+    return this.#answerOne(call);
   }
 
   #scopeOf(
@@ -104,7 +117,8 @@ export class CallInspection {
     if (home >= collection.owners.length) throw noCall(scope);
     const partition = call.forwarded ? request.partitionId : home;
     return await atLeader(scope, { partition, place }, async (at) => {
-      const found = findCall(at.invocations.reader, address, at.host.time.clock.nowMs());
+      const find = call.method === Method.GET_CALL ? findShown : findCall;
+      const found = find(at.invocations.reader, address, at.host.time.clock.nowMs());
       if (found === undefined) throw noCall(scope);
       const closed = new ClosedCalls(scope);
       if (call.method === Method.GET_CALL) {
@@ -118,16 +132,38 @@ export class CallInspection {
         await this.#steer(at, found, "accept-code");
         return encoded(CallChangedSchema, { acceptsCode: true });
       }
-      await this.#steer(at, found, call.method === Method.CANCEL_CALL ? "cancel" : "retry");
+      await this.#steer(at, found, actionOf(call.method));
       return EMPTY_RESPONSE;
     });
   }
 
-  async #steer(
-    at: LedPartition,
-    found: Found,
-    action: "cancel" | "retry" | "accept-code",
-  ): Promise<void> {
+  /**
+   * The key proves who has started the call: for a protected class, the gateway has hashed it with
+   * the caller's id. Its rule was that of `fnId`, so a call of another method is not found.
+   */
+  async #interruptOwn(call: DataCall): Promise<Uint8Array> {
+    const request = decodeRequestAs(OwnCallRequestSchema, call.request);
+    const { fnId, invocationId: key, partitionId } = request;
+    const scope = this.#scopeOf(call, request);
+    const { collection, object } = scope;
+    if (collection.functions.find(fnId)?.interruptible !== true) {
+      const fix = "it needs @method({ workflow: true, interruptible: true }) and call format 3";
+      throw refuse("NOT_INTERRUPTIBLE", `callers cannot interrupt "${fnId}": ${fix}`);
+    }
+    const place = collection.isHashed ? object : undefined;
+    const isRouted = call.forwarded || place === undefined;
+    const partition = isRouted ? partitionId : collection.partitionOf(place, 0);
+    return await atLeader(scope, { partition, place }, async (at) => {
+      const found = findDurable(at.invocations.reader, { object, key }, at.host.time.clock.nowMs());
+      if (found === undefined || summaryOf(at, found).fnId !== fnId) {
+        throw refuse("NO_CALL", `this caller has no call of "${fnId}" with the key "${key}"`);
+      }
+      if (found.kind === "pending") await steer(at, found, "interrupt");
+      return EMPTY_RESPONSE;
+    });
+  }
+
+  async #steer(at: LedPartition, found: Found, action: Action | "accept-code"): Promise<void> {
     const { id, objectId: object, fnId: fn, kind, state } = summaryOf(at, found);
     const collection = at.collection.name;
     const name = `${collection} ${id} ${object}`;
@@ -149,6 +185,11 @@ export class CallInspection {
       state,
     });
   }
+}
+
+function actionOf(method: Method): Action {
+  if (method === Method.INTERRUPT_CALL) return "interrupt";
+  return method === Method.CANCEL_CALL ? "cancel" : "retry";
 }
 
 /** Goes through the partitions until the page is full or one of them has more. */

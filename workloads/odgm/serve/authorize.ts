@@ -5,7 +5,11 @@
 // loses that header, so a member with an outdated generation cannot forward a forged one.
 import { fromBinary } from "@bufbuild/protobuf";
 
-import { CallRequestSchema, ListCallsRequestSchema } from "#api/gen/oaas-calls_pb.ts";
+import {
+  CallRequestSchema,
+  ListCallsRequestSchema,
+  OwnCallRequestSchema,
+} from "#api/gen/oaas-calls_pb.ts";
 import { ListDeadLettersRequestSchema } from "#api/gen/oaas-events_pb.ts";
 import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -65,6 +69,8 @@ export const LINK_REQUIREMENTS: Readonly<Record<Method, LinkRequirement>> = {
   [Method.GET_CALL]: "principal",
   [Method.CANCEL_CALL]: "principal",
   [Method.RETRY_CALL]: "principal",
+  [Method.INTERRUPT_CALL]: "principal",
+  [Method.INTERRUPT_OWN_CALL]: "principal",
   [Method.STATS]: "filtered",
   [Method.CAPABILITIES]: "certificate",
   [Method.CANCEL]: "certificate",
@@ -202,6 +208,8 @@ const REQUEST_SCHEMAS = [
   [Method.GET_CALL, CallRequestSchema],
   [Method.CANCEL_CALL, CallRequestSchema],
   [Method.RETRY_CALL, CallRequestSchema],
+  [Method.INTERRUPT_CALL, CallRequestSchema],
+  [Method.INTERRUPT_OWN_CALL, OwnCallRequestSchema],
 ] as const;
 
 /** The class that a request names, decoded in the same way as by the method's handler. */

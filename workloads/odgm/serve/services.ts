@@ -86,6 +86,8 @@ const METHODS: readonly (readonly [DescMethod, Method])[] = [
   [StoredCalls.method.getCall, Method.GET_CALL],
   [StoredCalls.method.cancelCall, Method.CANCEL_CALL],
   [StoredCalls.method.retryCall, Method.RETRY_CALL],
+  [StoredCalls.method.interruptCall, Method.INTERRUPT_CALL],
+  [StoredCalls.method.interruptOwnCall, Method.INTERRUPT_OWN_CALL],
 ];
 
 /** The methods that stream their results. Every other method answers with exactly one message. */

@@ -4,6 +4,7 @@ import xxhash from "xxhash-addon";
 
 import type { Hasher } from "#api/base/index.ts";
 
+export { scopedKey } from "./caller-key.ts";
 export { isSameProof, volumeKeyOf, volumeProof } from "./volume-key.ts";
 
 /** XXH3 64-bit, seed 0, default secret. Reads `data` only during the call. */

@@ -4,12 +4,13 @@ import type { EventSourceMessage } from "eventsource-parser";
 
 import { afterReset, type Reset } from "#api/workload/oaas/calls/streams.ts";
 
-import { faultInDoubt, isTemporary, randomKey, withKey } from "./call.ts";
+import type { LastingRequest } from "./call.ts";
+import { faultInDoubt, interruptCall, isTemporary, randomKey, withKey } from "./call.ts";
 import { CallError, faultOf, networkFault, type Fault } from "./errors.ts";
 import { EVENT_STREAM, eventsOf } from "./events.ts";
-import { parseTyped, type Gateway, type GatewayRequest } from "./gateway.ts";
+import { parseTyped, type Gateway } from "./gateway.ts";
 import { pause } from "./pause.ts";
-import type { CallStream, StreamOptions } from "./remote.ts";
+import type { CallOptions, CallStream, StreamOptions } from "./remote.ts";
 
 interface Chunk {
   readonly step: string;
@@ -23,7 +24,7 @@ type End = { readonly result: unknown } | { readonly fault: Fault };
 export class FollowedCall implements CallStream<unknown, unknown> {
   readonly id: string;
   readonly #gateway: Gateway;
-  readonly #request: GatewayRequest;
+  readonly #request: LastingRequest;
   readonly #options: StreamOptions<unknown>;
   /** The chunks that are not withdrawn. They are kept only for `onReset`. */
   #chunks: Chunk[] = [];
@@ -31,13 +32,15 @@ export class FollowedCall implements CallStream<unknown, unknown> {
   /** Set once the call may have begun, and whenever a connection has brought an event. */
   #mayHaveRun = false;
   #hasProgress = false;
+  /** True from the first read until an event shows that the call has begun, or the read ends. */
+  #isStarting = false;
   /** Set when the call has succeeded. */
   #end: { readonly result: unknown } | undefined;
 
-  constructor(gateway: Gateway, request: GatewayRequest, options: StreamOptions<unknown>) {
+  constructor(gateway: Gateway, request: LastingRequest, options: StreamOptions<unknown>) {
     this.id = options.idempotencyKey ?? randomKey();
     this.#gateway = gateway;
-    this.#request = withKey(request, this.id);
+    this.#request = request;
     this.#options = options;
   }
 
@@ -50,8 +53,30 @@ export class FollowedCall implements CallStream<unknown, unknown> {
     return this.#end?.result;
   }
 
+  async interrupt({ signal }: Pick<CallOptions, "signal"> = {}): Promise<void> {
+    for (let retries = 0; ; retries += 1) {
+      // This request can overtake the one that starts the call.
+      const mayBeEarly = this.#isStarting;
+      try {
+        return await interruptCall(this.#gateway, this.#request, this.id, signal);
+      } catch (cause: unknown) {
+        if (!(mayBeEarly && cause instanceof CallError && cause.code === "NO_CALL")) throw cause;
+      }
+      await pause(retries, 0, signal);
+    }
+  }
+
   /** Reads until the result, and yields the chunks if they are wanted. */
   async *#follow(wantsChunks: boolean): AsyncGenerator<unknown, void> {
+    this.#isStarting = this.#cursor === "";
+    try {
+      yield* this.#withRetries(wantsChunks);
+    } finally {
+      this.#isStarting = false;
+    }
+  }
+
+  async *#withRetries(wantsChunks: boolean): AsyncGenerator<unknown, void> {
     const { signal } = this.#options;
     const { retryMs, canRenew } = this.#gateway;
     let [retries, endMs, mayRenew] = [0, Infinity, canRenew];
@@ -82,7 +107,7 @@ export class FollowedCall implements CallStream<unknown, unknown> {
     const { signal } = this.#options;
     const resuming = this.#cursor === "" ? {} : { "last-event-id": this.#cursor };
     const own = { ...this.#request.headers, ...resuming, accept: EVENT_STREAM };
-    const request = { ...this.#request, headers: own };
+    const request = withKey({ ...this.#request, headers: own }, this.id);
     const closing = new AbortController();
     const close = (): void => closing.abort();
     signal?.addEventListener("abort", close);
@@ -115,6 +140,7 @@ export class FollowedCall implements CallStream<unknown, unknown> {
       if (event === "result") return { result: parseTyped(data) };
       if (event === "error") return { fault: faultOfEvent(data) };
       this.#cursor = id ?? this.#cursor;
+      this.#isStarting = false;
       if (!wantsChunks) continue;
       if (event === "reset" || event === "gap") this.#reset(event, data);
       if (event !== "chunk") continue;

@@ -3,7 +3,13 @@
 import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
 import { CallError, type Fault } from "./errors.ts";
-import { parseTyped, type GatewayRequest, type Outcome, type Transport } from "./gateway.ts";
+import {
+  parseTyped,
+  segment,
+  type GatewayRequest,
+  type Outcome,
+  type Transport,
+} from "./gateway.ts";
 import { pause } from "./pause.ts";
 import type { CallHandle, CallOptions } from "./remote.ts";
 
@@ -47,10 +53,15 @@ export async function callForAnswer(
   return await awaitResult(transport, outcome, key, signal);
 }
 
+/** The request of a call that can outlast it, with the path of its method's results. */
+export interface LastingRequest extends GatewayRequest {
+  readonly resultsPath: string;
+}
+
 /** Resolves when the call is stored. Rejects like {@link call}. */
 export async function startCall(
   transport: Transport,
-  request: GatewayRequest,
+  request: LastingRequest,
   { idempotencyKey: id = randomKey(), signal }: CallOptions,
 ): Promise<CallHandle<unknown>> {
   const headers = { ...request.headers, prefer: "respond-async" };
@@ -59,7 +70,19 @@ export async function startCall(
   return {
     id,
     result: (options) => awaitResult(transport, outcome, id, options?.signal).then(resultOf),
+    interrupt: (options) => interruptCall(transport, request, id, options?.signal),
   };
+}
+
+/** Interrupts the call with this key. A call is interrupted only once, so retries are safe. */
+export async function interruptCall(
+  transport: Transport,
+  { resultsPath }: LastingRequest,
+  key: string,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const path = `${resultsPath}/async/${segment(key, "idempotency key")}/interrupt`;
+  await exchange(transport, { method: "POST", path, headers: {} }, signal);
 }
 
 /** Follows a 202 until the call has ended. */

@@ -5,7 +5,7 @@ import { build } from "esbuild";
 import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
 import type { OaaSObject } from "../classes/index.ts";
-import { connect, watch, type ConnectOptions } from "./index.ts";
+import { connect, stream, watch, type ConnectOptions } from "./index.ts";
 
 interface Account extends OaaSObject {
   cents: number;
@@ -248,4 +248,23 @@ it("bundles for a browser without Node's modules", async () => {
     (path) => /node_modules\/([^/]+)/.exec(path)?.[1] ?? [],
   );
   expect([...new Set(packages)]).toEqual(["eventsource-parser"]);
+});
+
+it("repeats an interruption that has overtaken the start of its stream", async () => {
+  const silent = () =>
+    new Response(new ReadableStream(), { headers: { "content-type": "text/event-stream" } });
+  const unknown = () => refusal(404, "NO_CALL");
+  const { account, sent } = setUp([
+    unknown,
+    silent,
+    unknown,
+    lost,
+    () => new Response(null, { status: 204 }),
+  ]);
+  const call = stream(account).recent(undefined, { idempotencyKey: "a/b" });
+  await expect(call.interrupt()).rejects.toMatchObject({ code: "NO_CALL" });
+  void call.result();
+  await Promise.all([call.interrupt(), jest.advanceTimersByTimeAsync(5_000)]);
+  const url = expect.stringMatching(/\/results\/recent\/async\/a%2Fb\/interrupt$/);
+  expect(sent.slice(2)).toMatchObject([{ url }, { url }, { url }]);
 });

@@ -1,6 +1,6 @@
 // The proxies through which a program calls and watches objects.
 import { FollowedCall } from "./call-stream.ts";
-import { call, startCall } from "./call.ts";
+import { call, startCall, type LastingRequest } from "./call.ts";
 import { remoteFilesOf, type RemoteFiles } from "./files.ts";
 import { Gateway, requestOf, segment, type ConnectOptions } from "./gateway.ts";
 import { methodsBy } from "./method-proxy.ts";
@@ -120,7 +120,7 @@ export function watch<R extends object>(object: R): Watched<R> {
 export function start<R extends object>(object: R): Started<R> {
   const { gateway, path } = addressOf(object, "start");
   return methodsBy((name) => async (argument: unknown, options?: CallOptions) => {
-    const request = requestOf(`${path}/invokes/${segment(name, "method")}`, name, argument);
+    const request = lastingRequestOf(path, "invokes", name, argument);
     return await startCall(gateway, request, options ?? {});
   }) as Started<R>;
 }
@@ -144,7 +144,7 @@ export function start<R extends object>(object: R): Started<R> {
 export function stream<R extends object>(object: R): Streamed<R> {
   const { gateway, path } = addressOf(object, "stream");
   return methodsBy((name) => (argument: unknown, options?: StreamOptions<unknown>) => {
-    const request = requestOf(`${path}/streams/${segment(name, "method")}`, name, argument);
+    const request = lastingRequestOf(path, "streams", name, argument);
     return new FollowedCall(gateway, request, options ?? {});
   }) as Streamed<R>;
 }
@@ -165,6 +165,17 @@ export function stream<R extends object>(object: R): Streamed<R> {
 export function files(object: object): RemoteFiles {
   const { gateway, path } = addressOf(object, "files");
   return remoteFilesOf(gateway, path);
+}
+
+function lastingRequestOf(
+  path: string,
+  route: "invokes" | "streams",
+  name: string,
+  argument: unknown,
+): LastingRequest {
+  const method = segment(name, "method");
+  const request = requestOf(`${path}/${route}/${method}`, name, argument);
+  return { ...request, resultsPath: `${path}/results/${method}` };
 }
 
 function addressOf(object: object, user: string): Address {

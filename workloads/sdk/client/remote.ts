@@ -32,6 +32,11 @@ export interface CallStream<Chunk, Result> extends AsyncIterable<Chunk> {
   readonly id: string;
   /** The result of the call. Call it after the loop, or in place of it to skip the chunks. */
   result(): Promise<Result>;
+  /**
+   * Interrupts the call as a {@link CallHandle} does. The iteration lasts until the workflow ends.
+   * Rejects with the code `NO_CALL` if the stream was never read, because no call has started.
+   */
+  interrupt(options?: Pick<CallOptions, "signal">): Promise<void>;
 }
 
 /**
@@ -110,6 +115,12 @@ export interface CallHandle<Result> {
    * a workflow is kept for eight days.
    */
   result(options?: Pick<CallOptions, "signal">): Promise<Result>;
+  /**
+   * Makes the workflow's open waits throw `Interrupted`, and aborts the signal of its running
+   * steps. Resolves when that request is stored, or if the call has ended; `result` tells the
+   * outcome. Rejects with the code `NOT_INTERRUPTIBLE` unless the method is `interruptible`.
+   */
+  interrupt(options?: Pick<CallOptions, "signal">): Promise<void>;
 }
 
 /**

@@ -1,4 +1,4 @@
-// The JSON of the REST routes that list, show, cancel and retry calls. The gateway writes it, and
+// The JSON of the REST routes that list and show stored calls. The gateway writes it, and
 // `oaas calls` and the console read it. Times are RFC 3339.
 
 /**
@@ -28,6 +28,8 @@ export interface CallStep {
   readonly name: string;
   /** True if the step threw; `result` then describes the error. */
   readonly failed?: boolean;
+  /** True if the step has finished, and the current code no longer asks for it. */
+  readonly skipped?: boolean;
   readonly started_at?: string;
   readonly ended_at?: string;
   readonly result?: CallValue;
@@ -55,6 +57,16 @@ export interface CallWait {
   readonly since: string;
   /** Absent for a nested call. */
   readonly deadline?: string;
+  /** Where the nested call is stored. Absent if an older release has accepted the workflow. */
+  readonly child?: CallChild;
+}
+
+/** The address of a nested call, in the namespace of its parent. */
+export interface CallChild {
+  readonly class: string;
+  readonly object: string;
+  /** See {@link CallDetail.link}. */
+  readonly link: string;
 }
 
 /** What a workflow waits for, such as `until "approval"`. */
@@ -118,6 +130,12 @@ export interface CallDetail extends CallSummary {
   readonly decision?: string;
   /** With `replay=true`, for a pending workflow and a caller who may see all values of its class. */
   readonly replay?: CallReplay;
+  /** All open waits and nested calls of a workflow. */
+  readonly waits?: readonly CallWait[];
+  /** Of a durable call: an id under which it can be read while it is pending, dead or finished. */
+  readonly link?: string;
+  /** True for a dead letter that has kept only the names of its steps, and so lacks `waits`. */
+  readonly abridged?: boolean;
   /** Another call that holds the object, and for which this one must wait. */
   readonly held_by?: { readonly id: string; readonly function: string };
 }

@@ -81,18 +81,19 @@ export interface OpenWait extends BegunWait {
   readonly child?: { readonly target: string; readonly method: string; readonly key: string };
 }
 
-/** The open waits and children among the records of a workflow, the oldest first. */
+/** The open waits and nested calls among the records of a durable call, the oldest first. */
 export function openWaitsOf(steps: readonly NamedRecord[]): readonly OpenWait[] {
   const records = new Map(steps.map(({ name, result }) => [name, parseStepRecord(result)]));
   const skipped = new Set([...records.values()].map((record) => record?.skips));
   const waits = [...records.values()].flatMap((start): OpenWait[] => {
     if (start?.of === undefined || records.has(start.of) || skipped.has(start.of)) return [];
     const mark = parseMark(records.get(startMarkOf(start.of)));
-    if (mark === undefined) return [];
+    // A child gets its mark only when its parent suspends.
+    const { atMs: sinceMs = start.startedAtMs ?? 0, untilMs = 0 } = mark ?? {};
     const { role, target = "", method = "", key = "" } = start;
-    const wait = { name: stepTitleOf(start.of, start), sinceMs: mark.atMs, untilMs: mark.untilMs };
+    const wait = { name: stepTitleOf(start.of, start), sinceMs, untilMs };
     if (role === "sleep" || role === "until") return [{ ...wait, kind: role }];
-    return [{ ...wait, kind: "call", child: { target, method, key } }];
+    return key === "" ? [] : [{ ...wait, kind: "call", child: { target, method, key } }];
   });
   return waits.sort((a, b) => a.sinceMs - b.sinceMs);
 }

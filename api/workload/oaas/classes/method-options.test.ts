@@ -11,6 +11,7 @@ it.each([
   ["i", { hold: false }],
   ["a12", { attempts: 12 }],
   ["w", { workflow: true }],
+  ["x", { interruptible: true }],
   ["v7", { http: ["GET", "HEAD", "POST"] }],
   ["n", { access: "Internal" }],
   ["p", { access: "Private" }],

@@ -45,6 +45,8 @@ const ROUTE_OPTIONS: Table<keyof RouteOptions> = {
     merge: ({ durable }) => (durable.includes(undefined) ? undefined : highestOf(durable)),
   },
   workflow: flag("w", ({ durable }) => durable.includes(true)),
+  // Any version may get the interruption, so all must expect it.
+  interruptible: flag("x", ({ durable }) => durable.length > 0 && durable.every(Boolean)),
   http: {
     encode: (http = []) => ({ v: http.reduce((v, one) => v | (1 << HTTP_VERBS.indexOf(one)), 0) }),
     parse: (flags) => nonEmpty(HTTP_VERBS.filter((_, at) => parseCount(flags, "v") & (1 << at))),

@@ -89,6 +89,8 @@ it(
       "invokeClassDefault",
       // The stored call without an object is running, and only a durable one can be cancelled then.
       "cancelClassCall",
+      // A workflow needs an object.
+      "interruptClassCall",
       // Schemathesis skips the path from which it has loaded the document.
       "getGatewayDocument",
     ]);

@@ -25,12 +25,13 @@ export default class Cart extends OaaSObject {
 export const SHOP_FILES = {
   "package.json": '{ "name": "shop", "type": "module" }',
   "cart.ts": CART,
-  "courier.ts": `import { method, OaaSObject } from "oaas";
+  "courier.ts": `import { method, OaaSObject, sleep } from "oaas";
 export default class Courier extends OaaSObject {
   @method({ durable: true }) async ship() {
     await this.step("pack", () => "box");
     throw new Error("no van");
   }
+  @method({ workflow: true, interruptible: true }) rest() { return sleep("rest", { after: 864e5 }); }
   @method({ stateless: true, timeout: 900_000 }) wait() { return new Promise(() => {}); }
 }
 `,
@@ -79,6 +80,7 @@ export async function seedShop(url: string): Promise<Targets> {
   await storePicture(`${cart}/objects/ben`);
   await send("PUT", `${cart}/objects/ben/invokes/total/async/first`);
   await send("PUT", `${cart}/invokes/ping/async/second`);
+  await send("PUT", `${courier}/objects/ben/invokes/rest/async/first`);
   return [
     ["", { ns: "default", package: "shop", cls: "shop.Cart", pid: 0 }],
     ["", { oid: "ben", key: "count", fn: "total", id: "first" }],
@@ -87,9 +89,11 @@ export async function seedShop(url: string): Promise<Targets> {
     ["^queueObject", { id: "third" }],
     ["^queueClass", { id: "fourth" }],
     ["File|Upload", { key: "picture" }],
-    ["^(list|get|cancel|retry).*Call", { cls: "shop.Courier" }],
+    ["^(list|get|cancel|retry|interrupt).*Call", { cls: "shop.Courier" }],
     ["^(get|cancel|retry)ClassCall", { id: await storeCall(courier, "wait") }],
     ["^(get|retry)ObjectCall", { id: await storeCall(`${courier}/objects/ben`, "ship") }],
     ["^cancelObjectCall", { oid: "eve", id: await storeCall(`${courier}/objects/eve`, "ship") }],
+    ["^interruptObjectCall", { oid: "ida", id: await storeCall(`${courier}/objects/ida`, "rest") }],
+    ["^interruptOwnCall", { fn: "rest" }],
   ];
 }

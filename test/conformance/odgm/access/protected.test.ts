@@ -77,6 +77,8 @@ const DATA_PORT = {
   "/oaas.StoredCalls/GetCall": "credential",
   "/oaas.StoredCalls/CancelCall": "credential",
   "/oaas.StoredCalls/RetryCall": "credential",
+  "/oaas.StoredCalls/InterruptCall": "credential",
+  "/oaas.StoredCalls/InterruptOwnCall": "credential",
   "/oaas.DataStream/Exchange": "credential on each call",
   "/grpc.health.v1.Health/Check": "nothing",
   "/grpc.health.v1.Health/Watch": "nothing",

@@ -17,7 +17,7 @@ export {
   queueKindOf,
 } from "./keys.ts";
 export type { ListedInvocation } from "./keys.ts";
-export { hasLetter } from "./letters.ts";
+export { findLetterId, hasLetter } from "./letters.ts";
 export {
   dueDurableCalls,
   hasExpired,

@@ -37,19 +37,24 @@ export function putLetter(
   });
 }
 
-/** Whether the call has a dead letter. Reads the keys of all dead letters of its object. */
-export function hasLetter(
+/** Whether the call has a dead letter; see {@link findLetterId}. */
+export function hasLetter(...asked: Parameters<typeof findLetterId>): boolean {
+  return findLetterId(...asked) !== undefined;
+}
+
+/** The id of the call's dead letter. Reads the keys of all dead letters of its object. */
+export function findLetterId(
   reader: RecordReader,
   { id, object }: { readonly id: string; readonly object: string },
   nowMs: number,
-): boolean {
+): string | undefined {
   const prefix = deadPrefixOf(object);
   const start = recordKeyOf(reader.number, KIND.invocation, prefix);
   const end = recordKeyOf(reader.number, KIND.invocation, `${prefix}g`);
   for (const key of keysIn(reader, { start, end })) {
     const letterId = parseKey(key).entryKey;
     if (letterId !== letterIdOf(id, object, parseLetterId(letterId).diedAtMs)) continue;
-    if (findInvocation(reader, letterId, nowMs) !== undefined) return true;
+    if (findInvocation(reader, letterId, nowMs) !== undefined) return letterId;
   }
-  return false;
+  return undefined;
 }

@@ -206,6 +206,16 @@ const STREAMS: Paths = {
   },
 };
 
+const OWN_CALLS: Paths = {
+  "/objects/{oid}/results/{fn}/async/{id}/interrupt": {
+    post: {
+      operationId: "interruptOwnCall",
+      summary: "Interrupt an interruptible workflow that you have started",
+      responses: DONE,
+    },
+  },
+};
+
 function functionsAt(path: string, owner: "Class" | "Object"): Paths {
   return {
     [`${path}/invokes`]: { post: invoke(`invoke${owner}Default`, "Call the default function") },
@@ -252,6 +262,13 @@ function storedCallsAt(path: string, owner: "Class" | "Object"): Paths {
         responses: DONE,
       },
     },
+    [`${path}/calls/{id}/interrupt`]: {
+      post: {
+        operationId: `interrupt${owner}Call`,
+        summary: "Make the open waits of a workflow throw Interrupted",
+        responses: DONE,
+      },
+    },
     [`${path}/calls/{id}/retry`]: {
       post: {
         operationId: `retry${owner}Call`,
@@ -267,7 +284,11 @@ function storedCallsAt(path: string, owner: "Class" | "Object"): Paths {
 export const CLASS_OPERATIONS: Readonly<Record<string, Paths>> = {
   Objects: OBJECTS,
   Files: FILES,
-  Functions: { ...functionsAt("/objects/{oid}", "Object"), ...functionsAt("", "Class") },
+  Functions: {
+    ...functionsAt("/objects/{oid}", "Object"),
+    ...functionsAt("", "Class"),
+    ...OWN_CALLS,
+  },
   Streams: STREAMS,
   Calls: { ...storedCallsAt("/objects/{oid}", "Object"), ...storedCallsAt("", "Class") },
 };

@@ -134,17 +134,24 @@ export const SCHEMAS: Parts = {
       due_at: TIME,
       ended_at: TIME,
       holds: FLAG,
-      wait: record(
-        { kind: { type: "string", enum: WAIT_KINDS }, name: TEXT, since: TIME },
-        { deadline: TIME },
-      ),
+      wait: schemaRef("CallWait"),
       last_error: record({ code: TEXT }, { message: TEXT, at: TIME, step: schemaRef("CallStep") }),
     },
+  ),
+  CallWait: record(
+    { kind: { type: "string", enum: WAIT_KINDS }, name: TEXT, since: TIME },
+    { deadline: TIME, child: record({ class: TEXT, object: TEXT, link: TEXT }) },
   ),
   CallValue: record({ text: TEXT, bytes: COUNT, truncated: FLAG }),
   CallStep: record(
     { name: TEXT },
-    { failed: FLAG, started_at: TIME, ended_at: TIME, result: schemaRef("CallValue") },
+    {
+      failed: FLAG,
+      skipped: FLAG,
+      started_at: TIME,
+      ended_at: TIME,
+      result: schemaRef("CallValue"),
+    },
   ),
   CallDetail: {
     allOf: [
@@ -157,6 +164,9 @@ export const SCHEMAS: Parts = {
           open_steps: listOf(schemaRef("CallStep")),
           decision: TEXT,
           replay: record({ request: TEXT, headers: { type: "object" } }),
+          waits: listOf(schemaRef("CallWait")),
+          link: TEXT,
+          abridged: FLAG,
           held_by: record({ id: TEXT, function: TEXT }),
         },
       ),

@@ -11,6 +11,7 @@
 //   /api/class/{cls}[/{pid}]/objects/{oid}/invokes[/{fn}]      POST
 //   .../objects/{oid}/invokes/{fn}/async/{id}                  PUT
 //   .../objects/{oid}/results/{fn}/async/{id}                  GET
+//   .../objects/{oid}/results/{fn}/async/{id}/interrupt        POST
 //   /api/class/{cls}[/{pid}][/objects/{oid}]/http/{fn}         those that the method declares
 //   /api/class/{cls}[/{pid}]/objects/{oid}/watches/{fn}        POST
 //   /api/class/{cls}[/{pid}]/objects/{oid}/streams/{fn}        POST
@@ -20,7 +21,7 @@
 //   /api/class/{cls}[/{pid}]/objects/{oid}/batch-set           POST
 //   /api/class/{cls}[/{pid}]/objects/{oid}/files/{key}         GET POST
 //   /api/class/{cls}[/{pid}][/objects/{oid}]/calls[/{id}]      GET
-//   .../calls/{id}/cancel, .../calls/{id}/retry                POST
+//   .../calls/{id}/cancel, /retry, /interrupt                  POST
 //   /api/namespaces/{ns}/class/...                             the same, of that namespace
 //   /api/openapi.json                                          GET
 //   /api/namespaces/{ns}/packages/{package}/openapi.json       GET
@@ -70,7 +71,7 @@ export type RestRoute = { readonly template: string; readonly verb: RestVerb } &
       readonly id?: string;
     }
   | {
-      readonly kind: "result";
+      readonly kind: "result" | "interrupt-own";
       readonly scope: RestScope;
       /** The object id; empty for a function of the class. */
       readonly object: string;
@@ -104,7 +105,7 @@ export type RestRoute = { readonly template: string; readonly verb: RestVerb } &
       readonly object: string;
     }
   | {
-      readonly kind: "call" | "cancel-call" | "retry-call";
+      readonly kind: "call" | "cancel-call" | "retry-call" | "interrupt-call";
       readonly scope: RestScope;
       /** The object id; empty for a call without an object. */
       readonly object: string;
@@ -243,6 +244,18 @@ function matchCall({ method, scope, base, rest }: ClassPath, object: string): Ro
   return route({ ...named, kind: "invoke-object", object });
 }
 
+/** Matches the route of a result, or the route below it by which a caller interrupts its call. */
+function matchResult(path: ClassPath, object: string): RouteMatch {
+  const { method, scope, base, rest } = path;
+  const [, fn = "", mode, id = "", action] = rest;
+  if (rest.length !== 5 || action !== "interrupt") return matchCall(path, object);
+  if (mode !== "async" || [object, fn, id].includes("")) return unknownPath();
+  const template = `${base}/results/{fn}/async/{id}/interrupt`;
+  const checked = verbOf(method, "post");
+  if ("fault" in checked) return { kind: "fault", template, fault: checked.fault };
+  return route({ kind: "interrupt-own", template, verb: checked.verb, scope, object, fn, id });
+}
+
 /** Matches a path whose `rest` begins with "http". The allowed HTTP methods are checked later. */
 function matchHttp({ method, scope, base, rest }: ClassPath, object: string): RouteMatch {
   const [, fn = ""] = rest;
@@ -255,7 +268,7 @@ function matchHttp({ method, scope, base, rest }: ClassPath, object: string): Ro
 /** Matches a path whose `rest` begins with "calls". */
 function matchStoredCalls({ method, scope, base, rest }: ClassPath, object: string): RouteMatch {
   const [, call, action] = rest;
-  const isAction = action === "cancel" || action === "retry";
+  const isAction = action === "cancel" || action === "retry" || action === "interrupt";
   if (call === "" || rest.length > (isAction ? 3 : 2)) return unknownPath();
   const suffix = isAction ? `/{id}/${action}` : "/{id}";
   const template = `${base}/calls${call === undefined ? "" : suffix}`;
@@ -269,7 +282,7 @@ function matchStoredCalls({ method, scope, base, rest }: ClassPath, object: stri
 /** The paths that a class and its objects both have, by their first segment. */
 const CALL_PATHS: ReadonlyMap<string, typeof matchCall> = new Map([
   ["invokes", matchCall],
-  ["results", matchCall],
+  ["results", matchResult],
   ["calls", matchStoredCalls],
   ["http", matchHttp],
 ]);

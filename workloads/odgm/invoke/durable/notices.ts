@@ -52,7 +52,7 @@ export async function subscribeCaller(call: DurableCall): Promise<boolean> {
 export function refusalOfInterruption({ workflow, seed }: Invocation): GrpcFailure | undefined {
   if (workflow === true && seed !== undefined) return undefined;
   const what = workflow === true ? "was accepted before call format 3" : "is no workflow";
-  return refuse("INVALID_REQUEST", `the call ${what}, and cannot be interrupted: cancel it`);
+  return refuse("NOT_INTERRUPTIBLE", `the call ${what}, and cannot be interrupted: cancel it`);
 }
 
 /** Stores a notice, and tells the running attempt. The workflow must be of call format 3. */

@@ -44,6 +44,11 @@ export interface MethodOptions {
    */
   readonly workflow?: boolean;
   /**
+   * The client that has started this workflow may stop it with `call.interrupt()`, at any point. So
+   * catch `Interrupted` wherever work must be undone or paid for. Default false.
+   */
+  readonly interruptible?: boolean;
+  /**
    * The method is called at the route `http/METHOD` with one of these HTTP methods. It gets a
    * standard Request, and may return a Response. "GET" needs `readonly` or `stateless`.
    */
@@ -136,6 +141,9 @@ function problemOf(options: MethodOptions): string | undefined {
   if (options.workflow === true && options.durable !== undefined) {
     return "a workflow is always durable: remove the option durable";
   }
+  if (options.interruptible === true && options.workflow !== true) {
+    return "only a workflow can be interrupted: add workflow: true, or remove interruptible";
+  }
   // The source of a class is compiled without a type check, so the options are checked here.
   const problem = (durable && durableProblemOf(durable)) ?? httpProblemOf(options, kind);
   if (problem !== undefined) return problem;
@@ -182,6 +190,7 @@ export function descriptorOf(name: string, options: MethodOptions): CodeMethod {
     ...(durable === undefined ? {} : { durable: true, ...durable }),
     ...(timeoutMs === undefined ? {} : { timeoutMs }),
     ...(workflow === true ? { workflow } : {}),
+    ...(options.interruptible === true ? { interruptible: true } : {}),
     ...(http === undefined ? {} : { http: allowedVerbs(http) }),
     ...(access === "Public" ? {} : { access }),
   };
