@@ -3891,6 +3891,10 @@ spec:
                             - DELETE
                         maxItems: 6
                         x-kubernetes-list-type: set
+                      interruptible:
+                        description: The caller that started a workflow may interrupt it. Needs call format 3. Default
+                          false.
+                        type: boolean
                       name:
                         description: Its name.
                         type: string

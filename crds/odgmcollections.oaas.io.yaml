@@ -86,13 +86,14 @@ spec:
                   x-kubernetes-list-type: atomic
                 callFormat:
                   description: "The format of stored calls that the data takes once all data pods support it. Format 2
-                    adds holds and ordered sends; releases without this field cannot read it. Data
-                    never returns to a lower format. Default: new data takes format 2, and existing
-                    data keeps its format."
+                    adds holds and ordered sends, and format 3 concurrent waits and keys that
+                    survive a restore. Release 0.2.0 reads up to format 2. Data never returns to a
+                    lower format. Default: new data takes the newest format that its pods support,
+                    and existing data keeps its format."
                   type: integer
                   format: int32
                   minimum: 1
-                  maximum: 2
+                  maximum: 3
                 collection:
                   description: Wire name of the collection. Immutable.
                   type: string
@@ -1200,6 +1201,10 @@ spec:
                             - DELETE
                         maxItems: 6
                         x-kubernetes-list-type: set
+                      interruptible:
+                        description: The caller that started a workflow may interrupt it. Needs call format 3. Default
+                          false.
+                        type: boolean
                       latencyGoalMs:
                         description: "Time within which 95 of 100 calls shall end. Gateways count the calls that take
                           longer; none is ended for it. Default: no goal."
