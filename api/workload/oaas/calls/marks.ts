@@ -1,15 +1,15 @@
 // Marks are the records that the leader adds to the steps of a workflow of call format 3. They hold
 // times of the leader's clock. As steps, they reach every replay, dead letter, move and backup.
 //
-//   "$@" NAME         the start of the wait or child whose result will be the record NAME
-//   "$@$end " KEY     a notice: the child with this idempotency key has ended
-//   "$@$interrupt"    a notice: the workflow is interrupted
+//   "$^" NAME         the start of the wait or child whose result will be the record NAME
+//   "$^$end " KEY     a notice: the child with this idempotency key has ended
+//   "$^$interrupt"    a notice: the workflow is interrupted
 import { countOf, parseFields } from "./json-fields.ts";
 import { encodeStepRecord, parseStepRecord, stepTitleOf, type StepRecord } from "./step-records.ts";
 import { deadlineMsOf, type BegunWait, type WaitStart } from "./workflows.ts";
 
 /** The names of all marks begin with this. */
-export const MARK_PREFIX = "$@";
+export const MARK_PREFIX = "$^";
 /** The name of the notice of an interruption. */
 export const INTERRUPTION_MARK = `${MARK_PREFIX}$interrupt`;
 

@@ -16,7 +16,7 @@ import type { Invocation } from "./invocation.ts";
 import { KIND } from "./keys.ts";
 
 /** The first name that sorts after those of all marks. */
-const AFTER_MARKS = "$A";
+const AFTER_MARKS = "$_";
 
 /** A step of a durable call. Only the function can decode `result`. */
 export interface RecordedStep {
