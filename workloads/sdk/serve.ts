@@ -71,6 +71,8 @@ export interface Invocation {
   readonly durable?: DurableAttempt | undefined;
   /** How the data service runs this attempt; undefined if it is of an older release. @internal */
   readonly terms?: AttemptTerms | undefined;
+  /** The version of the running code; undefined if it is unknown. @internal */
+  readonly revision?: string | undefined;
   /** The options of the call: `accept`, `content-type`, the trace, and those of the caller. */
   readonly options: Readonly<Record<string, string>>;
   /** The body of the request; {@link jsonPayload} parses it. */
@@ -247,7 +249,7 @@ function invocationOf(
   request: InvocationRequest | ObjectInvocationRequest,
   object: string | undefined,
   context: ServerContext,
-  { caller, carried }: Pick<Invocation, "caller" | "carried">,
+  { caller, carried, revision }: Pick<Invocation, "caller" | "carried" | "revision">,
 ): Invocation {
   const left = Math.ceil(context.deadlineAtMs - performance.now());
   return {
@@ -260,6 +262,7 @@ function invocationOf(
     formerId: context.header(FORMER_KEY_HEADER),
     durable: parseDurableAttempt(context.header(DURABLE_HEADER)),
     terms: parseAttemptTerms(context.header(TERMS_HEADER)),
+    revision: revision === "" ? undefined : revision,
     options: request.options,
     payload: request.payload,
     signal: context.signal,
@@ -334,7 +337,11 @@ export async function serveFunctions(
   const serve: Serve = async (request, context, { carried, instead } = {}) => {
     const admitted = admission ? { caller: admission.admit(context) } : options.admit?.(context);
     const object = request.$typeName === "oprc.InvocationRequest" ? undefined : request.objectId;
-    const call = invocationOf(request, object, context, { caller: admitted?.caller, carried });
+    const call = invocationOf(request, object, context, {
+      caller: admitted?.caller,
+      carried,
+      revision,
+    });
     const served = instead === undefined ? handlers : { "*": instead };
     const handle = (): Promise<FunctionResponse> => invoke(served, call, log);
     const watched = watcher === undefined ? handle : () => watcher.run(call, context, handle);

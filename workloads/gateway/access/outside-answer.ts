@@ -7,7 +7,7 @@ import { errorMessage, joined } from "#api/base/index.ts";
 import { InvocationStatusSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { FailureDetailsSchema, Method } from "#api/gen/oaas-stream_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { GIVEN_UP_HEADER } from "#api/workload/oaas/calls/durable.ts";
+import { GIVEN_UP_HEADER, LIMIT_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { detailsOfText, quotedLimitOf } from "#api/workload/older-texts.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import {
@@ -131,7 +131,8 @@ export class OutsideSink implements CallSink {
       payload: Buffer.from(replacementOf(message)),
       headers: { "content-type": "text/plain; charset=utf-8" },
     });
-    if (GIVEN_UP_HEADER in headers) bare.headers[GIVEN_UP_HEADER] = "true";
+    for (const name of [GIVEN_UP_HEADER, LIMIT_HEADER])
+      if (name in headers) bare.headers[name] = "true";
     return toBinary(InvocationResponseSchema, bare);
   }
 

@@ -1,8 +1,10 @@
 // Decides where a call goes from the routing table alone: it validates the call, checks access and
 // finds the partition. Pure. The error for an invalid call is the same on REST and gRPC, except for
 // "no partition given", which each front end reports itself.
+import { create } from "@bufbuild/protobuf";
+
 import type { Hasher } from "#api/base/index.ts";
-import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { FailureDetailsSchema, Method } from "#api/gen/oaas-stream_pb.ts";
 import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
 import { mayCall, type CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
 import { GrpcCode, type CallFault } from "#workloads/core/net/rest/index.ts";
@@ -281,10 +283,16 @@ function resolveOwner(
     return resolvePlace(route, subject, hash, { given, place: invocation, fn });
   }
   const object = parseId(route.objectIds, subject.object);
-  if (object.kind === "invalid") {
-    return refuse(GrpcCode.invalidArgument, "INVALID_OBJECT_ID", object.message);
-  }
+  if (object.kind === "invalid") return invalidId(object.message, fn);
   return resolvePlace(route, subject, hash, { given, place: object.id, fn });
+}
+
+/** Runners send an invalid id to learn whether a function exists, and whether it is readonly. */
+function invalidId(message: string, fn: FunctionTarget | undefined): Destination {
+  const fault = { code: GrpcCode.invalidArgument, reason: "INVALID_OBJECT_ID", message };
+  if (fn?.immutable !== true) return { kind: "fault", fault };
+  const details = create(FailureDetailsSchema, { isReadonly: true });
+  return { kind: "fault", fault: { ...fault, details } };
 }
 
 /**

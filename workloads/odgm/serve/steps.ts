@@ -148,9 +148,8 @@ function recordOtherStep(
   const found = other.send === undefined ? findOther(at, other) : undefined;
   const { invocations } = at.shard;
   if (found === undefined || invocations === undefined) return done(false);
-  const { name, result } = checkedStep(other.step);
   const { running, object: place } = found;
-  const command = { kind: "step" as const, id: running.id, attempt: running.number, name, result };
+  const command = stepCommandOf(running, other);
   invocations.run({ command, place }, (outcome) =>
     done(!(outcome instanceof GrpcFailure) && outcome.kind === "done" && !running.isCancelled),
   );
@@ -179,10 +178,9 @@ function answerAttempt(
     ]);
     return undefined;
   }
-  const { name, result } = checkedStep(request.step);
   const send = request.send && queuedSend(request.send, at);
-  const { id, number: attempt } = running;
-  const command = { kind: "step" as const, id, attempt, name, result, send };
+  const { id } = running;
+  const command = { ...stepCommandOf(running, request), send };
   const refused: number[] = [];
   let open = 1 + request.others.length;
   const onRecorded = (): void => {
@@ -202,6 +200,12 @@ function answerAttempt(
     else respond.fail(outcome.kind === "steps-full" ? tooManySteps() : staleAttempt(keyOfId(id)));
   });
   return undefined;
+}
+
+function stepCommandOf({ id, number: attempt }: RunningAttempt, request: RecordStepRequest) {
+  const { name, result } = checkedStep(request.step);
+  const earlier = request.earlier && checkedStep(request.earlier);
+  return { kind: "step" as const, id, attempt, name, result, earlier };
 }
 
 function decodeRequest({ method, request }: DataCall): StepsRequest {

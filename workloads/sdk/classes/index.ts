@@ -1,6 +1,7 @@
 // The module "oaas", for authors of classes. docs/reference/sdk.md is generated from it.
 export { currentCaller } from "../call-context.ts";
 export type { Caller } from "../caller.ts";
+export { changed } from "./api/changed.ts";
 export { getter, method, service, setter } from "./api/decorators.ts";
 export type { DurableOptions, MethodOptions } from "./api/decorators.ts";
 export { emit } from "./api/emit.ts";

@@ -25,6 +25,12 @@ export function stillRunningMessage(id: string): string {
  */
 export const GIVEN_UP_HEADER = "oaas-given-up";
 
+/** Header of a system error whose method has exceeded a limit, so that a retry cannot help. */
+export const LIMIT_HEADER = "oaas-limit-exceeded";
+
+/** Header of the answer of a readonly method, if a durable call is above it. */
+export const READONLY_HEADER = "oaas-readonly";
+
 /** A call that still fails this long after it was accepted becomes a dead letter. */
 export const DURABLE_RETRY_MS = 24 * 3_600_000;
 

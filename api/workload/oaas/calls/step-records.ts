@@ -37,7 +37,7 @@ const KINDS = [
  */
 export type StepKind = (typeof KINDS)[number];
 
-const ROLES = ["step", "sleep", "until", "readonly"] as const;
+const ROLES = ["step", "sleep", "until", "changed", "readonly"] as const;
 /** See `StepFacts.role`. */
 export type TaskRole = (typeof ROLES)[number];
 
@@ -66,7 +66,10 @@ export interface StepFacts {
   readonly argument?: string | undefined;
   /** The revision of the code that has written the record. */
   readonly revision?: string | undefined;
-  /** For a start: the name that the record of its result gets. Without that, the task is open. */
+  /**
+   * For a start: the name that the record of its result gets, without which the task is open. For a
+   * failure: the name of its task.
+   */
   readonly of?: string | undefined;
   /** For the start of a nested call: its idempotency key. */
   readonly key?: string | undefined;

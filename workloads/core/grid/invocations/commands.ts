@@ -117,6 +117,8 @@ export type InvocationCommand =
       readonly id: string;
       readonly attempt: number;
       readonly send?: LaterCall | undefined;
+      /** A further record that is stored first, which saves its commit. */
+      readonly earlier?: RecordedStep | undefined;
     } & RecordedStep)
   /** Marks the starts of waits for an attempt that goes on running. */
   | {

@@ -108,6 +108,7 @@ interface Values {
   suspension: Suspension;
   send: LaterCall;
   seed: string;
+  earlier: { readonly name: string; readonly result: Uint8Array };
   inbox: Inbox;
   open: OpenWaits;
 }
@@ -245,6 +246,13 @@ const CODECS: { readonly [Name in keyof Values]: Codec<Values[Name]> } = {
   },
   // The fields from here on need call format 3.
   seed: TEXT,
+  earlier: {
+    write: (writer, value) => {
+      writer.text(value.name);
+      writer.bytes(value.result);
+    },
+    read: (reader) => ({ name: TEXT.read(reader), result: reader.bytes(reader.remaining) }),
+  },
   inbox: {
     write: (writer, value) => {
       for (const number of [value.notices, value.marks, value.askAtMs]) writer.varint(number);

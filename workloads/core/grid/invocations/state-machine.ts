@@ -306,6 +306,9 @@ function recordStep(
   writer: RecordWriter,
   nowMs: number,
 ): InvocationOutcome {
+  const { kind, attempt, earlier } = command;
+  const first = earlier && recordStep({ ...earlier, kind, id: command.id, attempt }, writer, nowMs);
+  if (first !== undefined && first.kind !== "done") return first;
   const call = runningDurableCall(writer, command, nowMs);
   // Released replicas sweep at every step, but never see a workflow.
   if (call?.workflow !== true) sweep(writer, nowMs);

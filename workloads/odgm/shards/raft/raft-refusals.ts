@@ -25,7 +25,9 @@ export function refusalOfCommand(
     case "overloaded":
       return refuse("OVERLOADED", `${text}: too many writes wait for their commit`);
     case "too-large":
-      return refuse("INVALID_REQUEST", "the write is larger than 1 MiB");
+      return refuse("INVALID_REQUEST", "the write is larger than 1 MiB", {
+        details: { isWriteTooLarge: true },
+      });
     case "closed":
       return refuse("SHUTTING_DOWN", `${text} is being closed here`);
     case "failed":

@@ -21,6 +21,8 @@ export interface Condition {
 export interface WorkflowBinding extends Sender {
   /** Resolves to the condition's first truthy value, or to undefined at the deadline. */
   wait(name: string, when: When | undefined, condition?: Condition): Promise<unknown>;
+  /** Resolves to false if the workflow had passed this point before the marker was added. */
+  changed(name: string): Promise<boolean>;
   /** Ends the call as a dead letter, even if the method catches the error. No retry can help. */
   refuse(message: string): never;
   /** Ends the call, because it has used a part of its object's state. */

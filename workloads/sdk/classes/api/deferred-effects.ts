@@ -34,6 +34,8 @@ export interface Sender {
     payload: unknown,
     when: When | undefined,
   ): Promise<void> | void;
+  /** Ends a workflow for a mistake that no retry can mend. */
+  refuse?(message: string): never;
 }
 
 /** Returns the key of the next send or alarm that these parts and this argument identify. */

@@ -10,11 +10,16 @@ import { ObjectRef } from "./object-ref.ts";
 import { readFields, readKeys } from "./proxy-reads.ts";
 import { parseEntry, setOf } from "../state/state.ts";
 import type { Step } from "./step.ts";
-import { encodeValue } from "../state/values.ts";
+import { encodeValue, isPlainObject } from "../state/values.ts";
 import type { LogLevel, World } from "./world.ts";
 
 const KEY_WITH_STATE =
   "only a stateless method gives an idempotencyKey: other sends take effect once without it";
+
+/** The keys of an object of options that are not known. Classes run without a type check. */
+function otherKeys(options: unknown, known: readonly string[]): readonly string[] {
+  return isPlainObject(options) ? Object.keys(options).filter((key) => !known.includes(key)) : [];
+}
 
 function laterOf(object: object, action: string): Later {
   const { later, workflow } = bindingOf(object);
@@ -388,9 +393,14 @@ export class ObjectProxy {
    *
    * Rejects with the method's {@link OaaSError}, or with an Error for any other failure; the called
    * method has then committed nothing. The error's `code` is `LOCK_CONFLICT` if calls wait for each
-   * other, and `CALL_CYCLE` for a call back into its own chain.
+   * other, `CALL_CYCLE` for a call back into its own chain, and `LIMIT_EXCEEDED` if the call has
+   * exceeded a limit, such as that of one write.
    */
-  async invoke(name: string, payload?: unknown): Promise<unknown> {
+  async invoke(name: string, payload?: unknown, ...ignored: []): Promise<unknown> {
+    for (const option of otherKeys(ignored.at(0), [])) {
+      const why = "it takes only the argument, and takes effect once for each call of its caller";
+      this.#world.warn(`the nested call of ${name} ignores ${option}: ${why}`, this.ref);
+    }
     return await this.#world.invoke(this.ref, name, payload);
   }
 
@@ -406,6 +416,15 @@ export class ObjectProxy {
   async send(name: string, payload?: unknown, when?: When, options?: SendOptions): Promise<void> {
     const key: unknown = options?.idempotencyKey;
     const hasKey = options !== undefined && "idempotencyKey" in options;
+    if (hasKey) this.#sender?.refuse?.(`send of ${name}: ${KEY_WITH_STATE}`);
+    const ignored = [
+      ...otherKeys(when, ["after", "at"]),
+      ...otherKeys(options, ["idempotencyKey"]),
+    ];
+    for (const option of ignored) {
+      const known = "the time takes after or at, and the options after it take idempotencyKey";
+      this.#world.warn(`send of ${name} ignores ${option}: ${known}`, this.ref);
+    }
     if (hasKey && (typeof key !== "string" || key === "")) {
       throw new Error(`send of ${name}: idempotencyKey must be a text that is not empty`);
     }

@@ -49,8 +49,8 @@ export function remote<T = Untyped>(
 ): Calls<T> {
   const ref = refOf(address);
   const proxy = methodsBy((method) => {
-    const call = async (argument: unknown): Promise<unknown> =>
-      await objectProxy(ref, "remote").invoke(method, argument);
+    const call = async (argument: unknown, ...ignored: []): Promise<unknown> =>
+      await objectProxy(ref, "remote").invoke(method, argument, ...ignored);
     methods.set(call, { ref, method });
     return call;
   });

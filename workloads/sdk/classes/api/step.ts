@@ -14,6 +14,11 @@ export interface StepOptions {
   readonly attempts?: number;
   /** Milliseconds between a failure of the step and its retry, at most a day. Default: backoff. */
   readonly delay?: number;
+  /**
+   * Each try of the step makes its readonly calls again, except those that a write, a writing call
+   * or an inner step has followed. By default a try gets the results of the earlier ones.
+   */
+  readonly fresh?: boolean;
 }
 
 /** The second argument of a step's function. */

@@ -99,7 +99,8 @@ export async function until<Argument, Result>(
   return value as Exclude<Result, false | null | undefined> | undefined;
 }
 
-function workflowOf(user: string): WorkflowBinding {
+/** The running workflow. Throws in any other method; `user` names the asking function. */
+export function workflowOf(user: string): WorkflowBinding {
   const { workflow, method } = runningBinding(user);
   if (workflow !== undefined) return workflow;
   throw new Error(`${user} needs a workflow: put @method({ workflow: true }) on ${method}`);

@@ -39,6 +39,19 @@ export interface Queueing {
   readonly signal?: AbortSignal | undefined;
 }
 
+/**
+ * - readonly: the target says that its method writes nothing.
+ * - kept: a repetition under the key has no further effect.
+ * - unkeyed: the target takes no idempotency keys.
+ */
+export type AnswerKind = "readonly" | "kept" | "unkeyed";
+
+/** A record of a durable call as it is stored. */
+export interface StoredRecord {
+  readonly name: string;
+  readonly result: Uint8Array;
+}
+
 /** Access to other objects and to the log. */
 export interface World {
   /** The object at one version; undefined if it does not exist. */
@@ -69,6 +82,7 @@ export interface World {
     key?: string,
     signal?: AbortSignal,
     aliases?: KeyAliases,
+    onAnswer?: (kind: AnswerKind) => void,
   ): Promise<unknown>;
   /** Queues a call of a method, and does not wait for its result. */
   send(ref: ObjectRef, method: string, payload: unknown, queueing?: Queueing): Promise<void>;
@@ -102,13 +116,15 @@ export interface HostWorld extends World {
    * lost. Absent where a call never sees other writes.
    */
   awaitSync?(ref: ObjectRef): Promise<void>;
+  /** Limits how long a replay waits for a branch of unchanged code. Default: the method's timeout. */
+  readonly replayPauseMsMax?: number;
   /** Whether a method of another class is known to be readonly. Calls nothing. */
   isReadonly?(ref: ObjectRef, method: string): Promise<boolean>;
   /** The steps that earlier attempts of a durable call have recorded, by name. */
   listSteps(ref: ObjectRef, callId: string): Promise<ReadonlyMap<string, Uint8Array>>;
   /**
    * Resolves when the step is durable, and says whether its call is being cancelled. `send` is
-   * queued if, and only if, the step is new.
+   * queued if, and only if, the step is new. `earlier` shares its commit, and needs a seed.
    */
   recordStep(
     ref: ObjectRef,
@@ -117,6 +133,7 @@ export interface HostWorld extends World {
     result: Uint8Array,
     signal?: AbortSignal,
     send?: LaterCall,
+    earlier?: StoredRecord,
   ): Promise<{ readonly isCancelled: boolean }>;
   /** Passes chunks to the listeners of the running call. Absent where calls have no listeners. */
   emit?(ref: ObjectRef, callId: string, batch: ChunkBatch, method: string): Promise<void>;

@@ -1,22 +1,29 @@
 // The headers that the host adds to an answer: the report of a durable attempt for the member, and
 // the description of an error for the caller.
 import { renderAttemptReport, REPORT_HEADER } from "#api/workload/oaas/calls/attempts.ts";
-import { GIVEN_UP_HEADER } from "#api/workload/oaas/calls/durable.ts";
+import {
+  GIVEN_UP_HEADER,
+  LIMIT_HEADER,
+  READONLY_HEADER,
+  RETRIED_BY_HEADER,
+} from "#api/workload/oaas/calls/durable.ts";
 
+import { handedOn } from "../../call-context.ts";
 import { FunctionError, isUndecided, MethodFailure, StorageFull } from "../../errors.ts";
 import type { Answer } from "../../serve.ts";
 import { isOaaSError } from "../errors.ts";
 import type { Attempt } from "./attempt.ts";
 import { encodeError, encodePublicError, ERROR_HEADER } from "./error-codec.ts";
-import { isGivenUp } from "./failure.ts";
+import { isGivenUp, isOverLimit } from "./failure.ts";
 import type { MethodCall } from "./method-call.ts";
 
 type Headers = Readonly<Record<string, string>>;
 
 /** Adds the host's headers to the answer of a successful run. */
 export function completedAnswer(what: MethodCall, attempt: Attempt, answer: Answer): Answer {
-  const report = reportHeaders(what, attempt);
-  return report === undefined ? answer : { ...answer, headers: { ...answer.headers, ...report } };
+  const isRecorded = what.options.readonly === true && handedOn()[RETRIED_BY_HEADER] === "durable";
+  const added = isRecorded ? { [READONLY_HEADER]: "true" } : reportHeaders(what, attempt);
+  return added === undefined ? answer : { ...answer, headers: { ...answer.headers, ...added } };
 }
 
 /** Converts the failure of a run into the error that its handler throws. */
@@ -28,6 +35,7 @@ export function completedFailure(what: MethodCall, attempt: Attempt, thrown: unk
   const isSystemError = (known?.code ?? "SYSTEM_ERROR") === "SYSTEM_ERROR";
   if (isSystemError && (REPORT_HEADER in added || isGivenUp(error)))
     added[GIVEN_UP_HEADER] = "true";
+  if (isSystemError && isOverLimit(error)) added[LIMIT_HEADER] = "true";
   if (Object.keys(added).length === 0) return thrown;
   if (known === undefined) return new MethodFailure(thrown, { headers: added });
   const headers = { ...known.answer.headers, ...added };

@@ -6,12 +6,13 @@ import type { WorkflowTerms } from "#api/workload/oaas/calls/workflows.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
-import { FunctionError, isLockConflict, notNow, ObjectError } from "../../errors.ts";
+import { FunctionError, isLockConflict, notNow } from "../../errors.ts";
 import type { ObjectRef } from "../api/object-ref.ts";
 import type { Step, StepContext } from "../api/step.ts";
 import { isOaaSError } from "../errors.ts";
 import { Emitter, type ChunkSource } from "./emitter.ts";
-import { failureOf, isGivenUp } from "./failure.ts";
+import { failureOf, isGivenUp, isOverLimit } from "./failure.ts";
+import { parseInput } from "./input.ts";
 import type { MethodCall } from "./method-call.ts";
 import { authorsKey } from "./nested/keys.ts";
 import { NestedCalls } from "./nested/nested-calls.ts";
@@ -20,7 +21,8 @@ import type { Scope, StepBody } from "./steps/bodies.ts";
 import { refusingStep } from "./steps/options.ts";
 import { Steps } from "./steps/steps.ts";
 import { readYield, recordYield } from "./steps/yields.ts";
-import { CodeChanged } from "./workflow/replay.ts";
+import { acceptedInput } from "./workflow/accepted-input.ts";
+import { CodeChanged } from "./workflow/mismatch.ts";
 import { Suspended, Workflow, type CheckCondition } from "./workflow/workflow.ts";
 
 /** The most unreached steps that a report names. */
@@ -124,6 +126,15 @@ export class Attempt {
     this.workflow = new Workflow(this.#what, { run: this.run, steps, terms, check });
     steps.gate = this.workflow;
     return this.workflow;
+  }
+
+  /** Applies the method's schema to its argument, within the time limit. */
+  parse(argument: unknown): Promise<unknown> {
+    const { input } = this.#what.options;
+    const parse = async (): Promise<unknown> =>
+      input === undefined ? argument : await this.run.within(() => parseInput(input, argument));
+    const journal = this.workflow && this.#steps?.journal;
+    return journal === undefined ? parse() : acceptedInput(this.#what, journal, argument, parse);
   }
 
   /** Loads the notes that earlier runs of an ordinary call have stored. */
@@ -253,7 +264,7 @@ export class Attempt {
     const ending = this.run.abandonment?.error;
     const suspension = ending instanceof Suspended ? ending.suspension : undefined;
     const isFinal = thrown === undefined ? suspension === undefined : isFinalError(thrown.error);
-    const unreached = (isFinal ? steps?.journal.unreached().slice(0, UNREACHED_MAX) : []) ?? [];
+    const unreached = (isFinal ? steps?.unreached().slice(0, UNREACHED_MAX) : []) ?? [];
     if (unreached.length > 0) {
       const names = unreached.map((one) => JSON.stringify(one)).join(", ");
       const hint = "a step was renamed, an argument has changed, or the method took another path";
@@ -261,11 +272,17 @@ export class Attempt {
     }
     const hasRecords = steps === undefined ? call.durable?.attempt !== 1 : !steps.journal.isEmpty;
     const hadEffects = this.run.hasEffects || hasRecords;
-    const isFatal = this.run.abandonment?.kind === "fatal" || isWriteTooLarge(thrown?.error);
-    const report = { hadEffects, isFatal, unreached, forget: [] };
+    const isFatal =
+      this.run.abandonment?.kind === "fatal" || (!isFinal && isOverLimit(thrown?.error));
+    const report = { hadEffects, isFatal, unreached, forget: [], decision: steps?.replay.decision };
     if (thrown === undefined) return { ...report, suspension };
     if (ending instanceof CodeChanged) {
-      return { ...report, failure: failureOf(ending), isCodeChanged: true };
+      return {
+        ...report,
+        failure: failureOf(ending),
+        isCodeChanged: true,
+        mismatch: ending.mismatch,
+      };
     }
     const failed = steps?.failures.reportOf(thrown.error) ?? { failure: failureOf(thrown.error) };
     return { ...report, ...failed, open: steps?.openTasks.list() };
@@ -287,7 +304,9 @@ export class Attempt {
   async #settle(thrown: Thrown | undefined): Promise<void> {
     const steps = this.#steps;
     await steps?.drain();
-    this.workflow?.checkEnd(thrown);
+    steps?.replay.checkEnd(thrown);
+    // The choices of a replay that ends parked may be wrong for the code that will free it.
+    if (!(this.run.abandonment?.error instanceof CodeChanged)) await steps?.journal.flush();
     const isRetried = steps !== undefined && thrown !== undefined && !isFinalError(thrown.error);
     await this.#nested.settle(thrown, isRetried).finally(() => this.#recordYield());
     if (!isRetried || this.run.abandonment !== undefined) return;
@@ -322,11 +341,6 @@ function stepSource(name: string): ChunkSource {
 
 function isFinalError(error: unknown): boolean {
   return isOaaSError(error) || (error instanceof FunctionError && error.code !== "SYSTEM_ERROR");
-}
-
-function isWriteTooLarge(error: unknown): boolean {
-  const failure = error instanceof ObjectError ? error.cause : undefined;
-  return failure instanceof GrpcFailure && failure.details.isWriteTooLarge;
 }
 
 /**

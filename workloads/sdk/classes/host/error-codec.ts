@@ -3,7 +3,7 @@
 // only those of a primitive type, because libraries attach whole requests to their errors.
 import { cutText, PlatformError } from "#api/base/index.ts";
 import { CAUSES_MAX } from "#api/workload/oaas/calls/attempts.ts";
-import { GIVEN_UP_HEADER } from "#api/workload/oaas/calls/durable.ts";
+import { GIVEN_UP_HEADER, LIMIT_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import type { JsonFields } from "#api/workload/oaas/calls/json-fields.ts";
 import { fieldsOf, parseFields, textOf, textsOf } from "#api/workload/oaas/calls/json-fields.ts";
 
@@ -17,6 +17,7 @@ import {
 } from "../errors.ts";
 import { decodeValue } from "../state/revive.ts";
 import { encodeValue } from "../state/values.ts";
+import { overLimit } from "./limits.ts";
 
 /** The header of an answer that describes its error. */
 export const ERROR_HEADER = "oaas-error";
@@ -74,7 +75,8 @@ export function errorOfAnswer(
   const Failed = headers[GIVEN_UP_HEADER] === undefined ? FailedCall : GivenUpCall;
   const error = isAppError ? new OaaSError(message) : new Failed(message);
   const described = parseFields(headers[ERROR_HEADER]);
-  return described === undefined ? error : filled(error, described, 0);
+  if (described !== undefined) filled(error, described, 0);
+  return headers[LIMIT_HEADER] === undefined ? error : overLimit(error);
 }
 
 /** The message of anything that was thrown, also of an error of another realm. */

@@ -6,6 +6,7 @@ import { fieldsOf, textOf } from "#api/workload/oaas/calls/json-fields.ts";
 
 import { GivenUpCall } from "../errors.ts";
 import { messageOf } from "./error-codec.ts";
+import { isLimitError } from "./limits.ts";
 
 /** A stack begins with the message, which can be any input, so long lines are not searched. */
 const FRAME = /^ +at (?=.{1,1024}$)(?:.*? \(|async )?(.+):(\d+):\d+\)?$/gm;
@@ -35,6 +36,11 @@ export function causeChainOf(thrown: unknown): readonly unknown[] {
 /** Whether the error stems from a nested call that is a dead letter. */
 export function isGivenUp(thrown: unknown): boolean {
   return causeChainOf(thrown).some((one) => one instanceof GivenUpCall);
+}
+
+/** Whether the error stems from an exceeded limit, of this call or of a nested one. */
+export function isOverLimit(thrown: unknown): boolean {
+  return causeChainOf(thrown).some(isLimitError);
 }
 
 /** FILE:LINE of the first frame of the author's code in the stacks of these errors. */

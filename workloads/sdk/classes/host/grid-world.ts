@@ -22,7 +22,7 @@ import {
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
 import { CANCEL_POLL_MS, type OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import { renderKeyAliases, type KeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
-import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
+import { READONLY_HEADER, RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { NOTICES_HEADER } from "#api/workload/oaas/calls/suspects.ts";
 import { GrpcCode, isNotDone } from "#api/workload/reasons.ts";
@@ -64,6 +64,7 @@ import type { Upload, UploadWish } from "../api/upload.ts";
 import { isPlainObject } from "../state/values.ts";
 import { Warnings } from "./warnings.ts";
 import { reportStored } from "./workflow/stored-calls.ts";
+import type { AnswerKind, StoredRecord } from "../api/world.ts";
 import type { HostWorld, LogLevel, Queueing, ReadOptions, Sealed } from "../api/world.ts";
 
 const CALL_MS = 30_000;
@@ -85,6 +86,7 @@ interface Sending {
   readonly key: string | undefined;
   readonly aliases: KeyAliases | undefined;
   readonly signal: AbortSignal | undefined;
+  readonly onAnswer?: ((kind: AnswerKind) => void) | undefined;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
@@ -177,14 +179,15 @@ export class GridWorld implements HostWorld {
     result: Uint8Array,
     signal?: AbortSignal,
     send?: LaterCall,
+    earlier?: StoredRecord,
   ): Promise<{ readonly isCancelled: boolean }> {
-    const fields = { step: { name, result }, ...(send && { send: queued(send) }) };
+    const fields = { step: { name, result }, earlier, ...(send && { send: queued(send) }) };
     const request = create(RecordStepRequestSchema, { ...callScope(ref, callId), ...fields });
     // A send needs the principal in the headers of its own request.
     if (request.secret !== "" && send === undefined) {
       signal?.throwIfAborted();
       const options = ownOptions();
-      const post = { request, bytes: name.length + result.byteLength };
+      const post = { request, bytes: name.length + result.length + (earlier?.result.length ?? 0) };
       const record = (one: RecordStepRequest) => this.#steps.recordStep(one, options);
       if (await this.#records.post({ ...post, send: record })) return { isCancelled: false };
     }
@@ -267,8 +270,9 @@ export class GridWorld implements HostWorld {
     key?: string,
     signal?: AbortSignal,
     aliases?: KeyAliases,
+    onAnswer?: (kind: AnswerKind) => void,
   ): Promise<unknown> {
-    const response = await this.#call(ref, method, payload, { key, aliases, signal });
+    const response = await this.#call(ref, method, payload, { key, aliases, signal, onAnswer });
     try {
       return answerOf(response);
     } catch (cause: unknown) {
@@ -324,12 +328,16 @@ export class GridWorld implements HostWorld {
     return await this.#probe.refusalOf(ref, method);
   }
 
+  isReadonly(ref: ObjectRef, method: string): Promise<boolean> {
+    return withRetries(() => this.#probe.isReadonly(ref.cls, method).catch(throwAsObjectError));
+  }
+
   /** Repeats the request under its key until it has a definite answer, or the time is over. */
   async #call(
     ref: ObjectRef,
     method: string,
     payload: unknown,
-    { key = randomUUID(), aliases = {}, signal, headers: more = {} }: Sending,
+    { key = randomUUID(), aliases = {}, signal, headers: more = {}, onAnswer }: Sending,
   ): Promise<InvocationResponse> {
     const argument = encodeArgument(payload, method, (message) => this.warn(message, ref));
     const request = create(ObjectInvocationRequestSchema, {
@@ -355,7 +363,14 @@ export class GridWorld implements HostWorld {
       signal?.throwIfAborted();
       const timeoutMs = Math.max(1, endMs - performance.now());
       try {
-        return await this.#functions.invokeObj(request, { headers, timeoutMs, ...aborting });
+        const answer = await this.#functions.invokeObj(request, {
+          headers,
+          timeoutMs,
+          ...aborting,
+        });
+        const kind = headers === plain ? "unkeyed" : "kept";
+        onAnswer?.(READONLY_HEADER in answer.headers ? "readonly" : kind);
+        return answer;
       } catch (cause: unknown) {
         if (!(cause instanceof GrpcFailure) || headers === plain) throw cause;
         if (cause.code === "UNSUPPORTED" && SEAL_HEADER in more) throw cause;

@@ -27,7 +27,7 @@ import { refusalOfTarget } from "./method-call.ts";
 import { completedAnswer, completedFailure } from "./answers.ts";
 import { Attempt } from "./attempt.ts";
 import { encodeResponse, HttpAnswer, requestOf } from "./http.ts";
-import { parseInput } from "./input.ts";
+import { assertQueuedCalls, withSizes } from "./limits.ts";
 import { methodWorld, type Own } from "./method-world.ts";
 import { assertKnownMigrations, migrationsOf } from "../state/migrations.ts";
 import { bind, runBound, type Condition } from "../api/binding.ts";
@@ -43,6 +43,7 @@ import { commitOutcome, entrySourceOf, loadObject, planDeletion, type Commit } f
 import { runUnsynced } from "./unsynced.ts";
 import { withWatchHeaders } from "./watch-headers.ts";
 import { checkWorldOf } from "./workflow/check.ts";
+import { Replayed } from "./workflow/replay.ts";
 import { Suspended, type CheckCondition } from "./workflow/workflow.ts";
 import type { HostWorld } from "../api/world.ts";
 
@@ -125,10 +126,7 @@ async function callStateless(what: MethodCall, attempt: Attempt): Promise<Answer
   bindOwn(what, object, attempt, undefined);
   copyInitialValues(object);
   openEmptyTables(object);
-  return answerOf(
-    what,
-    await attempt.perform(() => runMethod(what, attempt.run, object, argument)),
-  );
+  return answerOf(what, await attempt.perform(() => runMethod(what, attempt, object, argument)));
 }
 
 /** Runs a workflow until it ends or suspends. The attempt's report tells the member which. */
@@ -148,9 +146,9 @@ async function callWorkflow(
   }
   bindOwn(what, object, attempt, undefined);
   return await attempt
-    .perform(async () => answerOf(what, await runMethod(what, attempt.run, object, argument)))
+    .perform(async () => answerOf(what, await runMethod(what, attempt, object, argument)))
     .catch((cause: unknown) => {
-      if (cause instanceof Suspended) return answerOf(what, null);
+      if (cause instanceof Suspended || cause instanceof Replayed) return answerOf(what, null);
       throw cause;
     });
 }
@@ -216,15 +214,16 @@ async function callWithRetries(what: MethodCall): Promise<Answer> {
 /** Checks the argument and calls the method, each within the time limit. */
 async function runMethod(
   what: MethodCall,
-  run: Run,
+  attempt: Attempt,
   object: object,
   argument: unknown,
 ): Promise<unknown> {
   const { name } = what;
+  const { run } = attempt;
   const { input, http } = what.options;
   const body = (object as Record<string, (argument: unknown) => unknown>)[name];
   const parsed =
-    input === undefined ? argument : await run.within(() => parseInput(input, argument));
+    (input ?? attempt.workflow) === undefined ? argument : await attempt.parse(argument);
   const result = await run.within(() => runBound(object, () => body?.call(object, parsed)));
   if (http === undefined || !(result instanceof Response)) return result;
   return await run.within(() => encodeResponse(what, result));
@@ -293,7 +292,7 @@ async function callOnObject(
   };
   const { changes, answer } = await attempt
     .perform(async () => {
-      const result = await runMethod(what, run, object, argument);
+      const result = await runMethod(what, attempt, object, argument);
       // The host still awaits open steps, such as the losers of a race. Their changes must not
       // count.
       close();
@@ -320,6 +319,7 @@ async function store(
   { state, changes, run }: { state: CallState; changes: Changes | undefined; run: Run },
 ): Promise<void> {
   const { world, ref, commit } = what;
+  assertQueuedCalls(later.calls.length);
   await assertTargets(what, later);
   if (changes === undefined) {
     await commit(world, ref, planDeletion(stored, later.calls));
@@ -330,7 +330,7 @@ async function store(
   if (batch !== undefined && carried?.takeWrite(batch, isRepeatable(what, run)) !== true) {
     await commit(world, ref, { kind: "write", batch }).catch((cause: unknown) => {
       if (!isWritten || !(cause instanceof ObjectError) || cause.code !== "VERSION_MISMATCH")
-        throw cause;
+        throw withSizes(cause, batch);
       const text = `${what.name} has called set on its own object, so its changes cannot be stored`;
       throw new Error(`${text}: assign the field instead`, { cause });
     });

@@ -15,6 +15,7 @@ import { ObjectError } from "../../errors.ts";
 import { handedOn, timeLeftMs } from "../../call-context.ts";
 import type { CallOptions } from "../../object-client.ts";
 import type { ObjectRef } from "../api/object-ref.ts";
+import { outcomeOf } from "./nested/outcomes.ts";
 
 const NO_ID = "\0";
 const MISSING: ReadonlySet<string> = new Set(["NO_CLASS", "NO_FUNCTION", "ACCESS_DENIED"]);
@@ -56,17 +57,35 @@ export class TargetProbe {
     return refusal ?? (await this.#idRefusal(ref));
   }
 
+  /**
+   * Whether the gateway says that a method is readonly. A deploy can change that, so the answer is
+   * not kept. Rejects if the gateway gives no verdict.
+   */
+  async isReadonly(clsId: string, fnId: string): Promise<boolean> {
+    const failure = await this.#probe(clsId, fnId);
+    if (failure === undefined || outcomeOf(failure) === "refused") {
+      return failure?.details.isReadonly === true;
+    }
+    throw failure;
+  }
+
   async #methodRefusal(clsId: string, fnId: string): Promise<string | undefined> {
     const question = `method ${clsId}/${fnId}`;
     if (this.#isAccepted(question)) return undefined;
+    const failure = await this.#probe(clsId, fnId);
+    if (failure === undefined || MISSING.has(failure.code)) return failure?.message;
+    this.#accept(question, failure.code === "INVALID_OBJECT_ID");
+    return undefined;
+  }
+
+  async #probe(clsId: string, fnId: string): Promise<GrpcFailure | undefined> {
     const request = create(ObjectInvocationRequestSchema, { clsId, fnId, objectId: NO_ID });
     try {
       // The data pod makes the real call with the class's credential and no other header.
       await this.#functions.invokeObj(request, { headers: unsampled(), timeoutMs: probeMs() });
     } catch (cause: unknown) {
       if (!(cause instanceof GrpcFailure)) throw cause;
-      if (MISSING.has(cause.code)) return cause.message;
-      this.#accept(question, cause.code === "INVALID_OBJECT_ID");
+      return cause;
     }
     return undefined;
   }

@@ -124,7 +124,7 @@ export class MemoryDurableCall {
     const { method, log } = this.#host;
     const report = reportOf(error);
     this.#failures += 1;
-    // A data pod would park the workflow until a deploy, which a test never gets.
+    // A data pod would park the workflow until a deploy, but a test should fail.
     const isFatal = report?.isFatal === true || report?.isCodeChanged === true;
     const why = isFatal ? "cannot succeed" : this.#exceededLimit();
     if (why !== undefined) {

@@ -31,6 +31,7 @@ import { actAs } from "./test-callers.ts";
 const NO_HEADERS: CallContext = { deadlineAtMs: Number.POSITIVE_INFINITY, header: () => undefined };
 
 interface TestClass extends IndexedClass {
+  readonly revision: number;
   readonly methods: ReadonlyMap<string, MethodOptions>;
   readonly handlers: FunctionHandlers;
   /** A second set of handlers, which discard their writes. */
@@ -66,8 +67,15 @@ export class MemoryMethods {
 
   constructor(classes: Readonly<Record<string, ObjectClass>>, host: MethodsHost) {
     this.#host = host;
+    this.deploy(classes);
+  }
+
+  /** Adds or replaces classes. Each gets a new revision. */
+  deploy(classes: Readonly<Record<string, ObjectClass>>): void {
+    const host = this.#host;
     for (const [name, target] of Object.entries(classes)) {
       this.#classes.set(name, {
+        revision: (this.#classes.get(name)?.revision ?? 0) + 1,
         methods: callableMethods(target),
         handlers: classHandlers(target, host.world),
         rehearsals: classHandlers(target, host.world, () => Promise.resolve()),
@@ -92,6 +100,10 @@ export class MemoryMethods {
     if (options.http !== undefined) return refusalOfHttp(method);
     if (hasObject || options.stateless === true) return undefined;
     return `${method} is not stateless: name its object in the target`;
+  }
+
+  isReadonly(cls: string, method: string): boolean {
+    return this.#classes.get(cls)?.methods.get(method)?.readonly === true;
   }
 
   /** Why this method cannot be called; undefined if it can. */
@@ -151,6 +163,7 @@ export class MemoryMethods {
       caller,
       id,
       durable,
+      revision: String(known.revision),
       terms: {
         holds,
         hasScopedKeys: true,

@@ -22,6 +22,7 @@ import { ObjectProxy } from "../api/oaas-object.ts";
 import { ObjectRef } from "../api/object-ref.ts";
 import { queryIn, type QueryOptions, type QueryPage } from "../api/query.ts";
 import type { Upload, UploadWish } from "../api/upload.ts";
+import type { AnswerKind, StoredRecord } from "../api/world.ts";
 import type { HostWorld, LogLevel, Queueing, ReadOptions, Sealed, World } from "../api/world.ts";
 import type { ObjectClass } from "../host/host.ts";
 import { decodeResponse, encodeRequest, HttpAnswer } from "../host/http.ts";
@@ -94,6 +95,8 @@ export class TestWorld implements HostWorld {
   readonly namespace: string;
   /** The lines that methods have logged, and warnings. Each has `level`, `message` and `ref`. */
   readonly lines: LoggedLine[] = [];
+  /** A test of a faulty workflow must fail before its own timeout. @internal */
+  readonly replayPauseMsMax = 2_000;
   readonly #objectIds: ObjectIds;
   readonly #objects = new MemoryObjects();
   readonly #methods: MemoryMethods;
@@ -125,6 +128,14 @@ export class TestWorld implements HostWorld {
         this.#sends.add(queue, () => this.#methods.requestOf(call, this.#keyOf(call.ref))),
     };
     startTimers(host, options.timers ?? {});
+  }
+
+  /**
+   * Replaces the code of these classes, as a deploy does. Objects and pending calls stay. A call
+   * that a data pod would park fails with the message of `CODE_CHANGED` when it next runs.
+   */
+  deploy(classes: Readonly<Record<string, ObjectClass>>): void {
+    this.#methods.deploy(classes);
   }
 
   /**
@@ -234,8 +245,11 @@ export class TestWorld implements HostWorld {
     result: Uint8Array,
     _signal?: AbortSignal,
     send?: LaterCall,
+    earlier?: StoredRecord,
   ): Promise<{ readonly isCancelled: boolean }> {
-    const isNew = this.#calls.findDurable(this.#keyOf(ref), callId)?.record(name, result);
+    const call = this.#calls.findDurable(this.#keyOf(ref), callId);
+    if (earlier !== undefined) call?.record(earlier.name, earlier.result);
+    const isNew = call?.record(name, result);
     if (isNew === true && send !== undefined) this.#queue(ref, [send]);
     return Promise.resolve({ isCancelled: false });
   }
@@ -306,6 +320,7 @@ export class TestWorld implements HostWorld {
     key?: string,
     _signal?: AbortSignal,
     aliases?: KeyAliases,
+    onAnswer?: (kind: AnswerKind) => void,
   ): Promise<unknown> {
     const isNested = this.#calls.isInMethod;
     const argument =
@@ -316,9 +331,15 @@ export class TestWorld implements HostWorld {
     const caller = callerFor(this.namespace, ref.cls);
     const call = { ...argument, ref, method, id, caller, isNested };
     const outcome = await this.#calls.call(this.#methods.requestOf(call, this.#keyOf(ref)));
+    onAnswer?.(this.#methods.isReadonly(ref.cls, method) ? "readonly" : "kept");
     if ("error" in outcome) throw (isNested ? errorForMethod : errorForTest)(outcome.error);
     if (outcome.answer instanceof HttpAnswer) return decodeResponse(outcome.answer);
     return decodePayload(String(outcome.answer.payload), outcome.answer.headers);
+  }
+
+  /** @internal */
+  isReadonly(ref: ObjectRef, method: string): Promise<boolean> {
+    return Promise.resolve(this.#methods.isReadonly(ref.cls, method));
   }
 
   /** @internal */

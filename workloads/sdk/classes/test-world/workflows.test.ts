@@ -64,7 +64,8 @@ function open(body: Body, options: MethodOptions = { workflow: true }) {
     await item.send("run");
     await world.pass();
   };
-  return { world, item, start, notes: () => item.get("notes") };
+  const deploy = (): void => world.deploy({ "t.Item": Item });
+  return { world, item, start, deploy, notes: () => item.get("notes") };
 }
 
 describe("a workflow", () => {
@@ -208,12 +209,13 @@ describe("code that no longer leads to the recorded steps", () => {
     let body: Body = function () {
       return this.step("charge", () => effects.push("charge"));
     };
-    const { world, start, notes } = open(async function (self, argument) {
+    const { world, start, deploy, notes } = open(async function (self, argument) {
       await body.call(this, self, argument);
       await sleep("eve", { after: DAY });
     });
     await start();
     body = change;
+    deploy();
     await expect(world.pass(DAY)).rejects.toThrow(/before its earlier steps .*"eve"/);
     expect([effects, await notes()]).toEqual([["charge"], undefined]);
   });

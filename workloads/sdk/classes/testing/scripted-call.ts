@@ -63,7 +63,8 @@ export class ScriptedCall {
       return Promise.resolve(this.sealed);
     },
     listSteps: () => Promise.resolve(new Map(this.records)),
-    recordStep: (_ref, _id, name, bytes) => {
+    recordStep: (_ref, _id, name, bytes, _signal, _send, earlier) => {
+      if (earlier !== undefined) this.records.set(earlier.name, earlier.result);
       if (!this.records.has(name)) this.records.set(name, bytes);
       return Promise.resolve({ isCancelled: false });
     },

@@ -10,9 +10,11 @@ import { GrpcFailure, lockConflict } from "#workloads/platform/grpc/index.ts";
 
 import { isLockConflict, notNow } from "../../../errors.ts";
 import type { ObjectRef } from "../../api/object-ref.ts";
-import { isOaaSError } from "../../errors.ts";
+import type { AnswerKind } from "../../api/world.ts";
+import { FailedCall, isOaaSError } from "../../errors.ts";
 import { decodePayload, encodeArgument } from "../../state/payloads.ts";
 import { messageOf } from "../error-codec.ts";
+import { isLimitError, overLimit } from "../limits.ts";
 import type { MethodCall } from "../method-call.ts";
 import { Halt, type Run } from "../run.ts";
 import { heldBack, isDelayed, isHeldBack } from "./crashes.ts";
@@ -25,6 +27,9 @@ const WITHDRAWAL: Seal = {
   reason: "CALL_CANCELLED",
   message: "withdrawn, because its caller was cancelled",
 };
+
+/** A message was too large. It may have been the answer, so the method must not compensate. */
+const TOO_LARGE: ReadonlySet<string> = new Set(["RESULT_NOT_KEPT", "MESSAGE_TOO_LARGE"]);
 
 /** A call with a copy of its argument, which the method may change while the call waits. */
 export interface Callee {
@@ -44,6 +49,8 @@ export interface NestedCall extends Callee, CallKeys {
   readonly mayHaveRun?: boolean;
   /** Called when the key was sealed, so that a further try needs another key. */
   readonly onSealed?: (refusal: GrpcFailure) => Promise<void>;
+  /** Called when the target's method has answered. */
+  readonly onAnswer?: (kind: AnswerKind) => void;
 }
 
 interface Refusal {
@@ -226,6 +233,7 @@ export class NestedCalls {
         key,
         this.#run.signal,
         call.aliases,
+        call.onAnswer,
       );
       this.#made(call);
       return result;
@@ -239,7 +247,11 @@ export class NestedCalls {
       }
       if (!(error instanceof GrpcFailure) || outcomeOf(error) === "failed") throw error;
       if (outcomeOf(error) !== "refused") {
-        throw this.#run.abandon(error, error.code === "RESULT_NOT_KEPT" ? "fatal" : "failed");
+        throw this.#run.abandon(error, TOO_LARGE.has(error.code) ? "fatal" : "failed");
+      }
+      if (isLimitError(error)) {
+        const text = `the argument of ${method} has ${Buffer.byteLength(call.json)} bytes`;
+        throw overLimit(new FailedCall(`${text}: ${error.message}`, { cause: error }));
       }
       if (call.mayHaveRun === true && isBarrier(error)) {
         const text = `${method} on ${target} may have run in an earlier attempt, and is refused`;

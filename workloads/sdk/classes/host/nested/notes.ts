@@ -22,7 +22,7 @@ export class Notes {
     const store = async (name: string, bytes: Uint8Array): Promise<void> => {
       await (last = last.then(() => world.recordStep(ref, call.id ?? "", name, bytes, run.signal)));
     };
-    this.journal = new Journal(run, stored, store, call.terms);
+    this.journal = new Journal(run, stored, store, call);
   }
 
   /** The refusal of this key that an earlier run has reacted to, if there is one. */

@@ -390,7 +390,7 @@ it("changes that exceed the limit of a write are fatal", async () => {
 it.each([
   [{ attempts: 0 }, "attempts must be a whole number from 1 to 100"],
   [{ timeout: "5s" }, "timeout must be milliseconds from 1 to 900000"],
-  [{ retries: 3 }, "there is no option retries: use timeout, attempts or delay"],
+  [{ retries: 3 }, "there is no option retries: use timeout, attempts, delay or fresh"],
 ])("refuses the options %j", async (options: object, message) => {
   const { error } = await durable(({ step }) => step("a", down, options)).attempt();
   expect(error).toMatchObject({ message: `step "a": ${message}` });

@@ -9,6 +9,7 @@ import { heldUpMsOf, ownNowMs, startCallTimer } from "../call-timer.ts";
 import { messageOf } from "../error-codec.ts";
 import type { MethodCall } from "../method-call.ts";
 import { Halt, type Run } from "../run.ts";
+import type { NewRecord } from "./journal.ts";
 
 const STEP_TIMEOUT_MS = 300_000;
 /** Steps that are shorter than this cause no poll for a cancellation. */
@@ -25,6 +26,10 @@ export interface Scope {
   readonly around: Scope | undefined;
   /** The steps and nested calls that were started inside this step, at any depth. */
   readonly inner: string[];
+  /** Only in a fresh step: its readonly results, which are stored only if an effect follows. */
+  readonly unstored: NewRecord[] | undefined;
+  /** A readonly method whose result this run has got from a record. Set by `Steps`. */
+  replayedRead?: string;
   /** The requests inside this step that have not settled. */
   readonly open: Set<Promise<unknown>>;
   /**

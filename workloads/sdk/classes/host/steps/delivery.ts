@@ -27,6 +27,11 @@ export class Delivery {
     this.#holdOf = holdOf;
   }
 
+  /** Whether a result is about to be delivered. */
+  get isBusy(): boolean {
+    return this.#isScheduled;
+  }
+
   /** Settles like `recorded`, when all waiting results with lower numbers are delivered. */
   async inOrder<T>(number: number, recorded: Promise<T>): Promise<T> {
     const result: Result = { number, deliver: undefined };

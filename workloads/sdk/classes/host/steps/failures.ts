@@ -14,7 +14,7 @@ import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { isLockConflict } from "../../../errors.ts";
 import { cutMessage, decodeError, encodeError } from "../error-codec.ts";
-import { causeChainOf, failureOf } from "../failure.ts";
+import { causeChainOf, failureOf, isOverLimit } from "../failure.ts";
 import { digestOf } from "../nested/keys.ts";
 import { outcomeOf } from "../nested/outcomes.ts";
 import { Halt, type Run } from "../run.ts";
@@ -93,12 +93,13 @@ export class Failures {
     const name = this.#nextName(task);
     const about = {
       ...facts,
+      of: task.slot,
       step: task.callee === undefined ? (task.title ?? task.slot) : undefined,
     };
     const tries = this.#triesOf(name).length + 1;
     const isCounted = attempts !== undefined && !isLockConflict(error);
     this.noteOrigin(task, error, about);
-    if (isCounted && tries < attempts) {
+    if (isCounted && tries < attempts && !isOverLimit(error)) {
       await this.#journal.add(`${name}.${tries}`, task.label, briefRecord("tried", about, error));
       this.#delay(task);
       throw this.#run.hasEnded ? new Halt() : this.#run.abandon(error, "step-retry");

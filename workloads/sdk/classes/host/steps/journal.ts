@@ -1,5 +1,4 @@
 // The records of a call (api/workload/oaas/calls/step-records.ts), within their limits.
-import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
 import type { JournalLimits } from "#api/workload/oaas/calls/durable.ts";
 import {
   journalLimits,
@@ -16,14 +15,34 @@ import {
 
 import { needsRollout } from "../../../errors.ts";
 import type { LaterCall } from "../../../object-client.ts";
+import type { Invocation } from "../../../serve.ts";
+import type { StoredRecord } from "../../api/world.ts";
+import { overLimit } from "../limits.ts";
 import { Halt, type Run } from "../run.ts";
 import { RESERVED_PREFIX } from "./options.ts";
 
-/** Stores one record durably, and with it a send of a workflow. */
-export type StoreRecord = (name: string, bytes: Uint8Array, send?: LaterCall) => Promise<void>;
+const FAN_OUT =
+  "give parts of the work to child workflows, as in docs/guides/workflows.md#large-fan-outs";
+/** A larger record gets a commit of its own, so that two records and a send always fit into one. */
+const SHARED_BYTES_MAX = 8 * 1024;
+
+/** Stores one record durably, and with it a send of a workflow and an earlier record. */
+export type StoreRecord = (
+  name: string,
+  bytes: Uint8Array,
+  send?: LaterCall,
+  earlier?: StoredRecord,
+) => Promise<void>;
+
+/** A record with its name, and the name of its task in messages. */
+export type NewRecord = readonly [name: string, label: string, record: StepRecord];
 
 /** The records of earlier attempts and of this one. A failure to add one abandons the run. */
 export class Journal {
+  /** Whether the call is of call format 3, and so may have its records. */
+  readonly hasSeed: boolean;
+  /** The revision of the running code; undefined if it is unknown. */
+  readonly revision: string | undefined;
   readonly #run: Run;
   readonly #store: StoreRecord;
   readonly #limits: JournalLimits;
@@ -40,13 +59,19 @@ export class Journal {
   #resultBytes = 0;
   #bytes = 0;
   #lastNumber = 0;
+  /** The records that `stage` has taken, until `add` or `flush` begins to store them. */
+  readonly #staged: StoredRecord[] = [];
+  /** The write of staged records, which later records must await. Unset when it has succeeded. */
+  #flushing: Promise<void> | undefined;
 
   constructor(
     run: Run,
     stored: ReadonlyMap<string, Uint8Array>,
     store: StoreRecord,
-    terms: AttemptTerms | undefined,
+    { terms, revision }: Pick<Invocation, "terms" | "revision">,
   ) {
+    this.hasSeed = terms?.seed !== undefined;
+    this.revision = revision;
     this.#run = run;
     this.#store = store;
     // Scoped keys and the higher limits both come with call format 2.
@@ -70,6 +95,14 @@ export class Journal {
 
   get(name: string): StepRecord | undefined {
     return this.#records.get(name);
+  }
+
+  entries(): Iterable<readonly [string, StepRecord]> {
+    return this.#records;
+  }
+
+  get lastNumber(): number {
+    return this.#lastNumber;
   }
 
   /** The completion number of a step that has just ended. */
@@ -119,7 +152,8 @@ export class Journal {
   reserve(name: string, label: string): void {
     const isFull = this.#names.size >= STEPS_MAX || this.#count >= this.#limits.records;
     if (isFull && !this.#names.has(name)) {
-      throw this.#exceeded(`${label}: one call has at most ${STEPS_MAX} steps and nested calls`);
+      const limit = `one call has at most ${STEPS_MAX} steps and nested calls`;
+      throw this.#exceeded(`${label}: ${limit}: ${FAN_OUT}`);
     }
     this.#names.add(name);
   }
@@ -129,21 +163,57 @@ export class Journal {
     if (!this.#records.has(name)) this.#names.delete(name);
   }
 
-  /** Resolves when the record is durable. */
+  /** Resolves when the record is durable, and so are all that were staged before. */
   async add(name: string, label: string, record: StepRecord, send?: LaterCall): Promise<void> {
-    if (this.#run.signal.aborted) throw new Halt();
-    if (isResult(record)) this.#countResult(name, label, record);
-    const bytes = this.#encode(name, label, record);
-    this.#count += 1;
-    this.#bytes += Buffer.byteLength(name) + bytes.length;
+    const stored = this.#admit(name, label, record);
+    await (this.#staged.length > 0 ? this.#flushWith(stored, send) : this.#write([], stored, send));
+    this.#records.set(name, record);
+  }
+
+  /**
+   * Adds a record that need only be durable before the next record or effect. It can then share
+   * the commit of that record.
+   */
+  stage(...[name, label, record]: NewRecord): void {
+    this.#staged.push(this.#admit(name, label, record));
+    this.#records.set(name, record);
+  }
+
+  /** Resolves when the staged records are durable; undefined if they are. */
+  flush(): Promise<void> | undefined {
+    const last = this.#staged.pop();
+    return last === undefined ? this.#flushing : this.#flushWith(last);
+  }
+
+  #flushWith(last: StoredRecord, send?: LaterCall): Promise<void> {
+    const flushing = this.#write(this.#staged.splice(0), last, send).then(() => {
+      if (this.#flushing === flushing) this.#flushing = undefined;
+    });
+    return (this.#flushing = flushing);
+  }
+
+  async #write(before: StoredRecord[], last: StoredRecord, send?: LaterCall): Promise<void> {
+    if (this.#flushing !== undefined) await this.#flushing;
+    const isShared = this.hasSeed && (before.at(-1)?.result.length ?? 0) <= SHARED_BYTES_MAX;
+    const earlier = isShared ? before.pop() : undefined;
     try {
-      await this.#store(name, bytes, send);
+      for (const { name, result } of before) await this.#store(name, result);
+      await this.#store(last.name, last.result, send, earlier);
     } catch (cause: unknown) {
       // The run ends, because the method could not tell an unrecorded step from one that did not
       // happen.
       throw this.#run.abandon(cause);
     }
-    this.#records.set(name, record);
+  }
+
+  /** Counts a record toward the limits, and encodes it. */
+  #admit(name: string, label: string, record: StepRecord): StoredRecord {
+    if (this.#run.signal.aborted) throw new Halt();
+    if (isResult(record)) this.#countResult(name, label, record);
+    const result = this.#encode(name, label, { ...record, revision: this.revision });
+    this.#count += 1;
+    this.#bytes += Buffer.byteLength(name) + result.length;
+    return { name, result };
   }
 
   /** Counts a result toward the documented limits, which cover results without their details. */
@@ -166,8 +236,8 @@ export class Journal {
   #encode(name: string, label: string, record: StepRecord): Uint8Array {
     const { records, recordBytes, bytes: bytesMax } = this.#limits;
     const room = Math.min(recordBytes, bytesMax - this.#bytes - Buffer.byteLength(name));
-    const { kind, note, json, number, within, error } = record;
-    const forms = [record, { kind, note, json, number, within, error }];
+    const { kind, note, json, number, within, error, role, of, skips } = record;
+    const forms = [record, { kind, note, json, number, within, error, role, of, skips }];
     if (isResult(record)) forms.push({ kind, note, json });
     for (const form of forms) {
       const bytes = encodeStepRecord(form);
@@ -178,7 +248,7 @@ export class Journal {
   }
 
   #exceeded(message: string): Halt {
-    return this.#run.abandon(new Error(message), "fatal");
+    return this.#run.abandon(overLimit(new Error(message)), "fatal");
   }
 }
 

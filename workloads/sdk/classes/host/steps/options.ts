@@ -34,8 +34,11 @@ export function assertStep(name: unknown, options: StepOptions): void {
 }
 
 function problemOf(option: string, value: unknown): string | undefined {
+  if (option === "fresh")
+    return typeof value === "boolean" ? undefined : "fresh must be true or false";
   const range = RANGES.get(option);
-  if (range === undefined) return `there is no option ${option}: use timeout, attempts or delay`;
+  if (range === undefined)
+    return `there is no option ${option}: use timeout, attempts, delay or fresh`;
   const [min, max] = range;
   const isCount = option === "attempts";
   const isInRange = typeof value === "number" && value >= min && value <= max;

@@ -1,7 +1,10 @@
 // The steps and nested calls of one attempt of a durable call. If an earlier attempt has recorded
 // one of them, its record is returned and it does not run. Steps are found by name, not by
 // position, so an attempt may take another path than the one before it.
+import { setImmediate } from "node:timers";
+
 import type { StepFacts, StepRecord } from "#api/workload/oaas/calls/step-records.ts";
+import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { isLockConflict, needsRollout } from "../../../errors.ts";
 import type { StepOptions } from "../../api/step.ts";
@@ -13,15 +16,19 @@ import { failureOf } from "../failure.ts";
 import type { MethodCall } from "../method-call.ts";
 import { argumentOf, digestOf, storedAliasesOf, uuidOf } from "../nested/keys.ts";
 import type { Callee, NestedCalls } from "../nested/nested-calls.ts";
-import { Halt, type Run } from "../run.ts";
+import { Halt, shielded, type Run } from "../run.ts";
+import { Replay } from "../workflow/replay.ts";
 import { Bodies, type Scope, type StepBody } from "./bodies.ts";
+import { CallRecords } from "./call-records.ts";
 import { Delivery } from "./delivery.ts";
 import { Failures, type StepFailure } from "./failures.ts";
+import { titleOf } from "./history.ts";
 import { Journal, type StoreRecord } from "./journal.ts";
 import { OpenTasks } from "./open-tasks.ts";
 import { assertStep, RESERVED_PREFIX } from "./options.ts";
 import { Reads } from "./reads.ts";
-import { briefRecord, type Settled, type Task, type TaskGate } from "./task.ts";
+import type { Settled, Task, TaskGate } from "./task.ts";
+import { briefArgument, briefRecord, factsOf, isWait, scopesOf } from "./task.ts";
 
 interface StoredCall {
   readonly id: string;
@@ -35,6 +42,7 @@ export class Steps {
   readonly failures: Failures;
   readonly openTasks: OpenTasks;
   readonly reads: Reads;
+  readonly replay: Replay;
   /** Set by a workflow before its method starts. */
   gate: TaskGate | undefined;
   /** Called when the function of a step has failed. Set before the method starts. */
@@ -44,6 +52,7 @@ export class Steps {
   readonly #nested: NestedCalls;
   readonly #bodies: Bodies;
   readonly #delivery: Delivery;
+  readonly #calls: CallRecords;
   /**
    * The inputs of the keys of steps. Without a seed they include the time of acceptance, because
    * callers may reuse an id once its result has expired.
@@ -55,6 +64,8 @@ export class Steps {
    * The slots that this attempt has begun. A slot is released if its task fails without a result.
    */
   readonly #taken = new Set<string>();
+  /** The tasks that the replay has admitted, until their outcome is recorded. */
+  readonly #running = new Set<Task>();
   /** The requests that have not settled. */
   readonly #open = new Set<Promise<unknown>>();
   /**
@@ -74,7 +85,9 @@ export class Steps {
     this.#holds = what.call.terms?.holds === true;
     this.#isAhead = what.call.durable?.attempt === 1;
     this.#delivery = new Delivery((number) =>
-      !run.waits.isEmpty && this.journal.hasUnreachedBefore(number) ? run.waits.ended() : undefined,
+      !run.waits.isEmpty && this.journal.hasUnreachedBefore(number)
+        ? run.waits.ended()
+        : this.replay.holdOf(number),
     );
     const seed = what.call.terms?.seed;
     this.#identity =
@@ -82,11 +95,14 @@ export class Steps {
     this.#warn = (message) => world.warn(message, ref);
     this.#bodies = new Bodies(what, run, id, () => nested.withdraw());
     this.openTasks = new OpenTasks(what, id);
-    const store: StoreRecord = async (name, bytes, send) => {
-      const { isCancelled } = await world.recordStep(ref, id, name, bytes, run.signal, send);
+    const store: StoreRecord = async (name, bytes, ...more) => {
+      const { isCancelled } = await world.recordStep(ref, id, name, bytes, run.signal, ...more);
       if (isCancelled) this.#bodies.cancel();
     };
-    this.journal = new Journal(run, records, store, what.call.terms);
+    this.journal = new Journal(run, records, store, what.call);
+    this.#calls = new CallRecords(what, this.journal);
+    const isBusy = (held: readonly Task[]): boolean => this.#isBusy(held);
+    this.replay = new Replay(what, { run, journal: this.journal, calls: this.#calls, isBusy });
     this.reads = new Reads(this.journal, this.#warn);
     this.failures = new Failures(run, this.journal, this.#warn);
   }
@@ -121,13 +137,31 @@ export class Steps {
     const around = this.#bodies.scope;
     const root = around?.root ?? name;
     if (around === undefined && this.#isAhead) this.#newSteps.add(name);
-    const scope: Scope = { name, root, around, inner: [], open: new Set(), state: "running" };
+    const unstored = options.fresh === true ? [] : undefined;
+    const scope: Scope = {
+      name,
+      root,
+      around,
+      unstored,
+      inner: [],
+      open: new Set(),
+      state: "running",
+    };
     const effect = (): Promise<unknown> =>
       this.#bodies.run(scope, body, this.#keyOf(name), options).catch((cause: unknown) => {
         this.onStepFailed?.(name);
+        this.#calls.explainFailure(scope, cause);
         throw cause;
       });
-    const task: Task = { slot: name, label, around, options, site: new Error(label), effect };
+    const task: Task = {
+      slot: name,
+      label,
+      role: "step",
+      around,
+      options,
+      site: new Error(label),
+      effect,
+    };
     return await this.#track(around, this.#perform(task, scope.inner));
   }
 
@@ -153,24 +187,29 @@ export class Steps {
         within: around?.root,
         mayHaveRun: !isNew,
         onSealed: (error) => this.journal.add(name, label, briefRecord("failed", callee, error)),
+        onAnswer: (kind) => this.#calls.noteAnswer(call, kind),
       });
-    const task: Task = { slot, label, around, options: {}, callee, site: new Error(label), effect };
+    const [argument, site] = [briefArgument(json), new Error(label)];
+    const task: Task = { slot, label, around, options: {}, callee, call, argument, site, effect };
     return await this.#track(around, this.#perform(task, []));
   }
 
-  /** Runs or replays a wait or a send of a workflow. */
+  /** Runs or replays a wait, a send or a marker of a workflow. */
   async perform(
     given: Pick<Task, "slot" | "label" | "title" | "role" | "send" | "effect">,
   ): Promise<unknown> {
     const around = this.#bodies.scope;
-    const task = { ...given, around, options: {}, site: new Error(given.label) };
+    const argument = given.send && briefArgument(String(given.send.call?.payload));
+    const task = { ...given, argument, around, options: {}, site: new Error(given.label) };
     return await this.#track(around, this.#perform(task, []));
   }
 
   /** Throws if this attempt has used the name of a step or a wait. */
   assertUnused(name: string, label: string): void {
     if (!this.#taken.has(name)) return;
-    throw new Error(`${label} is used twice in one call: in a loop, put an id into the name`);
+    const message = `${label} is used twice in one call: in a loop, put an id into the name`;
+    this.gate?.refuse(message);
+    throw new Error(message);
   }
 
   /** The slot of the next task that these parts and the step around it identify. */
@@ -178,7 +217,7 @@ export class Steps {
     const digest = digestOf([this.#bodies.scope?.name ?? "", ...parts]);
     const equal = `${RESERVED_PREFIX}${digest.toString("base64url")}`;
     let count = 1;
-    while (this.#taken.has(`${equal}.${count}`)) count += 1;
+    while (!this.#isFree(`${equal}.${count}`)) count += 1;
     return `${equal}.${count}`;
   }
 
@@ -188,6 +227,8 @@ export class Steps {
     const write = async (): Promise<T> => {
       this.#begin(task, false);
       await this.#admit(task);
+      this.#calls.keepReads(task.around);
+      await this.journal.flush();
       return await effect();
     };
     return await this.#track(task.around, write());
@@ -209,9 +250,29 @@ export class Steps {
     while (this.#open.size > 0) await Promise.allSettled(this.#open);
   }
 
+  /** The titles of the effects that a durable method has not repeated. A workflow parks instead. */
+  unreached(): readonly string[] {
+    if (this.gate !== undefined) return [];
+    const open = this.replay.history.unreachedWrites().filter(({ state }) => state === "open");
+    return [...this.journal.unreached(), ...open.map(titleOf)];
+  }
+
   close(): void {
     this.#bodies.close();
     this.openTasks.close();
+  }
+
+  /** Whether the next of several equal calls or sends may get this slot. */
+  #isFree(slot: string): boolean {
+    if (this.#taken.has(slot)) return false;
+    const meant = this.replay.history.pairOf(slot) ?? slot;
+    return !this.#taken.has(meant) && !this.replay.isSkipped(meant);
+  }
+
+  #isBusy(held: readonly Task[]): boolean {
+    const blocked = new Set(held.flatMap(({ around }) => scopesOf(around).map(({ name }) => name)));
+    const isActive = (task: Task): boolean => !isWait(task) && !blocked.has(task.slot);
+    return this.#delivery.isBusy || [...this.#running].some(isActive);
   }
 
   /**
@@ -235,22 +296,36 @@ export class Steps {
    * Replays or executes a task. If it fails without a result, its slot and the `inner` ones are
    * released. When the method tries it again, they find their records, as in the next attempt.
    */
-  async #perform(task: Task, inner: readonly string[]): Promise<unknown> {
-    const { slot, around } = task;
+  async #perform(asked: Task, inner: readonly string[]): Promise<unknown> {
+    const { around } = asked;
+    const slot = this.replay.history.pairOf(asked.slot) ?? asked.slot;
+    const task = slot === asked.slot ? asked : { ...asked, slot };
+    const slots = new Set([asked.slot, slot]);
     this.#begin(task, task.callee === undefined);
-    this.#taken.add(slot);
-    for (const scope of scopesOf(around)) scope.inner.push(slot);
+    for (const one of slots) this.#taken.add(one);
+    for (const scope of scopesOf(around)) scope.inner.push(...slots);
     const replayed = this.#replay(task);
-    this.gate?.reach(task);
+    const held = replayed === undefined ? this.replay.admit(task) : undefined;
+    const verdict = held && (await held);
+    if (verdict === "passed") return false;
+    if (verdict === "paired") return await this.#perform(asked, inner);
     const end = await (replayed ?? this.#execute(task));
-    const isAlone = around === undefined && this.#open.size === 1 && this.#run.waits.isEmpty;
-    if (replayed === undefined && isAlone) this.#isAhead = true;
+    this.replay.deliver(task, ("kind" in end ? end : end.record).number);
+    if (replayed === undefined && this.#isAlone(task)) {
+      this.#isAhead = true;
+      // A staged result is stored by itself if the method starts nothing in this turn.
+      setImmediate(() => void shielded(this.journal.flush() ?? Promise.resolve()));
+    }
     if ("kind" in end) return this.#resultOf(task, end);
-    for (const one of [slot, ...inner]) this.#taken.delete(one);
+    for (const one of [...slots, ...inner]) this.#taken.delete(one);
     this.failures.reset(inner);
     this.failures.deliver(end);
     this.#nested.lift(slot);
     throw end.error;
+  }
+
+  #isAlone({ around }: Task): boolean {
+    return around === undefined && this.#open.size === 1 && this.#run.waits.isEmpty;
   }
 
   #begin({ slot, label, around }: Pick<Task, "slot" | "label" | "around">, isStep: boolean): void {
@@ -295,35 +370,53 @@ export class Steps {
     const failure = isOlder ? undefined : this.failures.replay(task);
     const end = failure ?? record;
     const number = (failure?.record ?? record)?.number ?? 0;
+    this.replay.reach(task, end && number);
+    if (record?.role === "readonly" && task.around && task.call)
+      task.around.replayedRead = task.call.method;
     return end && this.#delivery.inOrder(number, Promise.resolve(end));
   }
 
   async #execute(task: Task): Promise<StepRecord | StepFailure> {
-    const caughtUp = this.gate?.admit(task);
-    if (caughtUp !== undefined) await caughtUp;
+    this.replay.beginEffect();
+    this.#running.add(task);
+    if (task.call !== undefined && task.around?.unstored !== undefined) {
+      await this.#calls
+        .askReadonly(task.call)
+        .catch((cause: unknown) => Promise.reject(this.#run.abandon(cause)));
+    }
     const admitted = this.#admit(task);
     if (admitted !== undefined) await admitted;
     const name = this.#nameOf(task);
     this.journal.reach(name);
     this.journal.reserve(name, task.label);
     const startedAtMs = Date.now();
+    const started = this.#calls.start(task, name, () => {
+      const number = this.replay.isBehind ? this.replay.lastDelivered : this.journal.lastNumber;
+      return { ...factsOf(task), number, startedAtMs, key: this.#keyOf(name) };
+    });
+    if (started !== undefined) await started.finally(this.#run.pause());
+    this.#assertWanted(task.around);
     this.openTasks.add(task, startedAtMs);
     if (task.callee !== undefined) this.#bodies.watchCancel();
-    const effect = this.gate?.perform(task, () => task.effect(name)) ?? task.effect(name);
+    const gate = task.role === "changed" ? undefined : this.gate;
+    const effect = gate?.perform(task, () => task.effect(name)) ?? task.effect(name);
     const settled = await effect.then(
       (value): Settled => ({ value }),
       (error: unknown): Settled => ({ error }),
     );
     if ("error" in settled && settled.error instanceof Halt) throw settled.error;
     this.openTasks.delete(task);
-    const number = this.journal.nextNumber();
-    const within = task.around?.root;
+    // A task that was added before recorded ones is delivered before them in every attempt.
+    const number = this.replay.isBehind ? this.replay.lastDelivered : this.journal.nextNumber();
     const failure = "error" in settled ? failureOf(settled.error, task.site) : undefined;
     const times = { startedAtMs, endedAtMs: Date.now() };
-    const facts = { ...task.callee, step: task.title, number, ...times, within, failure };
+    const facts = { ...factsOf(task), number, ...times, failure };
     // The timer pauses, so that the method cannot time out before a finished effect is recorded.
     const recorded = this.#record(task, name, settled, facts).finally(this.#run.pause());
-    return await this.#delivery.inOrder(number, recorded);
+    return await this.#delivery.inOrder(
+      number,
+      recorded.finally(() => this.#running.delete(task)),
+    );
   }
 
   async #record(
@@ -338,14 +431,16 @@ export class Steps {
     if ("value" in settled || isOaaSError(settled.error)) {
       const record = this.#recordOf(task, settled, facts);
       await sealInner();
-      await this.journal.add(name, label, record, "value" in settled ? task.send : undefined);
+      if (callee !== undefined) await this.#calls.end(task, name, record, this.#isAlone(task));
+      else await this.journal.add(name, label, record, "value" in settled ? task.send : undefined);
       return record;
     }
     const { error } = settled;
     // The target remembers a failure under its key, so the next try needs another one.
     if (callee !== undefined && error instanceof FailedCall) {
       await this.journal.add(name, label, briefRecord("failed", facts, error));
-    }
+    } else if (callee !== undefined && error instanceof GrpcFailure)
+      await this.#calls.refuse(task, name);
     this.journal.release(name);
     // A step that a cancellation has aborted has not used an attempt.
     this.#run.assertAlive(true);
@@ -396,9 +491,4 @@ export class Steps {
   #keyOf(name: string): string {
     return uuidOf([...this.#identity, name]);
   }
-}
-
-/** A step and those around it. */
-function scopesOf(scope: Scope | undefined): readonly Scope[] {
-  return scope === undefined ? [] : [scope, ...scopesOf(scope.around)];
 }

@@ -1,5 +1,5 @@
 // A step or a nested call that a durable method asks for, and the records that it can leave.
-import { cutText } from "#api/base/index.ts";
+import { cutText, cutUtf8 } from "#api/base/index.ts";
 import type {
   StepFacts,
   StepKind,
@@ -11,6 +11,7 @@ import type { LaterCall } from "../../../object-client.ts";
 import type { StepOptions } from "../../api/step.ts";
 import { failureOf } from "../failure.ts";
 import { digestOf } from "../nested/keys.ts";
+import type { Callee } from "../nested/nested-calls.ts";
 import type { Scope } from "./bodies.ts";
 import { RESERVED_PREFIX } from "./options.ts";
 
@@ -34,6 +35,10 @@ export interface Task {
   readonly title?: string;
   /** Undefined for a nested call and a send. */
   readonly role?: TaskRole;
+  /** The beginning of the argument of a nested call or a send. */
+  readonly argument?: string | undefined;
+  /** The request of a nested call. */
+  readonly call?: Callee;
   /** A send of a workflow, which is stored together with the task's result. */
   readonly send?: LaterCall;
   /** An error whose stack has the source line that started the task. */
@@ -44,10 +49,8 @@ export interface Task {
 
 /** The checks that a workflow adds to the tasks of its attempt. */
 export interface TaskGate {
-  /** Called when the method has asked for a task, also for one that is replayed. */
-  reach(task: Task): void;
-  /** Returns a promise that a task without a record must await; it rejects with Halt. */
-  admit(task: Task): Promise<void> | undefined;
+  /** Ends the call for a mistake that no retry can mend. */
+  refuse(message: string): never;
   /** Runs the effect of a task. */
   perform(task: Task, effect: () => Promise<unknown>): Promise<unknown>;
 }
@@ -55,9 +58,37 @@ export interface TaskGate {
 /** The value or the error of a task. */
 export type Settled = { readonly value: unknown } | { readonly error: unknown };
 
-/** The name of the "started" record of the task whose result is recorded under `name`. */
+/** The name of one of the host's records about `subject`. `sign` tells their kinds apart. */
+export function hiddenNameOf(sign: string, subject: string): string {
+  return `${RESERVED_PREFIX}${sign}${digestOf([subject]).toString("base64url")}`;
+}
+
+/** The name of the "started" record of the call whose result is recorded under `name`. */
 export function startNameOf(name: string): string {
-  return `${RESERVED_PREFIX}>${digestOf([name]).toString("base64url")}`;
+  return hiddenNameOf("<", name);
+}
+
+/** Whether a task is a `sleep` or an `until`. */
+export function isWait({ role }: Task): boolean {
+  return role === "sleep" || role === "until";
+}
+
+/** The part of an argument that records keep for messages. */
+export function briefArgument(json: string): string {
+  const brief = cutUtf8(json.slice(0, BRIEF_LENGTH_MAX + 1), BRIEF_LENGTH_MAX);
+  return brief === json ? json || "undefined" : `${brief}...`;
+}
+
+/** The facts that all records of a task have. */
+export function factsOf({ callee, send, title, role, around, argument }: Task): StepFacts {
+  const parent = around?.around && around.name;
+  const sent = send && { method: send.call?.fn, argument };
+  return { ...callee, ...sent, step: title, role, within: around?.root, parent };
+}
+
+/** A step and those around it. */
+export function scopesOf(scope: Scope | undefined): readonly Scope[] {
+  return scope === undefined ? [] : [scope, ...scopesOf(scope.around)];
 }
 
 /** A record that only counts a failure. */

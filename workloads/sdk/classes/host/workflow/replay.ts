@@ -1,54 +1,110 @@
-// Keeps a resumed workflow from repeating an effect under another name. The code that wrote the
-// records asks for all of them, and for the wait at which it stopped, without needing a new result.
-// So a new effect waits until this attempt has done the same. If the method gets stuck or ends
-// before that, its code has changed, and the call is parked without any effect.
+// Keeps a call that resumes on other code from repeating an effect under another name.
+//
+// The code that wrote a workflow's records asks for all of them, and for its open waits and calls,
+// without needing a new result. So every effect is held until this attempt has done the same. If
+// the method comes to rest before that, its code has changed. The replay then makes a choice that
+// cannot repeat an effect, or one that an operator has accepted, or else it parks the call.
+//
+// A durable method and the function of a step may take another path in each attempt. There a new
+// call is held only while another revision has made an unreached one to the same method and object.
 //
 // The timers are imported, because the fake timers of an author's test replace the global ones.
 import { clearTimeout, setTimeout } from "node:timers";
 
-import type { WorkflowTerms } from "#api/workload/oaas/calls/workflows.ts";
-
-import type { Halt, Run } from "../run.ts";
+import { isOaaSError } from "../../errors.ts";
+import { messageOf } from "../error-codec.ts";
+import type { MethodCall } from "../method-call.ts";
+import { Halt, type Run } from "../run.ts";
+import type { CallRecords } from "../steps/call-records.ts";
+import { History, isTwin, NEVER, titleOf, type PastTask } from "../steps/history.ts";
 import type { Journal } from "../steps/journal.ts";
-import type { Task } from "../steps/task.ts";
+import { RESERVED_PREFIX } from "../steps/options.ts";
+import { isWait, type Task } from "../steps/task.ts";
+import { readYield } from "../steps/yields.ts";
+import {
+  addedTask,
+  changedArgument,
+  earlyEnd,
+  insertedCall,
+  movedStep,
+  nameOf,
+  pastNameOf,
+  removedTask,
+} from "./mismatch.ts";
 
-/** The replay is stuck if no concurrent branch has asked for a task for this long. */
+/** Changed code is stuck if no concurrent branch has asked for a task for this long. */
 const STUCK_MS = 1_000;
-const NAMED_MAX = 3;
-const FIX =
-  "restore the code up to there, with the arguments of its calls, " +
-  "and put the change into a workflow of another name; " +
-  "if the code is unchanged, put every pause, time and random value into a step";
+/** The intervals at which a replay that holds something looks whether the method is at rest. */
+const TICK = { minMs: 2, maxMs: 250 };
 
-/** The error of an attempt whose code has not reached the recorded steps. */
-export class CodeChanged extends Error {}
+/** Ends a check that has found no mismatch. */
+export class Replayed extends Error {}
+
+/**
+ * - run: the effect may start.
+ * - paired: the task takes the place of a recorded one; see `History.pairOf`.
+ * - passed: the task is a marker at a point that the workflow has passed.
+ */
+export type Verdict = "run" | "paired" | "passed";
+
+/** The parts of an attempt that a replay builds on. */
+export interface ReplayParts {
+  readonly run: Run;
+  readonly journal: Journal;
+  readonly calls: CallRecords;
+  /** Whether the method will get a result although these tasks are held. */
+  readonly isBusy: (held: readonly Task[]) => boolean;
+}
+
+interface Held {
+  readonly task: Task;
+  readonly end: (verdict: Verdict | Halt) => void;
+  /** Whether the task is a readonly call. Set when the method first comes to rest. */
+  isReadonly?: boolean;
+}
 
 /** The progress of one attempt through the records of the earlier ones. */
 export class Replay {
-  readonly #method: string;
-  readonly #run: Run;
-  readonly #journal: Journal;
-  /** The name of the wait at which the workflow stopped. Unset when the method asks for it. */
-  #wait: string | undefined;
-  #isCaughtUp = false;
+  readonly history: History;
+  /** The first choice that `acceptsCode` has caused. */
+  decision: string | undefined;
+  /** The number of the result that the method has got last. */
+  lastDelivered = 0;
+  readonly #what: MethodCall;
+  readonly #parts: ReplayParts;
+  readonly #guardsWrites: boolean;
   /** True if the workflow has stopped at a nested call, until it asks for a new task. */
   #isBeforeCall: boolean;
   #position = 0;
-  /** Restarts the timer of each effect that waits, or ends its wait. */
-  readonly #waiters = new Set<() => void>();
+  /** The highest number of a delivered result, and of a delivered wait. */
+  readonly #passed = { result: 0, wait: 0 };
+  /** The numbers of the finished waits that the method has asked for. */
+  readonly #waits = new Set<number>();
+  readonly #held = new Set<Held>();
+  /** The tasks that run while the replay is behind, until the method has their outcome. */
+  readonly #late = new Set<Task>();
+  /** The result that `holdOf` keeps from the method. */
+  #heldResult: { readonly number: number; readonly release: () => void } | undefined;
+  /** The highest number that was held in vain. Results up to it pass. */
+  #released = 0;
+  /** The recorded calls that were paired since the last effect or wait. */
+  #paired: readonly string[] = [];
+  /** Stops the next tick, and resumes the method's timer. Set while anything is held. */
+  #stopTick: (() => void) | undefined;
 
-  constructor(method: string, run: Run, journal: Journal, { wait }: WorkflowTerms) {
-    this.#method = method;
-    this.#run = run;
-    this.#journal = journal;
-    this.#wait = wait?.kind === "call" ? undefined : wait?.name;
-    this.#isBeforeCall = wait?.kind === "call";
+  constructor(what: MethodCall, parts: ReplayParts) {
+    const { holds = false, workflow } = what.call.terms ?? {};
+    const { kind, name } = workflow?.wait ?? {};
+    this.#what = what;
+    this.#parts = parts;
+    this.history = new History(parts.journal, kind === "call" ? undefined : name);
+    this.#isBeforeCall = kind === "call";
+    this.#guardsWrites = workflow !== undefined || (holds && !readYield(parts.journal));
   }
 
-  /** Whether the method has yet to ask for a record, or for the wait at which it stopped. */
+  /** Whether a workflow has yet to ask for a record, or for the wait at which it stopped. */
   get isBehind(): boolean {
-    this.#isCaughtUp ||= this.#wait === undefined && this.#journal.unreached().length === 0;
-    return !this.#isCaughtUp;
+    return this.#what.options.workflow === true && this.history.missing.size > 0;
   }
 
   /** Whether an earlier attempt has run the current code, so that its output is not repeated. */
@@ -61,41 +117,284 @@ export class Replay {
     return this.#position;
   }
 
-  reach({ slot, around }: Task): void {
-    if (around === undefined) this.#position += 1;
-    if (slot === this.#wait) this.#wait = undefined;
-    for (const check of this.#waiters) check();
+  /** Whether the task of this slot was skipped at a point that the method has passed. */
+  isSkipped(slot: string): boolean {
+    return this.history.isSkippedAt(slot, this.#passed.result);
   }
 
-  /** Resolves when a new task may run, and rejects with {@link Halt} if the replay gets stuck. */
-  admit({ label }: Task): Promise<void> | undefined {
-    this.#isBeforeCall = false;
-    if (!this.isBehind) return undefined;
-    return new Promise((resolve, reject) => {
-      let timer: NodeJS.Timeout | undefined;
-      const onTimeout = (): void => {
-        if (!this.#run.waits.isEmpty && !this.#run.signal.aborted) return check();
-        this.#waiters.delete(check);
-        reject(this.park(`has come to ${label}`));
-      };
-      const check = (): void => {
-        clearTimeout(timer);
-        if (this.isBehind) timer = setTimeout(onTimeout, STUCK_MS);
-        else if (this.#waiters.delete(check)) resolve();
-      };
-      this.#waiters.add(check);
-      check();
+  /**
+   * Notes that the method has asked for a task. `number` is that of its recorded outcome. Throws
+   * {@link Halt} if that was skipped, because the task may be another one of the same name.
+   */
+  reach(task: Task, number: number | undefined): void {
+    const { slot, around, role } = task;
+    if (role !== "changed" && this.isSkipped(slot) && this.history.pairOf(slot) === undefined) {
+      if (!this.#accepts) throw this.#parts.run.abandon(movedStep(this.#what.name, task));
+      this.decision ??= `gives ${nameOf(task)} its recorded result`;
+      this.history.pair(slot, slot);
+    }
+    if (around === undefined && role !== "changed") this.#position += 1;
+    if (number !== undefined && isWait(task)) this.#waits.add(number);
+    this.history.reach(slot, number !== undefined);
+    this.#review();
+  }
+
+  /** Notes that the method gets the outcome of a task. */
+  deliver(task: Task, number = 0): void {
+    this.lastDelivered = number;
+    this.#passed.result = Math.max(this.#passed.result, number);
+    if (isWait(task)) [this.#passed.wait, this.#paired] = [number, []];
+    this.#late.delete(task);
+    this.#review();
+  }
+
+  /**
+   * Keeps a recorded result back while an earlier one is missing: that of a wait, where removed
+   * steps are skipped, and any other while an added task could lose its branch a race.
+   */
+  holdOf(number: number): Promise<void> | undefined {
+    if (!this.#isEarly(number)) return undefined;
+    return new Promise((release) => {
+      this.#heldResult = { number, release };
+      this.#review();
     });
+  }
+
+  /** Holds a task that has no result. Rejects with {@link Halt} if the call is parked. */
+  admit(task: Task): Promise<Verdict> | undefined {
+    this.#isBeforeCall = false;
+    if (this.#isNew(task) && this.#paired.some((slot) => isEqualCall(slot, task.slot))) {
+      throw this.#parts.run.abandon(insertedCall(this.#what.name, task));
+    }
+    if (!this.#mustHold(task)) return undefined;
+    return new Promise((resolve, reject) => {
+      const end: Held["end"] = (verdict) => {
+        this.#held.delete(held);
+        if (verdict instanceof Halt) reject(verdict);
+        else resolve(verdict);
+      };
+      const held = { task, end };
+      this.#held.add(held);
+      this.#review();
+    });
+  }
+
+  /** Called before an effect starts. A check ends here. */
+  beginEffect(): void {
+    this.#paired = [];
+    if (this.#what.call.terms?.isCheck === true) throw this.#parts.run.abandon(new Replayed());
+  }
+
+  /** Parks a workflow whose method has ended before its records did. */
+  checkEnd(thrown: { readonly error: unknown } | undefined): void {
+    if (this.#parts.run.abandonment !== undefined || !this.isBehind || this.#skipSleeps()) return;
+    if (this.#accepts && (thrown === undefined || isOaaSError(thrown.error))) {
+      this.#acceptSkips(this.#missing, NEVER);
+    } else if (thrown === undefined) this.park("has returned");
+    else this.park(`has thrown "${messageOf(thrown.error)}"`, thrown.error);
   }
 
   /** Abandons the run. `event` says what the method has done instead of reaching the records. */
   park(event: string, cause?: unknown): Halt {
-    const missing = [
-      ...this.#journal.unreached(),
-      ...(this.#wait === undefined ? [] : [this.#wait]),
-    ];
-    const names = missing.slice(0, NAMED_MAX).map((name) => JSON.stringify(name));
-    const text = `${this.#method} ${event} before its earlier steps ${names.join(", ")}: ${FIX}`;
-    return this.#run.abandon(new CodeChanged(text, cause === undefined ? {} : { cause }));
+    return this.#parts.run.abandon(earlyEnd(this.#what.name, event, this.#missing, cause));
   }
+
+  get #accepts(): boolean {
+    return this.#what.call.terms?.acceptsCode === true;
+  }
+
+  get #missing(): readonly PastTask[] {
+    return this.isBehind ? [...this.history.missing.values()] : [];
+  }
+
+  /** Whether this very code has written all that is missing. */
+  get #isUnchanged(): boolean {
+    const { revision } = this.#parts.journal;
+    if (revision === undefined || !this.isBehind) return false;
+    return this.#missing.every(({ record }) => record.revision === revision);
+  }
+
+  get #added(): readonly Held[] {
+    return [...this.#held].filter(({ task }) => this.#isNew(task));
+  }
+
+  #isNew({ slot }: Task): boolean {
+    return (this.history.get(slot)?.state ?? "finished") === "finished";
+  }
+
+  #mustHold(task: Task): boolean {
+    return (task.around === undefined && this.isBehind) || this.#twinOf(task) !== undefined;
+  }
+
+  #twinOf(task: Task): PastTask | undefined {
+    if (!this.#guardsWrites || task.role !== undefined || !this.#isNew(task)) return undefined;
+    return this.history.unreachedWrites().find((past) => isTwin(task, past));
+  }
+
+  #isEarly(number: number): boolean {
+    if (!this.isBehind || this.#parts.run.abandonment !== undefined) return false;
+    const [first] = this.history.missing.values();
+    if (number <= Math.max(first?.number ?? 0, this.lastDelivered, this.#released)) return false;
+    return this.#waits.has(number) || this.#late.size > 0 || this.#added.length > 0;
+  }
+
+  /** Releases what need not be held any longer. `idleMs` is how long the method has been at rest. */
+  #review(idleMs = 0): void {
+    const { run } = this.#parts;
+    this.#stopTick?.();
+    this.#stopTick = undefined;
+    for (const { task, end } of this.#held) {
+      if (!this.#mustHold(task)) end("run");
+      else if (run.abandonment !== undefined) end(new Halt());
+    }
+    if (this.#heldResult !== undefined && !this.#isEarly(this.#heldResult.number)) {
+      this.#heldResult.release();
+      this.#heldResult = undefined;
+    }
+    if (this.#held.size === 0 && this.#heldResult === undefined) return;
+    const tickMs = Math.min(Math.max(idleMs, TICK.minMs), TICK.maxMs);
+    const timer = setTimeout(() => this.#tick(idleMs + tickMs), tickMs);
+    const resume = run.pause();
+    this.#stopTick = () => {
+      clearTimeout(timer);
+      resume();
+    };
+  }
+
+  #tick(idleMs: number): void {
+    const { run, isBusy } = this.#parts;
+    let hasMoved = !run.waits.isEmpty || isBusy([...this.#held].map(({ task }) => task));
+    try {
+      hasMoved ||= this.#choose(idleMs);
+    } catch (cause: unknown) {
+      // The journal has no room for the mark of a choice.
+      run.abandon(cause);
+    }
+    this.#review(hasMoved ? 0 : idleMs);
+  }
+
+  /** Makes one choice for a method that is at rest. Returns false if it is too early for any. */
+  #choose(idleMs: number): boolean {
+    const { run } = this.#parts;
+    const { world, call } = this.#what;
+    if (run.abandonment !== undefined || (idleMs >= STUCK_MS && this.#skipSleeps())) return true;
+    // Unchanged code may pause in one branch for as long as its method may run.
+    const pauseMs = Math.min(run.ownMs ?? STUCK_MS, world.replayPauseMsMax ?? Infinity);
+    if (this.#isUnchanged && call.terms?.isCheck !== true && idleMs < pauseMs) return false;
+    if (this.#passHarmless() || (this.decision !== undefined && this.#acceptPair())) return true;
+    if (idleMs < STUCK_MS) return false;
+    const [added] = this.#added;
+    const result = this.#heldResult?.number;
+    if (added === undefined) this.#skipRemoved(result);
+    else if (result !== undefined && !(this.#accepts && this.#waits.has(result))) {
+      if (!this.#acceptPair()) this.#released = result;
+    } else if (!this.#acceptPair() && !this.#acceptAdded(added)) this.#parkAt(added.task);
+    return true;
+  }
+
+  /** Lets the first added task pass that has no effect: a marker, or a readonly call. */
+  #passHarmless(): boolean {
+    const { run, calls } = this.#parts;
+    const held = this.#added.find(
+      ({ task, isReadonly }) => task.role === "changed" || (isReadonly ?? task.call !== undefined),
+    );
+    if (held === undefined) return false;
+    if (held.task.call === undefined) held.end("passed");
+    else if (held.isReadonly === true) this.#runLate(held);
+    else {
+      run.waits.track(calls.askReadonly(held.task.call)).then(
+        (isReadonly) => (held.isReadonly = isReadonly),
+        (cause: unknown) => run.abandon(cause),
+      );
+    }
+    return true;
+  }
+
+  #runLate({ task, end }: Held): void {
+    this.#late.add(task);
+    end("run");
+  }
+
+  /** Unchanged code leaves a sleep out when its time has passed: `if (at > Date.now())`. */
+  #skipSleeps(): boolean {
+    const missing = this.#missing;
+    if (!this.#isUnchanged || missing.some(({ record }) => record.role !== "sleep")) return false;
+    for (const past of missing) this.history.skip(past, NEVER);
+    return true;
+  }
+
+  /**
+   * Skips finished tasks. The method has come to a wait or an open task, and asks for nothing new,
+   * so they were removed and not renamed. `result` is the number of that wait if it has ended.
+   */
+  #skipRemoved(result: number | undefined): void {
+    const { run, journal } = this.#parts;
+    const removed = this.#missing.filter(({ number }) => result === undefined || number < result);
+    const before = result ?? journal.lastNumber + 1;
+    const effects = removed.filter(({ state }) => state !== "finished");
+    const [stop] = this.#held;
+    if (effects.length === 0 && !run.hasEnded) {
+      for (const past of removed) this.history.skip(past, before);
+    } else if (this.#accepts) this.#acceptSkips(removed, before);
+    else if (result !== undefined) this.#released = result;
+    else if (stop === undefined || run.hasEnded) this.park("has ended");
+    else run.abandon(removedTask(this.#what.name, stop.task, effects));
+  }
+
+  #acceptSkips(removed: readonly PastTask[], before: number): void {
+    for (const past of removed) {
+      this.decision ??= `skips ${pastNameOf(past)}`;
+      this.history.skip(past, before);
+    }
+  }
+
+  /** Pairs an added call or send with a recorded one, unless a wait lies between them. */
+  #acceptPair(): boolean {
+    if (!this.#accepts) return false;
+    const missing = this.#missing;
+    const waits = [...this.#waits, ...missing.filter(mayBeWait).map(({ number }) => number)];
+    const next = Math.min(...waits.filter((number) => number > this.#passed.wait));
+    const near = missing.filter(({ number }) => number >= this.#passed.wait && number < next);
+    for (const { task, end } of this.#added) {
+      const isTop = task.around === undefined && this.isBehind;
+      const twin = isTop ? near.find((past) => isTwin(task, past)) : this.#twinOf(task);
+      if (twin === undefined) continue;
+      this.decision ??= `gives ${nameOf(task)} the result of the one with the earlier argument`;
+      this.history.pair(task.slot, twin.slot);
+      this.history.reach(twin.slot, false);
+      this.#paired = [...this.#paired, twin.slot];
+      end("paired");
+      return true;
+    }
+    return false;
+  }
+
+  #acceptAdded(held: Held): boolean {
+    const { task } = held;
+    // Without a seed, the key of an open call takes no other argument, so it cannot be paired.
+    const start = `start of ${task.callee?.method} on ${task.callee?.target}`;
+    if (!this.#accepts || this.#missing.some((past) => titleOf(past) === start)) return false;
+    this.decision ??= `runs ${nameOf(task)} now`;
+    // The attempts after a wait are not accepted, so they must find nothing missing.
+    if (isWait(task)) this.#acceptSkips(this.#missing, NEVER);
+    else this.#runLate(held);
+    return true;
+  }
+
+  #parkAt(task: Task): void {
+    const { name } = this.#what;
+    const twin = this.isBehind ? undefined : this.#twinOf(task);
+    const error = twin ? changedArgument(name, task, twin) : addedTask(name, task, this.#missing);
+    this.#parts.run.abandon(error);
+  }
+}
+
+/** The records of older runners do not tell a step from a wait. */
+function mayBeWait({ slot, record }: PastTask): boolean {
+  return record.role !== "step" && !slot.startsWith(RESERVED_PREFIX);
+}
+
+/** Whether two slots differ only in the number that equal calls get. */
+function isEqualCall(slot: string, other: string): boolean {
+  return other.startsWith(slot.slice(0, slot.lastIndexOf(".") + 1));
 }

@@ -21,7 +21,8 @@ import { shielded, type Run } from "../run.ts";
 import { assertStep } from "../steps/options.ts";
 import type { Steps } from "../steps/steps.ts";
 import type { Task, TaskGate } from "../steps/task.ts";
-import { Replay } from "./replay.ts";
+import { Markers } from "./markers.ts";
+import type { Replay } from "./replay.ts";
 import { watchingStored } from "./stored-calls.ts";
 
 /** A workflow suspends when it has awaited nothing but stored calls for this long. */
@@ -56,6 +57,7 @@ export class Workflow implements WorkflowBinding, TaskGate {
   readonly replay: Replay;
   readonly #what: MethodCall;
   readonly #parts: WorkflowParts;
+  readonly #markers: Markers;
   /** The steps and nested calls that the method has asked for, and that have not settled. */
   #requests = 0;
   /** Whether one of those has settled while others were open, as in Promise.race. */
@@ -72,7 +74,8 @@ export class Workflow implements WorkflowBinding, TaskGate {
   constructor(what: MethodCall, parts: WorkflowParts) {
     this.#what = what;
     this.#parts = parts;
-    this.replay = new Replay(what.name, parts.run, parts.steps.journal, parts.terms);
+    this.replay = parts.steps.replay;
+    this.#markers = new Markers(parts.steps);
   }
 
   /** Makes a step or a nested call, which must not overlap with a wait. */
@@ -123,6 +126,11 @@ export class Workflow implements WorkflowBinding, TaskGate {
     return shielded(sent.then(() => undefined));
   }
 
+  changed(name: string): Promise<boolean> {
+    if (this.#parts.steps.current === undefined) return shielded(this.#markers.answer(name));
+    return this.refuse(`changed is inside a step, whose function may change freely: move it out`);
+  }
+
   refuseState(what: string): never {
     const fix = "call a method of the object instead, through remote(this.ref)";
     return this.refuse(`${this.#what.name} is a workflow, and cannot use ${what}: ${fix}`);
@@ -134,15 +142,6 @@ export class Workflow implements WorkflowBinding, TaskGate {
     if (this.replay.isBehind) this.replay.park(`has failed with "${message}"`);
     else this.#parts.run.abandon(error, "fatal");
     throw error;
-  }
-
-  reach(task: Task): void {
-    if (task.callee !== undefined) this.#parts.steps.journal.reach(startOf(task));
-    this.replay.reach(task);
-  }
-
-  admit(task: Task): Promise<void> | undefined {
-    return this.replay.admit(task);
   }
 
   /** The method's timer pauses during a nested call, which has a time limit of its own. */
@@ -159,13 +158,6 @@ export class Workflow implements WorkflowBinding, TaskGate {
       this.#effects.delete(task);
       this.#restartPatience();
     }
-  }
-
-  /** Parks the call if its method has ended before the records did. */
-  checkEnd(thrown: { readonly error: unknown } | undefined): void {
-    if (this.#parts.run.abandonment !== undefined || !this.replay.isBehind) return;
-    if (thrown === undefined) this.replay.park("has returned");
-    else this.replay.park(`has thrown "${messageOf(thrown.error)}"`, thrown.error);
   }
 
   async #wait(name: string, when: When | undefined, condition?: Condition): Promise<unknown> {
@@ -188,7 +180,7 @@ export class Workflow implements WorkflowBinding, TaskGate {
     try {
       // A send that the method has not awaited is stored first.
       await steps.drain();
-      return (await steps.perform({ slot: name, label, effect })) ?? undefined;
+      return (await steps.perform({ slot: name, label, role: kind, effect })) ?? undefined;
     } finally {
       this.#waiting = undefined;
     }
@@ -230,7 +222,7 @@ export class Workflow implements WorkflowBinding, TaskGate {
   async #noteStored(task: Task): Promise<void> {
     const { journal } = this.#parts.steps;
     if (task.around !== undefined) return;
-    if (journal.get(startOf(task)) === undefined) {
+    if (!journal.hasSeed && journal.get(startOf(task)) === undefined) {
       const step = `start of ${stepTitleOf(task.slot, task.callee)}`;
       await journal.add(startOf(task), step, { kind: "value", note: "", json: "null", step });
     }
