@@ -4,7 +4,7 @@ kind: OdgmCollection
 metadata:
   name: sample-full
 spec:
-  callFormat: 2
+  callFormat: 3
   collection: sample.Orders
   partitions: 2
   replicas: 2

@@ -1,8 +1,8 @@
 // Installs a former release from its own commit, fills it and puts it under write load. Then
 // upgrades to this release with the commands of the guide, rolls back, and upgrades again.
-// If the former release has the new call format, some classes take it before the operator begins to
-// defer new formats. So both formats go through the upgrade and the rollback, and the deferred
-// classes switch in the second upgrade.
+// If the former release has call format 2, some classes take it before the operator begins to
+// defer new formats. So formats 1 and 2 go through the upgrade and the rollback, and both
+// switch to the newest in the second upgrade.
 // OAAS_UPGRADE_FROM names another commit to start from.
 import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
@@ -13,7 +13,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { parseAllDocuments } from "yaml";
 
-import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+import {
+  CALL_FORMAT,
+  FIRST_CALL_FORMAT,
+  SECOND_CALL_FORMAT,
+} from "#api/workload/oaas/calls/call-format.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { deploymentsIn, substituteImages } from "#hack/scripts/deploy/deploy.ts";
@@ -62,7 +66,7 @@ const BYTES = Buffer.from(Array.from({ length: 100_000 }, (_, at) => (at * 31) %
 let cluster: Cluster;
 let folder: string;
 let former: ReleaseAt;
-/** True if the former release has the new call format, and with it the flag that defers it. */
+/** True if the former release has call format 2, and with it the flag that defers it. */
 let canDefer: boolean;
 let world: World;
 let gateway: GatewayClient;
@@ -176,9 +180,9 @@ async function hasCallFormat(
   });
 }
 
-/** Lets the former release give the early classes the new format, and defer it for all others. */
+/** Lets the former release give the early classes format 2, and defer it for all others. */
 async function deferFromNowOn(): Promise<void> {
-  await hasCallFormat(EARLY, CALL_FORMAT);
+  await hasCallFormat(EARLY, SECOND_CALL_FORMAT);
   await installFormer([DEFER]);
   // This request for the first format shows that an operator with the flag leads. The data keeps
   // its format.
@@ -315,7 +319,7 @@ it("this release goes over it by the commands of the guide, and defers new forma
     await upgrade([DEFER]);
     await served("upgraded");
     await transfers?.begin();
-    await hasCallFormat(EARLY, canDefer ? CALL_FORMAT : FIRST_CALL_FORMAT);
+    await hasCallFormat(EARLY, canDefer ? SECOND_CALL_FORMAT : FIRST_CALL_FORMAT);
     await hasCallFormat(DEFERRED, FIRST_CALL_FORMAT);
     await hasEverything();
     say(`\n${await world.kube.run("get", "oaas,rawstor", "-A")}`);

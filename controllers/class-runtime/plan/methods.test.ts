@@ -225,14 +225,15 @@ describe("durableCalls", () => {
 });
 
 describe("the call format", () => {
-  const [older, newer] = [pod("methods pay:d", "False"), pod("methods pay:d::f2")];
+  const [older, newer] = [pod("methods pay:d", "False"), pod("methods pay:d::f3")];
   const evicted = { ...older, status: { ...older.status, phase: "Failed" } };
 
   it.each([
-    ["upgraded runners", [newer], false, 2, "all its data pods"],
-    ["no runners", [], false, 2, "all its data pods"],
-    ["an evicted older runner", [evicted, newer], false, 2, "all its data pods"],
+    ["upgraded runners", [newer], false, 3, "all its data pods"],
+    ["no runners", [], false, 3, "all its data pods"],
+    ["an evicted older runner", [evicted, newer], false, 3, "all its data pods"],
     ["an older runner that drains", [older, newer], false, 1, "all pods of its code"],
+    ["a runner of format 2", [pod("methods pay:d::f2"), newer], false, 2, "all pods of its code"],
     ["a deferred upgrade", [newer], true, 1, "deferNewFormats"],
   ])("with %s", (_name, pods, isDeferred, asked, awaited) => {
     const observed = observedWith(pods);
@@ -243,6 +244,7 @@ describe("the call format", () => {
       return conditionOf(seen, "UpgradePending", isDeferred);
     };
     expect(pendingAt(1)?.message).toContain(`until ${awaited}`);
-    expect(pendingAt(2)).toBeUndefined();
+    expect(pendingAt(2)?.message).toContain(`survive a restore, until ${awaited}`);
+    expect(pendingAt(3)).toBeUndefined();
   });
 });

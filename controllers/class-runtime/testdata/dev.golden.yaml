@@ -219,7 +219,7 @@ spec:
   partitioning: Hashed
   placement:
     spread: Soft
-  callFormat: 2
+  callFormat: 3
   collection: hello.World
   deletionPolicy: Retain
   routes:

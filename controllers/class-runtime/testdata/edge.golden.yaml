@@ -492,7 +492,7 @@ spec:
   partitioning: Hashed
   placement:
     spread: Hard
-  callFormat: 2
+  callFormat: 3
   collection: quickstart.Counter
   deletionPolicy: Delete
   resolvedClass:

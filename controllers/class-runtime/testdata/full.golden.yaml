@@ -1518,7 +1518,7 @@ spec:
         tolerationSeconds: 30
     spreadBy: topology.kubernetes.io/zone
     spread: Soft
-  callFormat: 2
+  callFormat: 3
   collection: shop.Cart
   defaultObjectIds: Exact
   deletionPolicy: Delete

@@ -10,13 +10,13 @@ const member = (callFormat: number): MemberSeen => ({
   kind: "known",
   status: create(MemberStatusSchema, { callFormat }),
 });
-const [OLD, NEW] = [member(0), member(2)];
+const [OLD, SECOND, NEW] = [member(0), member(2), member(3)];
 const SILENT: MemberSeen = { kind: "connecting" };
 const data = (callFormat: number) =>
   create(CollectionSpecSchema, { callFormat, members: [{ ordinal: 0 }, { ordinal: 1 }] });
 
 it.each([
-  ["new data", undefined, [undefined], [NEW, NEW], 2],
+  ["new data", undefined, [undefined], [NEW, NEW], 3],
   ["new data that is deferred", undefined, [1], [NEW, NEW], 0],
   ["new data on an older image", undefined, [2], [OLD, OLD], 0],
   ["upgraded members", data(0), [2], [NEW, NEW], 2],
@@ -29,6 +29,15 @@ it.each([
   ["a site that defers", data(0), [2, 1], [NEW, NEW], 0],
   ["a site that cannot be read", data(0), [2, undefined], [NEW, NEW], 0],
   ["deferring after the step", data(2), [1], [SILENT, OLD], 2],
+  ["new data on members of format 2", undefined, [3], [SECOND, SECOND], 2],
+  ["members that skip format 2", data(0), [3], [NEW, NEW], 3],
+  ["a member that only reaches format 2", data(0), [3], [NEW, SECOND], 2],
+  ["members upgraded to format 3", data(2), [3], [NEW, NEW], 3],
+  ["one member of format 2", data(2), [3], [NEW, SECOND], 2],
+  ["a silent member at format 2", data(2), [3], [NEW, SILENT], 2],
+  ["a site of format 2", data(2), [3, 2], [NEW, NEW], 2],
+  ["a spec that does not ask for format 3", data(2), [undefined], [NEW, NEW], 2],
+  ["deferring at format 2", data(2), [1], [NEW, NEW], 2],
 ])("the call format with %s", (_name, current, asked, members, want) => {
   expect(planCallFormat(current, asked, new Map(members.entries()))).toBe(want);
 });

@@ -54,7 +54,7 @@ export function valuesOf(source: ImageSource, config: readonly Manifest[]): Grou
     ),
     deferNewFormats: value(
       "True keeps stored calls readable for the former release, so that you can roll back.\n" +
-        "Meanwhile durable calls do not hold their objects, and sends are not ordered.",
+        "Meanwhile each class keeps its format, and a new class has no holds or workflows.",
       SWITCH,
       false,
     ),

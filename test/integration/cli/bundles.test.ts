@@ -235,7 +235,7 @@ describe("the runner's check", () => {
     await rm(join(folder, "node_modules"), { recursive: true });
     expect(await check({ reference, parts })).toMatchObject({
       code: 0,
-      stdout: "methods go::70000:f2\n",
+      stdout: "methods go::70000:f3\n",
     });
   }, 240_000);
 
@@ -280,7 +280,7 @@ describe("the runner's check", () => {
       await moduleOf(ORDER.replace("method()", "method({ durable: true })"), MONEY),
     );
     expect((await check(bundle, { [RUNNER_ENV.shardType]: "Raft" })).stdout).toBe(
-      "methods go:d::f2\n",
+      "methods go:d::f3\n",
     );
     expect(await check(bundle, { [RUNNER_ENV.shardType]: "Mst" })).toMatchObject({
       code: 1,

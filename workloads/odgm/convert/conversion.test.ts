@@ -262,13 +262,16 @@ it("leaves a partition with a damaged record in service", async () => {
   expect((await write(partition, "more")).kind).toBe("done");
 });
 
-it("founds the group at the level of the calls that the partition stores", async () => {
+it.each([
+  [undefined, CALL_FORMAT_LEVEL],
+  ["seed", 13],
+])("founds the group at the level of its stored calls (%s)", async (seed, level) => {
   const { store, shard, host } = await openPartition(memoryBackend());
-  shard.callFormat.allow(2);
-  const head = { id: "a", fingerprint: "f", slot: 1, fn: "pay", object: "o", ttlMs: 1 };
+  shard.callFormat.allow(3);
+  const head = { id: "a", fingerprint: "f", slot: 1, fn: "pay", object: "o", ttlMs: 1, seed };
   const work = { onObject: true, request: Uint8Array.of(1) };
   const command = { kind: "accept" as const, ...head, work, depth: 0, begins: true, hold: true };
   await new Promise((done) => shard.invocations.run({ command, place: "o" }, done));
   await new Conversion(host, shard).run(() => shard);
-  expect(GroupLog.find(store, NUMBER as GroupId)?.log.base().level).toBe(CALL_FORMAT_LEVEL);
+  expect(GroupLog.find(store, NUMBER as GroupId)?.log.base().level).toBe(level);
 });

@@ -10,6 +10,7 @@ import {
   PRINCIPAL_HEADER,
   principalOf,
 } from "#api/workload/oaas/access/principal.ts";
+import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/oaas/calls/attempts.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
@@ -90,7 +91,7 @@ describe.each([
     const names = await readdir(target.path, { recursive: true });
     const manifest = names.find((name) => name.endsWith("manifest.json")) ?? "";
     expect(JSON.parse(await readFile(join(target.path, manifest), "utf8"))).toMatchObject({
-      format: 4,
+      format: 5,
       collections: [{ files: [{ pendingCalls: 1, durableCalls: 1 }] }],
     });
 
@@ -107,10 +108,14 @@ describe.each([
       payload: "500",
       durable: { ...first.durable, attempt: 2 },
     });
+    const [seed, kept] = [first, second].map(
+      (one) => parseAttemptTerms(one.header(TERMS_HEADER))?.seed,
+    );
+    expect([seed?.length, kept]).toEqual([22, seed]);
     expect(second.header(PRINCIPAL_HEADER)).toBe(alice);
     expect(await second.steps(restored.address())).toEqual({ charge: "receipt" });
     const format = await readFile(join(restored.bed.grid.pod(0).dataDir, "format.json"), "utf8");
-    expect(JSON.parse(format)).toMatchObject({ formatVersion: 6 });
+    expect(JSON.parse(format)).toMatchObject({ formatVersion: 7 });
   }, 90_000);
 });
 

@@ -6,6 +6,7 @@ import { InvocationState } from "#api/gen/oaas-invocation_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/oaas/calls/attempts.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
+import { renderKeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
 import { GIVEN_UP_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import { waitUntil } from "#test/support/wait.ts";
@@ -240,6 +241,20 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
       expect([second.id, second.header(FORMER_KEY_HEADER)]).toEqual(["other", "former"]);
     },
   );
+
+  it("a reordered retry gets the result of its derived key", async () => {
+    const first = shop.call("reordered", { fn: "plain" });
+    const outer = await shop.fn.attempt("reordered", 1);
+    outer.answer();
+    await first;
+    const aliases = renderKeyAliases({ derived: { key: "derived", isSeeded: true } });
+    const headers = { [CALLER_HEADER]: outer.header(CALLER_HEADER), ...aliases };
+    const called = shop.call("reordered", { key: "ab", payload: '{"a":1,"b":2}', headers });
+    (await shop.fn.attempt("reordered", 2)).answer("done");
+    await called;
+    const again = await shop.call("reordered", { key: "ba", payload: '{"b":2,"a":1}', headers });
+    expect(textOf(again.payload)).toBe("done");
+  });
 
   it("a method learns that its call was given up, even if the last failure invites retries", async () => {
     const first = await begin("given-up");

@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
-import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+import { CALL_FORMAT, SECOND_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
 import { RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
@@ -29,7 +29,8 @@ describe.each(["Basic", "Raft"] as const)("a %s partition with a durable call", 
   it.each([
     [RELEASES[0], 0],
     [RELEASES[1], 0],
-    ["28b0dd5a", CALL_FORMAT],
+    ["28b0dd5a", SECOND_CALL_FORMAT],
+    ["7ae96462", CALL_FORMAT],
   ] as const)(
     "is refused by %s (callFormat %d)",
     async (commit, callFormat) => {
@@ -64,7 +65,10 @@ describe.each(["Basic", "Raft"] as const)("a %s partition with a durable call", 
   it("is continued by 7ae96462, and then by this release", async () => {
     const former = join(await sourcesAt("7ae96462"), "workloads", "odgm", "main.ts");
     const program = { main: ODGM_MAIN };
-    const shop = await DurableBed.start({ shardType, ...ONE, callFormat: CALL_FORMAT }, program);
+    const shop = await DurableBed.start(
+      { shardType, ...ONE, callFormat: SECOND_CALL_FORMAT },
+      program,
+    );
     try {
       await shop.call("cart", { key: "r-1", headers: ASYNC });
       await (await shop.fn.attempt("cart", 1)).record(shop.address(), "charge", "receipt");

@@ -233,6 +233,8 @@ it("waits for a restore, and refuses a new one while writes are paused", async (
     backup.checkImport({ ...restore, withCallFormat: true }, options),
   );
   expect(deferred.message).toContain("does not store call format 2 yet");
+  const third = backup.checkImport({ ...restore, withCallFormat: true, callFormat: 3 }, options);
+  expect((await failureOf(third)).message).toContain("does not store call format 3 yet");
   const { parts } = await backup.beginImport(restore, options);
   await mark();
   expect((await shard())?.conversion).toMatchObject({

@@ -186,12 +186,12 @@ describe("a program and stores of other formats", () => {
 
   it("refuses a newer one by its number and changes nothing", async () => {
     const dataDir = await stopped({ a: "1" });
-    const format = { ...readFormat(dataDir), formatVersion: 7 };
+    const format = { ...readFormat(dataDir), formatVersion: 8 };
     writeFileSync(join(dataDir, "format.json"), JSON.stringify(format));
     const before = filesOf(dataDir);
     expect(await refusalOf(dataDir)).toMatchObject({
       code: "STORE_REFUSED",
-      message: expect.stringMatching(/format version 7; this program knows up to 6/),
+      message: expect.stringMatching(/format version 8; this program knows up to 7/),
     });
     expect(await compact(dataDir)).toMatchObject({
       code: 3,

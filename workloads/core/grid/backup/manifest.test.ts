@@ -50,7 +50,7 @@ describe("a manifest", () => {
   });
 
   it.each([
-    [{ format: 5 }, "format 5 is of a newer release; this one reads up to 4"],
+    [{ format: 6 }, "format 6 is of a newer release; this one reads up to 5"],
     [{ history: { name: "a" } }, "history is incomplete"],
     [{ format: undefined }, "it has no format"],
     [{ id: "../other" }, "id is no name"],
@@ -71,6 +71,7 @@ describe("a manifest", () => {
     [{ callRecords: 2 }, 2],
     [{ callRecords: 2, durableCalls: 1 }, 3],
     [{ callRecords: 2, callFormat: 2 }, 4],
+    [{ callRecords: 2, callFormat: 3 }, 5],
   ])("with a file of %j has format %d", (counts, format) => {
     const files = [FILE, { ...FILE, ...counts }];
     expect(formatOf(MANIFEST.collections.map((one) => ({ ...one, files })))).toBe(format);

@@ -273,3 +273,19 @@ it("commands of format 1 leave only records of format 1", () => {
   }
   expect([accept("a"), finish("a"), start("k\ncart")].map(formatOfCommand)).toEqual([2, 2, 2]);
 });
+
+it("a seed marks its call and its dead letter as format 3, and survives the retry of the letter", () => {
+  const partition = new Partition();
+  const seeded = { ...accept("a"), seed: "s" };
+  partition.run(seeded, {
+    ...end("a"),
+    letter: { why: "DOWN", diedAtMs: 5, shortRequest: work.request },
+  });
+  const calls = partition.kept.filter(({ key }) => key[5] === 16);
+  expect(calls.map(({ key, value }) => formatOfRecord(key, value))).toEqual([3, 3]);
+  partition.run({ kind: "revive", id: letterIdOf("a", "cart", 5), isDurable: true });
+  expect([formatOfCommand(seeded), partition.find("a")]).toMatchObject([
+    3,
+    { state: "queued", seed: "s" },
+  ]);
+});

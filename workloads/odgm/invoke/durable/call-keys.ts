@@ -63,6 +63,8 @@ export function callKeysOf(
     return { ...own, id: firstId };
   }
   if (derived === undefined) return { ...own, keyTerms: { hasCanonicalKeys: first === undefined } };
+  // A call on the class lives in the slot of its idempotency key.
+  if (object === "" && derived.key !== "") return own;
   const seed = derived.isSeeded ? seedOf([at.cls, object, at.fn, derived.key || key]) : undefined;
   const id = derived.key === "" ? own.id : idOf(derived.key);
   // The key covers the argument, so a retry in another order takes the fingerprint of its record.

@@ -205,9 +205,16 @@ it("a nested call forwards the header that says how its caller is retried", asyn
   expect(said).toBe("durable");
 });
 
-it("a method cannot catch a result that is not JSON, because the call has committed", async () => {
-  const invokeObj = () =>
-    Promise.resolve(create(InvocationResponseSchema, { payload: Buffer.from("credited") }));
+it.each([
+  ["a result that is not JSON", undefined, "has run, but"],
+  [
+    "a released member's refusal of a reordered retry",
+    new GrpcFailure(9, "KEY_REUSED", "used"),
+    "may have run",
+  ],
+])("a method cannot catch %s, because the call has committed", async (_name, refusal, said) => {
+  const answer = create(InvocationResponseSchema, { payload: Buffer.from("credited") });
+  const invokeObj = () => (refusal ? Promise.reject(refusal) : Promise.resolve(answer));
   const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
     addService(server, OprcFunction, { invokeObj } as never),
   );
@@ -216,8 +223,10 @@ it("a method cannot catch a result that is not JSON, because the call has commit
   const world = new GridWorld({ ...options, log: silentLogger });
   const job = new ScriptedCall({}, ({ call }) => call("credit").catch(() => "refunded"));
   job.world.invoke = (...request) => world.invoke(...request);
-  const { result, error } = await job.attempt();
+  const { result, error } = await job.attempt({
+    terms: { holds: false, hasScopedKeys: true, seed: "s" },
+  });
   world.close();
   await server.close(0);
-  expect([result, String(error)]).toEqual([undefined, expect.stringContaining("has run, but")]);
+  expect([result, String(error)]).toEqual([undefined, expect.stringContaining(said)]);
 });
