@@ -5,7 +5,7 @@ import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-fo
 import type { ObservedRuntime } from "../plan/observed.ts";
 import { runnersFormatOf } from "../plan/reports.ts";
 
-/** The condition for a class whose data still has an older call format. It names what is awaited. */
+/** The condition for a class whose data has an older call format. It names what is awaited. */
 export function upgradeConditions(
   { runtime, collection, pods }: ObservedRuntime,
   isDeferred: boolean,

@@ -17,7 +17,7 @@ export const TURNS_MUTANTS: readonly Mutant[] = [
     id: "committed-call-refused",
     breaks: "A rerun gets CALL_CYCLE for a call that has committed, and never ends.",
     file: "workloads/odgm/invoke/invocations.ts",
-    find: " && !hasResult(given, at)",
+    find: " && !hasResult(given, at, this.durable)",
     replace: "",
     killers: [story("committed-call-back")],
   },

@@ -2,8 +2,9 @@ import { expect, it } from "@jest/globals";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { parseKeyAliases, renderKeyAliases } from "#api/workload/oaas/calls/derived-keys.ts";
+import { scopedKey } from "#workloads/platform/hash/index.ts";
 
-import { confined, scopedKey } from "./outside-request.ts";
+import { confined } from "./outside-request.ts";
 import type { OutsideCall } from "./pass.ts";
 
 const OUTSIDE = { callerId: "bank.Account", fn: "pay", object: "o" } as OutsideCall;

@@ -8,7 +8,7 @@ import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import { effectsOutdated, storageFull, type ObjectLease } from "../shards/invocations.ts";
 import { CallNotes } from "./call-notes.ts";
-import { keyTermsOf } from "./durable/call-keys.ts";
+import { keyTermsOf, notesHeadOf } from "./durable/call-keys.ts";
 import type { DurableHost, LedCall } from "./durable/durable-call.ts";
 import { endCommands, findStored, jobOf, keyReused, superseded } from "./durable/durable-call.ts";
 import { isFault, isOutrun } from "./durable/ordinary-attempt.ts";
@@ -76,7 +76,7 @@ export class MethodRun extends Run<LedCall> {
     super(host.turns, call, onEnd);
     this.#host = host;
     this.#head = head;
-    this.#notes = new CallNotes(call.invocations, head);
+    this.#notes = new CallNotes(call.invocations, head && notesHeadOf(call, head));
   }
 
   override start(): void {

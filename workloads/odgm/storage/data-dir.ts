@@ -207,7 +207,7 @@ export class DataDir {
     return this.#raiseTo(FORMAT_VERSION_SITES);
   }
 
-  /** Durably marks a formatted store as one that may hold records of this call format, from 2 on. */
+  /** Durably marks a formatted store as one that may hold this call format, from 2 on. */
   allowCallFormat(format: number): Promise<void> {
     return this.#raiseTo(format > SECOND_CALL_FORMAT ? FORMAT_VERSION_SEEDS : FORMAT_VERSION_CALLS);
   }

@@ -11,7 +11,11 @@ import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { keyOfId, RecordLayer, runInvocation } from "#workloads/core/grid/invocations/index.ts";
 
 import { noteIdOf } from "../../../../workloads/odgm/invoke/call-notes.ts";
-import { callKeysOf, keyTermsOf } from "../../../../workloads/odgm/invoke/durable/call-keys.ts";
+import {
+  callKeysOf,
+  keyTermsOf,
+  notesHeadOf,
+} from "../../../../workloads/odgm/invoke/durable/call-keys.ts";
 import { BasicFormat } from "../../../../workloads/odgm/shards/basic/format-gate.ts";
 import { ScriptedCall } from "../../../../workloads/sdk/classes/testing/scripted-call.ts";
 
@@ -28,6 +32,8 @@ interface Run {
 }
 
 class Chain {
+  /** The id of the first note of the last call. Set by `run`. */
+  noteId = "";
   readonly running = new Map<string, string>();
   readonly #reader = new RecordLayer({ number: 1, get: () => undefined, scan: () => [] });
 
@@ -54,6 +60,7 @@ class Chain {
       const invocations = { format: new BasicFormat(0, format), reader: this.#reader };
       const keys = callKeysOf({ ...call, ...sent }, { ...place, key: sent.key, invocations });
       last = { id: keys.id, fingerprint: keys.fingerprint };
+      this.noteId = noteIdOf(notesHeadOf({ ...keys, invocations }, last), 0);
       const terms = {
         holds: false,
         hasScopedKeys: format > 1,
@@ -106,6 +113,21 @@ it("a reordered argument is the same request, and another value is another call"
   const first = chain.store(await chain.run(NEWEST));
   expect(await chain.run(NEWEST, { argument: REORDERED })).toEqual(first);
   expect((await chain.run(NEWEST, { argument: { ...ORDER, count: 2 } })).id).not.toBe(first.id);
+});
+
+it("a reordered retry finds the notes of its call", async () => {
+  const chain = new Chain();
+  await chain.run(NEWEST);
+  const { noteId } = chain;
+  await chain.run(NEWEST, { argument: REORDERED });
+  expect(chain.noteId).toBe(noteId);
+});
+
+it("a send keeps the notes that it has left under format 2", async () => {
+  const [chain, headers] = [new Chain(), { [ORIGIN_HEADER]: "send" }];
+  const { id } = chain.store({ ...(await chain.run([2], { headers })), id: chain.noteId });
+  await chain.run([3], { headers });
+  expect(chain.noteId).toBe(id);
 });
 
 it("the request of a client must stay the same under its key", async () => {

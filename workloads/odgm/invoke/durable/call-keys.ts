@@ -42,6 +42,8 @@ export interface KeyPlace extends CallKey {
   readonly running: (id: string) => string | undefined;
 }
 
+type KeyedCall = Pick<CallKeys, "keyTerms"> & Pick<KeyPlace, "invocations">;
+
 /** A call that has begun under any of its keys continues under that key. */
 export function callKeysOf(
   { method, request, headers }: Pick<DataCall, "method" | "request" | "headers">,
@@ -79,10 +81,22 @@ export function callKeysOf(
 }
 
 /** The terms of a call whose request is not stored; undefined below call format 3. */
-export function keyTermsOf(
-  call: Pick<CallKeys, "keyTerms"> & Pick<KeyPlace, "invocations">,
-): KeyTerms | undefined {
-  return call.invocations.format.has("seeds") ? call.keyTerms : undefined;
+export function keyTermsOf(call: KeyedCall): KeyTerms | undefined {
+  return call.keyTerms && call.invocations.format.has("seeds") ? call.keyTerms : undefined;
+}
+
+/**
+ * The head under which a call keeps its notes. A reordered retry has another fingerprint, so that
+ * is left out where the key covers the argument, unless the call has notes of format 2.
+ */
+export function notesHeadOf<Head extends Pick<CallKeys, "id" | "fingerprint">>(
+  call: KeyedCall,
+  head: Head,
+): Head {
+  const { seed, rawId } = keyTermsOf(call) ?? {};
+  if ((seed ?? rawId) === undefined) return head;
+  const older = findInvocation(call.invocations.reader, noteIdOf(head, 0), memberClock.nowMs());
+  return older === undefined ? { ...head, fingerprint: "" } : head;
 }
 
 /** The seed that these parts determine. */

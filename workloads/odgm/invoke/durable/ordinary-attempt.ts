@@ -20,7 +20,7 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";
-import { keyTermsOf } from "./call-keys.ts";
+import { keyTermsOf, notesHeadOf } from "./call-keys.ts";
 import { mustStayPending } from "./letter-room.ts";
 import { withPrincipal } from "../../meta/principals.ts";
 import { effectsOutdated, type CallEffects } from "../../shards/invocations.ts";
@@ -99,7 +99,8 @@ export function openStage(
   const { id, invocations } = call;
   const { reader } = invocations;
   const keepsNotes = attempt === undefined && lease !== undefined;
-  const notes = keepsNotes ? new CallNotes(invocations, { ...stored, id }) : undefined;
+  const head = stored.work === undefined ? notesHeadOf(call, { ...stored, id }) : { ...stored, id };
+  const notes = keepsNotes ? new CallNotes(invocations, head) : undefined;
   return token && host.stages.open(call, { token, reader, attempt, notes });
 }
 

@@ -203,10 +203,9 @@ export class Attempt {
     const callee = this.#nested.calleeOf(target, method, payload);
     const steps = this.#steps;
     if (steps !== undefined) return this.#request(() => steps.invoke(callee));
-    const { key, aliases } = this.#nested.nextKeys(callee);
-    return shielded(
-      this.#effect(key, () => this.#nested.call({ ...callee, key, aliases, name: key })),
-    );
+    const keys = this.#nested.nextKeys(callee);
+    const name = this.#nested.nameOf(keys);
+    return shielded(this.#effect(name, () => this.#nested.call({ ...callee, ...keys, name })));
   }
 
   /** Sends a call at once, for a stateless method. `given` is the author's idempotency key. */
@@ -218,7 +217,9 @@ export class Attempt {
         : { key: authorsKey(this.#what, target, method, given), isAuthorsKey: true };
     const queueing = { ...keys, signal: this.run.signal };
     const { world } = this.#what;
-    return this.write(keys.key, () => world.send(target, method, callee.payload, queueing));
+    return this.write(this.#nested.nameOf(keys), () =>
+      world.send(target, method, callee.payload, queueing),
+    );
   }
 
   /**

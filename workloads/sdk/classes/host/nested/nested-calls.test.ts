@@ -174,6 +174,24 @@ describe.each([{}, { durable: true }])("a method with %j", (options) => {
     },
   );
 
+  it.each([
+    ["in another order", "s", { b: 2, a: 1 }],
+    ["of a run under format 2", undefined, { a: 1, b: 2 }],
+  ])("repeats a call %s after giving way", async (_name, seed, again) => {
+    const job = open(
+      async ({ call, attempt }) => {
+        await call("debit", attempt === 1 ? { a: 1, b: 2 } : again);
+        if (attempt === 1) await call("credit");
+      },
+      () => conflict(false),
+    );
+    job.terms = { holds: false, hasScopedKeys: true, seed };
+    await job.attempt();
+    job.terms = { ...job.terms, seed: "s" };
+    expect((await job.attempt()).error).toBeUndefined();
+    expect([job.requests[1], job.requests.at(-1)]).toEqual(["credit", "commit"]);
+  });
+
   it("starts no request after its timeout", async () => {
     const job = open(async ({ call, self }) => {
       await after(40_000);

@@ -118,6 +118,11 @@ export class NestedCalls {
     return (this.#keys ??= keysOf(this.#what))(target, method, json);
   }
 
+  /** The name of an ordinary method's call, which a run under format 2 may have chosen. */
+  nameOf(keys: CallKeys): string {
+    return this.#log.knows(keys.key) ? keys.key : newestKeyOf(keys);
+  }
+
   /** Notes that the method has asked for an effect, also for one that is replayed. */
   begin(name: string, within?: string): void {
     // After a conflict the run may still give way, so no new effect may begin once the method has

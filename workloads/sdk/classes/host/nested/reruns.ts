@@ -46,6 +46,11 @@ export class RunLog {
     this.#made.set(name, title);
   }
 
+  /** Whether an earlier run has begun this effect. */
+  knows(name: string): boolean {
+    return this.#known.has(name);
+  }
+
   /** Whether this effect is new while calls of an earlier run are still to be repeated. */
   isAhead(name: string): boolean {
     return this.#missing.size > 0 && !this.#known.has(name);
