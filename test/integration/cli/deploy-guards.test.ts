@@ -36,6 +36,7 @@ let printed: string[];
 function answer(method: string, url: URL, body: string): readonly [number, unknown] {
   const kind = url.pathname.split("/namespaces/prod/")[1]?.split("/")[0];
   const resources = [{ name: "opackages", kind: "OPackage", namespaced: true }];
+  if (kind === undefined && url.pathname.endsWith("/pods")) return [403, {}];
   if (kind === undefined) return [200, { resources }];
   if (kind === "pods") return [200, { items: [] }];
   if (kind === "classruntimes") return [runtimes ? 200 : 403, { items: runtimes }];
@@ -169,6 +170,20 @@ describe("a deploy that erases objects", () => {
     expect(stderr).toContain("its objects are deleted (deletionPolicy Delete)");
     expect(code).toBe(0);
   });
+});
+
+it("deploys workflows with a warning if their calls cannot be read", async () => {
+  const cwd = await makeFolder();
+  await writeFiles(cwd, {
+    "package.json": '{"name":"shop"}',
+    "order.ts": orderText("", "1").replace("@method()", "@method({ workflow: true })"),
+    kubeconfig: config.exportConfig(),
+  });
+  const options = { cwd, env: { KUBECONFIG: join(cwd, "kubeconfig") } };
+  const { code, stderr } = await runProgram("bin/oaas.mjs", ["deploy", "-n", "prod"], options);
+  await rm(cwd, { recursive: true });
+  expect(stderr).toContain("warning: shop: waiting workflows were not checked");
+  expect([code, applied !== undefined]).toEqual([0, true]);
 });
 
 it.each([
